@@ -38,6 +38,9 @@ sealed record ClusterKey(Keyring Keyring, string? File)
     public static ClusterKey? FindKnown(string cluster = "gossip") =>
         OfEnvironment() ?? (OwnFile(OwnFolder, cluster) is var own && System.IO.File.Exists(own) ? Read(own, own) : null);
 
+    /// <summary>For a client: the key of <c>--key-file</c> where that is given.</summary>
+    public static ClusterKey? ReadOrFindKnown(string? file) => file is null ? FindKnown() : Read(file, $"--key-file {file}");
+
     /// <summary>The key that a user has for a label in a folder; made when it is not there.</summary>
     internal static ClusterKey OwnOf(string folder, string cluster)
     {

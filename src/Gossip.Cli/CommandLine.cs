@@ -64,7 +64,7 @@ static class CommandLine
         MembersVerb.Create(), VotersVerb.Create(), WhyVerb.Create(), NetVerb.Create(), DnsVerb.Create(),
         LogsVerb.Create(), ExecVerb.Create(), AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(),
         DrainVerb.Create(), UncordonVerb.Create(), BootVerb.Create(),
-        DoctorVerb.Create(), BackupVerb.Create(), SimVerb.Create(), HelloVerb.Create(),
+        DoctorVerb.Create(), BackupVerb.Create(), RestoreVerb.Create(), SimVerb.Create(), HelloVerb.Create(),
         KeygenVerb.Create(), KeyVerb.Create(), KubeconfigVerb.Create(),
     };
 

@@ -1,58 +1,83 @@
+using Gossip.Kubernetes.Tests.Api;
+
 namespace Gossip.EndToEnd;
 
 /// <summary><c>gossip apply</c> as people use it, without a cluster and with one.</summary>
 public class ApplyTests
 {
+    const string Shop = """
+        apiVersion: v1
+        kind: Namespace
+        metadata: {name: shop}
+        ---
+        apiVersion: v1
+        kind: Secret
+        metadata: {name: key, namespace: shop}
+        stringData: {word: open}
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata: {name: idle, namespace: shop}
+        spec: {selector: {app: idle}, ports: [{port: 80}]}
+        ---
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: idle, namespace: shop}
+        spec:
+          replicas: 2
+          selector: {matchLabels: {app: idle}}
+          template:
+            metadata: {labels: {app: idle}}
+            spec:
+              runtimeClassName: process
+              containers: [{name: main, command: [sleep, "1000"]}]
+        ---
+        apiVersion: v1
+        kind: Pod
+        metadata: {name: bare}
+        spec:
+          runtimeClassName: process
+          containers: [{name: main, command: [sleep, "1000"]}]
+        """;
+
+    const string Widgets = """
+        apiVersion: apiextensions.k8s.io/v1
+        kind: CustomResourceDefinition
+        metadata: {name: widgets.shop.example}
+        spec:
+          group: shop.example
+          scope: Namespaced
+          names: {kind: Widget, plural: widgets}
+          versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+        """;
+
     [Fact]
-    public async Task A_backup_of_one_cluster_applied_to_another_wants_the_same_there()
+    public async Task A_backup_shows_no_Secret_and_restored_to_another_cluster_wants_the_same_there()
     {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
         await using var one = await LocalCluster.StartAsync(1);
         await using var other = await LocalCluster.StartAsync(1);
         var (manifest, backup, again) =
             (Path.Combine(one.Folder, "all.yaml"), Path.Combine(one.Folder, "backup.json"), Path.Combine(one.Folder, "again.json"));
-        await File.WriteAllTextAsync(manifest, """
-            apiVersion: v1
-            kind: Namespace
-            metadata: {name: shop}
-            ---
-            apiVersion: v1
-            kind: Secret
-            metadata: {name: key, namespace: shop}
-            stringData: {word: open}
-            ---
-            apiVersion: v1
-            kind: Service
-            metadata: {name: idle, namespace: shop}
-            spec: {selector: {app: idle}, ports: [{port: 80}]}
-            ---
-            apiVersion: apps/v1
-            kind: Deployment
-            metadata: {name: idle, namespace: shop}
-            spec:
-              replicas: 2
-              selector: {matchLabels: {app: idle}}
-              template:
-                metadata: {labels: {app: idle}}
-                spec:
-                  runtimeClassName: process
-                  containers: [{name: main, command: [sleep, "1000"]}]
-            ---
-            apiVersion: v1
-            kind: Pod
-            metadata: {name: bare}
-            spec:
-              runtimeClassName: process
-              containers: [{name: main, command: [sleep, "1000"]}]
-            """);
+        await File.WriteAllTextAsync(manifest, Shop);
         await RunAsync("apply", "-f", manifest, "--server", ServerOf(one));
         await LocalCluster.UntilAsync("its pods run", async () => (await one[0].GetAsync("api/v1/pods"))["items"]!.AsArray().Count == 3);
-        var said = await RunAsync("backup", "--to", backup, "--server", ServerOf(one));
-        Assert.Contains("Secrets are in it in plain", said.Error, StringComparison.Ordinal);
+        using var kubectl = new Kubectl(one[0].Api.BaseAddress!);
+        await kubectl.OkAsync("apply -f -", "apiVersion: v1\nkind: Secret\nmetadata: {name: applied}\ndata: {word: b3Blbg==}");
+        await kubectl.OkAsync("create -f -", Widgets);
+        await kubectl.OkAsync("create -f -", "apiVersion: shop.example/v1\nkind: Widget\nmetadata: {name: small}");
+        await RunAsync("backup", "--to", backup, "--key-file", one[0].Setup.KeyFile, "--server", ServerOf(one));
+        Assert.DoesNotContain("b3Blbg", await File.ReadAllTextAsync(backup), StringComparison.Ordinal);
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(backup));
 
-        await RunAsync("apply", "-f", backup, "--server", ServerOf(other));
-        await RunAsync("backup", "--to", again, "--server", ServerOf(other));
+        string[] restore = ["restore", "--from", backup, "--server", ServerOf(other), "--key-file"];
+        Assert.Contains("sealed under another key", (await GossipProgram.RunAsync([.. restore, other[0].Setup.KeyFile])).Error);
+        Assert.Empty((await other[0].GetAsync("api/v1/pods"))["items"]!.AsArray());
+        Assert.Contains("small created", (await RunAsync([.. restore, one[0].Setup.KeyFile])).Output);
+        File.Delete(backup);
+        await RunAsync("backup", "--plain", "--to", backup, "--server", ServerOf(one));
+        await RunAsync("backup", "--plain", "--to", again, "--server", ServerOf(other));
         Assert.Equal(await File.ReadAllTextAsync(backup), await File.ReadAllTextAsync(again));
         Assert.Contains("\"b3Blbg==\"", await File.ReadAllTextAsync(again), StringComparison.Ordinal);
         await LocalCluster.UntilAsync("the pods run there", async () =>

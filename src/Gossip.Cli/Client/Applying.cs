@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Gossip.Kubernetes.Plans;
+using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Client;
 
@@ -7,12 +7,13 @@ namespace Gossip.Cli.Client;
 static class Applying
 {
     /// <returns>What was done: <c>created</c> or <c>replaced</c>.</returns>
-    public static async Task<string> PerformAsync(NodeClient node, PlanStep step, JsonObject document, CancellationToken cancel)
+    public static async Task<string> WriteAsync(
+        NodeClient node, string collection, string name, JsonObject document, CancellationToken cancel)
     {
-        var path = $"{step.CollectionPath}/{step.Name.Name}";
+        var path = $"{collection}/{name}";
         if (await node.FindAsync(path, cancel) is null)
         {
-            await node.PostAsync(step.CollectionPath, document, cancel);
+            await node.PostAsync(collection, document, cancel);
             return "created";
         }
         await node.PutAsync(path, document, cancel);
@@ -22,7 +23,8 @@ static class Applying
     /// <summary>Applies documents that were planned without a fault, in the plan's order.</summary>
     public static async Task PerformAsync(NodeClient node, ManifestPlan plan, Action<string> tell, CancellationToken cancel)
     {
+        foreach (var warning in plan.Warnings) Output.Note($"warning: {warning}");
         foreach (var (step, document) in plan.Steps)
-            tell($"{step.Name} {await PerformAsync(node, step, document, cancel)}");
+            tell($"{step.Name} {await WriteAsync(node, step.CollectionPath, step.Name.Name, document, cancel)}");
     }
 }

@@ -1,4 +1,8 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Client;
 
@@ -7,9 +11,10 @@ namespace Gossip.Cli.Client;
 /// derives from it (pods of workloads, endpoints, events, status) and without what belongs to this cluster alone (uids, versions).
 /// Nodes are not in it: their labels, taints and cordons belong to machines. Nor are Leases, for who leads now may not lead there.
 /// </summary>
-sealed record ClusterBackup(JsonArray Documents)
+sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 {
     static readonly string[] NotWanted = ["Endpoints", "Event", "Lease", "Node", "NodeMetrics", "PodMetrics"];
+    static readonly string[] NeededFirst = ["Namespace", "CustomResourceDefinition", "StorageClass", "PersistentVolume", "PriorityClass"];
     static readonly string[] OfThisCluster =
         ["uid", "resourceVersion", "generation", "creationTimestamp", "selfLink", "managedFields", "ownerReferences"];
 
@@ -18,8 +23,53 @@ sealed record ClusterBackup(JsonArray Documents)
         [.. Documents.CountBy(document => document.Text("kind")).OrderBy(kind => kind.Key, StringComparer.Ordinal)
             .Select(kind => (kind.Key, kind.Value))];
 
-    /// <summary>One <c>List</c>, namespaces first.</summary>
-    public JsonObject ToList() => new() { ["apiVersion"] = "v1", ["kind"] = "List", ["items"] = Documents };
+    public bool HasSecrets => Documents.Any(IsSecret);
+
+    /// <summary>One <c>List</c>. What others need comes first.</summary>
+    /// <param name="keyring">Seals the Secrets; null leaves them readable.</param>
+    public JsonObject ToList(Keyring? keyring) => new()
+    {
+        ["apiVersion"] = "v1",
+        ["kind"] = "List",
+        ["items"] = new JsonArray(
+            [.. Documents.Select(one => keyring is not null && IsSecret(one) ? SealedSecrets.Close(one, keyring) : one.DeepClone())]),
+    };
+
+    /// <summary>Reads a file of any size, and opens all its Secrets.</summary>
+    /// <exception cref="CliFailure">It is no backup, or the key does not open it.</exception>
+    public static ClusterBackup Read(string path, ClusterKey? key)
+    {
+        try
+        {
+            using var file = File.OpenRead(path);
+            return JsonNode.Parse(file).Below("items") is JsonArray items && items.All(item => item is JsonObject)
+                ? new ClusterBackup([.. items.Select(item => SealedSecrets.Open((JsonObject)item!, key))])
+                : throw new JsonException("it has no list of objects");
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or JsonException)
+        {
+            throw new CliFailure($"--from {path} is no file of 'gossip backup': {unreadable.Message}", 2);
+        }
+    }
+
+    /// <summary>Writes each document. The node says where its kind is served, so that kinds which users defined come back too.</summary>
+    public async Task RestoreAsync(NodeClient node, Action<string> tell, CancellationToken cancel)
+    {
+        foreach (var alike in Documents.GroupBy(document => (Version: document.Text("apiVersion"), Kind: document.Text("kind"))))
+        {
+            var (root, kind) = (alike.Key.Version == "v1" ? "api/v1" : $"apis/{alike.Key.Version}", alike.Key.Kind);
+            var served = (await node.GetAsync(root, cancel)).Items("resources").FirstOrDefault(one => one.Text("kind") == kind)
+                ?? throw new CliFailure($"the node serves no {kind} in {alike.Key.Version}: restore with a later version");
+            foreach (var document in alike)
+            {
+                var (ns, name) = (document.Part("metadata").TextOrNone("namespace"), document.Part("metadata").Text("name"));
+                var collection = $"{root}/{(ns.Length > 0 ? $"namespaces/{ns}/" : "")}{served.Text("name")}";
+                tell($"{new ObjectName(kind, ns, name)} {await Applying.WriteAsync(node, collection, name, document, cancel)}");
+            }
+        }
+    }
+
+    static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";
 
     public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel)
     {
@@ -28,12 +78,12 @@ sealed record ClusterBackup(JsonArray Documents)
             foreach (var resource in (await node.GetAsync(root, cancel)).Items("resources"))
             {
                 var (kind, plural) = (resource.Text("kind"), resource.Text("name"));
-                if (NotWanted.Contains(kind) || plural.Contains('/') || !resource.Texts("verbs").Contains("create")) continue;
+                if (NotWanted.Contains(kind) || plural.Contains('/')) continue;
+                if (!resource.Texts("verbs").Contains("create") || !resource.Texts("verbs").Contains("list")) continue;
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
                     if (Wanted(item.Fields(), apiVersion, kind) is { } document) documents.Add(document);
             }
-        return new ClusterBackup(
-            [.. documents.OrderByDescending(document => document.Text("kind") == "Namespace").Select(document => (JsonNode)document)]);
+        return new ClusterBackup([.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))]);
     }
 
     static async Task<IReadOnlyList<(string ApiVersion, string Root)>> RootsAsync(NodeClient node, CancellationToken cancel)

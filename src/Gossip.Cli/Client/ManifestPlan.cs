@@ -5,7 +5,7 @@ using Gossip.Kubernetes.Plans;
 namespace Gossip.Cli.Client;
 
 /// <summary>Documents that passed every check, each with the step that it stands for.</summary>
-sealed record ManifestPlan(IReadOnlyList<(PlanStep Step, JsonObject Document)> Steps)
+sealed record ManifestPlan(IReadOnlyList<(PlanStep Step, JsonObject Document)> Steps, IReadOnlyList<ManifestFault> Warnings)
 {
     /// <exception cref="CliFailure">Something is wrong with the input: every fault, a line each.</exception>
     public static ManifestPlan Of(ManifestSet set, string defaultNamespace)
@@ -14,7 +14,7 @@ sealed record ManifestPlan(IReadOnlyList<(PlanStep Step, JsonObject Document)> S
         if (!plan.IsSound) throw Refusal(plan.Faults.Select(fault => fault.ToString()));
         var documents = set.Manifests.ToDictionary(
             manifest => ManifestValidator.NameOf(manifest, defaultNamespace)!.Value, manifest => manifest.Root);
-        return new ManifestPlan([.. plan.Steps.Select(step => (step, documents[step.Name]))]);
+        return new ManifestPlan([.. plan.Steps.Select(step => (step, documents[step.Name]))], plan.Warnings);
     }
 
     public static CliFailure Refusal(IEnumerable<string> faults) =>

@@ -28,6 +28,7 @@ static class ApplyVerb
         command.SetAction(async (parsed, cancel) =>
         {
             var set = ManifestFiles.Read(parsed.GetValue(files)!, Console.OpenStandardInput());
+            set = set with { Manifests = [.. set.Manifests.Select(one => one with { Root = SealedSecrets.Open(one.Root, null) })] };
             var wantsJson = parsed.GetValue(json);
             using var node = new NodeClient(parsed.GetValue(server)!);
             if (parsed.GetValue(dry))

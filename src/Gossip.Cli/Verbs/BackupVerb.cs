@@ -11,24 +11,34 @@ static class BackupVerb
     public static Command Create()
     {
         var to = new Option<string>("--to") { Description = "The file to write; it must not be there yet", Required = true };
+        var keyFile = new Option<string?>("--key-file")
+        {
+            Description = $"The file of the key that seals the Secrets; default: ${ClusterKey.Variable}, then your own",
+        };
+        var plain = new Option<bool>("--plain") { Description = "Leave Secrets readable, for a file that kubectl takes too" };
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("backup", """
-            Writes all that somebody wanted of the cluster into a file that only you can read. 'gossip apply -f FILE' brings it back, there
-            or in another cluster. Secrets are in it in plain. What the cluster derives (pods of workloads, status) is not, nor are nodes.
+            Writes all that somebody wanted of the cluster into a file that only you can read. 'gossip restore' brings it back, there
+            or in another cluster. Secrets are sealed. What the cluster derives (pods of workloads, status) is not in it, nor are nodes.
 
             Examples:
-              gossip backup --to cluster.json
-              gossip apply --dry-run -f cluster.json
-              gossip apply -f cluster.json --server http://127.0.0.1:8081
-            """) { to, server, json };
+              gossip backup --to cluster.json --key-file cluster.key
+              gossip restore --from cluster.json --key-file cluster.key
+            """) { to, keyFile, plain, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
             var path = parsed.GetValue(to)!;
             if (File.Exists(path)) throw NewFile.Taken("--to", path); // before the work; the write looks again
+            var key = parsed.GetValue(plain) ? null : ClusterKey.ReadOrFindKnown(parsed.GetValue(keyFile));
             var backup = await ClusterBackup.OfAsync(node, cancel);
-            NewFile.Write("--to", path, backup.ToList().ToJsonString(NodeClient.Json) + "\n");
+            if (backup.HasSecrets && key is null && !parsed.GetValue(plain))
+                throw new CliFailure("the cluster has Secrets: give --key-file to seal them, or --plain to leave them readable", 2);
+            NewFile.Write("--to", path, backup.ToList(key?.Keyring).ToJsonString(NodeClient.Json) + "\n");
+            if (parsed.GetValue(plain)) Output.Note("Secrets are in it in plain: keep the file as you keep them");
+            else if (backup.HasSecrets)
+                Output.Note($"Secrets are sealed: keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, also when you rotate the key");
             var kinds = backup.Kinds;
             if (parsed.GetValue(json))
             {
@@ -38,7 +48,6 @@ static class BackupVerb
             }
             foreach (var (kind, count) in kinds) Output.Line($"{count,6}  {kind}");
             Output.Line($"{backup.Documents.Count,6}  in {path}");
-            if (kinds.Any(kind => kind.Kind == "Secret")) Output.Note("Secrets are in it in plain: keep the file as you keep them");
             return 0;
         });
         return command;

@@ -32,7 +32,7 @@ static class DoctorVerb
             """) { data, keyFile, json };
         command.SetAction(parsed =>
         {
-            var key = parsed.GetValue(keyFile) is { } file ? ClusterKey.Read(file, $"--key-file {file}") : ClusterKey.FindKnown();
+            var key = ClusterKey.ReadOrFindKnown(parsed.GetValue(keyFile));
             var check = Look(parsed.GetValue(data)!, key?.Keyring);
             if (parsed.GetValue(json)) Output.Json(ToJson(check).ToJsonString(NodeClient.Json));
             else foreach (var line in Lines(check)) Output.Line(line);

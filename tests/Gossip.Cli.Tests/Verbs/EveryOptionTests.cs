@@ -84,6 +84,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("doctor", "--key-file", ["--data", "{data}"], "{new}"),
         new("backup", "--to", ["--to", "{new}"], "{manifest}"), new("backup", "--json", ["--to", "{new}"]),
         new("backup", "--server", ["--to", "{new}"], "{second}"),
+        new("backup", "--plain", ["--to", "{new}"]), new("backup", "--key-file", ["--to", "{new}"], "{manifest}"),
+        new("restore", "--from", ["--from", "{backup}"], "{manifest}"), new("restore", "--server", ["--from", "{backup}"], "{second}"),
+        new("restore", "--key-file", ["--from", "{backup}"], "{manifest}"),
         new("hello", "--port", ["--port", "{taken}"], "70000"),
     ];
 

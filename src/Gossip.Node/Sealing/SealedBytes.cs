@@ -1,0 +1,57 @@
+using System.Security.Cryptography;
+
+namespace Gossip.Node.Sealing;
+
+/// <summary>Bytes at rest under AES-256-GCM with a random nonce: a mark, the nonce, the tag and the text.</summary>
+static class SealedBytes
+{
+    public const int KeyLength = 32, TagLength = 16;
+    const int NonceLength = 12, HeadLength = 4 + NonceLength + TagLength;
+
+    /// <summary>What sealed bytes begin with.</summary>
+    public static ReadOnlySpan<byte> Mark => "GSR1"u8;
+
+    /// <summary>Seals under what follows from the ring's primary key for a purpose.</summary>
+    public static byte[] Close(Keyring keyring, string purpose, ReadOnlySpan<byte> text)
+    {
+        using var cipher = new AesGcm(keyring.Derive(purpose, KeyLength)[0], TagLength);
+        return Close(cipher, text);
+    }
+
+    /// <summary>Null when no key of the ring opens them.</summary>
+    public static byte[]? TryOpen(Keyring keyring, string purpose, ReadOnlySpan<byte> closed)
+    {
+        foreach (var key in keyring.Derive(purpose, KeyLength))
+        {
+            using var cipher = new AesGcm(key, TagLength);
+            if (TryOpen(cipher, closed) is { } text) return text;
+        }
+        return null;
+    }
+
+    public static byte[] Close(AesGcm cipher, ReadOnlySpan<byte> text)
+    {
+        var closed = new byte[HeadLength + text.Length];
+        Mark.CopyTo(closed);
+        var nonce = closed.AsSpan(Mark.Length, NonceLength);
+        RandomNumberGenerator.Fill(nonce);
+        cipher.Encrypt(nonce, text, closed.AsSpan(HeadLength), closed.AsSpan(Mark.Length + NonceLength, TagLength));
+        return closed;
+    }
+
+    public static byte[]? TryOpen(AesGcm cipher, ReadOnlySpan<byte> closed)
+    {
+        if (closed.Length < HeadLength || !closed.StartsWith(Mark)) return null;
+        var text = new byte[closed.Length - HeadLength];
+        try
+        {
+            cipher.Decrypt(
+                closed.Slice(Mark.Length, NonceLength), closed[HeadLength..], closed.Slice(Mark.Length + NonceLength, TagLength), text);
+            return text;
+        }
+        catch (AuthenticationTagMismatchException)
+        {
+            return null;
+        }
+    }
+}
