@@ -75,7 +75,7 @@ sealed class Writer(ClusterAccess node)
         if (version.Length > 0 && !found.IsAt(version)) return Statuses.Conflict(kind, name.Name);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
-        var wanted = submission.OfStatus ? WithStatus(present, root["status"]) : (JsonObject)kind.Normalize(root).DeepClone();
+        var wanted = submission.OfStatus ? WithStatus(present, root["status"]) : kind.AsShown(root);
         if (kind.ForbiddenChanges(present, wanted).ToArray() is { Length: > 0 } changes)
             return Statuses.Invalid(
                 kind, name.Name,
@@ -87,6 +87,7 @@ sealed class Writer(ClusterAccess node)
         if (submission.DryRun) return submission.Answer(200, WouldBecome(wanted, present, managers, submission.OfStatus));
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
+        if (held is not null && Respelled(held, kind, fields) is { } same) (fields, template) = (same, null);
         // What a document does not say is not taken out by it: a status is written apart, and managers have entries of their own.
         fields = [.. fields, .. ManifestMapper.StatusToFields(StatusAfter(submission, present, wanted)),
             .. ManifestMapper.ManagedToFields(managers)];
@@ -95,6 +96,21 @@ sealed class Writer(ClusterAccess node)
             ? new CreateObject(name, kind.ApiVersion, fields) { Template = template }
             : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields) { Template = template };
         return await ShowAsync(await node.AskAsync(request, ct), 200, submission, ct);
+    }
+
+    /// <summary>
+    /// Host apps write objects with defaults spelled out. A field that means what it meant keeps its bytes: other bytes would be another
+    /// template, and replace its pods. Null when no field is so.
+    /// </summary>
+    static ImmutableArray<ObjectField>? Respelled(ObjectView held, ServedKind kind, ImmutableArray<ObjectField> fields)
+    {
+        if (kind is not WorkloadKind) return null;
+        var meant = ManifestMapper.ToFields(ManifestMapper.ToJson(held), kind).ToDictionary(field => field.Path, StringComparer.Ordinal);
+        ImmutableArray<ObjectField> kept = [.. fields.Select(field =>
+            meant.TryGetValue(field.Path, out var old) && ManifestMapper.Same([old], [field]) && held[field.Path] is { } bytes
+                ? new ObjectField(field.Path, bytes)
+                : field)];
+        return ManifestMapper.Same(kept, fields) ? null : kept;
     }
 
     /// <summary>What its namespace says to it: it is refused, or goes on with warnings.</summary>
@@ -150,7 +166,7 @@ sealed class Writer(ClusterAccess node)
 
     JsonObject WouldBe(Submission submission, ImmutableArray<ObjectField> fields)
     {
-        var root = ManifestMapper.ToJson(submission.Name, submission.Kind.ApiVersion, fields);
+        var root = submission.Kind.AsShown(ManifestMapper.ToJson(submission.Name, submission.Kind.ApiVersion, fields));
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = Guid.NewGuid().ToString();
         metadata["creationTimestamp"] = ShownTime.Of(node.Clock.GetUtcNow().ToUnixTimeMilliseconds());

@@ -41,13 +41,6 @@ sealed class DaemonSetKind : WorkloadKind
     protected override bool IsRolledOut => true;
 
     /// <summary>kubectl asks for the strategy before it waits for a rollout.</summary>
-    protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
-    {
-        var root = base.Show(held, cluster);
-        Revisions.ShowStrategy(root);
-        return root;
-    }
-
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         var available = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At));

@@ -121,7 +121,6 @@ sealed class PodKind : ServedKind
     {
         if (root["spec"] is not JsonObject spec) return false;
         var isChanged = spec.Remove("priority") | spec.Remove(DebugContainers.Field);
-        if (spec["securityContext"] is JsonObject { Count: 0 }) isChanged |= spec.Remove("securityContext");
         var metadata = root["metadata"];
         var name = Name(metadata.Below("namespace").AsText(), metadata.Below("name").AsText());
         if (cluster.Find(name) is { } held && held["spec.nodeName"] is null) isChanged |= spec.Remove("nodeName");
@@ -152,7 +151,6 @@ sealed class PodKind : ServedKind
         spec["priority"] = pod.Priority;
         spec.Remove(DebugContainers.Field); // of a workload's template, which has no run
         if (!pod.Added.IsDefaultOrEmpty) spec[DebugContainers.Field] = DebugContainers.Show(pod.Added);
-        spec["securityContext"] ??= new JsonObject(); // kubectl debug 1.35 breaks without
         root["status"] = PodStatus.Of(pod, cluster);
         return root;
     }

@@ -33,13 +33,6 @@ sealed class SecretKind : ServedKind
 
     public static string TypeOf(JsonObject secret) => secret["type"].AsText() is { Length: > 0 } type ? type : "Opaque";
 
-    protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
-    {
-        var root = base.Show(held, cluster);
-        root["type"] = TypeOf(root);
-        return root;
-    }
-
     /// <summary>What was written as text is data like the rest, in one spelling of base64.</summary>
     public override JsonObject Normalize(JsonObject root)
     {

@@ -88,12 +88,15 @@ abstract class ServedKind
     /// <summary>The document as it is kept, in one spelling of what can be written in several.</summary>
     public virtual JsonObject Normalize(JsonObject root) => root;
 
+    /// <summary>A copy of the document as it would be shown: in that spelling, with its defaults.</summary>
+    public JsonObject AsShown(JsonObject root) => Defaults.FillIn((JsonObject)Normalize(root).DeepClone(), Model);
+
     /// <summary>What an update may not change, and would.</summary>
-    /// <param name="wanted">As <see cref="Normalize"/> makes it.</param>
+    /// <param name="wanted">As <see cref="AsShown"/> makes it.</param>
     public virtual IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted) => [];
 
     /// <summary>What an update does that Kubernetes would do otherwise, in sentences for whoever sent it.</summary>
-    /// <param name="wanted">As <see cref="Normalize"/> makes it.</param>
+    /// <param name="wanted">As <see cref="AsShown"/> makes it.</param>
     public virtual IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted) => [];
 
     /// <summary>What would become of a document, in sentences for a reader.</summary>

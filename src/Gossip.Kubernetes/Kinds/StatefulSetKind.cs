@@ -57,13 +57,6 @@ sealed class StatefulSetKind : WorkloadKind
         labels["controller-revision-hash"] = NameOf(pod.Owner.Name, pod.Id.Template);
     }
 
-    protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
-    {
-        var root = base.Show(held, cluster);
-        Revisions.ShowStrategy(root);
-        return root;
-    }
-
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         var template = cluster.TemplateHash(held.Uid) ?? 0;

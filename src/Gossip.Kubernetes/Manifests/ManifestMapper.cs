@@ -48,13 +48,13 @@ static class ManifestMapper
         return dot < 0 ? Reserved(path) is null : Split.Contains(path[..dot]);
     }
 
-    /// <summary>In ordinal order of path. Nulls mean absence and are left out.</summary>
+    /// <summary>In ordinal order of path. Nulls and defaults mean absence and are left out.</summary>
     /// <param name="kind">Whose spelling counts; null for the kind that the document names.</param>
     public static ImmutableArray<ObjectField> ToFields(JsonObject root, ServedKind? kind = null)
     {
         kind ??= ServedKinds.Find(root["apiVersion"].AsText(), root["kind"].AsText());
         var fields = new SortedDictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
-        foreach (var (key, value) in kind?.Normalize(root) ?? root)
+        foreach (var (key, value) in kind is null ? root : Defaults.Without(kind.Normalize(root), kind.Model))
         {
             if (value is null || key is "apiVersion" or "kind" or Status) continue;
             if (value is not JsonObject inner || !Split.Contains(key) || (inner.Count == 0 && key != "metadata"))

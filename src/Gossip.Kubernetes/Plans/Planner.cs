@@ -29,7 +29,8 @@ static class Planner
                 faults.Add(one.Fault("metadata.namespace", one.Manifest.Metadata?["namespace"], FaultReason.Invalid,
                     $"namespace '{one.Name.Namespace}' does not exist: create it first, or put it into the same input"));
             if (view is not null && Find(view, one.Name) is { } present)
-                foreach (var change in one.Kind.ForbiddenChanges(ManifestMapper.ToJson(present), one.Kind.Normalize(one.Manifest.Root)))
+                foreach (var change in one.Kind.ForbiddenChanges(
+                    one.Kind.AsShown(ManifestMapper.ToJson(present)), one.Kind.AsShown(one.Manifest.Root)))
                     faults.Add(one.Fault(change.Field, one.Manifest.Root.Below(change.Field.Split('.')), change.Reason, change.Message));
             steps.Add(Step(one, view, wanted.Select(other => other.Manifest)));
         }

@@ -49,7 +49,8 @@ public class ManifestMapperTests
             {
                 var name = ManifestValidator.NameOf(manifest)!.Value;
                 var back = ManifestMapper.ToJson(name with { Namespace = "" }, manifest.ApiVersion, ManifestMapper.ToFields(manifest.Root));
-                Assert.True(JsonNode.DeepEquals(manifest.Root, back), $"{file}: {back.ToJsonString()}");
+                var kind = ServedKinds.Of(manifest.Kind)!;
+                Assert.True(JsonNode.DeepEquals(kind.AsShown(manifest.Root), kind.AsShown(back)), $"{file}: {back.ToJsonString()}");
             }
         }
     }

@@ -37,7 +37,8 @@ public class KubernetesProtobufTests
             await served.Kubectl.OkAsync("create " + create.Replace("{0}", "", StringComparison.Ordinal));
             var held = served.Cluster.View().Objects.Single(held => held.Name.Kind == (string)file["kind"]!
                 && held.Name.Name == (string)file["metadata"]!["name"]!);
-            Assert.Equal(Plain((JsonObject)file), Plain(ManifestMapper.ToJson(held)));
+            var model = ServedKinds.Of(held.Name.Kind)!.Model;
+            Assert.Equal(Plain(Defaults.Without((JsonObject)file, model)), Plain(ManifestMapper.ToJson(held)));
         }
     }
 

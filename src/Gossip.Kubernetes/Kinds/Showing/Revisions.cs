@@ -24,13 +24,6 @@ static class Revisions
     /// <summary>On pods and ReplicaSets: which of a Deployment's templates they are of.</summary>
     public const string HashLabel = "pod-template-hash";
 
-    /// <summary>kubectl asks for the strategy of a DaemonSet or StatefulSet before it waits for a rollout.</summary>
-    public static void ShowStrategy(JsonObject root)
-    {
-        if (root["spec"] is JsonObject spec && spec["updateStrategy"] is null)
-            spec["updateStrategy"] = new JsonObject { ["type"] = "RollingUpdate" };
-    }
-
     /// <summary>As in the names of pods: the first half of the template's hash.</summary>
     public static string HashOf(ulong template) => ((uint)(template >> 32)).ToString("x8", CultureInfo.InvariantCulture);
 
@@ -87,9 +80,7 @@ static class Revisions
         try
         {
             var read = KubernetesJson.Deserialize<V1PodTemplateSpec>(template.ToJsonString());
-            foreach (var container in (read.Spec?.Containers ?? []).Concat(read.Spec?.InitContainers ?? []))
-                if (container.Resources is { Claims: null, Limits: null, Requests: null }) container.Resources = null;
-            return JsonNode.Parse(KubernetesJson.Serialize(read));
+            return Defaults.Without((JsonObject)JsonNode.Parse(KubernetesJson.Serialize(read))!, typeof(V1PodTemplateSpec));
         }
         catch (Exception unreadable) when (unreadable is JsonException or FormatException or ArgumentException)
         {

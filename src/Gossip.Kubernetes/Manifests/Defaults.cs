@@ -1,0 +1,129 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Templates;
+using Gossip.Kubernetes.Manifests.Rules;
+using k8s.Models;
+
+namespace Gossip.Kubernetes.Manifests;
+
+/// <summary>
+/// What a field means when nobody wrote it. Clients rely on finding it: Helm reads a Deployment's strategy without a check. An object is
+/// shown with its defaults and kept without them. So rows stay small, and a template that was read and is sent back has the same hash.
+/// </summary>
+static class Defaults
+{
+    const int FileMode = 420; // 0644
+
+    /// <param name="Of">Its value, by the object that holds it; null where it has none.</param>
+    readonly record struct Default(string Field, Func<JsonObject, JsonNode?> Of)
+    {
+        public Default(string field, JsonNode value) : this(field, _ => value.DeepClone()) { }
+    }
+
+    static readonly Default OneReplica = new("replicas", 1), History = new("revisionHistoryLimit", 10), Tcp = new("protocol", "TCP");
+    static readonly Default[] Files = [new("defaultMode", FileMode)];
+
+    static readonly Default[] Strategy =
+    [
+        new("type", "RollingUpdate"),
+        new("rollingUpdate", strategy => strategy["type"].AsText() is "" or "RollingUpdate" ? new JsonObject() : null),
+    ];
+
+    static readonly Dictionary<Type, Default[]> ByModel = new()
+    {
+        [typeof(V1PodSpec)] =
+        [
+            new("restartPolicy", "Always"), new("dnsPolicy", "ClusterFirst"), new("terminationGracePeriodSeconds", 30),
+            new("schedulerName", "default-scheduler"), Empty("securityContext"),
+        ],
+        [typeof(V1Container)] =
+        [
+            new("imagePullPolicy", one => ImageName.TryRead(one["image"].AsText(), out var image) ? image.DefaultPolicy.ToString() : null),
+            new("terminationMessagePath", "/dev/termination-log"), new("terminationMessagePolicy", "File"), Empty("resources"),
+        ],
+        [typeof(V1ContainerPort)] = [Tcp],
+        [typeof(V1Probe)] = [new("timeoutSeconds", 1), new("periodSeconds", 10), new("successThreshold", 1), new("failureThreshold", 3)],
+        [typeof(V1HTTPGetAction)] = [new("path", "/"), new("scheme", "HTTP")],
+        [typeof(V1ObjectFieldSelector)] = [new("apiVersion", "v1")],
+        [typeof(V1ConfigMapVolumeSource)] = Files,
+        [typeof(V1SecretVolumeSource)] = Files,
+        [typeof(V1DownwardAPIVolumeSource)] = Files,
+        [typeof(V1ProjectedVolumeSource)] = Files,
+        [typeof(V1DeploymentSpec)] = [OneReplica, History, new("progressDeadlineSeconds", 600), Empty("strategy")],
+        [typeof(V1DeploymentStrategy)] = Strategy,
+        [typeof(V1RollingUpdateDeployment)] = [new("maxSurge", "25%"), new("maxUnavailable", "25%")],
+        [typeof(V1ReplicaSetSpec)] = [OneReplica],
+        [typeof(V1ReplicationControllerSpec)] =
+            [OneReplica, new("selector", spec => spec.Below("template", "metadata", "labels")?.DeepClone())],
+        [typeof(V1DaemonSetSpec)] = [History, Empty("updateStrategy")],
+        [typeof(V1DaemonSetUpdateStrategy)] = Strategy,
+        [typeof(V1RollingUpdateDaemonSet)] = [new("maxSurge", 0), new("maxUnavailable", 1)],
+        [typeof(V1StatefulSetSpec)] = [OneReplica, History, new("podManagementPolicy", "OrderedReady"), Empty("updateStrategy")],
+        [typeof(V1StatefulSetUpdateStrategy)] = Strategy,
+        [typeof(V1RollingUpdateStatefulSetStrategy)] = [new("partition", 0)],
+        [typeof(V1JobSpec)] =
+        [
+            new("parallelism", 1), new("completionMode", "NonIndexed"), new("suspend", false),
+            new("completions", job =>
+                job["parallelism"].AsInteger() is null or 1 && job["completionMode"].AsText() != "Indexed" ? 1 : null),
+            new("backoffLimit", job => job["backoffLimitPerIndex"] is null ? 6 : int.MaxValue),
+        ],
+        [typeof(V1CronJobSpec)] =
+        [
+            new("concurrencyPolicy", "Allow"), new("suspend", false),
+            new("successfulJobsHistoryLimit", 3), new("failedJobsHistoryLimit", 1),
+        ],
+        [typeof(V1ServiceSpec)] =
+        [
+            new("type", "ClusterIP"), new("sessionAffinity", "None"),
+            new("internalTrafficPolicy", spec => spec["type"].AsText() == "ExternalName" ? null : "Cluster"),
+            new("externalTrafficPolicy", spec => spec["type"].AsText() is "NodePort" or "LoadBalancer" ? "Cluster" : null),
+        ],
+        [typeof(V1ServicePort)] = [Tcp, new("targetPort", port => port["port"]?.DeepClone())],
+        [typeof(V1NetworkPolicyPort)] = [Tcp],
+        [typeof(V1Secret)] = [new("type", "Opaque")],
+        [typeof(V1PersistentVolumeClaimSpec)] = [new("volumeMode", "Filesystem")],
+        [typeof(V1PersistentVolumeSpec)] = [new("volumeMode", "Filesystem"), new("persistentVolumeReclaimPolicy", "Retain")],
+        [typeof(V1StorageClass)] = [new("reclaimPolicy", "Delete"), new("volumeBindingMode", "Immediate")],
+        [typeof(V2HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
+        [typeof(V1HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
+    };
+
+    /// <summary>Writes into a document what it leaves out, and returns it.</summary>
+    public static JsonObject FillIn(JsonObject document, Type model)
+    {
+        foreach (var (field, of) in ByModel.GetValueOrDefault(model, []))
+            if (document[field] is null && of(document) is { } value) document[field] = value;
+        foreach (var (part, itsModel) in PartsOf(document, model)) FillIn(part, itsModel);
+        return document;
+    }
+
+    /// <summary>A copy of a document without what <see cref="FillIn"/> would write.</summary>
+    public static JsonObject Without(JsonObject document, Type model) => TakeOut((JsonObject)document.DeepClone(), model);
+
+    static JsonObject TakeOut(JsonObject document, Type model)
+    {
+        foreach (var (part, itsModel) in PartsOf(document, model)) TakeOut(part, itsModel);
+        foreach (var (field, of) in ByModel.GetValueOrDefault(model, []))
+            if (JsonNode.DeepEquals(document[field], of(document))) document.Remove(field);
+        return document;
+    }
+
+    static IEnumerable<(JsonObject Part, Type Model)> PartsOf(JsonObject document, Type model)
+    {
+        if (model == typeof(V1JobTemplateSpec))
+        {
+            // As in Kubernetes, a Job's own defaults are not in its template. Those of its pods are.
+            if (document.Below("spec", "template") is JsonObject pods) yield return (pods, typeof(V1PodTemplateSpec));
+            yield break;
+        }
+        foreach (var (field, value) in document)
+        {
+            if (value is null or JsonValue || field is "metadata" or "status") continue;
+            if (FieldTypesRule.ModelOf(model, field) is not { } inner) continue;
+            if (value is JsonObject one) yield return (one, inner);
+            else foreach (var item in ((JsonArray)value).OfType<JsonObject>()) yield return (item, inner);
+        }
+    }
+
+    static Default Empty(string field) => new(field, _ => new JsonObject());
+}
