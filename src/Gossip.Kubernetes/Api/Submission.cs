@@ -81,8 +81,10 @@ sealed record Submission(
     static (IReadOnlyList<string> Warnings, ApiAnswer? Refused) Unknown(ManifestSet set, string validation, JsonObject? madeOf)
     {
         var unknown = set.Warnings.Where(warning => warning.Reason == FaultReason.UnknownField && !IsAt(warning.Field, madeOf))
-            .Select(warning => $"unknown field \"{warning.Field}\"").ToArray();
-        var others = set.Warnings.Where(warning => warning.Reason != FaultReason.UnknownField)
+            .Select(warning => $"unknown field \"{warning.Field}\"")
+            .Concat(set.Warnings.Where(one => one.Reason == FaultReason.Duplicate).Select(one => $"duplicate field \"{one.Field}\""))
+            .ToArray();
+        var others = set.Warnings.Where(warning => warning.Reason is not (FaultReason.UnknownField or FaultReason.Duplicate))
             .Select(warning => $"{warning.Field} {warning.Message}");
         return validation switch
         {

@@ -3,8 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace Gossip.Kubernetes.Manifests;
 
-/// <summary>Builds JSON trees from a text of one or more JSON values, with places, refusing duplicate keys.</summary>
-ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> positions)
+/// <summary>Builds JSON trees from a text of one or more JSON values, with places.</summary>
+/// <param name="twice">Hears of each key that appears again; its last value counts.</param>
+ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> positions, Action<Position, string> twice)
 {
     readonly ReadOnlySpan<byte> text = utf8;
     Utf8JsonReader reader = new(utf8, new JsonReaderOptions
@@ -64,7 +65,7 @@ ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> posi
         while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
         {
             var key = reader.GetString()!;
-            if (fields.ContainsKey(key)) throw new BadText(Here(), $"the key '{key}' appears twice: keep one");
+            if (fields.ContainsKey(key)) twice(Here(), key);
             reader.Read();
             fields[key] = ReadValue();
         }

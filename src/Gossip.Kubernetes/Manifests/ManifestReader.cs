@@ -34,12 +34,12 @@ static class ManifestReader
         {
             if (utf8.TrimStart(" \t\r\n"u8) is [(byte)'{', ..])
             {
-                var json = new JsonTree(utf8, positions);
+                var json = new JsonTree(utf8, positions, documents.Twice);
                 while (documents.HasRoom && json.TryRead(out var document, out var at)) documents.Add(document, at);
             }
             else
             {
-                var yaml = new YamlTree(Strict.GetString(utf8), positions);
+                var yaml = new YamlTree(Strict.GetString(utf8), positions, documents.Twice);
                 while (documents.HasRoom && yaml.TryRead(out var document, out var at)) documents.Add(document, at);
             }
         }
@@ -57,8 +57,11 @@ static class ManifestReader
     /// <summary>Collects the documents of one source.</summary>
     sealed class Documents(string source, Dictionary<JsonNode, Position> positions)
     {
+        /// <summary>Each becomes a header of the answer.</summary>
+        const int WarningsMost = 16;
+
         readonly List<Manifest> manifests = [];
-        readonly List<ManifestFault> faults = [];
+        readonly List<ManifestFault> faults = [], warnings = [];
         int number = 1;
 
         public bool HasRoom
@@ -73,6 +76,12 @@ static class ManifestReader
 
         public void Fault(Position at, FaultReason reason, string message) =>
             faults.Add(new ManifestFault(source, number, at, "", "", reason, message));
+
+        public void Twice(Position at, string key)
+        {
+            if (warnings.Count < WarningsMost)
+                warnings.Add(new ManifestFault(source, number, at, "", key, FaultReason.Duplicate, "appears twice: the last one counts"));
+        }
 
         public void Add(JsonNode? document, Position at)
         {
@@ -99,6 +108,6 @@ static class ManifestReader
             }
         }
 
-        public ManifestSet ToSet() => new([.. manifests], [.. faults], []);
+        public ManifestSet ToSet() => new([.. manifests], [.. faults], [.. warnings]);
     }
 }

@@ -12,7 +12,7 @@ sealed class BadText(Position at, string message) : Exception(message)
 }
 
 /// <summary>
-/// Builds JSON trees from YamlDotNet's event stream. Not its object model: that one lets the last duplicate key win,
+/// Builds JSON trees from YamlDotNet's event stream. Not its object model: that one is silent about duplicate keys,
 /// rewrites numbers and expands aliases without bound. Plain scalars resolve as Kubernetes' own reader (go-yaml 2) does.
 /// </summary>
 sealed class YamlTree
@@ -20,11 +20,13 @@ sealed class YamlTree
     readonly Parser parser;
     readonly Dictionary<JsonNode, Position> positions;
     readonly Dictionary<string, (JsonNode? Node, int Size)> anchors = new(StringComparer.Ordinal);
+    readonly Action<Position, string> twice;
     int nodes;
 
-    public YamlTree(string text, Dictionary<JsonNode, Position> positions)
+    /// <param name="twice">Hears of each key that appears again; its last value counts.</param>
+    public YamlTree(string text, Dictionary<JsonNode, Position> positions, Action<Position, string> twice)
     {
-        this.positions = positions;
+        (this.positions, this.twice) = (positions, twice);
         parser = new Parser(new StringReader(text));
     }
 
@@ -122,7 +124,7 @@ sealed class YamlTree
                 (merged ??= []).AddRange(Merged(Read(depth + 1), at));
                 continue;
             }
-            if (fields.ContainsKey(key.Value)) throw new BadText(at, $"the key '{key.Value}' appears twice: keep one");
+            if (fields.ContainsKey(key.Value)) twice(at, key.Value);
             fields[key.Value] = Read(depth + 1);
         }
         Next();

@@ -59,11 +59,12 @@ static class Patcher
         {
             var set = ManifestReader.Read("request body", body);
             if (set.Faults is [var fault, ..]) throw new BadPatch(fault.Message, isMalformed: true);
+            if (set.Warnings is [var twice, ..]) throw Twice(twice.Field);
             return set.Manifests is [{ Root: var root }] ? root : throw new BadPatch("the body must be one patch", isMalformed: true);
         }
         try
         {
-            var tree = new JsonTree(body, []);
+            var tree = new JsonTree(body, [], (_, key) => throw Twice(key));
             if (tree.TryRead(out var list, out _) && list is JsonArray operations && !tree.TryRead(out _, out _)) return operations;
         }
         catch (BadText bad)
@@ -72,4 +73,7 @@ static class Patcher
         }
         throw new BadPatch("a JSON patch is a list of operations", isMalformed: true);
     }
+
+    /// <summary>Programs write patches, so this is a bug in one.</summary>
+    static BadPatch Twice(string key) => new($"the key '{key}' appears twice: keep one", isMalformed: true);
 }

@@ -29,7 +29,7 @@ public class ApiTests
     [InlineData("DELETE", Pods + "/there?gracePeriodSeconds=-1", null, 400, "BadRequest")]
     [InlineData("DELETE", Pods + "/there", """{"preconditions":{"uid":"other"}}""", 409, "Conflict")]
     [InlineData("POST", Pods, "{\"a\":1", 400, "BadRequest")]
-    [InlineData("POST", Pods, "{\"a\":1,\"a\":2}", 400, "BadRequest")]
+    [InlineData("POST", "/api/v1/namespaces?fieldValidation=Strict", """{"metadata":{"name":"a","name":"b"}}""", 400, "BadRequest")]
     [InlineData("POST", Pods, """{"kind":"Service","apiVersion":"v1","metadata":{"name":"x"}}""", 400, "BadRequest")]
     [InlineData("POST", Pods, """{"metadata":{"name":"x","namespace":"other"}}""", 400, "BadRequest")]
     [InlineData("POST", Pods, """{"metadata":{"name":"x"},"spec":{}}""", 422, "Invalid")]

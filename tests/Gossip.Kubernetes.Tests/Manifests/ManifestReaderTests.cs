@@ -58,8 +58,6 @@ public class ManifestReaderTests
     }
 
     [Theory]
-    [InlineData("a: 1\nb: 2\na: 3\n", 3, 1, "appears twice")]
-    [InlineData("{\"a\": 1,\n \"a\": 2}", 2, 2, "appears twice")]
     [InlineData("a: [1, 2\nb: 3\n", 1, 0, "not YAML")]
     [InlineData("a:\n  - b\n c: d\n", 3, 0, "not YAML")]
     [InlineData("{\"a\": }", 1, 0, "not JSON")]
@@ -111,5 +109,13 @@ public class ManifestReaderTests
     {
         ManifestReader.Read("a", (json ? "{" : "k: ") + text);
         return true;
+    }
+
+    [Theory, InlineData("a: 1\nb: 2\na: 3\n", 3), InlineData("{\"a\": 1,\n \"a\": 3}", 2)]
+    public void Of_a_key_that_appears_twice_the_last_counts_with_a_warning(string text, int line)
+    {
+        var set = ManifestReader.Read("test", text);
+        Assert.Equal(3, Assert.Single(set.Manifests).Root["a"].AsInteger());
+        Assert.Equal([("a", line)], set.Warnings.Select(warning => (warning.Field, warning.At.Line)));
     }
 }
