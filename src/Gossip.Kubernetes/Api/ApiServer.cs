@@ -23,7 +23,7 @@ namespace Gossip.Kubernetes.Api;
 sealed class ApiServer : IAsyncDisposable
 {
     /// <summary>Connections at once, and how many of them requests that run leave to others.</summary>
-    public const int ConnectionsMax = 1024, Reserve = 128;
+    public const int ConnectionsMax = 2304, Reserve = 128;
 
     /// <summary>Of which so many may be consoles in pods.</summary>
     const int ConsolesMax = 128;

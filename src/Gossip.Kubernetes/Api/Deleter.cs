@@ -14,6 +14,20 @@ namespace Gossip.Kubernetes.Api;
 /// <summary>Performs DELETE: of one object with what goes before it, and of a collection.</summary>
 sealed class Deleter(ClusterAccess node)
 {
+    public static async Task<ApiAnswer?> AnswerAsync(ApiCall call)
+    {
+        var path = call.Path;
+        var (body, refused) = await Body.ReadAsync(call.Request);
+        if (refused is not null) return refused;
+        (var options, refused) = DeleteOptions.Read(body.Span, call.Query);
+        if (options is null) return refused;
+        var deleter = new Deleter(call.Cluster);
+        if (path.Name.Length > 0) return await deleter.DeleteAsync(path, options, call.Gone);
+        if (path.Kind.Namespaced && path.Namespace.Length == 0) return Statuses.NotAllowed("delete collections by namespace");
+        (var choice, refused) = Choice.Read(path, call.Query);
+        return refused ?? await deleter.DeleteManyAsync(path.Kind, choice!, options, call.Gone);
+    }
+
     public async Task<ApiAnswer> DeleteAsync(ResourcePath path, DeleteOptions options, CancellationToken ct)
     {
         var kind = path.Kind;
@@ -67,7 +81,7 @@ sealed class Deleter(ClusterAccess node)
         return null;
     }
 
-    public async Task<ApiAnswer> DeleteManyAsync(ServedKind kind, Choice choice, DeleteOptions options, CancellationToken ct)
+    async Task<ApiAnswer> DeleteManyAsync(ServedKind kind, Choice choice, DeleteOptions options, CancellationToken ct)
     {
         foreach (var shown in (await node.ReadAsync(ct)).Choose(kind, choice))
         {

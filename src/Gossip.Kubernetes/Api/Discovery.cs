@@ -5,7 +5,7 @@ using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Kubernetes.Api;
 
-/// <summary>What clients ask first: which version, which groups, which kinds. Never changes while a node runs.</summary>
+/// <summary>What clients ask first: which version, which groups, which kinds.</summary>
 static class Discovery
 {
     /// <summary>The Kubernetes whose API is spoken, and whose words they are.</summary>
@@ -14,29 +14,29 @@ static class Discovery
 
     static readonly string[] Verbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"];
 
-    /// <summary>Null for a path that is not of discovery.</summary>
-    public static ApiAnswer? Answer(ReadOnlySpan<string> parts, AnswerForm form, IReadOnlyList<ServedKind> all) => parts switch
-    {
-        ["version"] => new ApiAnswer(200, VersionInfo()),
-        ["api"] => form == AnswerForm.GroupDiscovery ? Aggregated(all, core: true) : new ApiAnswer(200, new JsonObject
+    public static ApiAnswer CoreVersions(AnswerForm form, IReadOnlyList<ServedKind> all) =>
+        form == AnswerForm.GroupDiscovery ? Aggregated(all, core: true) : new ApiAnswer(200, new JsonObject
         {
             ["kind"] = "APIVersions",
             ["versions"] = new JsonArray("v1"),
             ["serverAddressByClientCIDRs"] = new JsonArray(),
-        }),
-        ["apis"] => form == AnswerForm.GroupDiscovery ? Aggregated(all, core: false) : new ApiAnswer(200, new JsonObject
+        });
+
+    public static ApiAnswer Groups(AnswerForm form, IReadOnlyList<ServedKind> all) =>
+        form == AnswerForm.GroupDiscovery ? Aggregated(all, core: false) : new ApiAnswer(200, new JsonObject
         {
             ["kind"] = "APIGroupList",
             ["apiVersion"] = "v1",
-            ["groups"] = new JsonArray(
-                [.. GroupsOf(all).Where(one => one.Key.Length > 0).Select(one => (JsonNode)Group(one))]),
-        }),
-        ["api", var version] when Has("", version, all) => ResourceList("", version, all),
-        ["apis", var group] when GroupsOf(all).FirstOrDefault(one => one.Key == group) is { } found =>
-            new ApiAnswer(200, WithKind(Group(found))),
-        ["apis", var group, var version] when Has(group, version, all) => ResourceList(group, version, all),
-        _ => null,
-    };
+            ["groups"] = new JsonArray([.. GroupsOf(all).Where(one => one.Key.Length > 0).Select(one => (JsonNode)Group(one))]),
+        });
+
+    /// <summary>Null when it is not served.</summary>
+    public static ApiAnswer? GroupNamed(string group, IReadOnlyList<ServedKind> all) =>
+        GroupsOf(all).FirstOrDefault(one => one.Key == group) is { } found ? new ApiAnswer(200, WithKind(Group(found))) : null;
+
+    /// <summary>Null when that version of the group is not served.</summary>
+    public static ApiAnswer? Resources(string group, string version, IReadOnlyList<ServedKind> all) =>
+        Has(group, version, all) ? ResourceList(group, version, all) : null;
 
     /// <summary>Each with its versions; the first is the preferred one.</summary>
     static IEnumerable<IGrouping<string, string>> GroupsOf(IReadOnlyList<ServedKind> all) =>
@@ -46,7 +46,7 @@ static class Discovery
     static bool Has(string group, string version, IReadOnlyList<ServedKind> all) =>
         GroupsOf(all).Any(one => one.Key == group && one.Contains(version));
 
-    static JsonObject VersionInfo() => new()
+    public static JsonObject VersionInfo() => new()
     {
         ["major"] = "1",
         ["minor"] = Minor,

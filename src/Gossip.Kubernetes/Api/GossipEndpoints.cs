@@ -1,6 +1,8 @@
+using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Microsoft.AspNetCore.Http;
 
@@ -9,42 +11,33 @@ namespace Gossip.Kubernetes.Api;
 /// <summary>What Kubernetes has no word for: the paths under <c>/gossip/v1</c>.</summary>
 sealed class GossipEndpoints(ClusterAccess node)
 {
+    const string Root = "/gossip/v1/";
+
     /// <summary>A great plan is seconds of work: one at a time, so that the node has the machine's other cores.</summary>
     readonly SemaphoreSlim planning = new(1);
 
-    /// <summary>Null when the answer was a stream, and is over.</summary>
-    public async Task<ApiAnswer?> AnswerAsync(string[] parts, HttpContext context)
+    public void Map(Routes routes)
     {
-        var (request, gone) = (context.Request, context.RequestAborted);
-        switch (request.Method, parts)
-        {
-            case ("GET", ["members"]):
-                return new ApiAnswer(200, GossipDocuments.Members((await node.LookAsync(gone)).View));
-            case ("GET", ["network"]):
-                return new ApiAnswer(200, NetworkDocuments.Network((await node.LookAsync(gone)).View));
-            case ("GET", ["network", "check"]):
-                return new ApiAnswer(200, NetworkDocuments.Check(await node.Pods.CheckNetworkAsync(gone)));
-            case ("GET", ["names", var ns, var name]):
-                return NetworkDocuments.Find((await node.LookAsync(gone)).View, ns, name) is { } found
-                    ? new ApiAnswer(200, found)
-                    : Statuses.NotFound(ServiceKind.Instance, name);
-            case ("GET", ["why", var ns, var pod]):
-                return GossipDocuments.Explain(await node.LookAsync(gone), ns, pod) is { } why
-                    ? new ApiAnswer(200, why)
-                    : Statuses.NotFound(PodKind.Instance, pod);
-            case ("GET", ["nodes", var name, "pods"]):
-                return GossipDocuments.PodsOn((await node.LookAsync(gone)).View, name) is { } there
-                    ? new ApiAnswer(200, there)
-                    : Statuses.NotFound(NodeKind.Instance, name);
-            case ("GET", ["pods", var ns, var pod, "copy"]):
-                return await PodStreams.CopyAsync(context, node.Pods, ns, pod);
-            case ("GET" or "POST", ["voters"]):
-                return await VotersEndpoint.AnswerAsync(request, node, gone);
-            case ("POST", ["plan"]):
-                return await PlanAsync(request, gone);
-            default:
-                return Statuses.NotFoundPath(request.Path);
-        }
+        Show("members", (_, cluster) => new ApiAnswer(200, GossipDocuments.Members(cluster.View)));
+        Show("network", (_, cluster) => new ApiAnswer(200, NetworkDocuments.Network(cluster.View)));
+        Find("names/{namespace}/{name}", ServiceKind.Instance, (cluster, ns, name) => NetworkDocuments.Find(cluster.View, ns, name));
+        Find("why/{namespace}/{name}", PodKind.Instance, GossipDocuments.Explain);
+        Find("nodes/{name}/pods", NodeKind.Instance, (cluster, _, name) => GossipDocuments.PodsOn(cluster.View, name));
+        routes.Get(Root + "network/check", async context =>
+            new ApiAnswer(200, NetworkDocuments.Check(await node.Pods.CheckNetworkAsync(context.RequestAborted))));
+        routes.Get(Root + "pods/{namespace}/{name}/copy", context =>
+            PodStreams.CopyAsync(context, node.Pods, context.Routed("namespace"), context.Routed("name")));
+        routes.Map(Root + "voters", async context =>
+            await VotersEndpoint.AnswerAsync(context.Request, node, context.RequestAborted), "GET", "POST");
+        routes.Map(Root + "plan", async context => await PlanAsync(context.Request, context.RequestAborted), "POST");
+
+        void Show(string pattern, Func<HttpContext, ClusterIndex, ApiAnswer> answer) =>
+            routes.Get(Root + pattern, async context => answer(context, await node.LookAsync(context.RequestAborted)));
+
+        void Find(string pattern, ServedKind kind, Func<ClusterIndex, string, string, JsonObject?> find) =>
+            Show(pattern, (context, cluster) => find(cluster, context.Routed("namespace"), context.Routed("name")) is { } found
+                ? new ApiAnswer(200, found)
+                : Statuses.NotFound(kind, context.Routed("name")));
     }
 
     async Task<ApiAnswer> PlanAsync(HttpRequest request, CancellationToken gone)

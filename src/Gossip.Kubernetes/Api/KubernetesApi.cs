@@ -29,8 +29,10 @@ sealed class KubernetesApi
 
     /// <summary>Who sent the request that is being answered: a write knows it wherever it comes to pass.</summary>
     readonly AsyncLocal<Caller?> caller = new();
-    readonly Router router;
-    readonly WebSocketMiddleware routes;
+
+    /// <summary>Made for the first request: most nodes of a cluster never get one.</summary>
+    readonly Lazy<Func<HttpContext, Task<ApiAnswer?>>> route;
+    readonly WebSocketMiddleware sockets;
 
     /// <summary>An API over a node.</summary>
     /// <param name="ask">Puts a question to the node.</param>
@@ -61,8 +63,14 @@ sealed class KubernetesApi
         door = new Door(new RequestGuard(told), identities, authorizer, Connections, audit);
         Histories = cluster.Histories;
         Autoscaler = new Autoscaler(cluster);
-        router = new Router(cluster);
-        routes = new WebSocketMiddleware(RouteAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
+        route = new(() => Routes.Build(routes =>
+        {
+            new ServerEndpoints(cluster).Map(routes);
+            new ObjectEndpoints(cluster).Map(routes);
+            new GossipEndpoints(cluster).Map(routes);
+            PodMetrics.Map(routes, cluster);
+        }));
+        sockets = new WebSocketMiddleware(RouteAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
     }
 
     internal Histories Histories { get; }
@@ -77,8 +85,7 @@ sealed class KubernetesApi
     internal ServerCertificates? Certificates { get; }
 
     /// <summary>Answers one request; never throws for what a client can send.</summary>
-    public Task HandleAsync(HttpContext context) =>
-        routes.Invoke(context);
+    public Task HandleAsync(HttpContext context) => sockets.Invoke(context);
 
     async Task RouteAsync(HttpContext context)
     {
@@ -89,7 +96,7 @@ sealed class KubernetesApi
             if (answer is null)
             {
                 caller.Value = context.Features.Get<Caller>();
-                answer = await router.AnswerAsync(context);
+                answer = await route.Value(context);
             }
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)

@@ -15,6 +15,11 @@ static class StatusWrites
         Discovered = new DiscoveredSubresource(kind.Group, kind.Version, kind.Kind, ["get", "patch", "update"]),
     };
 
+    /// <summary>Of the other kinds: it can be read at the same path.</summary>
+    public static async Task<ApiAnswer?> AnswerComputedAsync(ApiCall call) => call.Request.Method == "GET"
+        ? await Reads.AnswerAsync(call)
+        : Statuses.NotAllowed($"the status of {call.Path.Kind.Plural} follows from what runs, and is not written");
+
     static async Task<ApiAnswer?> AnswerAsync(ApiCall call) => call.Request.Method switch
     {
         "PUT" => await Writer.AnswerAsync(call),

@@ -16,14 +16,14 @@ static class OpenApiDocuments
     /// <summary>The whole of version 2, by the list of kinds.</summary>
     static readonly ConditionalWeakTable<IReadOnlyList<ServedKind>, byte[]> All = [];
 
-    /// <summary>Null for a path that is not of OpenAPI.</summary>
-    public static ApiAnswer? Answer(ReadOnlySpan<string> parts, IReadOnlyList<ServedKind> all) => parts switch
-    {
-        ["openapi", "v2"] => new ApiAnswer(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) },
-        ["openapi", "v3"] => new ApiAnswer(200, Index(all)),
-        ["openapi", "v3", .. var root] when Find(string.Join('/', root), all) is { } document => new ApiAnswer(200, []) { Raw = document },
-        _ => null,
-    };
+    public static ApiAnswer Version2(IReadOnlyList<ServedKind> all) =>
+        new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) };
+
+    /// <summary>Null for a group and version that is not served.</summary>
+    /// <param name="root">Such as <c>apis/apps/v1</c>; empty for the list of all.</param>
+    public static ApiAnswer? Version3(string root, IReadOnlyList<ServedKind> all) => root.Length == 0
+        ? new ApiAnswer(200, Index(all))
+        : Find(root, all) is { } document ? new ApiAnswer(200, []) { Raw = document } : null;
 
     /// <summary>Clients keep a document under its hash, also beyond the life of this server.</summary>
     static JsonObject Index(IReadOnlyList<ServedKind> all)

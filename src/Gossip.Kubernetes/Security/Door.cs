@@ -15,7 +15,7 @@ namespace Gossip.Kubernetes.Security;
 sealed class Door(RequestGuard guard, Identities? identities, Authorizer authorizer, Connections connections, AuditLog? audit) : IDisposable
 {
     /// <summary>Of one caller at once: informers of a whole cluster, and half of what there is left to others.</summary>
-    const int Requests = 448;
+    const int Requests = 1088;
 
     const string HowToBeKnown = "say who you are: 'gossip kubeconfig --help' tells how to get a certificate";
 

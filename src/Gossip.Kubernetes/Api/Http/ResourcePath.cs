@@ -1,5 +1,6 @@
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
+using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Api.Http;
 
@@ -10,22 +11,11 @@ namespace Gossip.Kubernetes.Api.Http;
 sealed record ResourcePath(ServedKind Kind, string Namespace, string Name, string Subresource)
 {
     /// <summary>Null when it names nothing that is served.</summary>
-    public static ResourcePath? Parse(string[] parts, KindSet kinds)
+    public static ResourcePath? Of(HttpContext context, KindSet kinds)
     {
-        string group = "", version;
-        switch (parts)
-        {
-            case ["api", var core, .. var rest]: (version, parts) = (core, rest); break;
-            case ["apis", var named, var one, .. var rest]: (group, version, parts) = (named, one, rest); break;
-            default: return null;
-        }
-        var @namespace = "";
-        // /namespaces/NAME is a Namespace; /namespaces/NAME/PLURAL is what lies in it.
-        if (parts is ["namespaces", var inside, var first, .. var below]
-            && kinds.OfPlural(group, version, first) is { Namespaced: true })
-            (@namespace, parts) = (inside, [first, .. below]);
-        if (parts.Length == 0 || parts.Length > 3 || kinds.OfPlural(group, version, parts[0]) is not { } kind) return null;
-        if (parts.Length > 1 && kind.Namespaced && @namespace.Length == 0) return null;
-        return new ResourcePath(kind, @namespace, parts.Length > 1 ? parts[1] : "", parts.Length > 2 ? parts[2] : "");
+        if (kinds.OfPlural(context.Routed("group"), context.Routed("version"), context.Routed("plural")) is not { } kind) return null;
+        var (@namespace, name) = (context.Routed("namespace"), context.Routed("name"));
+        var isMisplaced = kind.Namespaced ? @namespace.Length == 0 && name.Length > 0 : @namespace.Length > 0;
+        return isMisplaced ? null : new ResourcePath(kind, @namespace, name, context.Routed("subresource"));
     }
 }

@@ -1,0 +1,40 @@
+namespace Gossip.Kubernetes.Api;
+
+/// <summary>
+/// The paths of objects. Group, version and resource are parameters of the routes, since users define kinds while the node runs.
+/// </summary>
+sealed class ObjectEndpoints(ClusterAccess cluster)
+{
+    public void Map(Routes routes)
+    {
+        foreach (var root in (string[])["/api/{version}", "/apis/{group}/{version}"])
+            foreach (var collection in (string[])[root + "/{plural}", root + "/namespaces/{namespace}/{plural}"])
+            {
+                routes.Get(collection + "/{name?}", By(Reads.AnswerAsync));
+                routes.Map(collection, By(async call => await Writer.AnswerAsync(call)), "POST");
+                routes.Map(collection + "/{name}", By(async call => await Writer.AnswerAsync(call)), "PUT");
+                routes.Map(collection + "/{name}", By(async call => await Patcher.PatchAsync(call)), "PATCH");
+                routes.Map(collection + "/{name?}", By(Deleter.AnswerAsync), "DELETE");
+                routes.Map(collection + "/{name}/{subresource}", By(SubresourceAsync));
+            }
+    }
+
+    Func<HttpContext, Task<ApiAnswer?>> By(Func<ApiCall, Task<ApiAnswer?>> answer) => async context =>
+    {
+        var path = ResourcePath.Of(context, KindSet.BuiltIn) ?? ResourcePath.Of(context, await cluster.KindsAsync(context.RequestAborted));
+        if (path is null) return Statuses.NotFoundPath(context.Request.Path);
+        return await answer(new ApiCall(context, path, cluster));
+    };
+
+    static async Task<ApiAnswer?> SubresourceAsync(ApiCall call)
+    {
+        var path = call.Path;
+        if (path.Kind.Subresources.FirstOrDefault(known => known.Name == path.Subresource) is not { } subresource)
+            return path.Subresource == ManifestMapper.Status && path.Kind.Model.GetProperty("Status") is not null
+                ? await StatusWrites.AnswerComputedAsync(call)
+                : Statuses.NotFoundPath($"{path.Kind.Plural}/{path.Subresource} comes with a later version");
+        if (!subresource.Methods.Contains(call.Request.Method))
+            return Statuses.NotAllowed($"{call.Request.Method} is not allowed on {path.Kind.Plural}/{path.Subresource}");
+        return await subresource.AnswerAsync(call);
+    }
+}

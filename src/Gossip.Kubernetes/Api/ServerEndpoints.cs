@@ -1,0 +1,42 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.OpenApi;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.Kubernetes.Api;
+
+/// <summary>The paths that tell of the server itself: whether it is well, what it serves, and by which schemas.</summary>
+sealed class ServerEndpoints(ClusterAccess cluster)
+{
+    static readonly ApiAnswer Ok = new(200, []) { ContentType = "text/plain", Raw = "ok"u8.ToArray() };
+
+    public void Map(Routes routes)
+    {
+        // A node is alive when this answers, and ready when its loop answers too.
+        routes.Get("/healthz/{*check}", _ => Task.FromResult<ApiAnswer?>(Ok));
+        routes.Get("/livez/{*check}", _ => Task.FromResult<ApiAnswer?>(Ok));
+        routes.Get("/readyz/{*check}", async context =>
+        {
+            await cluster.LookAsync(context.RequestAborted);
+            return Ok;
+        });
+        routes.Get("/", _ => Task.FromResult<ApiAnswer?>(new(200, new JsonObject
+        {
+            ["paths"] = new JsonArray("/api", "/apis", "/healthz", "/livez", "/openapi/v3", "/readyz", "/version"),
+        })));
+        routes.Get("/version", _ => Task.FromResult<ApiAnswer?>(new(200, Discovery.VersionInfo())));
+        Tell("/api", (context, kinds) => Discovery.CoreVersions(FormOf(context), kinds));
+        Tell("/apis", (context, kinds) => Discovery.Groups(FormOf(context), kinds));
+        Tell("/apis/{group}", (context, kinds) => Discovery.GroupNamed(context.Routed("group"), kinds));
+        foreach (var root in (string[])["/api/{version}", "/apis/{group}/{version}"])
+            Tell(root, (context, kinds) => Discovery.Resources(context.Routed("group"), context.Routed("version"), kinds));
+        Tell("/openapi/v2", (_, kinds) => OpenApiDocuments.Version2(kinds));
+        Tell("/openapi/v3/{*root}", (context, kinds) => OpenApiDocuments.Version3(context.Routed("root"), kinds));
+
+        void Tell(string pattern, Func<HttpContext, IReadOnlyList<ServedKind>, ApiAnswer?> answer) => routes.Get(pattern, async context =>
+            answer(context, (await cluster.KindsAsync(context.RequestAborted)).All) ?? Statuses.NotFoundPath(context.Request.Path));
+    }
+
+    static AnswerForm FormOf(HttpContext context) => Accepts.Negotiate(context.Request, AnswerForm.GroupDiscovery);
+}
