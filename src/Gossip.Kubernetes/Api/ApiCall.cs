@@ -1,4 +1,5 @@
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Kinds;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Api;
@@ -6,6 +7,9 @@ namespace Gossip.Kubernetes.Api;
 /// <summary>One request for objects of a kind, and the node that answers it.</summary>
 sealed record ApiCall(HttpContext Context, ResourcePath Path, ClusterAccess Cluster)
 {
+    /// <summary>The version that the client speaks, where that is a former one of the kind.</summary>
+    public FormerKind? Former { get; init; }
+
     public HttpRequest Request => Context.Request;
     public IQueryCollection Query => Context.Request.Query;
 

@@ -12,8 +12,6 @@ static class Discovery
     const string Minor = "32";
     public const string Version = "v1.32.0+gossip";
 
-    static readonly string[] Verbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"];
-
     public static ApiAnswer CoreVersions(AnswerForm form, IReadOnlyList<ServedKind> all) =>
         form == AnswerForm.GroupDiscovery ? Aggregated(all, core: true) : new ApiAnswer(200, new JsonObject
         {
@@ -40,7 +38,7 @@ static class Discovery
 
     /// <summary>Each with its versions; the first is the preferred one.</summary>
     static IEnumerable<IGrouping<string, string>> GroupsOf(IReadOnlyList<ServedKind> all) =>
-        all.Select(kind => (kind.Group, kind.Version)).Append((PodMetrics.Group, PodMetrics.Version)).Distinct()
+        all.Concat(FormerVersions.All).Select(kind => (kind.Group, kind.Version)).Append((PodMetrics.Group, PodMetrics.Version)).Distinct()
             .GroupBy(one => one.Group, one => one.Version);
 
     static bool Has(string group, string version, IReadOnlyList<ServedKind> all) =>
@@ -88,7 +86,7 @@ static class Discovery
             ["singularName"] = kind.Singular,
             ["namespaced"] = kind.Namespaced,
             ["kind"] = kind.Kind,
-            ["verbs"] = Texts(Verbs),
+            ["verbs"] = Texts(kind.Verbs),
             ["shortNames"] = ShortNamesOf(kind),
             ["categories"] = CategoriesOf(kind),
         }).Concat(KindsOf(group, version, all).SelectMany(SubresourceList))]),
@@ -145,7 +143,7 @@ static class Discovery
                     ["responseKind"] = new JsonObject { ["group"] = kind.Group, ["version"] = kind.Version, ["kind"] = kind.Kind },
                     ["scope"] = kind.Namespaced ? "Namespaced" : "Cluster",
                     ["singularResource"] = kind.Singular,
-                    ["verbs"] = Texts(Verbs),
+                    ["verbs"] = Texts(kind.Verbs),
                     ["shortNames"] = ShortNamesOf(kind),
                     ["categories"] = CategoriesOf(kind),
                     ["subresources"] = SubresourcesOf(kind),
@@ -156,7 +154,7 @@ static class Discovery
     { ContentType = Accepts.GroupDiscoveryType };
 
     static IEnumerable<ServedKind> KindsOf(string group, string version, IReadOnlyList<ServedKind> all) =>
-        all.Where(kind => kind.Group == group && kind.Version == version);
+        all.Concat(FormerVersions.All).Where(kind => kind.Group == group && kind.Version == version);
 
     /// <summary>What <c>kubectl get all</c> asks for.</summary>
     static JsonArray CategoriesOf(ServedKind kind) => kind.IsInAll ? Texts(["all"]) : [];

@@ -1,3 +1,10 @@
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.CustomKinds;
+using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Patching;
+using Microsoft.AspNetCore.Http;
+
 namespace Gossip.Kubernetes.Api;
 
 /// <summary>
@@ -23,7 +30,9 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
     {
         var path = ResourcePath.Of(context, KindSet.BuiltIn) ?? ResourcePath.Of(context, await cluster.KindsAsync(context.RequestAborted));
         if (path is null) return Statuses.NotFoundPath(context.Request.Path);
-        return await answer(new ApiCall(context, path, cluster));
+        if (path.Kind is not FormerKind former) return await answer(new ApiCall(context, path, cluster));
+        var call = new ApiCall(context, path with { Kind = former.Successor }, cluster) { Former = former };
+        return await answer(call) is { } given ? former.Show(given) : null;
     };
 
     static async Task<ApiAnswer?> SubresourceAsync(ApiCall call)

@@ -16,7 +16,7 @@ sealed class KindSet
     public IReadOnlyList<ServedKind> All { get; }
 
     public ServedKind? OfPlural(string group, string version, string plural) =>
-        All.FirstOrDefault(known => known.Group == group && known.Version == version && known.Plural == plural);
+        All.Concat(FormerVersions.All).FirstOrDefault(known => known.Group == group && known.Version == version && known.Plural == plural);
 
     public ServedKind? Find(string apiVersion, string kind) =>
         All.FirstOrDefault(known => known.Kind == kind && known.ApiVersion == apiVersion);

@@ -39,6 +39,37 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         return root;
     }
 
+    /// <summary>A backend was <c>{serviceName, servicePort}</c>, and a path needed no type.</summary>
+    public override void FromFormer(JsonObject root)
+    {
+        if (root["spec"] is JsonObject spec && spec.Remove("backend", out var fallback)) spec["defaultBackend"] = fallback;
+        foreach (var path in PathsOf(root)) path["pathType"] ??= "ImplementationSpecific";
+        foreach (var backend in BackendsOf(root))
+            if (backend.Remove("serviceName", out var name) && backend.Remove("servicePort", out var port))
+                backend["service"] = new JsonObject
+                {
+                    ["name"] = name, ["port"] = new JsonObject { [port.AsInteger() is null ? "name" : "number"] = port },
+                };
+    }
+
+    public override void ToFormer(JsonObject root)
+    {
+        foreach (var backend in BackendsOf(root))
+        {
+            if (!backend.Remove("service", out var service)) continue;
+            backend["serviceName"] = service.Below("name")?.DeepClone();
+            backend["servicePort"] = (service.Below("port", "number") ?? service.Below("port", "name"))?.DeepClone();
+        }
+        if (root["spec"] is JsonObject spec && spec.Remove("defaultBackend", out var fallback)) spec["backend"] = fallback;
+    }
+
+    static IEnumerable<JsonObject> PathsOf(JsonObject root) =>
+        (root.Below("spec", "rules") as JsonArray ?? []).SelectMany(rule => rule.Below("http", "paths") as JsonArray ?? [])
+            .OfType<JsonObject>();
+
+    static IEnumerable<JsonObject> BackendsOf(JsonObject root) =>
+        PathsOf(root).Select(path => path["backend"]).Append(root.Below("spec", "defaultBackend")).OfType<JsonObject>();
+
     static IEnumerable<NodeView> Entrances(ClusterView cluster) => cluster.Nodes.Where(node =>
         node.Member.State == MemberState.Alive && node.Member.Card.Labels[SiteTable.NodeLabel] is not null);
 }

@@ -60,6 +60,8 @@ abstract class ServedKind
     /// <summary>Whether <c>kubectl get all</c> asks for it.</summary>
     public virtual bool IsInAll => false;
 
+    public virtual IReadOnlyList<string> Verbs => ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"];
+
     public virtual IReadOnlyList<Subresource> Subresources => [];
 
     /// <summary>Where its <c>scale</c> is found; null when it has none.</summary>
@@ -90,6 +92,12 @@ abstract class ServedKind
 
     /// <summary>A copy of the document as it would be shown: in that spelling, with its defaults.</summary>
     public JsonObject AsShown(JsonObject root) => Defaults.FillIn((JsonObject)Normalize(root).DeepClone(), Model);
+
+    /// <summary>Rewrites what a document of one of the <see cref="FormerVersions"/> says in other words.</summary>
+    public virtual void FromFormer(JsonObject root) { }
+
+    /// <summary>The reverse.</summary>
+    public virtual void ToFormer(JsonObject root) { }
 
     /// <summary>What an update may not change, and would.</summary>
     /// <param name="wanted">As <see cref="AsShown"/> makes it.</param>

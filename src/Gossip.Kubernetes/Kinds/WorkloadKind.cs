@@ -52,6 +52,13 @@ abstract class WorkloadKind : ServedKind
             ? new PodPart(template, spec, "spec.template.")
             : null;
 
+    /// <summary>The selector could be left out.</summary>
+    public override void FromFormer(JsonObject root)
+    {
+        if (NeedsSelector && root.Below("spec", "template", "metadata", "labels") is { } labels)
+            root["spec"]!["selector"] ??= new JsonObject { ["matchLabels"] = labels.DeepClone() };
+    }
+
     public override long PodsOf(JsonObject root) => Wanted(root);
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Kubernetes.Manifests;
 
@@ -95,6 +96,7 @@ static class ManifestReader
         {
             if (!root["kind"].AsText().EndsWith("List", StringComparison.Ordinal) || root["items"] is not JsonArray items)
             {
+                FormerVersions.Upgrade(root);
                 manifests.Add(new Manifest(source, number, root, positions));
                 return;
             }
