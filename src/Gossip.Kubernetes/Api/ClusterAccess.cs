@@ -77,6 +77,23 @@ sealed class ClusterAccess
         return await LookAsync(CancellationToken.None);
     }
 
+    /// <summary>Waits until a view shows something; false when none did in time.</summary>
+    public async Task<bool> UntilAsync(Func<ClusterIndex, bool> holds, TimeSpan within, CancellationToken ct)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        patience.CancelAfter(within);
+        try
+        {
+            var cluster = await LookAsync(ct);
+            while (!holds(cluster)) cluster = await ChangedAsync(cluster.View.Version).WaitAsync(patience.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The same view comes again while nothing changed, and its look-ups with it.</summary>
     ClusterIndex IndexOf(ClusterView view)
     {

@@ -14,6 +14,9 @@ namespace Gossip.Kubernetes.Api;
 /// <param name="Orphans">What depends on the object is to stay.</param>
 sealed record DeleteOptions(TimeSpan? Grace, string Uid, string Version, bool DryRun, bool Orphans)
 {
+    /// <summary>What depends on the object is to be gone before it.</summary>
+    public bool IsForeground { get; init; }
+
     /// <summary>The options, or the answer that refuses them.</summary>
     public static (DeleteOptions? Options, ApiAnswer? Refused) Read(ReadOnlySpan<byte> body, IQueryCollection query)
     {
@@ -49,6 +52,6 @@ sealed record DeleteOptions(TimeSpan? Grace, string Uid, string Version, bool Dr
             root.Below("preconditions", "uid").AsText(),
             root.Below("preconditions", "resourceVersion").AsText(),
             isDry,
-            isOrphaning), null);
+            isOrphaning) { IsForeground = policy == "Foreground" }, null);
     }
 }

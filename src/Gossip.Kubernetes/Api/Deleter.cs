@@ -14,6 +14,9 @@ namespace Gossip.Kubernetes.Api;
 /// <summary>Performs DELETE: of one object with what goes before it, and of a collection.</summary>
 sealed class Deleter(ClusterAccess node)
 {
+    /// <summary>The usual grace of a pod, and some.</summary>
+    static readonly TimeSpan DependentsWithin = TimeSpan.FromSeconds(40);
+
     public static async Task<ApiAnswer?> AnswerAsync(ApiCall call)
     {
         var path = call.Path;
@@ -50,6 +53,7 @@ sealed class Deleter(ClusterAccess node)
                 $"pods derive from their {kind.Kind} and cannot be without it: delete it with them (--cascade=background), or keep it");
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
         if (options.Orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
+        if (options.IsForeground && !kind.HasDerived && await DeleteDependentsAsync(uid, cluster, ct) is { } late) return late;
         foreach (var first in kind.DeletedWith(path.Name, cluster))
             if (await node.AskAsync(new DeleteObject(first, options.Grace), ct) is Refused { Because: not RefusedBecause.NotFound } stays)
                 return Statuses.Unavailable($"{first} could not be deleted: {stays.Message}; try again");
@@ -62,6 +66,27 @@ sealed class Deleter(ClusterAccess node)
         return left.Below("metadata", "deletionTimestamp") is not null && left.Below("metadata", "uid").AsText() == uid
             ? new ApiAnswer(200, left!)
             : Statuses.Success(kind, path.Name, uid);
+    }
+
+    /// <summary>Deletes all that would be without an owner, and waits until it is gone; the answer says who stays.</summary>
+    async Task<ApiAnswer?> DeleteDependentsAsync(string uid, ClusterIndex cluster, CancellationToken ct)
+    {
+        var owned = cluster.View.Objects.Where(held => held[Fields.OwnerReferences] is not null)
+            .Select(held => (Held: held, Owners: Cells.Texts(JsonNode.Parse(held[Fields.OwnerReferences]!.Value.Span), "uid").ToArray()))
+            .SelectMany(one => one.Owners, (one, owner) => (one, owner)).ToLookup(pair => pair.owner, pair => pair.one);
+        var (going, dependents) = (new HashSet<string> { uid }, new List<ObjectView>());
+        for (var next = new Queue<string>([uid]); next.TryDequeue(out var owner);)
+            foreach (var (held, owners) in owned[owner])
+            {
+                if (!owners.All(going.Contains) || !going.Add(held.Uid.ToString())) continue;
+                dependents.Add(held);
+                next.Enqueue(held.Uid.ToString());
+            }
+        foreach (var held in dependents) await node.AskAsync(new DeleteObject(held.Name, null) { Only = held.Uid }, ct);
+        return await node.UntilAsync(now => (dependents = dependents.FindAll(held => now.Object(held.Uid) is not null)) is [],
+            DependentsWithin, ct)
+            ? null
+            : Statuses.Unavailable($"{dependents[0].Name} depends on it and is still being deleted: try again when that is gone");
     }
 
     /// <summary>Takes the object out of the owners that others name; the answer says who could not be written.</summary>

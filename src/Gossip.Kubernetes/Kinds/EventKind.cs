@@ -57,7 +57,7 @@ sealed class EventKind : ServedKind
             ["kind"] = seen.About.Kind,
             ["namespace"] = seen.About.Namespace,
             ["name"] = seen.About.Name,
-            ["uid"] = seen.AboutUid,
+            ["uid"] = UidNow(seen, cluster),
         };
         root["reason"] = seen.Reason;
         // As long as the pod waits it is told of the whole cluster as it is, as the pod's condition does; later, of the round that it was.
@@ -72,6 +72,14 @@ sealed class EventKind : ServedKind
         root["reportingComponent"] = "gossip";
         return root;
     }
+
+    /// <summary>
+    /// Each run of a pod has another uid, and <c>kubectl describe</c> asks by the present one. It shall find what ended the earlier runs.
+    /// </summary>
+    static string UidNow(EventView seen, ClusterIndex cluster) =>
+        cluster.Pod(seen.About) is { } pod && cluster.Object(pod.OwnerUid)?.CreatedAt.UnixMilliseconds <= seen.First.UnixMilliseconds
+            ? pod.Uid
+            : seen.AboutUid;
 
     static string Since(JsonObject shown, string field, DateTimeOffset now) =>
         Ages.Since(shown[field] ?? shown.Below("metadata", "creationTimestamp"), now);

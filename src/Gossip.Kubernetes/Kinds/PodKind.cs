@@ -34,6 +34,7 @@ sealed class PodKind : ServedKind
         Stream("attach", "PodAttachOptions", PodStreams.ConsoleAsync),
         Stream("portforward", "PodPortForwardOptions", PortForward.AnswerAsync),
         DebugContainers.Subresource,
+        Bindings.Subresource,
         new("eviction", ["POST"], Evictions.EvictAsync) { Discovered = new DiscoveredSubresource("policy", "v1", "Eviction", ["create"]) },
     ];
 

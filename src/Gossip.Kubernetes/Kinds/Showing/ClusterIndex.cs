@@ -19,6 +19,7 @@ sealed class ClusterIndex(ClusterView view)
     ILookup<Uid, PodView>? podsByOwner;
     Dictionary<Uid, ObjectView>? objects;
     Dictionary<string, PodView>? pending;
+    ILookup<ObjectName, PodView>? podsByName;
     readonly ConcurrentDictionary<string, ResourceUse> uses = new(StringComparer.Ordinal);
 
     public ClusterView View => view;
@@ -42,6 +43,9 @@ sealed class ClusterIndex(ClusterView view)
     public NodeView? Node(NodeId id) => (nodes ??= view.Nodes.ToDictionary(node => node.Member.Id)).GetValueOrDefault(id);
 
     public ObjectView? Object(Uid uid) => (objects ??= view.Objects.ToDictionary(held => held.Uid)).GetValueOrDefault(uid);
+
+    public PodView? Pod(ObjectName name) =>
+        (podsByName ??= view.Pods.ToLookup(pod => PodKind.Instance.Name(pod.Namespace, pod.Name)))[name].LastOrDefault();
 
     public IEnumerable<PodView> PodsOf(Uid owner) => (podsByOwner ??= view.Pods.ToLookup(pod => pod.OwnerUid))[owner];
 
