@@ -12,6 +12,9 @@ namespace Gossip.Core.View;
 /// </summary>
 sealed class ObjectViews(Catalog catalog)
 {
+    public static readonly Comparer<ObjectName> ByName = Comparer<ObjectName>.Create(static (one, other) =>
+        string.CompareOrdinal(one.Namespace, other.Namespace) is not 0 and var byNamespace ? byNamespace : one.CompareTo(other));
+
     static readonly Comparer<ObjectView> Order = Comparer<ObjectView>.Create(Compare);
 
     readonly List<ObjectView> sorted = [];
@@ -99,9 +102,7 @@ sealed class ObjectViews(Catalog catalog)
 
     static int Compare(ObjectView one, ObjectView other)
     {
-        var byNamespace = string.CompareOrdinal(one.Name.Namespace, other.Name.Namespace);
-        if (byNamespace != 0) return byNamespace;
-        var byName = one.Name.CompareTo(other.Name);
+        var byName = ByName.Compare(one.Name, other.Name);
         return byName != 0 ? byName : one.Uid.CompareTo(other.Uid);
     }
 }

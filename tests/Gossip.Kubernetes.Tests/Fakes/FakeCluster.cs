@@ -17,7 +17,7 @@ sealed class FakeCluster
 {
     public static readonly WallTime Start = new(1_790_000_000_000);
     readonly Lock gate = new();
-    readonly SortedDictionary<ObjectName, ObjectView> objects = [];
+    readonly SortedDictionary<ObjectName, ObjectView> objects = new(ObjectViews.ByName);
     readonly Dictionary<(Uid, int), uint> epochs = [];
     readonly List<NodeView> nodes = [];
     readonly List<EventView> events = [];

@@ -71,7 +71,20 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Those that count; of two objects of one name only the one that does.</summary>
     public IEnumerable<ObjectView> ObjectsOf(string kind) => view.Objects.Where(held => held.Name.Kind == kind && !held.NameConflict);
 
-    public ObjectView? Find(ObjectName name) => view.Objects.FirstOrDefault(held => held.Name == name && !held.NameConflict);
+    /// <summary>By binary search: a view's objects are in <see cref="ObjectViews.ByName"/> order.</summary>
+    public ObjectView? Find(ObjectName name)
+    {
+        var (low, high) = (0, view.Objects.Length);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (ObjectViews.ByName.Compare(view.Objects[middle].Name, name) < 0) low = middle + 1;
+            else high = middle;
+        }
+        for (; low < view.Objects.Length && view.Objects[low].Name == name; low++)
+            if (!view.Objects[low].NameConflict) return view.Objects[low];
+        return null;
+    }
 
     /// <summary>The owner's template that the pod was made of, as it was sent; null when the owner does not keep it.</summary>
     public JsonObject? TemplateOf(PodView pod) =>
