@@ -220,7 +220,7 @@ sealed class NodeMachine
             case NodeInputKind.Asked when disk.Objection(input.Question!) is { } objection:
                 turn.Reply(input.Request, new Refused(RefusedBecause.Unavailable, objection));
                 break;
-            case NodeInputKind.Asked when StrongWrites.IsFor(input.Question!):
+            case NodeInputKind.Asked when StrongWrites.IsFor(input.Question!, slots.Objects):
                 strong.OnQuestion(input.Request, input.Question!, turn);
                 break;
             case NodeInputKind.Asked:

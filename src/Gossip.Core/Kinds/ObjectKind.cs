@@ -73,6 +73,9 @@ class ObjectKind
     /// </summary>
     public virtual bool IsStrong => false;
 
+    /// <summary>An object of it may ask for a register. Kinds that pods and addresses derive from must work in every partition.</summary>
+    public bool MayBeStrong => Role is KindRole.Kept or KindRole.Configuration;
+
     /// <summary>What is wrong with an object of this kind; null when nothing is.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it, or it is null.</param>
     public virtual TemplateProblem? Validate(ObjectName name, Func<string, ReadOnlyMemory<byte>> json) => null;

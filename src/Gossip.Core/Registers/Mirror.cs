@@ -20,7 +20,7 @@ sealed class Mirror(Catalog objects, IRowWriter writer)
         if (!state.IsEmpty && strong is null) return; // of a later build
         var row = made.TryGetValue(name, out var own) && own.Of == strong?.Uid ? own.Row : Uid.None;
         var shown = row == Uid.None ? 0 : own.Version;
-        foreach (var held in objects.Every(name))
+        foreach (var held in objects.Every(name).Where(held => held.Birth.IsCopy))
         {
             if (held.Count > state.Version) return; // somebody knows better
             if (row == Uid.None && strong is not null && held.Strong?.Uid == strong.Uid) (row, shown) = (held.Uid, held.Count);
@@ -28,9 +28,8 @@ sealed class Mirror(Catalog objects, IRowWriter writer)
         }
         if (own.Row != Uid.None && own.Row != row) Remove(own.Row, turn);
         if (strong is null || shown >= state.Version) return;
-        if (row == Uid.None)
-            row = writer.Create(
-                RowKind.Object, [(Fields.Birth, new ObjectBirth(name, strong.ApiVersion) { Parent = strong.Parent }.ToBytes())], turn);
+        var birth = new ObjectBirth(name, strong.ApiVersion) { Parent = strong.Parent, IsCopy = true };
+        if (row == Uid.None) row = writer.Create(RowKind.Object, [(Fields.Birth, birth.ToBytes())], turn);
         var version = state.Version;
         made[name] = (row, strong.Uid, version);
         writer.Raise(row, Fields.Strong, state.Version, state.Value, turn, (written, _) =>

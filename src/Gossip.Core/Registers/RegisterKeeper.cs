@@ -54,13 +54,13 @@ sealed class RegisterKeeper(RegisterBook book, SlotTable slots, VoterBook voters
     }
 
     IEnumerable<ObjectName> Names() =>
-        book.All.Keys.Concat(slots.Objects.All.Where(held => StrongWrites.IsStrong(held.Name)).Select(held => held.Name)).Distinct();
+        book.All.Keys.Concat(slots.Objects.All.Where(held => held.Birth.IsCopy).Select(held => held.Name)).Distinct();
 
     /// <summary>The rows for a name are not what this node's register has.</summary>
     bool Differs(ObjectName name)
     {
         var state = book.Find(name).State;
-        var copies = slots.Objects.Every(name).ToArray();
+        var copies = slots.Objects.Every(name).Where(held => held.Birth.IsCopy).ToArray();
         return state.IsEmpty ? copies.Length > 0 : copies is not [var only] || only.Count != state.Version;
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -12,9 +13,34 @@ namespace Gossip.Core.Registers;
 /// <summary>What requests make of a register: pure functions of what it holds, which the voters' majority has then to take.</summary>
 static class StrongWrites
 {
-    public static bool IsFor(Request request) => (request is CreateObject or ReplaceObject or DeleteObject) && IsStrong(NameOf(request));
+    /// <summary>By which an object asks for a register when it is created.</summary>
+    public const string Annotation = "gossip.dev/consistency";
 
-    public static bool IsStrong(ObjectName name) => ObjectKinds.Of(name).IsStrong;
+    /// <summary>The voters decide a write of a strong kind, of an object that was born strong, and of a new one that asks for it.</summary>
+    public static bool IsFor(Request request, Catalog objects)
+    {
+        if (request is not (CreateObject or ReplaceObject or DeleteObject)) return false;
+        if (ObjectKinds.Of(NameOf(request)).IsStrong) return true;
+        var held = objects.Find(NameOf(request));
+        return request is CreateObject create ? held is not { Birth.IsCopy: false } && Asks(create.Fields) : held is { Birth.IsCopy: true };
+    }
+
+    /// <summary>Whether an object has the <see cref="Annotation"/> with the value <c>strong</c>.</summary>
+    public static bool Asks(ImmutableArray<ObjectField> fields)
+    {
+        var annotations = ObjectRules.Json(fields, "metadata.annotations");
+        if (annotations.Span.IndexOf("\"strong\""u8) < 0) return false;
+        try
+        {
+            using var read = JsonDocument.Parse(annotations);
+            return read.RootElement.ValueKind == JsonValueKind.Object && read.RootElement.TryGetProperty(Annotation, out var value)
+                && value.ValueKind == JsonValueKind.String && value.ValueEquals("strong");
+        }
+        catch (Exception broken) when (JsonTexts.IsBroken(broken))
+        {
+            return false;
+        }
+    }
 
     public static ObjectName NameOf(Request request) => request switch
     {
@@ -35,16 +61,19 @@ static class StrongWrites
             ReplaceObject replace => (replace.Name, replace.Fields),
             _ => (NameOf(request), []),
         };
-        if (!IsStrong(name)) return new Refused(RefusedBecause.Invalid, $"{name} is in no register: look for it in the view");
+        if (!ObjectKinds.Of(name).MayBeStrong)
+            return new Refused(
+                RefusedBecause.Invalid, $"metadata.annotations: a {name.Kind} works in every partition, so it cannot be strong: "
+                + $"take {Annotation} out", "metadata.annotations");
         if (fields.IsEmpty) return null;
         if (ObjectRules.Check(name, fields) is { } refused) return refused;
         if (ObjectRules.Json(fields, Fields.Finalizers) is { IsEmpty: false } finalizers && !finalizers.Span.SequenceEqual("[]"u8))
             return new Refused(
-                RefusedBecause.Invalid, $"{Fields.Finalizers}: a {name.Kind} cannot have any: it is gone once it is deleted",
+                RefusedBecause.Invalid, $"{Fields.Finalizers}: a strong {name.Kind} cannot have any: it is gone once it is deleted",
                 Fields.Finalizers);
         var bytes = fields.Sum(field => field.Weight);
         return bytes > RegisterState.ValueMost - Limit
-            ? new Refused(RefusedBecause.TooLarge, $"{name} takes {bytes} bytes, a {name.Kind} at most {RegisterState.ValueMost - Limit}")
+            ? new Refused(RefusedBecause.TooLarge, $"{name} takes {bytes} bytes, a strong one at most {RegisterState.ValueMost - Limit}")
             : null;
     }
 

@@ -64,9 +64,19 @@ sealed class CatalogObject
     internal void Take(Row row)
     {
         Row = row;
-        if (!ObjectKinds.Of(Name).IsStrong || row[Fields.Strong] is not { } copy || copy.Generation == Count) return;
+        if (!Birth.IsCopy || row[Fields.Strong] is not { } copy || copy.Generation == Count) return;
         (Strong, Count) = (StrongObject.Read(copy.Value), copy.Generation);
     }
 
     public ReadOnlyMemory<byte> Json(string path) => Strong?.Json(path) ?? Row[path]?.Value ?? default;
+
+    /// <summary>Every field that has a value.</summary>
+    public IEnumerable<ObjectField> Values()
+    {
+        if (Strong is not null) return Strong.Fields;
+        List<ObjectField> fields = [];
+        foreach (var cell in Row)
+            if (!cell.IsNull) fields.Add(new ObjectField(cell.Field, cell.Value));
+        return fields;
+    }
 }

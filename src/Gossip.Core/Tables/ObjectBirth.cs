@@ -7,29 +7,33 @@ namespace Gossip.Core.Tables;
 
 /// <summary>
 /// The birth cell of an object row: what it is, for ever. MessagePack [kind, namespace, name, apiVersion], and where its namespace has a
-/// row, the writer and seq of that row's uid.
+/// row, the writer and seq of that row's uid; then true, where it is a register's copy.
 /// </summary>
 readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
 {
-    const int Fields = 4, FieldsWithParent = 6;
+    const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7;
 
     /// <summary>The very namespace that it was made in: it goes with that one, and is no part of a later one of the same name.</summary>
     public Uid Parent { get; init; }
+
+    /// <summary>The row only shows what a register of the voters holds.</summary>
+    public bool IsCopy { get; init; }
 
     public byte[] ToBytes()
     {
         var buffer = new ArrayBufferWriter<byte>(64);
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(Parent == Uid.None ? Fields : FieldsWithParent);
+        writer.WriteArrayHeader(IsCopy ? FieldsOfCopy : Parent == Uid.None ? Fields : FieldsWithParent);
         writer.Write(Name.Kind);
         writer.Write(Name.Namespace);
         writer.Write(Name.Name);
         writer.Write(ApiVersion);
-        if (Parent != Uid.None)
+        if (IsCopy || Parent != Uid.None)
         {
             writer.Write(Parent.Birth.Writer.Value);
             writer.Write(Parent.Birth.Seq);
         }
+        if (IsCopy) writer.Write(true);
         writer.Flush();
         return buffer.WrittenSpan.ToArray();
     }
@@ -41,7 +45,11 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
         var fields = Codec.ReadArray(ref reader, Fields, "object");
         var name = new ObjectName(Text(ref reader, "object.kind"), Text(ref reader, "object.namespace"), Text(ref reader, "object.name"));
         var birth = new ObjectBirth(name, Text(ref reader, "object.apiVersion"));
-        return fields < FieldsWithParent ? birth : birth with { Parent = new Uid(reader.ReadUInt64(), reader.ReadUInt64()) };
+        return fields < FieldsWithParent ? birth : birth with
+        {
+            Parent = new Uid(reader.ReadUInt64(), reader.ReadUInt64()),
+            IsCopy = fields >= FieldsOfCopy && reader.NextCode == MessagePackCode.True,
+        };
     }
 
     static string Text(ref MessagePackReader reader, string field) => Codec.ReadText(ref reader, Limits.Name, field);

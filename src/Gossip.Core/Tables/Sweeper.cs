@@ -1,4 +1,3 @@
-using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -30,7 +29,7 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
         foreach (var row in found) writer.Remove(row, turn, (removed, _) => asked.Remove(removed));
         abandoned.Clear();
         foreach (var held in slots.Abandoned)
-            if (!ObjectKinds.Of(held.Name).IsStrong && IsOurs(held.Uid) && asked.Add(held.Uid)) abandoned.Add(held);
+            if (!held.Birth.IsCopy && IsOurs(held.Uid) && asked.Add(held.Uid)) abandoned.Add(held);
         foreach (var held in abandoned) ObjectEnd.Begin(held, grace: null, writer, turn, (ended, _) => asked.Remove(ended));
     }
 

@@ -69,7 +69,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// The row of a strong object comes a moment before what it shows. Two nodes may each have made one, of one register: one is shown.
     /// </summary>
     internal static bool IsShown(CatalogObject held) =>
-        held.Strong is null ? !ObjectKinds.Of(held.Name).IsStrong : held is { NameConflict: false, IsDeleting: false };
+        held.Strong is null ? !held.Birth.IsCopy : held is { NameConflict: false, IsDeleting: false };
 
     /// <summary>What a register has.</summary>
     /// <param name="version">To a reader who compares it with others of one source.</param>

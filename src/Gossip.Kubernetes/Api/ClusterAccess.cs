@@ -105,16 +105,17 @@ sealed class ClusterAccess
     public Reader Read(ClusterIndex cluster) => new(Histories, cluster, Clock.GetUtcNow());
 
     /// <summary>Null when it is not there.</summary>
-    /// <exception cref="NodeAway">The node does not answer, or of a strong kind too few voters do.</exception>
+    /// <exception cref="NodeAway">The node does not answer, or of a strong object too few voters do.</exception>
     /// <param name="version">That the caller read, and makes a condition; empty for none.</param>
     public async Task<Found?> FindAsync(ServedKind kind, string @namespace, string name, CancellationToken ct, string version = "")
     {
         var cluster = await LookAsync(ct);
         var listed = Read(cluster).Look(kind, @namespace, name);
         var called = kind.Name(@namespace, name);
-        if (!kind.IsStrong) return listed is null ? null : new Found(cluster, listed, cluster.Find(called));
+        var copy = cluster.Find(called);
+        if (!kind.IsStrong && copy is not { Count: > 0 }) return listed is null ? null : new Found(cluster, listed, copy);
         // A version is of one value: this node's copy of the very version is as good as the register, which then compares versions.
-        if (version.Length > 0 && cluster.Find(called) is { } copy && ShownObject.Text(copy.Count) == version)
+        if (version.Length > 0 && copy is not null && ShownObject.Text(copy.Count) == version)
             return Strong(cluster, kind, copy with { Version = copy.Count }, listed);
         switch (await ask(new ReadObject(called), ct))
         {
@@ -132,7 +133,7 @@ sealed class ClusterAccess
     /// <param name="listed">As this node's lists have it, perhaps at another version.</param>
     static Found Strong(ClusterIndex cluster, ServedKind kind, ObjectView held, Shown? listed)
     {
-        var shown = Shown.Of(kind, new Entry(held.Name, () => ShownObject.Of(held)), null, ShownObject.Text(held.Version));
+        var shown = Shown.Of(kind, kind.EntryOf(held, cluster), null, ShownObject.Text(held.Version));
         return new Found(cluster, shown, held, cluster.Find(held.Name)?.Count == held.Count ? listed?.Version ?? "" : "");
     }
 

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -60,7 +61,8 @@ sealed class Deleter(ClusterAccess node)
         var seen = options.Uid.Length > 0 || options.Version.Length > 0 ? found.Held?.Version ?? 0 : 0;
         if (await node.AskAsync(new DeleteObject(name, options.Grace) { IfVersion = seen }, ct) is Refused refused)
             return Statuses.From(refused, kind, path.Name);
-        if (kind.IsStrong) return Statuses.Success(kind, path.Name, uid);
+        if (kind.IsMadeOnce(shown)) await NameClaims.ReleaseAsync(node, name, ct);
+        if (kind.IsStrong || found.Held is { Count: > 0 }) return Statuses.Success(kind, path.Name, uid);
         // What ends gracefully is still there: the client gets it with its deletion time, and waits until it is gone.
         var left = (await node.ReadAsync(ct)).Find(kind, path.Namespace, path.Name);
         return left.Below("metadata", "deletionTimestamp") is not null && left.Below("metadata", "uid").AsText() == uid

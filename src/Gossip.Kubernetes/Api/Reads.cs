@@ -20,7 +20,7 @@ static class Reads
         var history = call.Cluster.Histories.Of(path.Kind);
         if (QueryValues.IsTrue(query["watch"]))
         {
-            (var asked, refused) = WatchOptions.Read(query, history.Life, path.Kind.IsStrong);
+            (var asked, refused) = WatchOptions.Read(query, history.Life, path.Kind.IsStrong || await HasStrongAsync(call));
             return asked is null ? refused : await new Watch(call, history, choice, form, asked).AnswerAsync();
         }
         (var options, refused) = ReadOptions.Read(query, history.Life);
@@ -58,4 +58,7 @@ static class Reads
             Kept = form.Form == AnswerForm.Json ? chosen.ConvertAll(shown => shown.Json) : null,
         };
     }
+
+    static async Task<bool> HasStrongAsync(ApiCall call) =>
+        (await call.Cluster.LookAsync(call.Gone)).ObjectsOf(call.Path.Kind.TableKind).Any(held => held.Count > 0);
 }

@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
+using Gossip.Core.Registers;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
-using Gossip.Kubernetes.Bounds;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Applying;
+using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -16,7 +18,8 @@ namespace Gossip.Kubernetes.Api;
 /// <summary>Performs POST and PUT: checks first, writes, and shows what then is.</summary>
 sealed class Writer(ClusterAccess node)
 {
-    const string Consistency = "gossip.dev/consistency";
+    /// <summary>A register's copy takes one write to the log.</summary>
+    static readonly TimeSpan CopyWithin = TimeSpan.FromSeconds(2);
 
     public static async Task<ApiAnswer> AnswerAsync(ApiCall call)
     {
@@ -36,15 +39,11 @@ sealed class Writer(ClusterAccess node)
         var (kind, name) = (submission.Kind, submission.Name);
         var cluster = await node.LookAsync(ct);
         if (!cluster.HasNamespace(name.Namespace)) return Statuses.NotFound(NamespaceKind.Instance, name.Namespace);
-        var present = kind.IsStrong ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know better
+        var isStrong = kind.IsStrong || StrongWrites.Asks(submission.Manifest.Fields);
+        var present = isStrong && !submission.DryRun ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know
         if (present is not null && !(kind.TakesSettings && cluster.Find(name) is null)) return Statuses.AlreadyExists(kind, name.Name);
         if (kind.CaveatIn(cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
-        if (!kind.IsStrong && submission.Root.Below("metadata", "annotations", Consistency).AsText() == "strong")
-            submission = submission with
-            {
-                Warnings = [.. submission.Warnings, $"{Consistency}: only Leases are strong: this {kind.Kind} is merged"],
-            };
         var isCompleted = NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
         (submission, var refused) = Bound(submission, submission.Root, null, cluster);
         if (refused is not null) return refused;
@@ -56,7 +55,16 @@ sealed class Writer(ClusterAccess node)
         if (submission.DryRun) return submission.Answer(201, WouldBe(submission, fields));
         var parent = cluster.Find(NamespaceKind.Instance.Name("", name.Namespace))?.Uid ?? default;
         var request = new CreateObject(name, kind.ApiVersion, fields) { Template = template, Parent = parent };
-        return await ShowAsync(await node.AskAsync(request, ct), 201, submission, ct);
+        if (kind.IsMadeOnce(submission.Root) && await NameClaims.TakeAsync(node, name, ct) is { } unclaimed)
+        {
+            if (unclaimed.Because != RefusedBecause.Unavailable) return Statuses.AlreadyExists(kind, name.Name);
+            submission = submission with { Warnings = [.. submission.Warnings, NameClaims.Unclaimed] };
+        }
+        var reply = await node.AskAsync(request, ct);
+        // By its copy this node knows that the name is a register's, and where the client's next request belongs.
+        if (!kind.IsStrong && isStrong && reply is ObjectStored or Refused { Because: RefusedBecause.AlreadyExists })
+            await node.UntilAsync(now => now.Find(name) is not null, CopyWithin, ct);
+        return await ShowAsync(reply, 201, submission, ct);
     }
 
     /// <param name="madeOf">
@@ -80,6 +88,10 @@ sealed class Writer(ClusterAccess node)
             return Statuses.Invalid(
                 kind, name.Name,
                 [.. changes.Select(change => new ManifestFault("", 1, default, "", change.Field, change.Reason, change.Message))]);
+        if (!kind.IsStrong && !submission.OfStatus && held is not null
+            && StrongWrites.Asks(held.Fields) != StrongWrites.Asks(submission.Manifest.Fields))
+            return Statuses.InvalidOptions(kind.Kind, "metadata.annotations",
+                $"{StrongWrites.Annotation} cannot be changed: delete the object and create it anew");
         (submission, var refused) = Bound(submission, wanted, present, cluster);
         if (refused is not null) return refused;
         submission = submission with { Warnings = [.. submission.Warnings, .. kind.ChangeWarnings(present, wanted)] };
@@ -147,7 +159,8 @@ sealed class Writer(ClusterAccess node)
     {
         var (kind, name) = (submission.Kind, submission.Name);
         if (reply is Refused refused) return Statuses.From(refused, kind, name.Name);
-        if (kind.IsStrong && reply is ObjectStored { Object: var decided }) return submission.Answer(code, ShownObject.Of(decided));
+        if (reply is ObjectStored { Object: var decided } && (kind.IsStrong || decided.Count > 0))
+            return submission.Answer(code, kind.AsShown(ShownObject.Of(decided)));
         var shown = (await node.ReadAsync(ct)).Find(kind, name.Namespace, name.Name);
         // Somebody may have deleted it in between; it was stored all the same.
         shown ??= reply is ObjectStored stored ? ManifestMapper.ToJson(stored.Object) : submission.Root;

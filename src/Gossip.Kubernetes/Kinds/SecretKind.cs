@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -32,6 +31,9 @@ sealed class SecretKind : ServedKind
     ];
 
     public static string TypeOf(JsonObject secret) => secret["type"].AsText() is { Length: > 0 } type ? type : "Opaque";
+
+    /// <summary>Helm begins each revision of a release by creating its record.</summary>
+    public override bool IsMadeOnce(JsonObject root) => TypeOf(root) == "helm.sh/release.v1";
 
     /// <summary>What was written as text is data like the rest, in one spelling of base64.</summary>
     public override JsonObject Normalize(JsonObject root)

@@ -150,6 +150,9 @@ abstract class ServedKind
 
     // How it is written.
 
+    /// <summary>Its client takes the creation for a lock: of two at two nodes one must fail. See <see cref="NameClaims"/>.</summary>
+    public virtual bool IsMadeOnce(JsonObject root) => false;
+
     /// <summary>What is shown without an object of its own may be given one: the operator's side of it.</summary>
     public virtual bool TakesSettings => false;
 

@@ -89,21 +89,12 @@ public sealed class LeaseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_wants_another_kind_to_be_strong_is_told_that_it_is_not()
-    {
-        const string Map = """{"metadata":{"name":"a","annotations":{"gossip.dev/consistency":"strong"}}}""";
-        using var answer = await client.PostAsync(
-            "/api/v1/namespaces/default/configmaps", new StringContent(Map, Encoding.UTF8, "application/json"));
-        Assert.Contains("only Leases are strong", Assert.Single(answer.Headers.GetValues("Warning")), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task What_a_register_cannot_do_is_refused()
     {
         var (code, refused) = await SendAsync(
             HttpMethod.Post, Leases, """{"metadata":{"name":"leader","finalizers":["a.b/c"]},"spec":{}}""");
         Assert.Equal(HttpStatusCode.UnprocessableEntity, code);
-        Assert.Contains("metadata.finalizers: a Lease cannot have any", (string?)refused["message"], StringComparison.Ordinal);
+        Assert.Contains("metadata.finalizers: a strong Lease cannot have any", (string?)refused["message"], StringComparison.Ordinal);
         var long31 = new string('x', 31 << 10);
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await SendAsync(HttpMethod.Post, Leases, Held(long31))).Code);
     }

@@ -125,7 +125,7 @@ static class Statuses
         RefusedBecause.TooLarge => TooLarge(refused.Message),
         RefusedBecause.Invalid =>
             Invalid(kind, name, [new ManifestFault("", 1, default, "", refused.Field, FaultReason.Invalid, WithoutField(refused))]),
-        _ => Unavailable(refused.Message) with { RetryAfter = kind.IsStrong ? SoonAgain : 0 },
+        _ => Unavailable(refused.Message) with { RetryAfter = SoonAgain },
     };
 
     static string WithoutField(Refused refused) =>
