@@ -21,7 +21,7 @@ static class ApiBench
     {
         var watchers = new Option<int>("--watchers")
         {
-            Description = "At once; a node takes 896 requests", DefaultValueFactory = _ => 800,
+            Description = "At once; a node takes 2,176 requests", DefaultValueFactory = _ => 1000,
         };
         var objects = new Option<int>("--objects")
         {

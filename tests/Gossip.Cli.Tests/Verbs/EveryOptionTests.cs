@@ -189,10 +189,18 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             "{folder}" => folder.FullName,
             "{data}" => DataFolder(),
             "{new}" => NewFile(),
+            "{backup}" => Backup(),
             "{second}" => second.Url,
             "{taken}" => ((IPEndPoint)taken.LocalEndpoint).Port.ToString(System.Globalization.CultureInfo.InvariantCulture),
             _ => word,
         };
+    }
+
+    string Backup()
+    {
+        var path = Path.Combine(folder.FullName, "backup.json");
+        File.WriteAllText(path, """{"items": [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}]}""");
+        return path;
     }
 
     string NewFile()

@@ -15,6 +15,9 @@ sealed class Kubectl(Uri server, string program = "kubectl") : IDisposable
 
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-kubectl-");
 
+    /// <summary>Whom the next call asks.</summary>
+    public Uri Server { get; set; } = server;
+
     /// <summary>Where it works, and a place for its files.</summary>
     public string Folder => folder.FullName;
 
@@ -41,7 +44,7 @@ sealed class Kubectl(Uri server, string program = "kubectl") : IDisposable
     /// <summary>Starts it, for what does not end by itself. Whoever does ends it.</summary>
     public Process Start(string arguments, (string Name, string Value) environment = default)
     {
-        var start = new ProcessStartInfo(program, $"--server {server} --cache-dir {Folder}/cache {arguments}")
+        var start = new ProcessStartInfo(program, $"--server {Server} --cache-dir {Folder}/cache {arguments}")
         {
             WorkingDirectory = Folder,
             RedirectStandardInput = true,

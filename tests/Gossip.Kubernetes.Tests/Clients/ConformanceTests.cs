@@ -11,7 +11,7 @@ namespace Gossip.Kubernetes.Tests.Clients;
 /// </summary>
 public class ConformanceTests
 {
-    static readonly string[] Versions = ["1.20", "1.32", "1.35"];
+    static readonly string[] Versions = ["1.20", "1.27", "1.32", "1.35"];
 
     [Fact]
     public async Task The_table_says_what_each_kubectl_does()
@@ -22,8 +22,8 @@ public class ConformanceTests
         var table = new StringBuilder("""
             # What kubectl does here
 
-            Made by the test `ConformanceTests`, which runs each line with each version of the real program. Y: as in Kubernetes; N: not;
-            -: this kubectl has no such verb.
+            Made by the test `ConformanceTests`, which runs each line with each version of the real program against three real nodes,
+            each line at the next node. Y: as in Kubernetes; N: not; -: this kubectl has no such verb.
 
             """);
         table.Append($"\n| kubectl | {string.Join(" | ", Versions)} | |\n|---|{string.Concat(Versions.Select(_ => "---|"))}---|\n");
@@ -36,6 +36,7 @@ public class ConformanceTests
         var path = Path.Combine(Root(), "docs", "conformance.md");
         if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") await File.WriteAllTextAsync(path, table.ToString());
         var failed = string.Join('\n', outcomes.SelectMany(outcome => outcome).Where(one => one is { Length: > 0 }));
+        TestContext.Current.TestOutputHelper?.WriteLine(failed);
         Assert.True(
             await File.ReadAllTextAsync(path) == table.ToString(), $"docs/conformance.md says something else. What failed:\n{failed}");
     }
@@ -43,22 +44,15 @@ public class ConformanceTests
     /// <summary>For each behaviour nothing, or what went wrong; null when this version has no such verb.</summary>
     static async Task<string?[]> TryAsync(string version)
     {
-        await using var served = await ServedCluster.StartAsync(new FakeCluster().WithNode("n1", "containers"));
-        await using var pods = await Pods.StartAsync();
-        return
-        [
-            .. await TryAsync(version, served.Http.BaseAddress!, Objects.Behaviours),
-            .. await TryAsync(version, pods.Url, Pods.Behaviours),
-        ];
-    }
-
-    static async Task<string?[]> TryAsync(string version, Uri server, Behaviour[] behaviours)
-    {
-        using var kubectl = new Kubectl(server, $"kubectl-{version}");
+        using var pods = new Pods();
+        await using var cluster = await RealCluster.StartAsync(3, pods.SetUp);
+        using var kubectl = new Kubectl(cluster.UrlOf(0), $"kubectl-{version}");
         await File.WriteAllTextAsync(Path.Combine(kubectl.Folder, "note"), "a note");
         var outcome = new List<string?>();
-        foreach (var behaviour in behaviours)
+        foreach (var behaviour in Objects.Behaviours.Concat(Pods.Behaviours))
         {
+            await cluster.UntilSettledAsync();
+            kubectl.Server = cluster.UrlOf(outcome.Count);
             var isThere = string.CompareOrdinal(version, behaviour.Since) >= 0;
             var wrong = isThere ? await behaviour.TryAsync(kubectl) : null;
             outcome.Add(wrong is { Length: > 0 } ? $"{version}: {wrong}" : wrong);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Core.Tables;
 using Gossip.Kubernetes.Tests.Api;
 using Gossip.Kubernetes.Tests.Fakes;
 
@@ -7,37 +8,80 @@ namespace Gossip.Kubernetes.Tests.Clients;
 /// <summary>The chart that <c>helm create</c> makes, through its life: Helm 3 patches, Helm 4 applies on the server.</summary>
 public class HelmTests
 {
-    [Theory]
-    [InlineData("helm-3")]
-    [InlineData("helm-4")]
-    public async Task A_release_is_installed_upgraded_rolled_back_and_uninstalled(string program)
+    /// <summary>Nothing listens in the pods of these nodes.</summary>
+    const string Values = "--set livenessProbe=null,readinessProbe=null,autoscaling.enabled=true,ingress.enabled=true";
+
+    const string Definition = """
+        apiVersion: apiextensions.k8s.io/v1
+        kind: CustomResourceDefinition
+        metadata: {name: shelves.shop.example}
+        spec:
+          group: shop.example
+          scope: Namespaced
+          names: {kind: Shelf, plural: shelves}
+          versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+        """;
+
+    const string Hooked = """
+        apiVersion: shop.example/v1
+        kind: Shelf
+        metadata: {name: top}
+        ---
+        apiVersion: batch/v1
+        kind: Job
+        metadata: {name: migrate, annotations: {helm.sh/hook: "pre-install,pre-upgrade"}}
+        spec: {template: {spec: {restartPolicy: Never, containers: [{name: main, image: "tool:1"}]}}}
+        """;
+
+    [Theory, InlineData("helm-3"), InlineData("helm-4")]
+    public async Task A_release_with_hooks_and_kinds_of_its_own_lives_its_life_at_any_node(string program)
     {
-        Assert.SkipUnless(Kubectl.Has(program), $"{program} is not on the PATH: .ci/clients fetches it");
-        await using var served = await ServedCluster.StartAsync(new FakeCluster().WithNode("n1", "containers"));
-        using var helm = new Helm(program, served.Http.BaseAddress!);
-        await helm.OkAsync("create shop");
-        Assert.Contains("STATUS: deployed", await helm.OkAsync("install shop shop --set replicaCount=2"),
-            StringComparison.Ordinal);
-        Assert.Equal(2, served.Cluster.View().Pods.Length);
-        Assert.Matches(@"shop\s+default\s+1\s+.*deployed", await helm.OkAsync("list"));
+        using var helm = new Helm(program);
+        await using var cluster = await RealCluster.StartAsync(3);
+        var turn = 0;
+        async Task<string> OkAsync(string arguments)
+        {
+            var (code, said) = await helm.RunAsync(cluster.UrlOf(turn++), arguments);
+            Assert.True(code == 0, $"{program} {arguments}: exit {code}\n{said}");
+            await cluster.UntilSettledAsync();
+            return said;
+        }
+        Task RunningAsync(int pods) => cluster.UntilAsync($"{pods} run", views => views[0].Pods.Count(pod => pod.Ready) == pods);
 
-        await helm.OkAsync("upgrade shop shop --reuse-values --set replicaCount=3,service.port=81");
-        Assert.Equal(3, served.Cluster.View().Pods.Length);
-        await helm.OkAsync("rollback shop 1");
-        Assert.Equal(2, served.Cluster.View().Pods.Length);
-        Assert.Matches(@"1\s.*superseded(.|\n)*2\s.*superseded(.|\n)*3\s.*deployed.*Rollback to 1", await helm.OkAsync("history shop"));
+        await OkAsync("create shop");
+        helm.Write("shop/crds/shelf.yaml", Definition);
+        helm.Write("shop/templates/hooked.yaml", Hooked);
+        Assert.Contains("STATUS: deployed", await OkAsync($"install shop shop --wait {Values}"), StringComparison.Ordinal);
+        Assert.Contains((await cluster[0].LookAsync()).Pods, pod => pod is { Owner.Name: "migrate", Phase: PodPhase.Succeeded });
+        Assert.Matches(@"shop\s+default\s+1\s+.*deployed", await OkAsync("list"));
+        Assert.Matches(@"Phase:\s+Succeeded", await OkAsync("test shop"));
 
-        await helm.OkAsync("uninstall shop");
-        Assert.Empty(served.Cluster.View().Objects);
+        await OkAsync($"upgrade shop shop --wait {Values},autoscaling.enabled=false,replicaCount=3,service.port=81");
+        await RunningAsync(3);
+        await OkAsync("rollback shop 1 --wait");
+        await RunningAsync(1);
+        Assert.Matches(@"1\s.*superseded(.|\n)*2\s.*superseded(.|\n)*3\s.*deployed.*Rollback to 1", await OkAsync("history shop"));
+        await OkAsync("uninstall shop --wait");
+        await cluster.UntilAsync("nothing of it is left", views => !views[0].Objects.Any(held => held.Name.Name is "shop" or "top"));
+
+        var both = await Task.WhenAll(((int[])[1, 2]).Select(node => helm.RunAsync(cluster.UrlOf(node), $"install shop shop {Values}")));
+        Assert.Matches("already exists|still in use", Assert.Single(both, one => one.Code != 0).Said);
     }
 
     /// <summary>One Helm with a folder of its own for all that it keeps.</summary>
-    sealed class Helm(string program, Uri server) : IDisposable
+    sealed class Helm(string program) : IDisposable
     {
         readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-helm-");
 
-        public async Task<string> OkAsync(string arguments)
+        public void Write(string path, string text)
         {
+            folder.CreateSubdirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllText(Path.Combine(folder.FullName, path), text);
+        }
+
+        public async Task<(int Code, string Said)> RunAsync(Uri server, string arguments)
+        {
+            Assert.SkipUnless(Kubectl.Has(program), $"{program} is not on the PATH: .ci/clients fetches it");
             var start = new ProcessStartInfo(program, $"--kube-apiserver {server} {arguments}")
             {
                 WorkingDirectory = folder.FullName,
@@ -58,8 +102,7 @@ public class HelmTests
             {
                 if (!process.HasExited) process.Kill(entireProcessTree: true);
             }
-            Assert.True(process.ExitCode == 0, $"{program} {arguments}: exit {process.ExitCode}\n{await error}\n{await output}");
-            return await output;
+            return (process.ExitCode, await error + await output);
         }
 
         public void Dispose() => folder.Delete(recursive: true);

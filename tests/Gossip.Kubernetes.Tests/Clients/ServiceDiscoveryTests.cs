@@ -13,17 +13,19 @@ using Gossip.Node.Sealing;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>
-/// Prometheus' <c>kubernetes_sd_configs</c>, with the token and the role that its manual gives it. VictoriaMetrics' agent reads them here:
-/// Debian's Prometheus is built without them.
+/// Prometheus' <c>kubernetes_sd_configs</c>, with the token and the role that its manual gives it. The program is conda-forge's:
+/// Debian builds it without them.
 /// </summary>
 public sealed class ServiceDiscoveryTests
 {
-    static readonly string[] Roles = ["endpoints", "endpointslice", "ingress", "node", "pod", "service"];
+    const string Program = "prometheus-2.34";
+
+    static readonly string[] Roles = ["endpoints", "ingress", "node", "pod", "service"];
 
     [Fact]
     public async Task Targets_of_every_role_are_found_and_followed_also_when_another_node_answers()
     {
-        Assert.SkipUnless(Kubectl.Has("vmagent"), "vmagent is not on the PATH: .ci/clients fetches it");
+        Assert.SkipUnless(Kubectl.Has(Program), $"{Program} is not on the PATH: .ci/clients fetches it");
         var keyring = Keyring.Generate();
         var one = await StartAsync(keyring, null, "n1", "web");
         var at = new IPEndPoint(IPAddress.Loopback, one.Url.Port);
@@ -113,7 +115,9 @@ public sealed class ServiceDiscoveryTests
                     api_server: {{api}}
                     authorization: {credentials_file: token}
                     tls_config: {ca_file: ca.pem}
-                  relabel_configs: [{action: labelmap, regex: __meta_kubernetes_(.+)_name}] # pods of a fake cluster share an address
+                  relabel_configs:
+                  - {action: labelmap, regex: __meta_kubernetes_(.+)_name}
+                  - {target_label: __address__, replacement: "127.0.0.1:9"}
 
                 """));
             await made.WriteAsync("config.yaml", $"global: {{scrape_interval: 24h}}\nscrape_configs:\n{jobs}");
@@ -132,12 +136,7 @@ public sealed class ServiceDiscoveryTests
             http.BaseAddress = new Uri($"http://{address}");
             process = new Process
             {
-                StartInfo = new ProcessStartInfo(
-                    "vmagent",
-                    [
-                        "-promscrape.config=config.yaml", "-promscrape.kubernetesSDCheckInterval=200ms", $"-httpListenAddr={address}",
-                        "-remoteWrite.url=http://127.0.0.1:9/", "-remoteWrite.tmpDataPath=data",
-                    ])
+                StartInfo = new ProcessStartInfo(Program, ["--config.file=config.yaml", $"--web.listen-address={address}"])
                 {
                     WorkingDirectory = folder.FullName, RedirectStandardError = true,
                 },

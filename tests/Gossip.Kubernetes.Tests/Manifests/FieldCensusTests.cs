@@ -11,7 +11,7 @@ using k8s.Models;
 namespace Gossip.Kubernetes.Tests.Manifests;
 
 /// <summary>
-/// Every field of every kind that this server acts on is acted on, or the user is told. The models are walked, so a field that a later
+/// Every field of every served kind is acted on, or the user is told. The models are walked, so a field that a later
 /// version of Kubernetes adds is found here: warn of it in <see cref="NotActedOnRule"/>, or do what it says. The outcome is docs/fields.md:
 /// with GOSSIP_WRITE_DOCS=1 it is written, else compared.
 /// </summary>
@@ -21,7 +21,7 @@ public class FieldCensusTests
 
     static readonly string IdleRule = new NotActedOnRule().Name;
 
-    /// <summary>The least document of each kind whose fields are looked at one by one.</summary>
+    /// <summary>The least document of a kind; an empty one where none is named.</summary>
     static readonly Dictionary<string, string> Documents = new()
     {
         ["Pod"] = """{"spec":{"containers":[{"name":"c","image":"i"}]}}""",
@@ -38,10 +38,6 @@ public class FieldCensusTests
         ["Service"] = """{"spec":{"ports":[{"port":80}],"selector":{"a":"b"}}}""",
         ["PodDisruptionBudget"] = """{"spec":{"selector":{"matchLabels":{"a":"b"}},"minAvailable":1}}""",
         ["PriorityClass"] = """{"value":1}""",
-        ["Node"] = "{}",
-        ["Namespace"] = "{}",
-        ["ConfigMap"] = "{}",
-        ["Secret"] = "{}",
     };
 
     const string Workload = """
@@ -57,8 +53,7 @@ public class FieldCensusTests
     public void Every_field_is_acted_on_or_warned_of()
     {
         var fields = new SortedDictionary<string, (SortedSet<string> Done, SortedSet<string> Idle)>(StringComparer.Ordinal);
-        foreach (var (kind, document) in Documents)
-            Walk(ServedKinds.Of(kind)!, ServedKinds.Of(kind)!.Model, document, [], [], fields);
+        foreach (var kind in ServedKinds.All) Walk(kind, kind.Model, Documents.GetValueOrDefault(kind.Kind, "{}"), [], [], fields);
         var page = new StringBuilder("""
             # Fields
 

@@ -1,6 +1,6 @@
 namespace Gossip.Kubernetes.Tests.Clients.Conformance;
 
-/// <summary>What kubectl does with objects, one behaviour after another on the same cluster: a fake one, whose pods run at once.</summary>
+/// <summary>What kubectl does with objects, one behaviour after another on the same cluster.</summary>
 static class Objects
 {
     const string Web = """
@@ -13,6 +13,18 @@ static class Objects
           template:
             metadata: {labels: {app: web}}
             spec: {containers: [{name: c, image: "nginx:1"}]}
+        """;
+
+    const string Former = """
+        apiVersion: extensions/v1beta1
+        kind: Deployment
+        metadata: {name: old}
+        spec: {template: {metadata: {labels: {app: old}}, spec: {containers: [{name: c, image: "nginx:1"}]}}}
+        ---
+        apiVersion: extensions/v1beta1
+        kind: Ingress
+        metadata: {name: old}
+        spec: {backend: {serviceName: old, servicePort: 80}}
         """;
 
     public static readonly Behaviour[] Behaviours =
@@ -48,12 +60,18 @@ static class Objects
         new("prints chosen columns, sorted", "get pods --sort-by=.metadata.name -o custom-columns=N:.metadata.name", "^N\nmade-"),
         new("describes a workload", "describe deployment web", "nginx:2"),
         new("describes a pod", "describe pod once", @"Status:\s+Running"),
-        new("describes a node", "describe node n1", @"Non-terminated Pods:\s+\(5 in total\)"),
+        new("describes a node", "describe node n1", @"Non-terminated Pods:\s+\([0-5] in total\)"),
         new("cordons a node", "cordon n1", "cordoned"),
         new("taints a node", "taint node n1 a=b:NoSchedule", "tainted"),
         new("replaces an object", "replace -f -", "replaced",
             "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {a: '2'}\n"),
         new("tries a write without doing it", "delete configmap settings --dry-run=server", "server dry run"),
+        new("applies a version that was removed", "apply -f -", "^(.* created\n){2}$", Former),
+        new("applies that again without a change", "apply -f -", "^(.* unchanged\n){2}$", Former),
+        new("changes it in that version", "apply -f -", "configured", Former.Replace("80", "81", StringComparison.Ordinal)),
+        new("reads it in the present version", "get ingress old -o jsonpath={..service.port.number}", "^81$"),
+        new("deletes it in that version", "delete -f -", "deleted", Former),
+        new("finds defaults", "get deployment made -o jsonpath={.spec.strategy.type},{..imagePullPolicy}", "^RollingUpdate,IfNotPresent$"),
         new("deletes by label", "delete deployment -l tier=front", "deleted"),
         new("deletes a namespace", "delete namespace shop", "deleted"),
     ];
