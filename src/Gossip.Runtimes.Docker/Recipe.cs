@@ -94,9 +94,7 @@ static class Recipe
                         .Select(file => new Mount { Type = "bind", Source = file.File, Target = file.At }),
                 ],
                 NanoCPUs = container.Limits.Cpu.Value * NanosOfAMilli,
-                CPUShares = container.Requests.Cpu.Value == 0
-                    ? 0
-                    : Math.Max(FewestShares, container.Requests.Cpu.Value * SharesOfACore / 1000),
+                CPUShares = Math.Max(FewestShares, container.Requests.Cpu.Value * SharesOfACore / 1000), // 0 would mean a whole core
                 Memory = container.Limits.Memory.Value,
                 MemorySwap = container.Limits.Memory.Value, // as much as the memory alone: no swap
                 PidsLimit = launch.Template.PidsLimit,

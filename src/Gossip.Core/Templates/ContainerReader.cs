@@ -122,18 +122,16 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
         return policy == "FallbackToLogsOnError";
     }
 
-    /// <summary>Also looks at the image's name, where an engine will be asked for it.</summary>
+    /// <summary>A name that is no image's is not refused: the runtime tells <c>InvalidImageName</c>, as in Kubernetes.</summary>
     PullPolicy ReadPullPolicy(JsonElement item, string path)
     {
-        var image = default(ImageName);
-        if (runtime is RuntimeNames.Containers or RuntimeNames.Docker or RuntimeNames.Podman
-            && JsonTexts.Text(item, "image") is { Length: > 0 } text)
-            faults.RefuseIf(
-                !ImageName.TryRead(text, out image), $"{path}.image",
-                $"\"{text}\" is not the name of an image, such as registry.example:5000/team/app:1.2");
+        var hasEngine = runtime is RuntimeNames.Containers or RuntimeNames.Docker or RuntimeNames.Podman;
         switch (JsonTexts.Text(item, "imagePullPolicy"))
         {
-            case null or "": return image.Repository is null ? PullPolicy.IfNotPresent : image.DefaultPolicy;
+            case null or "":
+                return hasEngine && ImageName.TryRead(JsonTexts.Text(item, "image") ?? "", out var image)
+                    ? image.DefaultPolicy
+                    : PullPolicy.IfNotPresent;
             case "Always": return PullPolicy.Always;
             case "IfNotPresent": return PullPolicy.IfNotPresent;
             case "Never": return PullPolicy.Never;

@@ -28,7 +28,11 @@ sealed class LogReader(string path, string timesPath, ContainerLog? live, LogQue
             var isLast = !query.Follow || live is null or { IsClosed: true };
             var grown = live?.Grown ?? Task.CompletedTask; // asked for before the end is known, so that nothing is missed
             var end = RandomAccess.GetLength(file);
-            if (end < position) (position, mark, marks) = (0, 0, []); // it began anew
+            if (end < position) // it began anew
+            {
+                (position, mark, marks) = (0, 0, []);
+                await TellLossAsync("some lines", cancel).ConfigureAwait(false);
+            }
             if (!isLast)
             {
                 var last = live!.LastMark; // what has no time yet comes with the next look
@@ -102,11 +106,14 @@ sealed class LogReader(string path, string timesPath, ContainerLog? live, LogQue
                 if (Libc.FirstData(file) is var head && head > position)
                 {
                     // It was cut while we read: what we hold may be the hole, which reads as zeros.
-                    (position, atLineStart) = (NextLine(file, head, end), true);
+                    var next = NextLine(file, head, Math.Max(end, RandomAccess.GetLength(file)));
+                    await TellLossAsync(FormattableString.Invariant($"{next - position} bytes"), cancel).ConfigureAwait(false);
+                    position = next;
                     continue;
                 }
                 if (query.Timestamps) await StampAsync(buffer.AsMemory(0, read), position, cancel).ConfigureAwait(false);
                 else await output.WriteAsync(buffer.AsMemory(0, read), cancel).ConfigureAwait(false);
+                atLineStart = buffer[read - 1] == '\n';
                 position += read;
             }
             return position;
@@ -115,6 +122,13 @@ sealed class LogReader(string path, string timesPath, ContainerLog? live, LogQue
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
+    }
+
+    ValueTask TellLossAsync(string amount, CancellationToken cancel)
+    {
+        var line = $"{(atLineStart ? "" : "\n")}gossip: {amount} of this log were dropped before they were read\n";
+        atLineStart = true;
+        return output.WriteAsync(Encoding.UTF8.GetBytes(line), cancel);
     }
 
     async Task StampAsync(ReadOnlyMemory<byte> bytes, long position, CancellationToken cancel)

@@ -133,7 +133,6 @@ public class PodTemplatePartsTests
 
     [Theory]
     [InlineData("""{"name":"a","imagePullPolicy":"Soon"}""", "imagePullPolicy", "neither")]
-    [InlineData("""{"name":"a","image":"no image"}""", "image", "not the name of an image")]
     [InlineData("""{"name":"a","restartPolicy":"Soon"}""", "restartPolicy", "neither")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"x","mountPath":"/x"}]}""", "volumeMounts[0].name", "not among")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"x"}]}""", "volumeMounts[0].mountPath", "absolute")]
@@ -237,7 +236,7 @@ public class PodTemplatePartsTests
     public void All_that_is_wrong_is_said_at_once()
     {
         const string Json = """{"spec":{"containers":[{"name":"a","image":"No"},{"name":"b","imagePullPolicy":"x"}],"restartPolicy":"x"}}""";
-        Assert.Equal(["spec.containers[0].image", "spec.containers[1].imagePullPolicy", "spec.restartPolicy"],
+        Assert.Equal(["spec.containers[1].imagePullPolicy", "spec.restartPolicy"],
             PodTemplateReader.Check(Encoding.UTF8.GetBytes(Json)).Select(problem => problem.Field));
     }
 

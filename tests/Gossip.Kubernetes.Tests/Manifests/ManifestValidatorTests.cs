@@ -37,7 +37,7 @@ public class ManifestValidatorTests
     [Theory]
     [InlineData("kind: Deployment", "kind: Deploymint", "kind", "not served")]
     [InlineData("kind: Deployment\n", "", "kind", "missing")]
-    [InlineData("apiVersion: apps/v1", "apiVersion: extensions/v1beta1", "apiVersion", "write apps/v1")]
+    [InlineData("apiVersion: apps/v1", "apiVersion: apps/v2", "apiVersion", "write apps/v1")]
     [InlineData("name: web", "labels: {a: b}", "metadata.name", "missing")]
     [InlineData("name: web", "name: Web_1", "metadata.name", "DNS name")]
     [InlineData("name: web", "name: 7", "metadata.name", "quote it")]
@@ -136,7 +136,6 @@ public class ManifestValidatorTests
     [InlineData(
         "preStop: {httpGet: {port: http}}", "preStop: {httpGet: {port: web}}", "spec.containers[0].lifecycle.preStop.httpGet.port",
         "names no port", 21)]
-    [InlineData("image: nginx:1", "image: NGINX:1", "spec.containers[0].image", "not the name of an image", 16)]
     [InlineData("- name: v\n    emptyDir: {}", "- name: v\n  - name: v", "spec.volumes[1].name", "twice", 10)]
     [InlineData("emptyDir: {}", "cephfs: {monitors: [x]}", "spec.volumes[0].cephfs", "no kind of volume", 10)]
     [InlineData("svc/db", "\"svc/db\\tsvc/x\"", "metadata.annotations[gossip.dev/depends-on]", "not a service", 6)]
@@ -213,4 +212,13 @@ public class ManifestValidatorTests
     public void A_field_that_would_be_taken_for_the_tables_own_is_refused() =>
         Assert.Contains(
             "life", Check("apiVersion: v1\nkind: Namespace\nmetadata: {name: s}\nlife: 1\n").Faults.Select(fault => fault.Field));
+
+    [Fact]
+    public void A_name_that_is_no_images_is_taken_with_a_warning()
+    {
+        var set = ManifestValidator.Check(ManifestReader.Read(
+            "test", "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {containers: [{name: a, image: <yours>}]}"));
+        Assert.Empty(set.Faults);
+        Assert.Contains("InvalidImageName", Assert.Single(set.Warnings).Message, StringComparison.Ordinal);
+    }
 }

@@ -18,5 +18,9 @@ sealed class ContainerImageRule : ContainerRule
             findings.Fault(
                 $"{field}.image", container, FaultReason.Missing,
                 "is missing: say which image runs, or set runtimeClassName: process and a command");
+        else if (!ImageName.TryRead(container["image"].AsText(), out _))
+            findings.Warn(
+                $"{field}.image", container["image"], FaultReason.Invalid,
+                "is not the name of an image, such as registry.example:5000/team/app:1.2: the pod will wait with InvalidImageName");
     }
 }

@@ -38,8 +38,9 @@ sealed class HttpGetProbe : IDisposable
                 address = next;
                 continue;
             }
-            if (status is >= 200 and < 400) return new Outcome(true, "");
+            // A server that hangs or dies after its headers is not well.
             var body = await HeadOfAsync(response, cancel).ConfigureAwait(false);
+            if (status is >= 200 and < 400) return new Outcome(true, "");
             return new Outcome(false, $"HTTP probe failed with statuscode: {status}{(body.Length > 0 ? $": {body}" : "")}");
         }
         return new Outcome(false, $"stopped after {RedirectsMax} redirects");

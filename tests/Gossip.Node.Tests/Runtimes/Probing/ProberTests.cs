@@ -61,6 +61,17 @@ public sealed class ProberTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_answer_that_breaks_off_in_its_body_fails()
+    {
+        var port = await ServeAsync(HttpProtocols.Http1, async context =>
+        {
+            context.Response.ContentLength = 100;
+            await context.Response.WriteAsync("half");
+        });
+        Assert.False((await ActAsync(new HttpGetAction(false, "", port, "/", []))).Passed);
+    }
+
+    [Fact]
     public async Task The_body_of_a_failure_is_cut()
     {
         var port = await ServeAsync(HttpProtocols.Http1, async context =>

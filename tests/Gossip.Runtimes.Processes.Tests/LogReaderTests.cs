@@ -1,0 +1,31 @@
+using System.Text;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Runtimes.Processes.Logs;
+
+namespace Gossip.Runtimes.Processes.Tests;
+
+public sealed class LogReaderTests : IDisposable
+{
+    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-log-");
+
+    public void Dispose() => folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_follower_that_falls_behind_is_told_how_much_it_lost()
+    {
+        const int Lines = 100_000;
+        var (path, times) = (Path.Combine(folder.FullName, "log"), Path.Combine(folder.FullName, "times"));
+        using var output = new MemoryStream();
+        Task following;
+        using (var log = new ContainerLog(path, times, limit: 64 << 10))
+        {
+            following = new LogReader(path, times, log, new LogQuery { Follow = true }, output).CopyAsync(default);
+            await File.AppendAllLinesAsync(path, Enumerable.Repeat("123456789", Lines));
+            log.Look(new WallTime(1));
+        }
+        await following;
+        var read = Encoding.UTF8.GetString(output.ToArray()).TrimEnd().Split('\n');
+        Assert.Equal($"gossip: {10 * (Lines - read.Length + 1)} bytes of this log were dropped before they were read", read[0]);
+    }
+}
