@@ -10,7 +10,7 @@ namespace Gossip.Runtimes.Docker;
 /// <param name="Ip">Its own address; empty when it has none, or shares another's.</param>
 sealed record ContainerFacts(
     string Id, bool IsRunning, int ExitCode, bool IsOomKilled, string Error, WallTime StartedAt, WallTime FinishedAt, string StopSignal,
-    string Ip, bool IsTerminal)
+    string Ip, bool IsTerminal, string Image)
 {
     const string DefaultStopSignal = "SIGTERM";
 
@@ -24,7 +24,7 @@ sealed record ContainerFacts(
             found.Config?.StopSignal is { Length: > 0 } signal ? signal : DefaultStopSignal,
             found.NetworkSettings?.Networks?.Values.Select(network => network.IPAddress).FirstOrDefault(ip => !string.IsNullOrEmpty(ip))
                 ?? "",
-            found.Config?.Tty ?? false);
+            found.Config?.Tty ?? false, found.Image ?? "");
     }
 
     public ContainerEnd End() => new(

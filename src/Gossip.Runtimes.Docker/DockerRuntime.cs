@@ -291,7 +291,10 @@ public sealed class DockerRuntime : IPodRuntime
         }
         var found = await engine.InspectAsync(container.Id, cancel).ConfigureAwait(false);
         ContainerEnds.Learn(container, found);
-        reports.Report(new ContainerStarted(run, container.Name, container.Attempt, container.StartedAt));
+        reports.Report(new ContainerStarted(run, container.Name, container.Attempt, container.StartedAt)
+        {
+            Id = $"{options.Name}://{Short(container.Id)}", ImageId = $"sha256:{Short(found.Image.Split(':')[^1])}",
+        });
         container.MarkAnnounced();
         if (!found.IsRunning) await ends.LookAsync(pod, container).ConfigureAwait(false);
     }
@@ -323,6 +326,9 @@ public sealed class DockerRuntime : IPodRuntime
         if (await engine.SignalAsync(container.Id, signal, cancel).ConfigureAwait(false)) return;
         await ends.LookAsync(pod, container).ConfigureAwait(false);
     }
+
+    /// <summary>As the engines print ids, and take them.</summary>
+    static string Short(string id) => id[..Math.Min(12, id.Length)];
 
     static ContainerExited NeverRan(PodRun run, string container, int attempt, string why) =>
         new(run, container, attempt, ContainerEnd.InvalidCode, ContainerEnd.NotRun, why, RuntimeNews.Now());

@@ -35,7 +35,10 @@ sealed class ContainerLives(ProcessContext context)
                     + "container engine");
             }
             pod.Put(await StartInTurnAsync(pod, PodVolumes.Expand(spec, asked), asked).ConfigureAwait(false));
-            context.Reports.Report(new ContainerStarted(run, container, attempt, pod.Find(container)!.StartedAt));
+            context.Reports.Report(new ContainerStarted(run, container, attempt, pod.Find(container)!.StartedAt)
+            {
+                Id = pod.Find(container)!.Id,
+            });
             Follow(run, pod.Find(container)!);
         }
         catch (StartError error)

@@ -20,7 +20,14 @@ public sealed record PodFailed(PodRun Pod, string Reason, string Message) : PodR
 public sealed record ContainerProgress(PodRun Pod, string Container, int Attempt, string Reason, string Message) : PodReport;
 
 /// <summary>A container's first process runs.</summary>
-public sealed record ContainerStarted(PodRun Pod, string Container, int Attempt, WallTime At) : PodReport;
+public sealed record ContainerStarted(PodRun Pod, string Container, int Attempt, WallTime At) : PodReport
+{
+    /// <summary>What the runtime calls it, as <c>docker://4f66ad9a0b2e</c>; at most 32 bytes are told.</summary>
+    public string Id { get; init; } = "";
+
+    /// <summary>What the runtime calls its image, as <c>sha256:9c7a54a9a43c</c>; at most 32 bytes are told.</summary>
+    public string ImageId { get; init; } = "";
+}
 
 /// <summary>
 /// It did not come to a start, for a reason outside of the container: <c>ErrImagePull</c>, <c>ErrImageNeverPull</c>,

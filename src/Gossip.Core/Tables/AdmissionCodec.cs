@@ -30,13 +30,13 @@ static class AdmissionCodec
     const int NotWon = -1;
     const int NameMax = 63;
     const int IpMax = 45;      // the longest text of an IPv6 address
-    const int ReasonMax = 48;
+    const int ReasonMax = 48, IdMax = 32;
 
     /// <summary>Bytes of UTF-8 that there is room for, of what a pod or a container says.</summary>
     public const int MessageMax = 160;
 
     const int StatusFields = 13, StatusFieldsWithNotes = 11, StatusFieldsLeast = 9;
-    const int ContainerFields = 8, ContainerFieldsLeast = 7, EndFields = 4, EndFieldsLeast = 3;
+    const int ContainerFields = 8, ContainerFieldsLeast = 7, EndFields = 4, EndFieldsLeast = 3, OriginFields = 4;
 
     /// <summary>How much is left of the texts, from generous to bare, until all containers fit.</summary>
     static readonly Cut[] Cuts =
@@ -126,7 +126,9 @@ static class AdmissionCodec
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(StatusFields);
+        var hasOrigins = false;
+        foreach (var container in containers) hasOrigins |= cut.Notes == NotesMax && HasOrigin(container);
+        writer.WriteArrayHeader(StatusFields + (hasOrigins ? 1 : 0));
         writer.Write(status.Rank);
         writer.Write(status.Draining);
         writer.Write((byte)status.Phase);
@@ -151,6 +153,7 @@ static class AdmissionCodec
         }
         writer.Write(status.ToldAs.Boot);
         writer.Write(status.ToldAs.Refutation);
+        if (hasOrigins) WriteOrigins(ref writer, containers);
         writer.Flush();
         return buffer.Written.ToArray();
     }
@@ -200,7 +203,38 @@ static class AdmissionCodec
             ReadySince = readySince,
             Notes = ImmutableCollectionsMarshal.AsImmutableArray(notes),
             ToldAs = fields < StatusFields ? default : new Incarnation(reader.ReadUInt64(), reader.ReadUInt32()),
+            Containers = fields > StatusFields ? ReadOrigins(ref reader, status.Containers) : status.Containers,
         };
+    }
+
+    /// <summary>A container's origin is its ids and the starts of its ended runs. A full status drops it early.</summary>
+    static bool HasOrigin(in ContainerState container) =>
+        container.Id.Length > 0 || container.StartedAt != default || container.Last is { StartedAt.UnixMilliseconds: not 0 };
+
+    static void WriteOrigins(ref MessagePackWriter writer, ReadOnlySpan<ContainerState> containers)
+    {
+        writer.WriteArrayHeader(containers.Length * OriginFields);
+        foreach (var container in containers)
+        {
+            Codec.WriteText(ref writer, container.Id, IdMax);
+            Codec.WriteText(ref writer, container.ImageId, IdMax);
+            writer.Write(container.StartedAt.UnixMilliseconds);
+            writer.Write(container.Last?.StartedAt.UnixMilliseconds ?? 0);
+        }
+    }
+
+    static ImmutableArray<ContainerState> ReadOrigins(ref MessagePackReader reader, ImmutableArray<ContainerState> containers)
+    {
+        Codec.ReadArray(ref reader, containers.Length * OriginFields, "status.origins");
+        var whole = ImmutableArray.CreateBuilder<ContainerState>(containers.Length);
+        foreach (var container in containers)
+        {
+            var (id, image) = (Codec.ReadText(ref reader, IdMax, "container.id"), Codec.ReadText(ref reader, IdMax, "container.imageId"));
+            var (started, lastStarted) = (new WallTime(reader.ReadInt64()), new WallTime(reader.ReadInt64()));
+            ContainerEnd? last = container.Last is { } end ? end with { StartedAt = lastStarted } : null;
+            whole.Add(container with { Id = id, ImageId = image, StartedAt = started, Last = last });
+        }
+        return whole.MoveToImmutable();
     }
 
     static PodNote ReadNote(ref MessagePackReader reader)

@@ -34,11 +34,23 @@ public readonly record struct ContainerState(
 
     /// <summary>How the run before this one ended; null when there was none, or no room to tell.</summary>
     public ContainerEnd? Last { get; init; }
+
+    /// <summary>What its runtime calls it; empty when that is not known, or there was no room to tell.</summary>
+    public string Id { get; init; } = "";
+
+    /// <summary>The same of its image.</summary>
+    public string ImageId { get; init; } = "";
+
+    /// <summary>Of one that has ended: when it had started; zero when it never did, or there was no room to tell.</summary>
+    public WallTime StartedAt { get; init; }
 }
 
 /// <summary>How a container ended.</summary>
 public readonly record struct ContainerEnd(int ExitCode, string Reason, WallTime At)
 {
+    /// <inheritdoc cref="ContainerState.StartedAt"/>
+    public WallTime StartedAt { get; init; }
+
     /// <summary>Its last words, or its runtime's on it.</summary>
     public string Message { get; init; } = "";
 }

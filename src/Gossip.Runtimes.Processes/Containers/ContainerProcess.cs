@@ -21,6 +21,7 @@ sealed class ContainerProcess(
 
     public string Name => spec.Name;
     public int Attempt => attempt;
+    public string Id => FormattableString.Invariant($"{RuntimeNames.Process}://{first?.Pid}");
     public WallTime StartedAt => startedAt;
     public ContainerFolder Folder => folder;
 

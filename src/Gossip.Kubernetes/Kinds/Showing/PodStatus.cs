@@ -57,26 +57,27 @@ static class PodStatus
         {
             ["name"] = spec.Name,
             ["image"] = spec.Image,
-            ["imageID"] = "",
+            ["imageID"] = state?.ImageId ?? "",
             ["ready"] = state is { Ready: true } && spec.Role != ContainerRole.Ephemeral, // as in Kubernetes: nobody asks
             ["started"] = state is { Started: true },
             ["restartCount"] = state?.Restarts ?? 0,
             ["state"] = state is { } told
                 ? State(told)
                 : Waiting(pod.Template.InitContainers.IsEmpty ? "ContainerCreating" : "PodInitializing", ""),
-            ["lastState"] = state?.Last is { } last ? Terminated(last.ExitCode, last.Reason, last.Message, last.At) : new JsonObject(),
+            ["lastState"] = state?.Last is { } last ? Terminated(last.ExitCode, last.Reason, last.Message, last.StartedAt, last.At) : [],
         };
+        if (state is { Id: { Length: > 0 } id }) shown["containerID"] = id;
         return shown;
     }
 
     static JsonObject State(in ContainerState state) => state.Stage switch
     {
         ContainerStage.Running => new JsonObject { ["running"] = new JsonObject { ["startedAt"] = Time(state.Since) } },
-        ContainerStage.Terminated => Terminated(state.ExitCode, state.Reason, state.Message, state.Since),
+        ContainerStage.Terminated => Terminated(state.ExitCode, state.Reason, state.Message, state.StartedAt, state.Since),
         _ => Waiting(state.Reason.Length > 0 ? state.Reason : "ContainerCreating", state.Message),
     };
 
-    static JsonObject Terminated(int exitCode, string reason, string message, WallTime at)
+    static JsonObject Terminated(int exitCode, string reason, string message, WallTime from, WallTime at)
     {
         var ended = new JsonObject
         {
@@ -84,6 +85,7 @@ static class PodStatus
             ["reason"] = reason.Length > 0 ? reason : exitCode == 0 ? "Completed" : "Error",
             ["finishedAt"] = Time(at),
         };
+        if (from != default) ended["startedAt"] = Time(from);
         if (message.Length > 0) ended["message"] = message;
         return new JsonObject { ["terminated"] = ended };
     }
