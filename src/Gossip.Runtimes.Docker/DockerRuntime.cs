@@ -185,6 +185,14 @@ public sealed class DockerRuntime : IPodRuntime
     }
 
     /// <inheritdoc/>
+    public async Task RestAsync(PodRun run, CancellationToken cancel)
+    {
+        if (!pods.TryGetValue(run, out var pod)) return;
+        pod.Folder.Rest();
+        await watch.PersistAsync(() => engine.SignalAsync(pod.Pause, "SIGKILL", cancel), cancel).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
     public async Task StopAsync(PodRun run, TimeSpan grace, CancellationToken cancel)
     {
         if (pods.TryGetValue(run, out var pod))

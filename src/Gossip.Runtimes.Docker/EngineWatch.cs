@@ -186,7 +186,7 @@ sealed class EngineWatch(
     {
         pod.IsEnding = false; // a stop that the engine did not hear is asked for again
         var pause = Array.Find(listed, one => ContainerLabels.Label(one, ContainerLabels.ContainerLabel).Length == 0);
-        if (pod.Ip.Length == 0 || pause is null || !ContainerLabels.IsRunning(pause))
+        if (pod.Ip.Length == 0 || pause is null || !ContainerLabels.IsRunning(pause) && !pod.Folder.Rests)
         {
             await engine.RemoveAllAsync(listed, cancel).ConfigureAwait(false);
             pod.Folder.Delete(options.Note);

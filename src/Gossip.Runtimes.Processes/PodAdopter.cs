@@ -25,7 +25,7 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
             var folder = new PodFolder(path);
             if (folder.TryRead() is not { } file || PodFolder.Of(context.Root, file.Launch.Pod).Path != path)
                 await remover.ClearAsync(folder).ConfigureAwait(false);
-            else if (PodSandbox.IsIn(folder) && remover.FindSandbox(folder) is null)
+            else if (!folder.Rests && PodSandbox.IsIn(folder) && remover.FindSandbox(folder) is null)
                 // What its containers shared is gone: there is nothing to adopt.
                 await remover.FreeAsync(folder, file.Ip).ConfigureAwait(false);
             else
@@ -77,7 +77,7 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
                 });
             }
         }
-        context.Addresses.Keep(file.Ip);
+        if (!folder.Rests) context.Addresses.Keep(file.Ip);
         try
         {
             pod.HostPorts = HostPorts.Open(file.Launch.Template, file.Ip, context.Options.HostAddress);

@@ -23,6 +23,23 @@ sealed class PodRemover(ProcessContext context)
     /// <summary>Kills what is left of a pod and frees what it held.</summary>
     public async Task FreeAsync(PodFolder folder, string ip)
     {
+        var hasAddress = !folder.Rests;
+        await EndSandboxAsync(folder, ip).ConfigureAwait(false);
+        folder.Delete(context.Options.Note);
+        if (hasAddress) context.Addresses.Free(ip);
+    }
+
+    /// <summary>The same, but its folder stays.</summary>
+    public async Task RestAsync(PodFolder folder, string ip)
+    {
+        if (folder.Rests) return;
+        await EndSandboxAsync(folder, ip).ConfigureAwait(false);
+        folder.Rest();
+        context.Addresses.Free(ip);
+    }
+
+    async Task EndSandboxAsync(PodFolder folder, string ip)
+    {
         if (PodSandbox.IsIn(folder))
         {
             await EndGroupAsync(Path.GetFileName(folder.Path)).ConfigureAwait(false);
@@ -33,8 +50,6 @@ sealed class PodRemover(ProcessContext context)
                 if (cable is not null) await PodNetwork.RemoveAsync(ip, cable).ConfigureAwait(false);
             }
         }
-        folder.Delete(context.Options.Note);
-        context.Addresses.Free(ip);
     }
 
     /// <summary>Kills what is in the control group of a pod, and removes the group.</summary>

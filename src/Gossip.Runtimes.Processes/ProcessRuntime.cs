@@ -123,6 +123,10 @@ public sealed class ProcessRuntime : IPodRuntime
         containers.StopAsync(run, container, attempt, grace, cancel);
 
     /// <inheritdoc/>
+    public Task RestAsync(PodRun run, CancellationToken cancel) =>
+        context.Pods.TryGetValue(run, out var pod) ? remover.RestAsync(pod.Folder, pod.Ip) : Task.CompletedTask;
+
+    /// <inheritdoc/>
     public async Task StopAsync(PodRun run, TimeSpan grace, CancellationToken cancel)
     {
         if (context.Pods.TryGetValue(run, out var pod))

@@ -103,4 +103,19 @@ public abstract class PodVolumesContract : PodProcessContract
         while (pod.Volumes is not [{ Volume: "small", Used.Value: 3_000_000 }] || pod.Processes == 0);
         Assert.InRange(pod.Disk.Value, 3_000_000, 4_000_000);
     }
+
+    [Fact]
+    public async Task A_pod_that_rests_has_nothing_mounted_and_keeps_its_log_over_a_restart()
+    {
+        var volume = $"v{Guid.NewGuid():N}";
+        var launch = With(
+            Launch(Shell("main", "echo done") with { Mounts = [new(volume, "/data", "", false)] }), new EmptyDirVolume(volume, true, null));
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        await Reports.Await<ContainerExited>(report => report.Pod == launch.Pod);
+        await Runtime.RestAsync(launch.Pod, default);
+        Assert.DoesNotContain(volume, await File.ReadAllTextAsync("/proc/self/mountinfo"), StringComparison.Ordinal);
+        await RestartRuntimeAsync();
+        Assert.Equal("done\n", await LogAsync(launch.Pod, "main"));
+    }
 }

@@ -65,6 +65,11 @@ public interface IPodRuntime : IAsyncDisposable
     /// <param name="left">How long it is until then. Asked after the clock was read that the promise goes by.</param>
     void Lease(PodRun pod, Func<TimeSpan> left) { }
 
+    /// <summary>
+    /// All containers of a pod have ended for good. Frees its address and what it has mounted; its logs stay until it is stopped.
+    /// </summary>
+    Task RestAsync(PodRun pod, CancellationToken cancel) => Task.CompletedTask;
+
     // Seeing into a pod. These answer somebody who waits, so they throw a PodAccessException for what cannot be had.
 
     /// <summary>Writes a container's output as it was, until its end or, when followed, until the container's.</summary>

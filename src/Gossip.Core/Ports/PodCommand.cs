@@ -48,6 +48,9 @@ sealed record RunAction(
 /// </summary>
 sealed record StopPod(PodRun Pod, string Runtime, TimeSpan Grace) : PodCommand(Pod, Runtime);
 
+/// <summary>All containers have ended for good: free what the pod holds, but for its logs. No answer.</summary>
+sealed record RestPod(PodRun Pod, string Runtime) : PodCommand(Pod, Runtime);
+
 /// <summary>
 /// Let nothing of a singleton live beyond that moment of the node's monotonic clock, unless another such command came, whatever
 /// becomes of the node's process. Not held up by other commands for the pod. No answer but the containers' ends.

@@ -193,6 +193,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
                 UpdateFiles update => runtime.UpdateFilesAsync(update.Pod, update.Files, cancel.Token),
                 StartContainer start => runtime.StartContainerAsync(start.Pod, start.Start, cancel.Token),
                 StopContainer one => runtime.StopContainerAsync(one.Pod, one.Container, one.Attempt, one.Grace, cancel.Token),
+                RestPod rest => runtime.RestAsync(rest.Pod, cancel.Token),
                 StopPod end => runtime.StopAsync(end.Pod, end.Grace, cancel.Token),
                 _ => throw new InvariantBroken($"no runtime does {command.GetType().Name}"),
             }).ConfigureAwait(false);
