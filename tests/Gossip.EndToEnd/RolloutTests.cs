@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd;
@@ -17,6 +18,9 @@ public sealed class RolloutTests
             def log_message(self, *of): pass
         http.server.ThreadingHTTPServer((os.environ["GOSSIP_POD_IP"], 8080), Page).serve_forever()
         """;
+
+    /// <summary>Three, or as many as GOSSIP_ROLLOUTS says.</summary>
+    static int Rollouts => int.Parse(Environment.GetEnvironmentVariable("GOSSIP_ROLLOUTS") ?? "3", CultureInfo.InvariantCulture);
 
     /// <param name="probed">8080 is where it answers.</param>
     /// <param name="deadline">Seconds without progress after which the rollout has failed.</param>
@@ -50,7 +54,7 @@ public sealed class RolloutTests
         """);
 
     [Fact]
-    public async Task A_rollout_fails_no_request_and_can_be_undone()
+    public async Task A_rollout_fails_no_request_also_during_a_drain_and_can_be_undone()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
         await using var cluster = await LocalCluster.StartAsync(2);
@@ -65,15 +69,24 @@ public sealed class RolloutTests
         await last.OkAsync("rollout status deploy/web --timeout=60s");
         await last.OkAsync("rollout undo deploy/web");
         await first.OkAsync("rollout status deploy/web --timeout=60s");
+        await first.OkAsync("create pdb web --selector=app=web --min-available=2");
         await first.OkAsync("rollout restart deploy/web");
+        await first.OkAsync("drain node-1 --timeout=55s");
         await first.OkAsync("rollout status deploy/web --timeout=60s");
+        var history = await first.OkAsync("rollout history deploy/web");
+        await first.OkAsync("uncordon node-1");
+        for (var done = 3; done < Rollouts; done++)
+        {
+            await first.OkAsync($"set env deploy/web ROUND={done}");
+            await first.OkAsync("rollout status deploy/web --timeout=60s");
+        }
         await stop.CancelAsync();
 
         var (asked, failed) = await client;
         Assert.True(asked > 20, $"only {asked} requests");
         Assert.Equal([], failed);
         Assert.Equal("one", await first.OkAsync("get deploy web -o jsonpath={.spec.template.spec.containers[0].env[0].value}"));
-        Assert.Equal(["2", "3", "4"], (await first.OkAsync("rollout history deploy/web")).Split('\n')
+        Assert.Equal(["2", "3", "4"], history.Split('\n')
             .Select(line => line.Split(' ')[0]).Where(word => word.Length > 0 && char.IsDigit(word[0])));
     }
 
@@ -93,6 +106,11 @@ public sealed class RolloutTests
         await kubectl.OkAsync("annotate deploy/web gossip.dev/auto-rollback=true");
         await kubectl.OkAsync("wait deploy/web --for=jsonpath={.spec.template.spec.containers[0].env[0].value}=one --timeout=55s");
         await kubectl.OkAsync("wait deploy/web --for=jsonpath={.status.updatedReplicas}=3 --timeout=55s");
+
+        await kubectl.OkAsync("apply -f -", Manifest("three", deadline: 8)
+            .Replace("[python3,", "[sh, -c, 'echo no database; exit 1',", StringComparison.Ordinal));
+        await LocalCluster.UntilAsync("an event tells the log of what crashed", async () =>
+            Regex.IsMatch((await cluster[0].GetAsync("api/v1/events")).ToJsonString(), "Went back to [^\"]*no database"));
     }
 
     /// <summary>Takes the service's endpoints as a node tells them, and asks them at once: as a balancer that is up to date does.</summary>

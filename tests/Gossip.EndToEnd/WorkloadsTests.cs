@@ -115,16 +115,20 @@ public sealed class WorkloadsTests : IAsyncDisposable
     async Task AutoscaleAsync()
     {
         await ApplyAsync(Workload("apps/v1", "Deployment", "grows", "sleep 1000", "replicas: 1,"));
-        await ApplyAsync("""
+        const string Scaler = """
             apiVersion: autoscaling/v2
             kind: HorizontalPodAutoscaler
             metadata: {name: grows}
             spec:
               scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: grows}
               maxReplicas: 3
+              behavior: {scaleDown: {stabilizationWindowSeconds: 0}}
               metrics: [{type: Resource, resource: {name: memory, target: {type: AverageValue, averageValue: 4Ki}}}]
-            """);
+            """;
+        await ApplyAsync(Scaler);
         await other.OkAsync("wait deploy/grows --for=jsonpath={.status.readyReplicas}=3 --timeout=50s");
+        await ApplyAsync(Scaler.Replace("4Ki", "4Gi", StringComparison.Ordinal));
+        await other.OkAsync("wait deploy/grows --for=jsonpath={.status.replicas}=1 --timeout=50s");
     }
 
     /// <summary>By one node, and until another has heard of it.</summary>

@@ -38,7 +38,8 @@ static class RolloutPlan
     public static ImmutableArray<RolloutStep> Replace(
         RolloutRules rules, ulong wish, IReadOnlyList<SlotKey> places, IReadOnlyCollection<RolledPod> pods)
     {
-        var (_, least) = rules.BoundsOf(places.Count);
+        var (most, least) = rules.BoundsOf(places.Count);
+        if (most > places.Count && !rules.IsOnDelete) return Surge(wish, places, pods, most - places.Count);
         var available = pods.Count(pod => pod.IsAvailable);
         var stay = new List<RolledPod>();
         foreach (var pod in Old(wish, pods))
@@ -49,6 +50,16 @@ static class RolloutPlan
         }
         var kept = stay.Select(pod => pod.Key).ToHashSet();
         return Steps(wish, new SortedSet<SlotKey>(places.Where(key => !kept.Contains(key))), stay);
+    }
+
+    /// <summary>With a surge, a new pod comes beside the old one of its place, which goes when the new one is available.</summary>
+    static ImmutableArray<RolloutStep> Surge(ulong wish, IReadOnlyList<SlotKey> places, IReadOnlyCollection<RolledPod> pods, int surge)
+    {
+        var (begun, done) = (Fresh(wish, pods), Fresh(wish, pods.Where(pod => pod.IsAvailable)));
+        var stay = Old(wish, pods).FindAll(pod => pod.IsAvailable && !done.Contains(pod.Key));
+        var waiting = stay.Select(pod => pod.Key).Where(key => !begun.Contains(key)).ToArray();
+        var later = waiting.Skip(surge - (stay.Count - waiting.Length));
+        return Steps(wish, new SortedSet<SlotKey>(places.Except(later)), stay);
     }
 
     /// <summary>The same while the user has the rollout paused: pods come and go only as the workload is scaled.</summary>

@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
+using Gossip.Core.Turns;
 
 namespace Gossip.Core.Workloads;
 
@@ -71,8 +72,9 @@ sealed record RolloutSight(
     {
         if (standing is null) return $"{slot.Name} has no node: {PendingReason.Of(slot, node => node.ToString())}";
         foreach (var container in standing.Status.Containers)
-            if (!container.Ready && (container.Message.Length > 0 || container.Reason.Length > 0))
-                return $"{slot.Name}, container {container.Name}: {Both(container.Reason, container.Message)}";
+            if (!container.Ready && (container.Message.Length > 0 || container.Reason.Length > 0 || container.Last is not null))
+                return $"{slot.Name}, container {container.Name}: {Both(container.Reason, container.Message)}"
+                    + (container.Last is { Message: { Length: > 0 } words } ? $"; its last words: {words}" : "");
         foreach (var note in standing.Status.Notes.Reverse()) return $"{slot.Name}: {Both(note.Reason, note.Message)}";
         return $"{slot.Name} is not ready";
     }

@@ -42,7 +42,7 @@ sealed class Writer(ClusterAccess node)
         var isStrong = kind.IsStrong || StrongWrites.Asks(submission.Manifest.Fields);
         var present = isStrong && !submission.DryRun ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know
         if (present is not null && !(kind.TakesSettings && cluster.Find(name) is null)) return Statuses.AlreadyExists(kind, name.Name);
-        if (kind.CaveatIn(cluster.View) is { Length: > 0 } caveat)
+        if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
         var isCompleted = NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
         (submission, var refused) = Bound(submission, submission.Root, null, cluster);

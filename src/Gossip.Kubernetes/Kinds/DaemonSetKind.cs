@@ -43,6 +43,8 @@ sealed class DaemonSetKind : WorkloadKind
     /// <summary>kubectl asks for the strategy before it waits for a rollout.</summary>
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
+        // Nodes are counted. During a surge the old pod of a node speaks for it.
+        pods = [.. pods.OrderBy(pod => pod.Id.Template == cluster.TemplateHash(held.Uid)).DistinctBy(pod => pod.Id.Key)];
         var available = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At));
         foreach (var field in (string[])["replicas", "readyReplicas", "availableReplicas"]) status.Remove(field);
         status["desiredNumberScheduled"] = pods.Length;

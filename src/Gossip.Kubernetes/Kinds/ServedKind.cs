@@ -118,6 +118,9 @@ abstract class ServedKind
     /// <summary>The same, where it depends on the cluster.</summary>
     public virtual string CaveatIn(ClusterView cluster) => Caveat;
 
+    /// <summary>The same, where it depends on the document too.</summary>
+    public virtual string CaveatOf(JsonObject root, ClusterView cluster) => CaveatIn(cluster);
+
     /// <summary>Who says what its status is.</summary>
     public virtual StatusRole StatusIs => StatusRole.Computed;
 

@@ -77,6 +77,14 @@ abstract class WorkloadKind : ServedKind
             yield return $"spec.template has changed: all pods of the old template stop at once. A Deployment changes them step by step";
     }
 
+    /// <summary>Kubernetes adopts pods without an owner that the selector chooses. Here a pod derives from one object for life.</summary>
+    public override string CaveatOf(JsonObject root, ClusterView cluster) =>
+        LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector && cluster.Pods.FirstOrDefault(pod =>
+            pod.Owner.Kind == PodKind.Instance.Kind && pod.Namespace == root.Below("metadata", "namespace").AsText()
+            && selector.Matches(pod.Template.Labels)) is { } bare
+            ? $"pod {bare.Name} matches the selector and is not adopted: it runs beside the pods of this {Kind} until you delete it"
+            : "";
+
     /// <summary>Whom a pod of it names as its owner.</summary>
     public virtual JsonObject OwnerOf(PodView pod) =>
         ShownObject.OwnerReference(ApiVersion, Kind, pod.Owner.Name, pod.OwnerUid.ToString());

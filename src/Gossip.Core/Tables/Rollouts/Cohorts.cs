@@ -52,6 +52,8 @@ static class Cohorts
             stay.RemoveAll(key => !left.Remove(key));
             cohorts.Add(new Cohort(old, stay));
         }
+        foreach (var (template, keys) in rollout.Steps)
+            if (template == rollout.Target) left.UnionWith(Common(keys, places)); // a surge: beside the old one
         cohorts.Add(new Cohort(target, [.. left]));
         return cohorts.DrainToImmutable();
     }

@@ -33,7 +33,7 @@ sealed record RolloutRules(
     static readonly Share Quarter = Share.TryRead("\"25%\""u8)!.Value;
 
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
-    /// <param name="hasPlaces">Each pod has its place: then one is replaced after the other by default, and none comes beside it.</param>
+    /// <param name="hasPlaces">Each pod has its place: then one is replaced after the other by default.</param>
     public static RolloutRules Read(Func<string, ReadOnlyMemory<byte>> json, bool hasPlaces = false)
     {
         var (isRecreate, isOnDelete, partition) = (false, false, 0);
@@ -43,7 +43,7 @@ sealed record RolloutRules(
             isRecreate = JsonTexts.Text(strategy, "type") == "Recreate";
             isOnDelete = JsonTexts.Text(strategy, "type") == "OnDelete";
             if (JsonTexts.Member(strategy, "rollingUpdate", JsonValueKind.Object) is not { } rolling) return;
-            if (!hasPlaces) surge = ShareOf(rolling, "maxSurge") ?? surge;
+            surge = ShareOf(rolling, "maxSurge") ?? surge;
             if (JsonTexts.Member(rolling, "partition", JsonValueKind.Number) is { } from && from.TryGetInt32(out var ordinal))
                 partition = Math.Max(0, ordinal);
             unavailable = ShareOf(rolling, "maxUnavailable") ?? unavailable;
