@@ -2,6 +2,7 @@ using System.CommandLine;
 using BenchmarkDotNet.Running;
 using Gossip.Bench.Api;
 using Gossip.Bench.Churn;
+using Gossip.Bench.Cron;
 using Gossip.Bench.Disk;
 using Gossip.Bench.Door;
 using Gossip.Bench.Idle;
@@ -17,7 +18,7 @@ using Gossip.Bench.Scale;
 var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: BenchmarkDotNet's own options, such as --filter '*'.")
 {
     IdleBench.Create(), ProcessPodsBench.Create(), PodStartBench.Create(), OpenbBench.Create(), PlacementBench.Create(),
-    ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(),
+    ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(),
     DiskBench.Create(), ChurnBench.Create(), DoorBench.Create(), LeaseBench.Create(), ApiBench.Create(), NetworkBench.Create(),
 };
 if (args is ["-h" or "--help"] || args is [var verb, ..] && verbs.Subcommands.Any(known => known.Name == verb))

@@ -13,7 +13,8 @@ namespace Gossip.Core.Tables;
 sealed class Catalog
 {
     readonly SortedDictionary<Uid, CatalogObject> byUid = [];
-    readonly SortedDictionary<ObjectName, SortedSet<Uid>> byName = [];
+    readonly Dictionary<ObjectName, SortedSet<Uid>> byName = []; // looked up only
+    readonly SortedSet<ObjectName> names = [];
 
     /// <summary>In order of uid.</summary>
     public IEnumerable<CatalogObject> All => byUid.Values;
@@ -23,8 +24,8 @@ sealed class Catalog
     {
         get
         {
-            foreach (var uids in byName.Values)
-                foreach (var uid in uids)
+            foreach (var name in names)
+                foreach (var uid in byName[name])
                     yield return byUid[uid];
         }
     }
@@ -35,6 +36,9 @@ sealed class Catalog
         foreach (var held in byUid.Values)
             if (ObjectKinds.RoleOf(held.Name) == role && !held.IsDeleting && !held.NameConflict) yield return held;
     }
+
+    /// <summary>Those from one name to another, both included, in order of name.</summary>
+    public IEnumerable<CatalogObject> Between(ObjectName first, ObjectName last) => names.GetViewBetween(first, last).SelectMany(Every);
 
     public CatalogObject? Find(Uid uid) => byUid.GetValueOrDefault(uid);
 
@@ -61,7 +65,7 @@ sealed class Catalog
             if (!byUid.Remove(change.Uid, out var gone)) return null;
             var left = byName[gone.Name];
             left.Remove(gone.Uid);
-            if (left.Count == 0) byName.Remove(gone.Name);
+            if (left.Count == 0 && names.Remove(gone.Name)) byName.Remove(gone.Name);
             return gone;
         }
         if (!byUid.TryGetValue(row.Uid, out var held))
@@ -69,8 +73,8 @@ sealed class Catalog
             if (TryReadBirth(row) is not { } birth) return null;
             held = new CatalogObject { Uid = row.Uid, Birth = birth };
             byUid.Add(row.Uid, held);
-            if (!byName.TryGetValue(birth.Name, out var uids)) byName.Add(birth.Name, uids = []);
-            uids.Add(row.Uid);
+            if (names.Add(birth.Name)) byName.Add(birth.Name, []);
+            byName[birth.Name].Add(row.Uid);
         }
         held.Take(row);
         return held;

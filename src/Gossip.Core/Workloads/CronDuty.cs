@@ -28,7 +28,8 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
     {
         if (writing.Contains(cron.Uid) || CronTerms.Read(cron.Json, out _) is not { } terms) return null;
         var now = turn.Wall.ToDateTimeOffset();
-        var jobs = slots.Objects.OfRole(KindRole.Workload).Where(job => CronOwner.Of(job) == cron.Uid).ToArray();
+        var jobs = slots.Objects.Between(JobName(cron, "0"), JobName(cron, ":")) // ':' comes after the digits
+            .Where(job => job is { IsDeleting: false, NameConflict: false } && CronOwner.Of(job) == cron.Uid).ToArray();
         Tidy(jobs, terms, turn);
         if (terms.IsSuspended) return null;
         var last = facts.NumberOf(cron.Uid, Fields.Ticked) is > 0 and var minute
@@ -45,8 +46,7 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         var isLate = now - tick > terms.StartWithin;
         if (!isLate && terms.Concurrency == CronConcurrency.Forbid && active.Length > 0) return; // made up for when that one is over
         var minute = (uint)(tick.ToUnixTimeSeconds() / 60);
-        var name = new ObjectName(
-            JobKind.Kind, cron.Name.Namespace, string.Create(CultureInfo.InvariantCulture, $"{cron.Name.Name}-{minute}"));
+        var name = JobName(cron, minute.ToString(CultureInfo.InvariantCulture));
         if (!isLate && !slots.Objects.Every(name).Any())
         {
             if (terms.Concurrency == CronConcurrency.Replace) Delete(active, turn);
@@ -55,6 +55,8 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         writing.Add(cron.Uid);
         facts.Raise(cron.Uid, Fields.Ticked, minute, default, turn, (_, _) => writing.Remove(cron.Uid));
     }
+
+    static ObjectName JobName(CatalogObject cron, string minute) => new(JobKind.Kind, cron.Name.Namespace, $"{cron.Name.Name}-{minute}");
 
     void Create(CatalogObject cron, CronTerms terms, ObjectName name, Turn turn)
     {

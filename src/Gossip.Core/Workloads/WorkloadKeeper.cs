@@ -24,7 +24,8 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     readonly IMemberList members;
     readonly Keepership keepership;
     readonly IDuty[] duties;
-    readonly SortedDictionary<Uid, Instant> due = []; // objects of this node, and when to look at them
+    readonly Dictionary<Uid, Instant> due = []; // objects of this node, and when to look at them; looked up only
+    readonly SortedSet<(Instant At, Uid Uid)> queue = []; // the same, the earliest first
     Instant? wakesAt;
 
     public WorkloadKeeper(NodeConfig config, SlotTable slots, IMemberList members, ITables tables, IRowWriter writer)
@@ -74,19 +75,11 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
 
     public void OnSettled(Turn turn)
     {
-        if (due.Count == 0) return;
-        Instant? first = null;
-        foreach (var (uid, at) in due.ToArray())
-        {
-            var next = at <= turn.Monotonic ? Look(uid, turn) : at;
-            if (next is not { } later) due.Remove(uid);
-            else
-            {
-                due[uid] = later;
-                if (first is null || later < first) first = later;
-            }
-        }
-        if (first is not { } wake || wakesAt <= wake) return;
+        if (queue.Count == 0) return;
+        if (queue.Min.At <= turn.Monotonic)
+            foreach (var (_, uid) in queue.TakeWhile(one => one.At <= turn.Monotonic).ToArray()) Schedule(uid, Look(uid, turn));
+        if (queue.Count == 0 || wakesAt <= queue.Min.At) return;
+        var wake = queue.Min.At;
         wakesAt = wake;
         turn.Wake(new NodeTimer(NodeTimerKind.WorkloadDue), wake > turn.Monotonic ? wake - turn.Monotonic : TimeSpan.Zero);
     }
@@ -100,7 +93,14 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     {
         if (changed is null || DutyOf(changed) is null || keepership.KeeperOf(changed.Uid) != members.Self) return;
         var soon = turn.Monotonic + Pause;
-        if (!due.TryGetValue(changed.Uid, out var at) || at > soon) due[changed.Uid] = soon;
+        if (!due.TryGetValue(changed.Uid, out var at) || at > soon) Schedule(changed.Uid, soon);
+    }
+
+    /// <param name="at">Null for no further look.</param>
+    void Schedule(Uid uid, Instant? at)
+    {
+        if (due.Remove(uid, out var before)) queue.Remove((before, uid));
+        if (at is { } next) queue.Add((due[uid] = next, uid));
     }
 
     Instant? Look(Uid uid, Turn turn)
