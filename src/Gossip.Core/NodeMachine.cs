@@ -84,7 +84,7 @@ sealed class NodeMachine
         Voters = new VoterBook(slots.Objects, slots.ById);
         var services = new ServiceBook();
         var ranges = new RangeBook(self.Name);
-        var claims = new ClaimBook(slots.Objects);
+        var claims = new ClaimBook(slots.Objects, swim);
         slots.Load(Placed, Budgets, Gangs, Typical, Voters, services, ranges, claims);
         views = new ViewBuilder(slots, Budgets, swim, notesEvents: shared is null);
         room = new OwnRoom(config, Placed, swim);

@@ -56,7 +56,7 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
     public string? Objection(Request question)
     {
         if (question is Look || health.State == DiskState.Healthy || health.State == DiskState.Slow && !health.IsHanging) return null;
-        if (health.State == DiskState.Full && question is DeleteObject or EvictPod) return null;
+        if (health.State == DiskState.Full && question is DeleteObject or EvictPod or FindReclaimable) return null;
         return $"{health.Why}; ask another node";
     }
 }

@@ -7,6 +7,9 @@ sealed class StorageClassKind : ObjectKind
 {
     public const string Kind = "StorageClass";
 
+    /// <summary>The class that every cluster has, and that of claims which name none.</summary>
+    public const string Local = "local";
+
     public override KindRole Role => KindRole.VolumeClass;
 
     public static ObjectName NameOf(string storageClass) => new(Kind, "", storageClass);
@@ -18,4 +21,7 @@ sealed class StorageClassKind : ObjectKind
     /// <summary>A claim gets its volume once a node is to run a pod with it.</summary>
     public static bool WaitsForPod(Func<string, ReadOnlyMemory<byte>> json) =>
         json("volumeBindingMode").Span.SequenceEqual("\"WaitForFirstConsumer\""u8);
+
+    /// <summary>The files of a deleted claim stay.</summary>
+    public static bool Retains(Func<string, ReadOnlyMemory<byte>> json) => json("reclaimPolicy").Span.SequenceEqual("\"Retain\""u8);
 }

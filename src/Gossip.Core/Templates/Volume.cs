@@ -26,11 +26,14 @@ public sealed record EmptyDirVolume(string Name, bool InMemory, Bytes? SizeLimit
 public sealed record HostPathVolume(string Name, string Path, string Type) : Volume(Name);
 
 /// <summary>A PersistentVolumeClaim's volume: it outlives the pod, on the node that first ran one with it.</summary>
-/// <param name="Claim">The claim's name; to a runtime <c>NAMESPACE/NAME</c>.</param>
+/// <param name="Claim">The claim's name; to a runtime its path, <c>NAMESPACE/FOLDER</c>.</param>
 public sealed record ClaimVolume(string Name, string Claim) : Volume(Name)
 {
     /// <summary>Each pod has one of its own: <c>VOLUME-POD</c>.</summary>
     public bool IsOfPod { get; init; }
+
+    /// <summary>To a runtime: how much it may hold; zero for no bound.</summary>
+    public Bytes Size { get; init; }
 }
 
 /// <summary>A folder of a file server, mounted by the system's own tool while the pod is there.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -14,8 +15,6 @@ namespace Gossip.Kubernetes.Kinds;
 /// </summary>
 sealed class PersistentVolumeClaimKind : ServedKind
 {
-    const string NodeAnnotation = "volume.kubernetes.io/selected-node";
-
     public static readonly PersistentVolumeClaimKind Instance = new()
     {
         Kind = "PersistentVolumeClaim",
@@ -38,6 +37,37 @@ sealed class PersistentVolumeClaimKind : ServedKind
         Column.At("StorageClass", "spec.storageClassName", ""),
         Column.OfAge,
     ];
+
+    public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
+    {
+        if (NodeOf(present).Length > 0 && SizeOf(wanted) < SizeOf(present))
+            yield return new ForbiddenChange("spec.resources.requests.storage", FaultReason.Forbidden, "a bound claim can only grow");
+    }
+
+    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted) =>
+        NodeOf(present).Length > 0 && SizeOf(wanted) > SizeOf(present)
+            ? ["the volume grows when a pod starts with it while no other has it: restart its pods"]
+            : [];
+
+    /// <summary>Two annotations say where its files are. A document that leaves them out or changes them must not lose the files.</summary>
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
+    {
+        var metadata = root["metadata"]!;
+        if (cluster.Find(Name(metadata["namespace"].AsText(), metadata["name"].AsText())) is not { } held) return false;
+        var present = ManifestMapper.ToJson(held);
+        if (NodeOf(present).Length == 0) return false;
+        if (metadata["annotations"] is not JsonObject annotations) metadata["annotations"] = annotations = [];
+        foreach (var key in (string[])[ClaimBook.NodeAnnotation, LocalClaims.ReclaimAnnotation])
+            if (present.Below("metadata", "annotations", key) is { } value) annotations[key] = value.DeepClone();
+            else annotations.Remove(key);
+        return true;
+    }
+
+    long SizeOf(JsonObject claim)
+    {
+        var fields = ManifestMapper.ToFields(claim, this);
+        return ClaimTerms.Read(path => ObjectRules.Json(fields, path)).Storage;
+    }
 
     /// <summary>Its status follows from volumes and nodes.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
@@ -89,5 +119,5 @@ sealed class PersistentVolumeClaimKind : ServedKind
             : ("WaitForFirstConsumer", "the node that first runs a pod with it makes it");
     }
 
-    static string NodeOf(JsonObject claim) => claim.Below("metadata", "annotations", NodeAnnotation).AsText();
+    static string NodeOf(JsonObject claim) => claim.Below("metadata", "annotations", ClaimBook.NodeAnnotation).AsText();
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Kinds.Showing;
 using k8s.Models;
 
@@ -22,4 +24,20 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
         new("AllowVolumeExpansion", (one, _) => one["allowVolumeExpansion"]?.DeepClone() ?? false, Type: "boolean"),
         Column.OfAge,
     ];
+
+    /// <summary>Every cluster has the class <c>local</c>. An object of that name takes its place.</summary>
+    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
+        cluster.Find(Local) is null ? base.List(cluster).Append(new Entry(Local, ShowLocal)) : base.List(cluster);
+
+    public override bool TakesSettings => true;
+
+    ObjectName Local => Name("", Core.Kinds.StorageClassKind.Local);
+
+    JsonObject ShowLocal()
+    {
+        var root = ShownObject.Of(this, Local, StableHash.GuidText(StableHash.Of(Kind), 0), 1);
+        root["metadata"]!["annotations"] = new JsonObject { ["storageclass.kubernetes.io/is-default-class"] = "true" };
+        (root["provisioner"], root["volumeBindingMode"], root["allowVolumeExpansion"]) = ("gossip.dev/local", "WaitForFirstConsumer", true);
+        return root;
+    }
 }

@@ -41,6 +41,7 @@ sealed class RunningNode
     readonly IPodNetwork? network;
     readonly NetworkDriver? driver;
     readonly HostRules host;
+    readonly ClaimSweeper claims;
     readonly AbandonedNodes abandoned;
     readonly CancellationTokenSource stop = new();
     readonly List<Task> background = [];
@@ -80,6 +81,7 @@ sealed class RunningNode
                 machine, Transport, store, options.CompactAt, command => runtimes!.Perform(command), question => host!.Ask(question),
                 meter, new RejectLog(app.Logger), notes);
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)));
+            claims = new ClaimSweeper(folder.Path, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network);
             runtimes = new RuntimeHost(own, Loop, app.Logger, driver is null ? null : driver.IsolateAsync);
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network);
@@ -130,6 +132,7 @@ sealed class RunningNode
         node.Completion = node.Loop.RunAsync();
         await node.runtimes.AdoptAsync(cancel).ConfigureAwait(false);
         if (node.driver is { } driver) node.Begin(driver.RunAsync);
+        node.Begin(node.claims.RunAsync);
         if (seeds.Length > 0)
             node.Begin(new SeedWatch(seeds, node.Name, node.Transport, node.Loop, options.Timings, app.Logger).RunAsync);
         if (node.inProcess is not null)

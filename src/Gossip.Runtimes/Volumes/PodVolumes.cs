@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
 
@@ -59,7 +60,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
         var whole = volume switch
         {
             HostPathVolume host => host.Path,
-            ClaimVolume claim => folder.ClaimPath(claim.Claim),
+            ClaimVolume claim => FilesOf(claim),
             _ => folder.VolumePath(volume.Name),
         };
         if (mount.SubPath.Length == 0) return whole;
@@ -82,14 +83,16 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             CheckHostPath(host);
             return;
         }
-        if (volume is ClaimVolume claim)
-        {
-            CreateClaim(folder.ClaimPath(claim.Claim));
-            return;
-        }
         if (!PodFolder.IsName(volume.Name)) throw new VolumeError($"'{volume.Name}' cannot be the name of a volume");
         var path = folder.VolumePath(volume.Name);
         OwnerOnly.CreateFolder(path);
+        if (volume is ClaimVolume claim)
+        {
+            var isBounded = ClaimImages.Possible && claim.Size.Value > 0 && !Directory.Exists(folder.ClaimPath(claim.Claim));
+            if (isBounded || File.Exists(ImageOf(claim))) ClaimImages.Mount(ImageOf(claim), claim.Size, path);
+            CreateClaim(FilesOf(claim));
+            return;
+        }
         if (volume is NfsVolume share)
         {
             NetworkMounts.Mount(share, path); // whose files they are says the server
@@ -105,6 +108,12 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
         }
         VolumeCalls.Chmod(path, mode);
     }
+
+    string ImageOf(ClaimVolume claim) => folder.ClaimPath(claim.Claim) + LocalClaims.ImageEnding;
+
+    /// <summary>In an image they have a folder beside <c>lost+found</c>: databases refuse to begin in one that is not empty.</summary>
+    string FilesOf(ClaimVolume claim) =>
+        File.Exists(ImageOf(claim)) ? Path.Combine(folder.VolumePath(claim.Name), "files") : folder.ClaimPath(claim.Claim);
 
     /// <summary>Made once; it stays as pods leave it.</summary>
     void CreateClaim(string path)

@@ -153,7 +153,7 @@ sealed class TestCluster
         Budgets = new BudgetBook(Members, Slots.ById);
         Gangs = new Gangs();
         Voters = new VoterBook(Slots.Objects, Slots.ById);
-        Slots.Load(Placed, Budgets, Gangs, Voters, Services, Claims = new ClaimBook(Slots.Objects));
+        Slots.Load(Placed, Budgets, Gangs, Voters, Services, Claims = new ClaimBook(Slots.Objects, Members));
         Views = new ViewBuilder(Slots, Budgets, Members);
         RequestHandler = new RequestHandler(Slots, Gangs, Services, Tables, Tables, workloads, Views);
         for (var i = 0; i < nodes; i++)

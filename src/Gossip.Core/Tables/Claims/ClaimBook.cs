@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables.Topology;
@@ -15,25 +17,29 @@ readonly record struct ClaimState(VolumeSpec? Volume, string? Problem);
 /// Binds pods to the nodes that have their volumes. A claim is an object; that it is bound says its annotation, as in Kubernetes. The
 /// first node that runs a pod with it writes that, and from then on only that node is asked.
 /// </summary>
-sealed class ClaimBook(Catalog objects) : ITableObserver
+sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 {
     public const string NodeAnnotation = "volume.kubernetes.io/selected-node";
 
     readonly SortedDictionary<PodId, Slot> claimants = [];
     readonly SortedDictionary<string, VolumeSpec> volumes = new(StringComparer.Ordinal);
     readonly Dictionary<NodeId, PlacedNode> nodes = []; // live ones; looked up only
+    readonly Dictionary<Uid, (NodeId Node, long Bytes)> local = []; // bound claims without a PersistentVolume; looked up only
+    readonly Dictionary<NodeId, Int128> claimed = []; // their sums; looked up only
 
     public static ObjectName NameOf(ClaimVolume volume, Slot slot) => new(
         PersistentVolumeClaimKind.Kind, slot.Workload.Namespace, volume.IsOfPod ? $"{volume.Name}-{slot.Name}" : volume.Claim);
 
     /// <summary>The name of the node that has the volume; null while none does.</summary>
-    public static string? NodeOf(CatalogObject claim)
+    public static string? NodeOf(CatalogObject claim) => AnnotationOf(claim, NodeAnnotation);
+
+    public static string? AnnotationOf(CatalogObject claim, string key)
     {
         if (claim.Json(Fields.Annotations) is not { IsEmpty: false } json) return null;
         try
         {
             using var document = JsonDocument.Parse(json);
-            return JsonTexts.Text(document.RootElement, NodeAnnotation);
+            return JsonTexts.Text(document.RootElement, key);
         }
         catch (Exception broken) when (JsonTexts.IsBroken(broken))
         {
@@ -85,7 +91,7 @@ sealed class ClaimBook(Catalog objects) : ITableObserver
             .OrderByDescending(volume => at is not null && Reaches(at, volume)).FirstOrDefault();
     }
 
-    /// <summary>Why a node cannot have a pod, for the sake of its PersistentVolumes; null where any node can.</summary>
+    /// <summary>Why a node cannot have a pod, for the sake of its claims; null where any node can.</summary>
     public Func<NodeId, string?>? ObjectionsTo(Slot slot)
     {
         var needs = new List<(VolumeSpec[] OneOf, string Why)>();
@@ -98,15 +104,46 @@ sealed class ClaimBook(Catalog objects) : ITableObserver
                 needs.Add(([.. VolumeChoice.Fitting(claim.Name, terms, volumes.Values)],
                     $"has no free PersistentVolume for claim {claim.Name.Name}"));
         }
-        if (needs.Count == 0) return null;
+        var unbound = UnboundBytes(slot);
+        if (needs.Count == 0 && unbound == 0) return null;
         return node =>
         {
             if (!nodes.TryGetValue(node, out var at)) return null;
             foreach (var (oneOf, why) in needs)
                 if (!oneOf.Any(volume => Reaches(at, volume))) return why;
-            return null;
+            return WhyNoRoom(node, unbound);
         };
     }
+
+    /// <summary>What the claims of a pod ask for that its node would have to make.</summary>
+    public long UnboundBytes(Slot slot)
+    {
+        var bytes = 0L;
+        foreach (var mounted in slot.Template.Volumes.OfType<ClaimVolume>())
+        {
+            var held = objects.Find(NameOf(mounted, slot));
+            var terms = ClaimTerms.Read(held is null ? path => ObjectRules.Json(TemplateOf(mounted, slot), path) : held.Json);
+            if ((held is null || NodeOf(held) is null) && !IsForVolumes(NameOf(mounted, slot), terms))
+                bytes += Math.Clamp(terms.Storage, 0, Resources.Greatest);
+        }
+        return bytes;
+    }
+
+    /// <summary>Null when a node's disk has room for so many bytes beside the claims that it has.</summary>
+    public string? WhyNoRoom(NodeId node, long bytes) =>
+        bytes > 0 && members.Find(node) is { } member && claimed.GetValueOrDefault(node) + bytes > member.Card.Allocatable.Disk.Value
+            ? "has too little disk left for the pod's claims"
+            : null;
+
+    /// <summary>The fields that a StatefulSet has for a pod's own claim; none for any other.</summary>
+    public ImmutableArray<ObjectField> TemplateOf(ClaimVolume claim, Slot slot) =>
+        objects.Find(slot.Id.Workload) is { } workload && StatefulSetKind.ClaimTemplates(workload.Json).TryGetValue(claim.Name, out var its)
+            ? its
+            : [];
+
+    /// <summary>Whether the files of a local claim are to outlive it.</summary>
+    public bool IsRetained(ClaimTerms terms) =>
+        Says(terms with { Class = terms.Class ?? StorageClassKind.Local }, StorageClassKind.Retains);
 
     public void OnSlot(Slot? before, Slot? after)
     {
@@ -129,7 +166,16 @@ sealed class ClaimBook(Catalog objects) : ITableObserver
         }
         if (change.Role is KindRole.Volume or KindRole.VolumeClass or KindRole.Claim) IsUnsettled = true;
         if (change.Role != KindRole.Claim) return;
+        Count(change.Object.Uid);
         foreach (var slot in claimants.Values) Bind(slot);
+    }
+
+    void Count(Uid claim)
+    {
+        if (local.Remove(claim, out var was)) claimed[was.Node] -= was.Bytes;
+        if (objects.Find(claim) is not { } held || VolumeOf(held).Length > 0 || NodeOf(held) is not { Length: > 0 } name) return;
+        var (node, bytes) = local[claim] = (NodeId.Of(name), Math.Max(0, ClaimTerms.Read(held.Json).Storage));
+        claimed[node] = claimed.GetValueOrDefault(node) + bytes;
     }
 
     public void OnNode(NodeId node, PlacedNode? now, IEnumerable<PodId> admitted)

@@ -1,0 +1,68 @@
+using Gossip.Kubernetes.Tests.Api;
+
+namespace Gossip.EndToEnd;
+
+/// <summary>Claims that a node makes on its own disk.</summary>
+public class ClaimTests
+{
+    static string Claim(string name, string size, string storageClass = "local") => $$$"""
+        apiVersion: v1
+        kind: PersistentVolumeClaim
+        metadata: {name: {{{name}}} }
+        spec: {storageClassName: {{{storageClass}}}, accessModes: [ReadWriteOnce], resources: {requests: {storage: {{{size}}} }} }
+        ---
+
+        """;
+
+    static string Pod(string claim) => $$$"""
+        apiVersion: v1
+        kind: Pod
+        metadata: {name: {{{claim}}} }
+        spec:
+          runtimeClassName: process
+          terminationGracePeriodSeconds: 0
+          volumes: [{name: data, persistentVolumeClaim: {claimName: {{{claim}}} }}]
+          containers: [{name: main, command: [sleep, "1000"], volumeMounts: [{name: data, mountPath: /data}]}]
+        ---
+
+        """;
+
+    [Fact]
+    public async Task A_claim_is_counted_held_to_its_size_grown_and_reclaimed_as_its_class_says()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists("/dev/loop-control"), "needs root and loop devices");
+        await using var cluster = await LocalCluster.StartAsync(1);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        var claims = Path.Combine(cluster[0].Setup.Data, "claims", "default");
+        Task<Kubectl.Result> InAsync(string pod, string script) =>
+            kubectl.RunAsync($"exec {pod} -- sh -c \"cd $GOSSIP_ROOT/data; {script}\"");
+        async Task RunAsync(string manifest)
+        {
+            await kubectl.OkAsync("create -f -", manifest);
+            await kubectl.OkAsync("wait pods --all --for=condition=Ready --timeout=55s");
+        }
+
+        await RunAsync("apiVersion: storage.k8s.io/v1\nkind: StorageClass\nmetadata: {name: kept}\nprovisioner: gossip.dev/local\n"
+            + $"reclaimPolicy: Retain\n---\n{Claim("a", "16Mi")}{Pod("a")}");
+        await RunAsync(Claim("b", "16Mi", "kept") + Pod("b")); // starts while the other's image is mounted, and must not hold it
+        await InAsync("b", "touch mine");
+        Assert.Contains("No space left", (await InAsync("a", "touch mine; head -c 20M /dev/zero > big")).Error);
+
+        Assert.Contains("can only grow", (await kubectl.RunAsync("replace -f -", Claim("a", "9Mi"))).Error);
+        await kubectl.OkAsync("replace -f -", Claim("a", "64Mi"));
+        await kubectl.OkAsync("delete pod a");
+        await RunAsync(Pod("a"));
+        Assert.Equal("big\nmine\n", (await InAsync("a", "head -c 20M /dev/zero > big && ls")).Out);
+
+        await kubectl.OkAsync("delete pods,pvc --all");
+        await RunAsync(Claim("a", "16Mi") + Pod("a") + Claim("b", "16Mi", "kept") + Pod("b"));
+        Assert.Equal(("", "mine\n"), ((await InAsync("a", "ls")).Out, (await InAsync("b", "ls")).Out));
+        await LocalCluster.UntilAsync("the deleted claim's files are gone", () => Task.FromResult(Directory.GetFiles(claims).Length == 2));
+
+        var whole = await kubectl.OkAsync("get node node-1 -o jsonpath={.status.allocatable.ephemeral-storage}");
+        await kubectl.OkAsync("create -f -", Claim("c", whole) + Pod("c"));
+        await LocalCluster.UntilAsync("a claim for the whole disk is told that others have a part", async () =>
+            (await cluster[0].GetAsync("gossip/v1/why/default/c")).ToJsonString().Contains("too little disk", StringComparison.Ordinal));
+    }
+}
