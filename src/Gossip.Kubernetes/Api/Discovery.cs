@@ -38,8 +38,9 @@ static class Discovery
 
     /// <summary>Each with its versions; the first is the preferred one.</summary>
     static IEnumerable<IGrouping<string, string>> GroupsOf(IReadOnlyList<ServedKind> all) =>
-        all.Concat(FormerVersions.All).Select(kind => (kind.Group, kind.Version)).Append((PodMetrics.Group, PodMetrics.Version)).Distinct()
-            .GroupBy(one => one.Group, one => one.Version);
+        Told(all).Select(kind => (kind.Group, kind.Version)).Distinct().GroupBy(one => one.Group, one => one.Version);
+
+    static IEnumerable<ServedKind> Told(IReadOnlyList<ServedKind> all) => [.. all, .. PodMetrics.Kinds, .. FormerVersions.All];
 
     static bool Has(string group, string version, IReadOnlyList<ServedKind> all) =>
         GroupsOf(all).Any(one => one.Key == group && one.Contains(version));
@@ -154,7 +155,7 @@ static class Discovery
     { ContentType = Accepts.GroupDiscoveryType };
 
     static IEnumerable<ServedKind> KindsOf(string group, string version, IReadOnlyList<ServedKind> all) =>
-        all.Concat(FormerVersions.All).Where(kind => kind.Group == group && kind.Version == version);
+        Told(all).Where(kind => kind.Group == group && kind.Version == version);
 
     /// <summary>What <c>kubectl get all</c> asks for.</summary>
     static JsonArray CategoriesOf(ServedKind kind) => kind.IsInAll ? Texts(["all"]) : [];

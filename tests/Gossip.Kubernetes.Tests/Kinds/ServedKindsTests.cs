@@ -14,7 +14,7 @@ public class ServedKindsTests
     public void Every_kind_that_is_written_is_served()
     {
         var written = typeof(ServedKind).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ServedKind)) && !type.IsAbstract
-            && type != typeof(CustomKind)); // made of definitions
+            && type != typeof(CustomKind) && type != typeof(FormerKind) && !type.IsNested); // made of others, or for discovery alone
         Assert.Equal(
             written.Select(type => type.Name).Order(StringComparer.Ordinal),
             ServedKinds.All.Select(kind => kind.GetType().Name).Order(StringComparer.Ordinal));

@@ -59,6 +59,7 @@ public class FieldCensusTests
 
             Made by the test `FieldCensusTests`, which writes each field into a document and listens to what it is told.
             What has no effect is kept, shown, and warned of.
+            A field that is refused, or that is a record for clients, stands under "has an effect".
 
             | | has an effect | has none |
             |---|---|---|
@@ -96,6 +97,7 @@ public class FieldCensusTests
             var isIdle = told.Any(one => one.Rule == IdleRule && IsAbout(one, field));
             if (!fields.TryGetValue(name, out var known)) fields[name] = known = (new(StringComparer.Ordinal), new(StringComparer.Ordinal));
             (isIdle ? known.Idle : known.Done).Add(field);
+            if (field == "openAPIV3Schema") continue; // a language of its own: docs/api.md
             if (told.Any(one => IsAbout(one, field))) continue; // what is in it does not matter then
             if (FieldTypesRule.ModelOf(model, field) is { } inner && inner != typeof(V1ObjectMeta) && !above.Contains(inner))
                 Walk(kind, inner, document, at, [.. above, inner], fields);

@@ -52,6 +52,18 @@ sealed class NotActedOnRule : ManifestRule
         [typeof(V1LocalVolumeSource)] = Of("fsType"),
         [typeof(V2MetricSpec)] = Of("external", "object", "pods"),
         [typeof(V2MetricTarget)] = Of("value"),
+        [typeof(V1ServiceAccount)] = Of("automountServiceAccountToken=true", "imagePullSecrets", "secrets"),
+        [typeof(V1StorageClass)] = Of("allowVolumeExpansion=true", "allowedTopologies", "mountOptions", "parameters"),
+        [typeof(V1RuntimeClass)] = Of("handler", "overhead", "scheduling"),
+        [typeof(V1LimitRangeItem)] = Of("maxLimitRequestRatio"),
+        [typeof(V1LeaseSpec)] = Of("preferredHolder", "strategy"),
+        [typeof(V1IngressBackend)] = Of("resource"),
+        [typeof(V1IngressClassSpec)] = Of("parameters"),
+        [typeof(V1Endpoint)] = Of("deprecatedTopology", "hints"),
+        [typeof(V1CustomResourceDefinitionSpec)] = Of("preserveUnknownFields"),
+        [typeof(V1CustomResourceDefinitionNames)] = Of("categories"),
+        [typeof(V1CustomResourceDefinitionVersion)] = Of("deprecated", "deprecationWarning"),
+        [typeof(V1CustomResourceConversion)] = Of("webhook"),
         [typeof(V1NamespaceSpec)] = Of("finalizers=[\"kubernetes\"]"),
     };
 

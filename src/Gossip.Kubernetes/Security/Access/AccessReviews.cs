@@ -11,7 +11,7 @@ static class AccessReviews
 {
     const string Authorization = "authorization.k8s.io", Authentication = "authentication.k8s.io", Version = "v1";
     const string Local = "localsubjectaccessreviews", Myself = "selfsubjectreviews";
-    const string AuthorizationPath = $"/apis/{Authorization}/{Version}", AuthenticationPath = $"/apis/{Authentication}/{Version}";
+    const string AuthorizationPath = $"/apis/{Authorization}/{Version}", AuthenticationPath = $"/apis/{Authentication}";
 
     public static bool IsOne(HttpRequest request) => HttpMethods.IsPost(request.Method)
         && (request.Path.StartsWithSegments(AuthorizationPath, StringComparison.Ordinal)
@@ -24,10 +24,12 @@ static class AccessReviews
         {
             ["apis", Authorization or Authentication, Version, var one] => (one, ""),
             ["apis", Authorization, Version, "namespaces", var inside, Local] => (Local, inside),
+            ["apis", Authentication, "v1beta1", Myself] => (Myself, ""), // kubectl 1.27
             _ => ("", ""),
         };
         if (what.Length == 0) return Statuses.NotFoundPath(context.Request.Path);
-        if (what == Myself) return new ApiAnswer(201, WhoAmI(caller)); // its body says nothing, and not in every form can it be read
+        // Its body says nothing, and cannot be read in every form.
+        if (what == Myself) return new ApiAnswer(201, WhoAmI(caller, version: parts[2]));
         var (body, refused) = await Body.ReadAsync(context.Request);
         if (refused is not null) return refused;
         var set = ManifestReader.Read("request body", body.Span);
@@ -48,10 +50,10 @@ static class AccessReviews
         return new ApiAnswer(201, review);
     }
 
-    static JsonObject WhoAmI(Caller caller) => new()
+    static JsonObject WhoAmI(Caller caller, string version) => new()
     {
         ["kind"] = "SelfSubjectReview",
-        ["apiVersion"] = $"{Authentication}/{Version}",
+        ["apiVersion"] = $"{Authentication}/{version}",
         ["metadata"] = new JsonObject(),
         ["status"] = new JsonObject { ["userInfo"] = UserInfo(caller) },
     };
