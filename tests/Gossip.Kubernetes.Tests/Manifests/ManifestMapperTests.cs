@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Tests.Manifests;
