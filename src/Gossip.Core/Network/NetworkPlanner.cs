@@ -33,7 +33,7 @@ sealed class NetworkPlanner
         var endpoints = view.Endpoints.ToDictionary(one => one.Service);
         var pods = view.Pods.ToDictionary(pod => (pod.Namespace, pod.Name, pod.Uid));
         var nodes = view.Nodes.ToDictionary(node => node.Member.Name, node => node.Member, StringComparer.Ordinal);
-        var written = given.Read(view);
+        var (written, balanced) = (given.Read(view), LoadBalancers.Judge(view));
         var self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Name;
         var balancers = ImmutableArray.CreateBuilder<Balancer>();
         var names = ImmutableArray.CreateBuilder<ServiceName>();
@@ -59,7 +59,8 @@ sealed class NetworkPlanner
                 : [.. written.GetValueOrDefault(service.Name, []).Where(one => one.IsReady || spec.ShowsUnready).Select(Take)];
             // Who does not answer gets no new connection, as long as others are there.
             if (behind.Any(one => !one.IsSuspected)) behind = [.. behind.Where(one => !one.IsSuspected)];
-            foreach (var port in spec.Ports) balancers.AddRange(BalancersOf(service.Name, spec, port, behind));
+            foreach (var port in spec.Ports)
+                balancers.AddRange(BalancersOf(service.Name, spec, port, behind, balanced.GetValueOrDefault(service.Name) is ""));
             names.Add(NameOf(service.Name, spec, behind));
         }
         read = kept;
@@ -137,7 +138,7 @@ sealed class NetworkPlanner
         return (routes.DrainToImmutable(), home);
     }
 
-    static IEnumerable<Balancer> BalancersOf(ObjectName name, ServiceSpec spec, ServicePort port, Endpoint[] behind)
+    static IEnumerable<Balancer> BalancersOf(ObjectName name, ServiceSpec spec, ServicePort port, Endpoint[] behind, bool isAtNodes)
     {
         var called = string.Create(
             CultureInfo.InvariantCulture, $"{name.Namespace}/{name.Name}:{port.Number}/{port.Protocol.ToString().ToLowerInvariant()}");
@@ -152,6 +153,7 @@ sealed class NetworkPlanner
                 ShowsCaller: true);
         var outside = ImmutableArray.CreateBuilder<Frontend>();
         if (spec.HasNodePorts && port.NodePort != 0) outside.Add(new Frontend(null, port.NodePort));
+        if (isAtNodes) outside.Add(new Frontend(null, port.Number));
         foreach (var ip in spec.ExternalIps) outside.Add(new Frontend(ip, port.Number));
         if (outside.Count > 0)
             yield return new Balancer(

@@ -26,7 +26,7 @@ sealed class SiteTable
     public const string Controller = "gossip.dev/ingress";
 
     /// <summary>A node that answers for Ingresses says so.</summary>
-    public const string NodeLabel = "gossip.dev/ingress";
+    public const string NodeLabel = LoadBalancers.IngressLabel;
 
     public static readonly SiteTable Empty = new();
 

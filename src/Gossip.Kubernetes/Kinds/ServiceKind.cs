@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Network;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -8,7 +9,7 @@ using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
 
-/// <summary>Services, as sent. This version gives out no cluster address and invents none.</summary>
+/// <summary>Services, with the addresses and ports that they got.</summary>
 sealed class ServiceKind : ServedKind
 {
     public static readonly ServiceKind Instance = new()
@@ -39,7 +40,8 @@ sealed class ServiceKind : ServedKind
         new("Cluster-IP", (service, _) => Cells.OrNone(service.Below("spec", "clusterIP").AsText())),
         new("External-IP", (service, _) => TypeOf(service) switch
         {
-            "LoadBalancer" => "<pending>",
+            "LoadBalancer" =>
+                string.Join(",", Cells.Texts(service.Below("status", "loadBalancer", "ingress"), "ip").DefaultIfEmpty("<pending>")),
             "ExternalName" => service.Below("spec", "externalName").AsText(),
             _ => Cells.OrNone(string.Join(",", (service.Below("spec", "externalIPs") as JsonArray ?? []).Select(ip => ip.AsText()))),
         }),
@@ -48,10 +50,26 @@ sealed class ServiceKind : ServedKind
         new("Selector", (service, _) => Cells.Pairs(service.Below("spec", "selector")), Wide: true),
     ];
 
+    /// <summary>A load balancer's status follows the nodes.</summary>
+    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) =>
+        cluster.WhyNotBalanced(held.Name) is null ? base.StampOf(held, cluster) : null;
+
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject() };
+        var status = root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject() };
+        if (cluster.WhyNotBalanced(held.Name) is not { } why) return root;
+        var hosts = from node in cluster.View.Nodes
+                    where node.Member.HasPods && cluster.Find(RangeBook.NameOf(node.Member.Name)) is not null // it has a network
+                    select node.Member.Address.Host;
+        if (why.Length == 0)
+            status["loadBalancer"]!["ingress"] = new JsonArray([.. hosts.Distinct().Select(host => new JsonObject { ["ip"] = host })]);
+        else
+            status["conditions"] = new JsonArray(new JsonObject
+            {
+                ["type"] = "LoadBalancerPortsError", ["status"] = "True", ["reason"] = "PortTaken", ["message"] = why,
+                ["lastTransitionTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds),
+            });
         return root;
     }
 

@@ -134,4 +134,13 @@ public class NetworkPlannerTests
         Assert.Equal("127-0-0-1", plan.Names[0].Hosts[0].Host);
         Assert.Contains(plan.Gossip, at => at.Address is null); // this node's own, on all addresses of its machine
     }
+
+    [Theory, InlineData(81, true), InlineData(80, false), InlineData(22, false), InlineData(30001, false)]
+    public void A_load_balancer_has_its_port_at_the_nodes_unless_that_is_taken(ushort port, bool has)
+    {
+        const string Type = "\"LoadBalancer\"";
+        cluster.Create(new ObjectName("Service", "default", "a"), Field("spec.type", Type), Field("spec.ports", """[{"port":80}]"""));
+        var plan = Plan(("spec.type", Type), ("spec.ports", $$"""[{"port":{{port}}}]"""));
+        Assert.Equal(has, plan.Balancers.Any(one => !one.To.IsEmpty && one.At.Contains(new Frontend(null, port))));
+    }
 }

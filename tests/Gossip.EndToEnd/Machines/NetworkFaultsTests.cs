@@ -87,6 +87,18 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
     }
 
     [Fact]
+    public async Task A_load_balancer_answers_at_each_address_of_its_status()
+    {
+        await Cluster.KubectlAsync(0, "expose", "service/web", "--name=shop", "--type=LoadBalancer", "--port=81", "--target-port=8080");
+        var told = await Cluster.KubectlAsync(0, "get", "service/shop", "-o", "jsonpath={.status.loadBalancer.ingress[*].ip}");
+        Assert.Equal("192.0.2.1 192.0.2.2 192.0.2.3", told);
+        foreach (var address in told.Split(' '))
+            await LocalCluster.UntilAsync($"{address} answers", async () =>
+                (await machines[1].Browser.GetStringAsync($"http://{address}:81/")).StartsWith("web-", StringComparison.Ordinal));
+        await Cluster.KubectlAsync(0, "delete", "service/shop");
+    }
+
+    [Fact]
     public async Task A_caller_by_datagrams_finds_its_service_again_after_there_was_nobody()
     {
         const string Python = "/usr/bin/python3";

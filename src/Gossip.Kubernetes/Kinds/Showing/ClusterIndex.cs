@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -19,6 +20,7 @@ sealed class ClusterIndex(ClusterView view)
     ILookup<Uid, PodView>? podsByOwner;
     Dictionary<Uid, ObjectView>? objects;
     Dictionary<string, PodView>? pending;
+    Dictionary<ObjectName, string>? balanced;
     ILookup<ObjectName, PodView>? podsByName;
     readonly ConcurrentDictionary<string, ResourceUse> uses = new(StringComparer.Ordinal);
 
@@ -60,6 +62,9 @@ sealed class ClusterIndex(ClusterView view)
                 use.Add(kind, ManifestMapper.ToJson(held));
         return use;
     });
+
+    /// <summary>As <see cref="LoadBalancers.Judge"/> says; null for a service of another type.</summary>
+    public string? WhyNotBalanced(ObjectName service) => (balanced ??= LoadBalancers.Judge(view)).GetValueOrDefault(service);
 
     public BudgetView? Budget(Uid uid)
     {
