@@ -44,7 +44,7 @@ public sealed class MachineNetwork : IPodNetwork
     NetworkPlan applied = Nothing;
     RuleSet? rules; // null while the machine's may be others
     NameServer? names;
-    string told = "";
+    volatile string told = "", firewall = "";
 
     /// <param name="Done">The machine is so.</param>
     sealed record Order(NetworkPlan Plan, TaskCompletionSource Done);
@@ -89,6 +89,8 @@ public sealed class MachineNetwork : IPodNetwork
 
     NetworkTerms IPodNetwork.Terms => terms;
 
+    string IPodNetwork.Trouble => told.Length > 0 ? told : firewall;
+
     Task IPodNetwork.Apply(NetworkPlan plan)
     {
         var order = wanted = new Order(plan, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -107,6 +109,8 @@ public sealed class MachineNetwork : IPodNetwork
         var found = new NetworkFinding(
             "rules", Stopwatch.GetElapsedTime(began), areSame ? "" : $"are not what the tables say; {Mended}");
         began = Stopwatch.GetTimestamp();
+        var closed = firewall = await Firewalls.FindAsync(nft).ConfigureAwait(false);
+        if (closed.Length > 0) tried = tried.Add(new NetworkFinding("firewall", Stopwatch.GetElapsedTime(began), closed));
         var others = await routes.DifferAsync(plan.Routes).ConfigureAwait(false);
         return
         [
@@ -136,16 +140,18 @@ public sealed class MachineNetwork : IPodNetwork
 
     async Task RunAsync()
     {
-        var pause = CheckEvery;
+        var (pause, checkedAt) = (CheckEvery, Stopwatch.GetTimestamp());
         while (!stop.IsCancellationRequested)
             try
             {
                 var isNews = await news.WaitAsync(pause, stop.Token).ConfigureAwait(false);
                 while (news.Wait(0, CancellationToken.None)) { } // only the last plan counts
                 var order = wanted;
-                var isSo = order is null || await TakeAsync(order.Plan, isCheck: !isNews).ConfigureAwait(false);
+                var isCheck = !isNews || Stopwatch.GetElapsedTime(checkedAt) >= CheckEvery; // also where news never stop
+                if (isCheck) checkedAt = Stopwatch.GetTimestamp();
+                var isSo = order is null || await TakeAsync(order.Plan, isCheck).ConfigureAwait(false);
                 if (isSo || names is null) order?.Done.TrySetResult();
-                pause = isSo ? CheckEvery : TryAgain;
+                pause = isSo && CheckEvery - Stopwatch.GetElapsedTime(checkedAt) is var left && left > TryAgain ? left : TryAgain;
             }
             catch (OperationCanceledException)
             {
@@ -176,6 +182,7 @@ public sealed class MachineNetwork : IPodNetwork
             return Tell("rules", refused);
         if (conntrack is not null)
             foreach (var words in Connections.Outdated(applied, plan)) await conntrack.RunAsync(words).ConfigureAwait(false);
+        if (isCheck || ReferenceEquals(applied, Nothing)) firewall = await Firewalls.FindAsync(nft).ConfigureAwait(false);
         applied = plan;
         return Tell("", "");
     }

@@ -15,4 +15,7 @@ sealed class PodRangeKind : ObjectKind
     public override KindRole Role => KindRole.PodRange;
 
     public override ImmutableArray<string> FixedFields => [RangeField];
+
+    /// <summary>A text: why the range is not reached as it should be. Its node writes it, and takes it out.</summary>
+    public const string TroubleField = "trouble";
 }

@@ -13,6 +13,9 @@ public interface IPodNetwork : IAsyncDisposable
     /// <summary>How pods of this machine see the network; the same for the node's whole life.</summary>
     internal NetworkTerms Terms { get; }
 
+    /// <summary>What keeps the machine from being as planned, for people; empty when nothing does.</summary>
+    internal string Trouble => "";
+
     /// <summary>
     /// From now on the machine is to be as this plan says. It returns at once; what cannot be done is told by notes, and tried again.
     /// Until it is called, and after the network is disposed, the machine stays as the node's earlier life left it.

@@ -53,7 +53,7 @@ sealed class NodeKind : ServedKind
     public override IEnumerable<Entry> List(ClusterIndex cluster)
     {
         var members = cluster.View.Nodes.Select(node => node.Member.Name).ToHashSet(StringComparer.Ordinal);
-        return cluster.View.Nodes.Select(node => new Entry(Name("", node.Member.Name), () => Show(node, cluster.View.At)))
+        return cluster.View.Nodes.Select(node => new Entry(Name("", node.Member.Name), () => Show(node, cluster)))
             .Concat(base.List(cluster).Where(entry => !members.Contains(entry.Name.Name)));
     }
 
@@ -100,7 +100,7 @@ sealed class NodeKind : ServedKind
         return root;
     }
 
-    JsonObject Show(NodeView node, WallTime now)
+    JsonObject Show(NodeView node, ClusterIndex cluster)
     {
         var card = node.Member.Card;
         var root = node.Settings is { } held ? ManifestMapper.ToJson(held) : ManifestMapper.ToJson(Name("", card.Name), ApiVersion, []);
@@ -109,7 +109,7 @@ sealed class NodeKind : ServedKind
         metadata["resourceVersion"] = ShownObject.Text(node.Version);
         // A boot is the second it began, unless the clock ran backwards since.
         var boot = (long)Math.Min(node.Member.Incarnation.Boot, long.MaxValue / 2000) * 1000;
-        if (boot > 0 && boot <= now.UnixMilliseconds + 86_400_000) metadata["creationTimestamp"] = ShownTime.Of(boot);
+        if (boot > 0 && boot <= cluster.View.At.UnixMilliseconds + 86_400_000) metadata["creationTimestamp"] = ShownTime.Of(boot);
         metadata["labels"] = new JsonObject(node.Labels.Select(pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
         if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (node.Taints.Length > 0) spec["taints"] = new JsonArray([.. node.Taints.Select(ToJson)]);
@@ -118,7 +118,7 @@ sealed class NodeKind : ServedKind
         {
             ["capacity"] = AmountsOf(card.Allocatable),
             ["allocatable"] = AmountsOf(card.Allocatable),
-            ["conditions"] = NodeConditions.Of(node),
+            ["conditions"] = NodeConditions.Of(node, cluster),
             ["addresses"] = new JsonArray(
                 new JsonObject { ["type"] = "InternalIP", ["address"] = IpOf(node) },
                 new JsonObject { ["type"] = "Hostname", ["address"] = card.Name }),

@@ -131,7 +131,8 @@ sealed class RunningNode
         }
         node.Completion = node.Loop.RunAsync();
         await node.runtimes.AdoptAsync(cancel).ConfigureAwait(false);
-        if (node.driver is { } driver) node.Begin(driver.RunAsync);
+        if (node.driver is { } driver)
+            node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.TellTroubleAsync(node.Name, stop)));
         node.Begin(node.claims.RunAsync);
         if (seeds.Length > 0)
             node.Begin(new SeedWatch(seeds, node.Name, node.Transport, node.Loop, options.Timings, app.Logger).RunAsync);

@@ -1,8 +1,13 @@
+using System.Text;
+using System.Text.Json;
 using System.Threading.Channels;
+using Gossip.Core.Kinds;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Core.Wire;
 using Gossip.Node.Loop;
 
 namespace Gossip.Node.Runtimes;
@@ -78,6 +83,25 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network)
         catch (Exception end) when (end is ChannelClosedException || end is OperationCanceledException && !cancel.IsCancellationRequested)
         {
             // It starts without.
+        }
+    }
+
+    /// <summary>Keeps the network's trouble in the row of the node's range, where every node finds it.</summary>
+    public async Task TellTroubleAsync(string node, CancellationToken stop)
+    {
+        const int Longest = 512;
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(2));
+        for (string? told = null; await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);)
+        {
+            var trouble = Codec.Cut(network.Trouble, Longest);
+            if (trouble == told) continue;
+            var view = await loop.ChangesSinceAsync(0, stop).ConfigureAwait(false);
+            if (view.Objects.FirstOrDefault(held => held.Name == RangeBook.NameOf(node) && !held.NameConflict) is not { } range) continue;
+            var fields = range.Fields.RemoveAll(field => field.Path == PodRangeKind.TroubleField);
+            if (trouble.Length > 0)
+                fields = fields.Add(new(PodRangeKind.TroubleField, Encoding.UTF8.GetBytes($"\"{JsonEncodedText.Encode(trouble)}\"")));
+            if (await loop.AskAsync(new ReplaceObject(range.Name, range.Version, fields), stop).ConfigureAwait(false) is ObjectStored)
+                told = trouble;
         }
     }
 

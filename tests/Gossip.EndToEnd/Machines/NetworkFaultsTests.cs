@@ -99,6 +99,20 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
     }
 
     [Fact]
+    public async Task A_firewall_that_drops_pods_is_a_condition_of_its_node_with_the_command_that_mends_it()
+    {
+        async Task<string> TroubleAsync() => (string?)(await Cluster.GetAsync(0, "api/v1/nodes/node-2"))["status"]!["conditions"]!.AsArray()
+            .FirstOrDefault(condition => (string?)condition!["type"] == "NetworkUnavailable")?["message"] ?? "";
+        await machines[1].RunAsync("nft", "table inet wall { chain pass { type filter hook forward priority 0; policy drop; }; }");
+        await Cluster.GetAsync(0, "gossip/v1/network/check"); // looks now, and not within 30 s
+        await LocalCluster.UntilAsync("it is told", async () => (await TroubleAsync()).Contains("wall", StringComparison.Ordinal));
+        await machines[1].RunAsync("sh", "-c", (await TroubleAsync()).Split(": ")[^1]);
+        await machines.UntilWholeAsync();
+        await LocalCluster.UntilAsync("it is told no more", async () => await TroubleAsync() == "");
+        await machines[1].RunAsync("nft", "delete table inet wall");
+    }
+
+    [Fact]
     public async Task A_caller_by_datagrams_finds_its_service_again_after_there_was_nobody()
     {
         const string Python = "/usr/bin/python3";

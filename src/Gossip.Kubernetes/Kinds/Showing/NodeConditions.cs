@@ -1,14 +1,16 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
 
 /// <summary>A node's conditions: whether it answers, and how its runtimes, its host's rules, its disk and its isolation are.</summary>
 static class NodeConditions
 {
-    public static JsonArray Of(NodeView node)
+    public static JsonArray Of(NodeView node, ClusterIndex cluster)
     {
         var conditions = new JsonArray(ReadyCondition(node));
         if (node.Member.Card.Runtimes.Length > 0)
@@ -36,6 +38,8 @@ static class NodeConditions
                 ? Condition("NetworkPolicies", "True", "Enforced", "pods are isolated as NetworkPolicies say")
                 : Condition("NetworkPolicies", "False", "NoMachineNetwork",
                     "NetworkPolicies do not act on pods of this node: that needs root and --network kernel")));
+        if (cluster.Find(RangeBook.NameOf(node.Member.Name))?[Core.Kinds.PodRangeKind.TroubleField] is { } trouble)
+            conditions.Add((JsonNode)Condition("NetworkUnavailable", "True", "NetworkIncomplete", JsonNode.Parse(trouble.Span).AsText()));
         return conditions;
     }
 
