@@ -5,25 +5,30 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
 
 namespace Gossip.Networking;
 
 /// <summary>
 /// The network of a node that is not root. Linux lets anybody listen on any address of 127.0.0.0/8, so a service with the address 10.96.7.1
-/// is found at 127.96.7.1 on this machine: the node listens there and passes on what comes. It is told to pods by their variables; names
-/// would need files and a port that only root may change.
+/// is found at 127.96.7.1 on this machine: the node listens there and passes on what comes. It is told to pods by their variables. Pods
+/// of other machines are reached through their nodes. Names are answered at 127.96.0.10:1053, since port 53 is root's.
 /// </summary>
 /// <remarks>Several nodes of one machine listen at the same places, and the kernel shares the callers out among them.</remarks>
 public sealed class LoopbackNetwork : IPodNetwork
 {
+    const int NamesPort = 1053;
+
     static readonly Ipv4Range Services = new(new Ipv4(0x7F60_0000), AddressPlan.Services.Bits); // 127.96.0.0/16
 
     readonly Dictionary<(PortProtocol Protocol, IPEndPoint At), IServiceProxy> proxies = [];
     readonly Action<NodeNote> note;
     readonly IPAddress self;
+    readonly Relay? relay;
+    NameServer? names;
 
-    LoopbackNetwork(RuntimeFacts facts) => (note, self) = (facts.Note, IPAddress.Parse(facts.Address.Host));
+    LoopbackNetwork(RuntimeFacts facts) => (note, self, relay) = (facts.Note, IPAddress.Parse(facts.Address.Host), facts.Relay);
 
     /// <summary>
     /// For <c>GossipOptions.Network</c>: services of this machine's own processes, without privileges. On Linux only; elsewhere the node
@@ -47,8 +52,25 @@ public sealed class LoopbackNetwork : IPodNetwork
                 }
             foreach (var gone in left)
                 if (proxies.Remove(gone, out var proxy)) proxy.Dispose();
+            if (names is not null || !plan.Names.IsEmpty) ServeNames(plan);
         }
         return Task.CompletedTask;
+    }
+
+    void ServeNames(NetworkPlan plan)
+    {
+        var terms = ((IPodNetwork)this).Terms;
+        try
+        {
+            var at = new IPEndPoint(IPAddress.Parse(terms.SeenByPods(AddressPlan.Resolver).ToString()), NamesPort);
+            names ??= new NameServer(at, Resolvers.OfThisMachine());
+        }
+        catch (SocketException)
+        {
+            return; // another node of this machine answers
+        }
+        names.Use(new NameTable(
+            [.. plan.Names.Select(name => name.Address is { } address ? name with { Address = terms.SeenByPods(address) } : name)]));
     }
 
     IEnumerable<IPEndPoint> PlacesOf(Balancer balancer)
@@ -66,7 +88,7 @@ public sealed class LoopbackNetwork : IPodNetwork
         if (proxies.TryGetValue((balancer.Protocol, at), out var open)) return open;
         try
         {
-            open = balancer.Protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at);
+            open = balancer.Protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay);
             proxies.Add((balancer.Protocol, at), open);
             return open;
         }
@@ -77,7 +99,7 @@ public sealed class LoopbackNetwork : IPodNetwork
         }
     }
 
-    /// <summary>It has neither ways to other machines nor names.</summary>
+    /// <summary>It has no routes and no rules that could differ from the plan.</summary>
     Task<ImmutableArray<NetworkFinding>> IPodNetwork.CheckAsync(CancellationToken cancel)
     {
         lock (proxies)
@@ -95,6 +117,8 @@ public sealed class LoopbackNetwork : IPodNetwork
         {
             foreach (var proxy in proxies.Values) proxy.Dispose();
             proxies.Clear();
+            names?.Dispose();
+            names = null;
         }
         return ValueTask.CompletedTask;
     }

@@ -23,6 +23,8 @@ sealed class NetworkPlanner
     /// <param name="Host">Its own name below the service's.</param>
     readonly record struct Endpoint(Ipv4 Address, PodTemplate? Pod, GivenEndpoint? Given, string Host, bool IsHere, bool IsSuspected)
     {
+        public FarPod? Far { get; init; }
+
         /// <summary>Which port it has for one of the service's; 0 for none.</summary>
         public ushort On(in ServicePort port) => Pod is null ? Given!.On(port) : port.On(Pod);
     }
@@ -81,7 +83,7 @@ sealed class NetworkPlanner
             Ipv4.TryParse(one.Ip) is { } address && pods.TryGetValue((service.Namespace, one.PodName, one.PodUid), out var pod)
                 ? new Endpoint(
                     address, pod.Template, null, HostOf(pod, address, service.Name), pod.Standing?.Node == view.Self,
-                    nodes.GetValueOrDefault(one.NodeName)?.State == MemberState.Suspect)
+                    nodes.GetValueOrDefault(one.NodeName)?.State == MemberState.Suspect) { Far = FarOf(pod, address, nodes, self) }
                 : null;
 
         Endpoint Take(GivenEndpoint one) => new(
@@ -101,6 +103,11 @@ sealed class NetworkPlanner
                 apis.Add((node.Member.Id == view.Self, new Backend(address, (ushort)url.Port)));
         return [.. apis.Where(api => api.IsOurs || !apis.Exists(other => other.IsOurs)).Select(api => api.At).OrderBy(at => at.Address)];
     }
+
+    static FarPod? FarOf(PodView pod, Ipv4 address, Dictionary<string, Member> nodes, string? self) =>
+        address.Value >> 24 == 127 && self is not null && nodes.GetValueOrDefault(pod.NodeName)?.Address.Host != nodes[self].Address.Host
+            ? new FarPod(pod.Namespace, pod.Name)
+            : null;
 
     /// <summary>A node of this machine may listen on all its addresses.</summary>
     static ImmutableArray<Frontend> GossipOf(ClusterView view)
@@ -144,7 +151,7 @@ sealed class NetworkPlanner
             CultureInfo.InvariantCulture, $"{name.Namespace}/{name.Name}:{port.Number}/{port.Protocol.ToString().ToLowerInvariant()}");
         ImmutableArray<Backend> Backends(bool onlyHere) =>
         [
-            .. behind.Where(one => !onlyHere || one.IsHere).Select(one => new Backend(one.Address, one.On(port)))
+            .. behind.Where(one => !onlyHere || one.IsHere).Select(one => new Backend(one.Address, one.On(port)) { Far = one.Far })
                 .Where(one => one.Port != 0),
         ];
         if (spec is { HasAddress: true, Address: { } address })

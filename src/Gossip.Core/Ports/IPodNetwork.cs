@@ -117,7 +117,14 @@ sealed record Balancer(
 readonly record struct Frontend(Ipv4? Address, ushort Port);
 
 /// <summary>A port of a pod.</summary>
-readonly record struct Backend(Ipv4 Address, ushort Port);
+readonly record struct Backend(Ipv4 Address, ushort Port)
+{
+    /// <summary>Set when the address is one of another machine's loopback: then only the pod's node leads there.</summary>
+    public FarPod? Far { get; init; }
+}
+
+/// <summary>A pod that is reached through its node.</summary>
+sealed record FarPod(string Namespace, string Name);
 
 /// <summary>What DNS tells of a service.</summary>
 /// <param name="Address">Null for a headless one, whose name leads to its hosts, and for an alias.</param>

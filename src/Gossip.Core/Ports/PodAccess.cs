@@ -31,3 +31,7 @@ public sealed record ContainerUsage(string Container, TimeSpan Cpu, Bytes Memory
 
 /// <summary>What was asked of a pod cannot be had. The message is for the person who asked and says what to do.</summary>
 public sealed class PodAccessException(string message) : Exception(message);
+
+/// <summary>Joins a caller to a TCP port of a pod over the sealed link between nodes, until both have said all.</summary>
+/// <exception cref="PodAccessException">The pod or its node refuses, or is gone.</exception>
+delegate Task Relay(FarPod pod, ushort port, Stream caller, CancellationToken cancel);

@@ -10,4 +10,8 @@ namespace Gossip.Core.Ports;
 /// <param name="Hidden">Files and folders of the machine that pods must not see: the data folder, and what the node's options name.</param>
 /// <param name="Note">Takes lines for the node's log, from any thread.</param>
 public sealed record RuntimeFacts(
-    string Folder, NodeId Node, NodeAddress Address, ImmutableArray<string> Hidden, Action<NodeNote> Note);
+    string Folder, NodeId Node, NodeAddress Address, ImmutableArray<string> Hidden, Action<NodeNote> Note)
+{
+    /// <summary>For a network that cannot route; null where there is no link to other nodes.</summary>
+    internal Relay? Relay { get; init; }
+}

@@ -5,7 +5,7 @@ using Gossip.Core.Ports;
 
 namespace Gossip.Networking.Proxies;
 
-/// <summary>TCP. A pod that refuses a connection costs the caller nothing: the next one is asked.</summary>
+/// <summary>TCP. A pod of this machine that refuses a connection costs the caller nothing: the next one is asked.</summary>
 sealed class ConnectionProxy : IServiceProxy
 {
     const int Backlog = 512;
@@ -15,12 +15,14 @@ sealed class ConnectionProxy : IServiceProxy
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     readonly Socket listener;
+    readonly Relay? relay;
     readonly CancellationTokenSource closed = new();
     volatile Balancer? balancer;
 
     /// <exception cref="SocketException">Somebody else has the port.</exception>
-    public ConnectionProxy(IPEndPoint at)
+    public ConnectionProxy(IPEndPoint at, Relay? relay = null)
     {
+        this.relay = relay;
         listener = SharedSocket.Bind(at, SocketType.Stream);
         listener.Listen(Backlog);
         _ = AcceptAsync();
@@ -50,37 +52,41 @@ sealed class ConnectionProxy : IServiceProxy
         using var _ = caller;
         try
         {
-            using var pod = await ConnectAsync((IPEndPoint)caller.RemoteEndPoint!).ConfigureAwait(false);
-            if (pod is null) return;
-            caller.NoDelay = pod.NoDelay = true;
-            await Task.WhenAll(PumpAsync(caller, pod), PumpAsync(pod, caller)).ConfigureAwait(false);
+            if (balancer is not { } now) return;
+            caller.NoDelay = true;
+            var first = SharedSocket.FirstOf(now, (IPEndPoint)caller.RemoteEndPoint!);
+            for (var attempt = 0; attempt < now.To.Length; attempt++)
+                if (await TryJoinAsync(caller, SharedSocket.Choose(now, first, attempt)).ConfigureAwait(false)) return;
         }
-        catch (Exception gone) when (gone is SocketException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception gone)
+            when (gone is SocketException or IOException or PodAccessException or OperationCanceledException or ObjectDisposedException)
         {
             // Either end has left; both connections are closed.
         }
     }
 
-    async Task<Socket?> ConnectAsync(IPEndPoint caller)
+    /// <returns>False when the pod refused, and nothing of the caller's has been read.</returns>
+    async Task<bool> TryJoinAsync(Socket caller, Backend backend)
     {
-        if (balancer is not { To.IsEmpty: false } now) return null;
-        var first = SharedSocket.FirstOf(now, caller);
-        for (var attempt = 0; attempt < now.To.Length; attempt++)
+        if (backend.Far is { } far && relay is not null)
         {
-            var pod = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            using var stream = new NetworkStream(caller);
+            await relay(far, backend.Port, stream, closed.Token).ConfigureAwait(false);
+            return true;
+        }
+        using var pod = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(closed.Token);
             patience.CancelAfter(Patience);
-            try
-            {
-                await pod.ConnectAsync(SharedSocket.Choose(now, first, attempt), patience.Token).ConfigureAwait(false);
-                return pod;
-            }
-            catch (Exception refused) when (refused is SocketException or OperationCanceledException)
-            {
-                pod.Dispose();
-            }
+            await pod.ConnectAsync(SharedSocket.PlaceOf(backend), patience.Token).ConfigureAwait(false);
         }
-        return null;
+        catch (Exception refused) when (refused is SocketException or OperationCanceledException)
+        {
+            return false;
+        }
+        await Task.WhenAll(PumpAsync(caller, pod), PumpAsync(pod, caller)).ConfigureAwait(false);
+        return true;
     }
 
     async Task PumpAsync(Socket from, Socket to)

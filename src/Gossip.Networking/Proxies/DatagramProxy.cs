@@ -29,7 +29,7 @@ sealed class DatagramProxy : IServiceProxy
 
     public void Use(Balancer balancer)
     {
-        this.balancer = balancer;
+        this.balancer = balancer with { To = balancer.To.RemoveAll(pod => pod.Far is not null) }; // the link carries streams only
         var pods = balancer.To.Select(pod => $"{pod.Address}:{pod.Port}").ToHashSet(StringComparer.Ordinal);
         foreach (var (caller, known) in callers)
             if (!pods.Contains(known.At.ToString())) Forget(caller, known.Pod);
@@ -59,7 +59,7 @@ sealed class DatagramProxy : IServiceProxy
     {
         if (callers.TryGetValue(caller, out var known)) return known.Pod;
         if (balancer is not { To.IsEmpty: false } now || callers.Count >= MostCallers) return null;
-        var at = SharedSocket.Choose(now, SharedSocket.FirstOf(now, caller), attempt: 0);
+        var at = SharedSocket.PlaceOf(SharedSocket.Choose(now, SharedSocket.FirstOf(now, caller), attempt: 0));
         var pod = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         pod.Connect(at);
         callers[caller] = (pod, at);

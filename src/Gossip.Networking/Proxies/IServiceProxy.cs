@@ -40,9 +40,8 @@ static class SharedSocket
 
     /// <param name="first">Drawn once for a caller, so that a later attempt never asks a pod again that refused it.</param>
     /// <param name="attempt">Others after the first one did not answer.</param>
-    public static IPEndPoint Choose(Balancer balancer, uint first, int attempt)
-    {
-        var pod = balancer.To[(int)((first + (uint)attempt) % (uint)balancer.To.Length)];
-        return new IPEndPoint(IPAddress.Parse(pod.Address.ToString()), pod.Port);
-    }
+    public static Backend Choose(Balancer balancer, uint first, int attempt) =>
+        balancer.To[(int)((first + (uint)attempt) % (uint)balancer.To.Length)];
+
+    public static IPEndPoint PlaceOf(Backend pod) => new(IPAddress.Parse(pod.Address.ToString()), pod.Port);
 }

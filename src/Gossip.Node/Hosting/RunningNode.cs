@@ -67,7 +67,10 @@ sealed class RunningNode
                 inProcess = new InProcessRuntime(
                     new WorkloadHost(workloads, Name, app.Services, app.Loggers, meter), Address.ToIPAddress().ToString());
             var own = Runtimes(options, facts, inProcess);
-            network = options.Network?.Invoke(facts);
+            network = options.Network?.Invoke(facts with
+            {
+                Relay = (pod, port, caller, cancel) => Pods!.ForwardAsync(pod.Namespace, pod.Name, port, caller, caller, cancel),
+            });
             abandoned = new AbandonedNodes(
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
             var machine = new NodeMachine(

@@ -19,9 +19,12 @@ sealed class PodRequestHandler(
     /// <summary>Each may hold a window of input and two frames: 64 x 0.5 MB.</summary>
     public const int SessionsMax = 64;
 
+    /// <summary>Of those, connections to ports of pods: the callers of a service leave room for who reads a log.</summary>
+    const int ConnectionsMax = 48;
+
     static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(2);
 
-    int sessions;
+    int sessions, connections;
 
     /// <summary>Serves one session to its end.</summary>
     /// <param name="stop">This node stops.</param>
@@ -124,6 +127,8 @@ sealed class PodRequestHandler(
         string refusal;
         try
         {
+            if (question is ForwardQuestion && Interlocked.Increment(ref connections) > ConnectionsMax)
+                throw new PodAccessException($"the pod's node relays {ConnectionsMax} connections already: try again in a while");
             await session.DoneAsync(await PerformAsync(question, console, cancel).ConfigureAwait(false)).ConfigureAwait(false);
             return;
         }
@@ -134,6 +139,10 @@ sealed class PodRequestHandler(
         catch (Exception fault) when (!cancel.IsCancellationRequested) // a runtime that breaks breaks this answer, not the node
         {
             refusal = $"the pod's runtime failed: {fault.Message}";
+        }
+        finally
+        {
+            if (question is ForwardQuestion) Interlocked.Decrement(ref connections);
         }
         await session.RefuseAsync(refusal).ConfigureAwait(false);
     }

@@ -20,7 +20,7 @@ public sealed class MachineCluster : IAsyncDisposable
     public IReadOnlyList<NodeProcess> Nodes => nodes;
 
     /// <param name="more">Further arguments of the node on that machine.</param>
-    public static async Task<MachineCluster> StartAsync(Link link, Func<int, string[]>? more = null)
+    public static async Task<MachineCluster> StartAsync(Link link, Func<int, string[]>? more = null, string network = "kernel")
     {
         var cluster = new MachineCluster(link);
         try
@@ -34,7 +34,7 @@ public sealed class MachineCluster : IAsyncDisposable
                 [
                     "run", "--name", name, "--data", data, "--key-file", key, "--cluster", "machines", "--profile", "local",
                     "--bind", link.Machines[i].Address, "--join", $"{link.Machines[0].Address}:7373", "--cpu", "4", "--memory", "8Gi",
-                    "--network", "kernel", "--insecure-api", .. more?.Invoke(i) ?? ["--docker", "none"],
+                    "--network", network, "--insecure-api", .. more?.Invoke(i) ?? ["--docker", "none"],
                 ];
                 await cluster.StartAsync(i, new NodeSetup(name, data, key, 7373, 7373, []) { Words = words });
             }
