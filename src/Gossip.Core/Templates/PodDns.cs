@@ -49,6 +49,7 @@ sealed class NamesReader(TemplateFaults faults)
         {
             Hostname = ReadLabel(spec, "hostname"),
             Subdomain = ReadLabel(spec, "subdomain"),
+            HasFullHostname = JsonTexts.Member(spec, "setHostnameAsFQDN", JsonValueKind.True) is not null,
             Dns = ReadDns(spec),
             HostAliases = ReadAliases(spec),
             HasServiceVariables = JsonTexts.Member(spec, "enableServiceLinks", JsonValueKind.False) is null,

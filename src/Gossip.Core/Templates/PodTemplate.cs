@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
@@ -92,6 +93,10 @@ public sealed record PodTemplate(
 
     /// <summary>The service below whose name the pod has its own.</summary>
     public string Subdomain { get; init; } = "";
+
+    /// <summary><c>setHostnameAsFQDN</c>: its machine's name is its whole name below the subdomain.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasFullHostname { get; init; }
 
     /// <summary>Whom its programs ask for addresses.</summary>
     public PodDns Dns { get; init; } = PodDns.Usual;

@@ -15,7 +15,7 @@ sealed class NotActedOnRule : ManifestRule
     {
         [typeof(V1PodSpec)] = Of(
             "shareProcessNamespace", "readinessGates", "hostUsers=true", "hostnameOverride", "evictionResponders", "schedulingGroup",
-            "schedulerName=default-scheduler", "setHostnameAsFQDN", "resourceClaims", "resources"),
+            "schedulerName=default-scheduler", "resourceClaims", "resources"),
         [typeof(V1PodOS)] = Of("name=linux"),
         [typeof(V1Container)] = Of("resizePolicy", "stdinOnce"),
         [typeof(V1PodSecurityContext)] = Of(
