@@ -41,6 +41,9 @@ static class NodeHost
         /// <inheritdoc cref="Ingress"/>
         public IPEndPoint? IngressTls { get; init; }
 
+        /// <summary>The directory of the authority that it orders their certificates from; null for none.</summary>
+        public Uri? Acme { get; init; }
+
         /// <summary>How much pods may ask for in a namespace that does not say it.</summary>
         public SecurityLevel PodSecurity { get; init; }
 
@@ -150,7 +153,9 @@ static class NodeHost
     {
         try
         {
-            return await IngressServer.StartAsync(settings.Ingress, settings.IngressTls, node.ChangesSinceAsync);
+            var orders = settings.Acme is null ? null
+                : new CertificateOrders(settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"));
+            return await IngressServer.StartAsync(settings.Ingress, settings.IngressTls, node.ChangesSinceAsync, orders);
         }
         catch (IOException taken)
         {

@@ -27,12 +27,12 @@ public sealed class LocalCluster : IAsyncDisposable
     public string Folder => folder.FullName;
 
     /// <param name="more">Further arguments of the node with this index.</param>
-    public static async Task<LocalCluster> StartAsync(int size, Func<int, IReadOnlyList<string>>? more = null)
+    public static async Task<LocalCluster> StartAsync(int size, Func<int, IReadOnlyList<string>>? more = null, string? trusts = null)
     {
         var cluster = new LocalCluster(size);
         try
         {
-            await cluster.StartNodesAsync(more ?? (_ => []));
+            await cluster.StartNodesAsync(more ?? (_ => []), trusts);
             return cluster;
         }
         catch
@@ -83,7 +83,7 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
-    async Task StartNodesAsync(Func<int, IReadOnlyList<string>> more)
+    async Task StartNodesAsync(Func<int, IReadOnlyList<string>> more, string? trusts)
     {
         var keyFile = Path.Combine(Folder, "key");
         await GossipProgram.MakeKeyAsync(keyFile);
@@ -92,7 +92,7 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             var setup = new NodeSetup($"node-{i + 1}", Path.Combine(Folder, $"node-{i + 1}"), keyFile, ports[i], ports[0], more(i));
             Directory.CreateDirectory(setup.Data);
-            everStarted.Add(nodes[i] = NodeProcess.Launch(setup));
+            everStarted.Add(nodes[i] = NodeProcess.Launch(setup with { Trusts = trusts }));
         }
         await Task.WhenAll(nodes.Select(node => node.UntilReadyAsync()));
     }

@@ -17,6 +17,9 @@ public sealed record NodeSetup(string Name, string Data, string KeyFile, int Por
     /// <summary>Its API has TLS and users, as a node's has unless it is told otherwise.</summary>
     public bool HasUsers { get; init; }
 
+    /// <summary>The file of the authorities that it trusts; null for the system's.</summary>
+    public string? Trusts { get; init; }
+
     /// <summary>All that it is started with, where the usual words do not fit; else null.</summary>
     public IReadOnlyList<string>? Words { get; init; }
 
@@ -62,6 +65,7 @@ public sealed class NodeProcess : IAsyncDisposable
     public static NodeProcess Launch(NodeSetup setup, Func<ProcessStartInfo, ProcessStartInfo>? around = null)
     {
         var start = GossipProgram.With(setup.Arguments);
+        if (setup.Trusts is not null) start.Environment["SSL_CERT_FILE"] = setup.Trusts;
         if (setup.IsTemporary) start.Environment["TMPDIR"] = setup.Data;
         var node = new NodeProcess(setup, around is null ? start : around(start));
         node.process.Start();

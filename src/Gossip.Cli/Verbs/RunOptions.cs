@@ -51,6 +51,10 @@ sealed class RunOptions
     {
         Description = "The same with TLS, as 0.0.0.0:443, with the certificates that Ingresses name",
     };
+    readonly Option<string?> acme = new("--acme")
+    {
+        Description = "The directory URL of an ACME authority, whose terms you accept: Ingresses that ask get its certificates",
+    };
     readonly Option<string?> data = new("--data") { Description = "Where it remembers; default: a temporary folder, removed at the end" };
     readonly Option<bool> acceptLoss = new("--accept-loss")
     {
@@ -116,7 +120,7 @@ sealed class RunOptions
     public IEnumerable<Option> All =>
     [
         name, cluster, bind, port, advertise, join, api, apiName, insecureApi, tokenFile, podSecurity, auditLog,
-        ingress, ingressTls, data, acceptLoss, key, keyFile, profile, partitionGrace,
+        ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
         docker, podman, isolation, network, encrypt, untilInputEnds,
     ];
@@ -153,6 +157,7 @@ sealed class RunOptions
         {
             Ingress = sites,
             IngressTls = securedSites,
+            Acme = parsed.GetValue(acme) is { } directory ? Authority(directory, sites) : null,
             UntilInputEnds = parsed.GetValue(untilInputEnds),
             KeyFile = found.File,
             Tokens = parsed.GetValue(tokenFile) is { } tokens ? RunTexts.Tokens(tokens) : null,
@@ -228,4 +233,9 @@ sealed class RunOptions
 
     static Option<string> Text(string name, string description, string otherwise) =>
         new(name) { Description = description, DefaultValueFactory = _ => otherwise };
+
+    static Uri Authority(string directory, IPEndPoint? sites) =>
+        sites is null ? throw new CliFailure("--acme needs --ingress 0.0.0.0:80: the authority asks there whether a host is yours", 2)
+        : Uri.TryCreate(directory, UriKind.Absolute, out var url) && url.Scheme == Uri.UriSchemeHttps ? url
+        : throw new CliFailure($"--acme '{directory}' is no https URL", 2);
 }

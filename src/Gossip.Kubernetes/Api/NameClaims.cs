@@ -1,8 +1,7 @@
-using System.Text;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Registers;
 using Gossip.Core.Requests;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Api;
 
@@ -17,8 +16,6 @@ static class NameClaims
     /// <summary>Many times what gossip takes.</summary>
     static readonly TimeSpan Held = TimeSpan.FromSeconds(30);
 
-    static readonly byte[] Strong = Encoding.UTF8.GetBytes($$"""{"{{StrongWrites.Annotation}}":"strong"}""");
-
     /// <summary>Null when the name is the caller's; else Unavailable without a majority, or that another has it.</summary>
     public static async Task<Refused?> TakeAsync(ClusterAccess node, ObjectName name, CancellationToken ct)
     {
@@ -26,7 +23,7 @@ static class NameClaims
         if ((await node.LookAsync(ct)).Find(claim) is { } left
             && node.Clock.GetUtcNow().ToUnixTimeMilliseconds() - left.CreatedAt.UnixMilliseconds > Held.TotalMilliseconds)
             await node.AskAsync(new DeleteObject(claim, null) { IfVersion = left.Count }, ct); // its node died with it
-        var reply = await node.AskAsync(new CreateObject(claim, "gossip.dev/v1", [new("metadata.annotations", Strong)]), ct);
+        var reply = await node.AskAsync(StrongObjects.Create(claim), ct);
         if (reply is ObjectStored { Object.Count: var version }) _ = ReleaseLaterAsync(node, claim, version);
         return reply as Refused;
     }

@@ -38,7 +38,7 @@ sealed class IngressServer : IAsyncDisposable
     });
     readonly SiteCertificates certificates = new();
     readonly CancellationTokenSource stop = new();
-    Task following = Task.CompletedTask;
+    Task following = Task.CompletedTask, ordering = Task.CompletedTask;
     volatile Known known = new(SiteTable.Empty, null);
 
     /// <param name="View">What the sites follow from; null until there is one.</param>
@@ -64,9 +64,10 @@ sealed class IngressServer : IAsyncDisposable
     /// <param name="http">Null for none.</param>
     /// <param name="https">Null for none. A host without a certificate is refused there.</param>
     /// <param name="changes">The view that is newer than the one of a version; waits for it.</param>
+    /// <param name="orders">Null for a node that orders no certificates. It answers challenges all the same.</param>
     /// <exception cref="IOException">A port is taken.</exception>
     public static async Task<IngressServer> StartAsync(
-        IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes)
+        IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null)
     {
         var server = new IngressServer(http, https);
         try
@@ -80,6 +81,8 @@ sealed class IngressServer : IAsyncDisposable
         }
         server.Urls = [.. server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(address => new Uri(address))];
         server.following = server.FollowAsync(changes);
+        if (orders is not null)
+            server.ordering = orders.RunAsync(() => (server.known.Sites, server.known.View), server.certificates, server.stop.Token);
         return server;
     }
 
@@ -114,6 +117,11 @@ sealed class IngressServer : IAsyncDisposable
     async Task HandleAsync(HttpContext context)
     {
         var request = context.Request;
+        if (CertificateOrders.Answer(request.Host.Host, request.Path.Value ?? "/", known.Sites, known.View) is { } proof)
+        {
+            await SayAsync(context, StatusCodes.Status200OK, proof);
+            return;
+        }
         if (known.Sites.Find(request.Host.Host, request.Path.Value ?? "/") is not { } site)
         {
             await SayAsync(context, StatusCodes.Status404NotFound, "no Ingress leads this host and path anywhere");
@@ -149,6 +157,7 @@ sealed class IngressServer : IAsyncDisposable
     {
         await stop.CancelAsync();
         await following;
+        await ordering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         await kestrel.StopAsync(patience.Token);
         kestrel.Dispose();

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Ingresses;
@@ -18,7 +19,7 @@ sealed class SiteCertificates
     public SslStreamCertificateContext? Find(string host, SiteTable sites, ClusterView view)
     {
         if (sites.SecretOf(host) is not { } name) return null;
-        var secret = view.Objects.FirstOrDefault(held => held.Name == name && !held.NameConflict);
+        var secret = new ClusterIndex(view).Find(name);
         if (secret is null) return null;
         if (read.TryGetValue((name, secret.Version), out var known)) return known;
         foreach (var older in read.Keys.Where(key => key.Secret == name)) read.TryRemove(older, out _);

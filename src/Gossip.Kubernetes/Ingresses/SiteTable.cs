@@ -33,6 +33,8 @@ sealed class SiteTable
     // The host as written: a name, "*.example.org", or "" for every one. Of equals the oldest Ingress counts.
     readonly Dictionary<string, List<SitePath>> hosts = new(StringComparer.OrdinalIgnoreCase);
     readonly Dictionary<string, ObjectName> secrets = new(StringComparer.OrdinalIgnoreCase);
+    readonly Dictionary<string, string> namespaces = new(StringComparer.OrdinalIgnoreCase); // of the oldest that names the host
+    readonly SortedSet<string> ordered = new(StringComparer.OrdinalIgnoreCase);
     Site? fallback;
 
     SiteTable() { }
@@ -46,6 +48,9 @@ sealed class SiteTable
                 && (Path.EndsWith('/') || path.Length == Path.Length || path[Path.Length] == '/');
     }
 
+    /// <summary>The hosts that a certificate is to be ordered for, by its Secret.</summary>
+    public IEnumerable<IGrouping<ObjectName, string>> Ordered => ordered.GroupBy(host => secrets[host]);
+
     public static SiteTable Of(ClusterView view)
     {
         var ingresses = view.Objects.Where(held => held.Name.Kind == IngressKind.Instance.Kind && !held.Deleting && !held.NameConflict);
@@ -55,7 +60,8 @@ sealed class SiteTable
         foreach (var held in ingresses.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
             if (!IsOurs(held, cluster)) continue;
-            var spec = ManifestMapper.ToJson(held)["spec"];
+            var root = ManifestMapper.ToJson(held);
+            var spec = root["spec"];
             Site? Lead(JsonNode? backend)
             {
                 var key = $"{held.Name.Namespace}/{backend?.ToJsonString()}";
@@ -66,10 +72,7 @@ sealed class SiteTable
             foreach (var rule in Items(spec.Below("rules")))
                 foreach (var path in Items(rule.Below("http", "paths")))
                     if (Lead(path.Below("backend")) is { } site) table.Add(rule.Below("host").AsText(), path, site);
-            foreach (var tls in Items(spec.Below("tls")))
-                foreach (var host in Items(tls.Below("hosts")).DefaultIfEmpty())
-                    table.secrets.TryAdd(
-                        host.AsText(), SecretKind.Instance.Name(held.Name.Namespace, tls.Below("secretName").AsText()));
+            table.AddSecrets(root, held.Name.Namespace);
         }
         foreach (var paths in table.hosts.Values)
             paths.Sort((one, other) => (other.IsExact, other.Path.Length).CompareTo((one.IsExact, one.Path.Length)));
@@ -101,6 +104,20 @@ sealed class SiteTable
     /// <summary>A wildcard stands for one label.</summary>
     static IEnumerable<string> CandidatesFor(string host) =>
         host.IndexOf('.', StringComparison.Ordinal) is > 0 and var dot ? [host, $"*{host[dot..]}", ""] : [host, ""];
+
+    /// <summary>Who reads a Secret has the host's private key. So only the namespace that named the host first may order for it.</summary>
+    void AddSecrets(JsonObject ingress, string @namespace)
+    {
+        var asks = ingress.Below("metadata", "annotations", "kubernetes.io/tls-acme").AsText() == "true";
+        foreach (var rule in Items(ingress.Below("spec", "rules"))) namespaces.TryAdd(rule.Below("host").AsText(), @namespace);
+        foreach (var tls in Items(ingress.Below("spec", "tls")))
+            foreach (var host in Items(tls.Below("hosts")).DefaultIfEmpty().Select(host => host.AsText()))
+            {
+                var secret = SecretKind.Instance.Name(@namespace, tls.Below("secretName").AsText());
+                if (secrets.TryAdd(host, secret) && asks && namespaces.GetValueOrDefault(host) == @namespace
+                    && Uri.CheckHostName(host) == UriHostNameType.Dns && Names.Subdomain(secret.Name) is null) ordered.Add(host);
+            }
+    }
 
     void Add(string host, JsonNode? path, Site site)
     {

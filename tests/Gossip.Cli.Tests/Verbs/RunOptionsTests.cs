@@ -59,6 +59,7 @@ public sealed class RunOptionsTests : IDisposable
             ["--insecure-api"] = ([], settings => settings.HasNoUsers.ToString()),
             ["--token-file"] = ([tokenFile], settings => $"{settings.Tokens?.Find("0123456789abcdef")}"),
             ["--ingress"] = (["0.0.0.0:80"], settings => $"{settings.Ingress}"),
+            ["--acme"] = (["https://authority.example/dir", "--ingress", "0.0.0.0:80"], settings => $"{settings.Acme}"),
             ["--ingress-tls"] = (["0.0.0.0:443"], settings => $"{settings.IngressTls}"),
             ["--pod-security"] = (["baseline"], settings => settings.PodSecurity.ToString()),
             ["--audit-log"] = (["/audit"], settings => settings.AuditLog ?? ""),
