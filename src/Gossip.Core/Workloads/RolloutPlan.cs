@@ -7,7 +7,12 @@ namespace Gossip.Core.Workloads;
 /// <summary>A pod as a rollout counts it.</summary>
 /// <param name="IsAvailable">Ready for long enough, on a node whose word is to be believed.</param>
 /// <param name="IsVacant">Nobody has it, or only since the template changed: the pod of before was deleted.</param>
-readonly record struct RolledPod(SlotKey Key, ulong Template, bool IsAvailable, bool IsVacant = false);
+/// <param name="IsUnproven">It says that it is ready, and does not count as available yet. It may well serve.</param>
+readonly record struct RolledPod(SlotKey Key, ulong Template, bool IsAvailable, bool IsVacant = false, bool IsUnproven = false)
+{
+    /// <summary>Nobody misses it when it goes.</summary>
+    public bool IsDown => !IsAvailable && !IsUnproven;
+}
 
 /// <summary>
 /// Which pods of which template there may be next. Pure: what is seen goes in, the greatest step that the object's rules allow comes
@@ -44,7 +49,7 @@ static class RolloutPlan
         var stay = new List<RolledPod>();
         foreach (var pod in Old(wish, pods))
         {
-            var mayGo = rules.IsOnDelete ? pod.IsVacant : !pod.IsAvailable || available > least;
+            var mayGo = rules.IsOnDelete ? pod.IsVacant : pod.IsDown || available - (pod.IsAvailable ? 1 : 0) >= least;
             if (!mayGo || pod.Key.Value < (ulong)rules.Partition) stay.Add(pod);
             else if (pod.IsAvailable) available--;
         }
@@ -56,7 +61,7 @@ static class RolloutPlan
     static ImmutableArray<RolloutStep> Surge(ulong wish, IReadOnlyList<SlotKey> places, IReadOnlyCollection<RolledPod> pods, int surge)
     {
         var (begun, done) = (Fresh(wish, pods), Fresh(wish, pods.Where(pod => pod.IsAvailable)));
-        var stay = Old(wish, pods).FindAll(pod => pod.IsAvailable && !done.Contains(pod.Key));
+        var stay = Old(wish, pods).FindAll(pod => !pod.IsDown && !done.Contains(pod.Key));
         var waiting = stay.Select(pod => pod.Key).Where(key => !begun.Contains(key)).ToArray();
         var later = waiting.Skip(surge - (stay.Count - waiting.Length));
         return Steps(wish, new SortedSet<SlotKey>(places.Except(later)), stay);
@@ -78,7 +83,7 @@ static class RolloutPlan
 
     /// <summary>Those that are not available first, then those of the highest numbers, as when a workload is scaled down.</summary>
     static List<RolledPod> Old(ulong target, IEnumerable<RolledPod> pods) =>
-        [.. pods.Where(pod => pod.Template != target).OrderBy(pod => pod.IsAvailable)
+        [.. pods.Where(pod => pod.Template != target).OrderBy(pod => !pod.IsDown).ThenBy(pod => pod.IsAvailable)
             .ThenByDescending(pod => pod.Key).ThenBy(pod => pod.Template)];
 
     static ImmutableArray<RolloutStep> Steps(ulong target, SortedSet<SlotKey> fresh, List<RolledPod> old) =>

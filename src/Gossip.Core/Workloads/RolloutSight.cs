@@ -3,7 +3,6 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
-using Gossip.Core.Turns;
 
 namespace Gossip.Core.Workloads;
 
@@ -47,7 +46,8 @@ sealed record RolloutSight(
                 if (!isAvailable) changesAt = Earlier(changesAt, at);
             }
             var isVacant = standing is null || standing.AdmittedAt.CompareTo(changedAt) > 0;
-            pods.Add(new RolledPod(slot.Id.Key, slot.Id.Template, isAvailable, isVacant));
+            var isUnproven = !isAvailable && standing is { Status.Ready: true };
+            pods.Add(new RolledPod(slot.Id.Key, slot.Id.Template, isAvailable, isVacant, isUnproven));
             if (isAvailable) available++;
             if (slot.Id.Template != wish) continue;
             fresh++;

@@ -127,4 +127,15 @@ public class RolloutPlanTests
         var cell = new Core.Replication.Cell("rollout", default, 1, default, rollout.ToBytes());
         return rollout.Equals(Rollout.Read(cell));
     }
+
+    /// <summary>So they all look to a keeper that has just begun to count their minReadySeconds.</summary>
+    [Fact]
+    public void Pods_with_places_that_are_ready_and_unproven_stay()
+    {
+        SlotKey[] places = [new(0), new(1), new(2)];
+        var steps = RolloutPlan.Replace(
+            RolloutRules.Read(_ => default, hasPlaces: true), 2, places,
+            [.. places.Select(key => new RolledPod(key, 1, false, IsUnproven: true))]);
+        Assert.Equal(places, steps.Single(step => step.Template == 1).Keys);
+    }
 }
