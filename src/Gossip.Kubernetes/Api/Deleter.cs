@@ -16,7 +16,7 @@ namespace Gossip.Kubernetes.Api;
 sealed class Deleter(ClusterAccess node)
 {
     /// <summary>The usual grace of a pod, and some.</summary>
-    static readonly TimeSpan DependentsWithin = TimeSpan.FromSeconds(40);
+    public static readonly TimeSpan DependentsWithin = TimeSpan.FromSeconds(40);
 
     public static async Task<ApiAnswer?> AnswerAsync(ApiCall call)
     {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Registers;
+using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -38,6 +39,8 @@ sealed class Writer(ClusterAccess node)
     {
         var (kind, name) = (submission.Kind, submission.Name);
         var cluster = await node.LookAsync(ct);
+        if (IsOnlyEnding(kind, cluster.Find(name)))
+            await node.UntilAsync(now => !IsOnlyEnding(kind, (cluster = now).Find(name)), Deleter.DependentsWithin, ct);
         if (!cluster.HasNamespace(name.Namespace)) return Statuses.NotFound(NamespaceKind.Instance, name.Namespace);
         var isStrong = kind.IsStrong || StrongWrites.Asks(submission.Manifest.Fields);
         var present = isStrong && !submission.DryRun ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know
@@ -81,6 +84,7 @@ sealed class Writer(ClusterAccess node)
             return Statuses.Conflict(
                 kind, name.Name, $"Precondition failed: UID in precondition: {uid}, UID in object meta: {Metadata(present, "uid")}");
         if (version.Length > 0 && !found.IsAt(version)) return Statuses.Conflict(kind, name.Name);
+        if (IsOnlyEnding(kind, held)) return Statuses.NotFound(kind, name.Name);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
         var wanted = submission.OfStatus ? WithStatus(present, root["status"]) : kind.AsShown(root);
@@ -124,6 +128,12 @@ sealed class Writer(ClusterAccess node)
                 : field)];
         return ManifestMapper.Same(kept, fields) ? null : kept;
     }
+
+    /// <summary>
+    /// A deleted workload stays until its pods have ended. In Kubernetes it is gone at once, and Helm creates its next hook right away.
+    /// </summary>
+    static bool IsOnlyEnding(ServedKind kind, ObjectView? held) =>
+        kind.HasDerived && held is { Deleting: true } && held[Fields.Finalizers] is null;
 
     /// <summary>What its namespace says to it: it is refused, or goes on with warnings.</summary>
     /// <param name="root">As it would be.</param>

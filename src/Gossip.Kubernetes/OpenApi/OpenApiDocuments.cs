@@ -49,6 +49,7 @@ static class OpenApiDocuments
         foreach (var kind in kinds)
         {
             var collection = $"/{kind.CollectionPath("{namespace}")}";
+            if (kind.Namespaced) paths[$"/{kind.Root}/{kind.Plural}"] = new JsonObject { ["get"] = Operation(kind, "list") };
             paths[collection] = new JsonObject { ["get"] = Operation(kind, "list"), ["post"] = Operation(kind, "post") };
             // kubectl looks at PATCH alone to learn whether the server validates fields, for every verb.
             paths[$"{collection}/{{name}}"] = new JsonObject

@@ -49,7 +49,7 @@ static class Objects
         new("sets an image", "set image deployment/web c=nginx:2", "updated"),
         new("sets variables", "set env deployment/web A=1", "updated"),
         new("labels", "label deployment web tier=front", "labeled"),
-        new("annotates", "annotate deployment web note=x", "annotated"),
+        new("annotates", "annotate deployment web note=x", "web annotate"),
         new("patches by merge",
             "patch deployment web --type=merge -p {'metadata':{'labels':{'b':'c'}}}".Replace("'", "\\\"", StringComparison.Ordinal),
             "patched"),
