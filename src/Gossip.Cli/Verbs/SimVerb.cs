@@ -135,7 +135,7 @@ static class SimVerb
 
     static void Print(SimReport report)
     {
-        foreach (var violation in report.Violations) Output.Line(violation.ToString());
+        foreach (var line in report.Violations.SelectMany(violation => violation.ToString().Split('\n'))) Output.Line(line);
         if (report.Violations.Count > 0) Output.Line();
         foreach (var (what, value) in Figures(report)) Output.Line($"{what,-18} {value}");
         Output.Line("rare paths that ran:");

@@ -45,7 +45,8 @@ internal sealed class RandomScenario : IScenario
         random = new RandomStream(StableHash.Mix(seed, 1));
         var faults = new WorldFaults(random.Chance(0.3) ? 0 : 0.001, random.Chance(0.5) ? TimeSpan.Zero : TimeSpan.FromMinutes(1));
         // Twice the room that the pods need, so that they fit the rest when a quarter of the machines is gone.
-        var podsEach = Math.Max(4, (2 * pods + nodes - 1) / nodes);
+        // Jobs, gangs and singletons come beside them in every run, however small.
+        var podsEach = Math.Max(4, (2 * Math.Max(pods, 12) + nodes - 1) / nodes);
         World = new World(nodes, seed, NodeTimings.Lan, index => Manifests.Node(index, podsEach), () => Replay(options, seed), faults);
         World.Check(CheckerSet.For(World));
         users = new Users(World, World.RandomStream.For("users"));
