@@ -30,7 +30,7 @@ internal sealed class CoreSources
             AssemblyName, [.. trees.Values, .. Generated(folder, options)], References(),
             new CSharpCompilationOptions(
                 OutputKind.DynamicallyLinkedLibrary, optimizationLevel: OptimizationLevel.Release,
-                nullableContextOptions: NullableContextOptions.Enable));
+                warningLevel: 0, concurrentBuild: false, nullableContextOptions: NullableContextOptions.Annotations));
     }
 
     /// <summary>The tree with the mutant in it.</summary>
@@ -59,16 +59,12 @@ internal sealed class CoreSources
         return (file, CSharpSyntaxTree.ParseText(changed, (CSharpParseOptions)old.Options, file));
     }
 
-    /// <summary>Writes Gossip.Core.dll with the mutant in it, or as it is.</summary>
+    /// <summary>Writes Gossip.Core.dll with the mutant in it.</summary>
     /// <exception cref="DoesNotApply">It does not compile.</exception>
-    public void Compile(Mutant? mutant, string into)
+    public void Compile(Mutant mutant, string into)
     {
-        var compilation = whole;
-        if (mutant is not null)
-        {
-            var (path, tree) = Apply(mutant);
-            compilation = compilation.ReplaceSyntaxTree(trees[path], tree);
-        }
+        var (path, tree) = Apply(mutant);
+        var compilation = whole.ReplaceSyntaxTree(trees[path], tree);
         using var file = File.Create(into);
         var emitted = compilation.Emit(file);
         if (emitted.Success) return;

@@ -20,6 +20,9 @@ internal sealed class Workshop : IDisposable
 {
     const string Core = "Gossip.Core.dll";
 
+    /// <summary>One of each kind that <see cref="Seeds"/> has.</summary>
+    const int FirstRuns = 8;
+
     /// <summary>A run takes a second or less; one that is silent for so long hangs.</summary>
     static readonly TimeSpan HangsAfter = TimeSpan.FromSeconds(60);
     static readonly TimeSpan TestsWithin = TimeSpan.FromMinutes(4);
@@ -44,28 +47,29 @@ internal sealed class Workshop : IDisposable
         Put(mutant);
         Outcome As(string? caught, int? after) =>
             new(mutant, caught, after, clock.Elapsed) { IsCut = caught is null && end.IsCancellationRequested };
-        var from = 0;
-        while (from < runs && RunSeeds(from, runs, end) is { } broken)
+        Outcome? Simulate(int from, int to)
         {
-            if (isSound(broken.Number)) return As($"{broken.Rule} ({broken.Name})", broken.Number + 1);
-            from = broken.Number + 1; // breaks without the mutant as well, and shows nothing
+            // A run that breaks without the mutant as well shows nothing.
+            for (; from < to && RunSeeds(from, to, end) is { } broken; from = broken.Number + 1)
+                if (isSound(broken.Number)) return As($"{broken.Rule} ({broken.Name})", broken.Number + 1);
+            return null;
         }
-        var test = RunTests(coreTests, "Gossip.Core.Tests", mutant.NearTests + "*", end)
-            ?? RunTests(coreTests, "Gossip.Core.Tests", null, end)
-            ?? RunTests(simulationTests, "Gossip.Simulation.Tests", null, end);
-        return As(test, null);
+        Outcome? Test(string place, string assembly, string? only = null) =>
+            RunTests(place, assembly, only, end) is { } test ? As(test, null) : null;
+
+        // The cheapest first: all the runs take as long as the unit tests ten times over.
+        return Simulate(0, FirstRuns)
+            ?? Test(coreTests, "Gossip.Core.Tests", mutant.NearTests + "*") ?? Test(coreTests, "Gossip.Core.Tests")
+            ?? Simulate(FirstRuns, runs) ?? Test(simulationTests, "Gossip.Simulation.Tests") ?? As(null, null);
     }
 
     /// <summary>Whether a run is green without any mutant.</summary>
-    public bool IsSound(int number)
-    {
-        Put(null);
-        return RunSeeds(number, number + 1, CancellationToken.None) is null;
-    }
+    /// <remarks>Of a workshop that has tried no mutant.</remarks>
+    public bool IsSound(int number) => RunSeeds(number, number + 1, CancellationToken.None) is null;
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
-    void Put(Mutant? mutant)
+    void Put(Mutant mutant)
     {
         var made = Path.Combine(folder, Core);
         sources.Compile(mutant, made);
@@ -113,7 +117,7 @@ internal sealed class Workshop : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment["DOTNET_TieredPGO"] = "0";
+        if (eachLine) start.Environment["DOTNET_TieredCompilation"] = "0"; // the simulator would compile nearly everything twice
         using var process = Process.Start(start)!;
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(end);
         silence.CancelAfter(within);
