@@ -85,7 +85,9 @@ sealed class ObjectViews(Catalog catalog)
             return;
         }
         var tellsMore = TellsMore(held);
-        if (!tellsMore && before?.Version == held.Version && before.NameConflict == held.NameConflict) return;
+        var isSame = !tellsMore
+            || ObjectKinds.Of(held.Name) is CronJobKind && (before?.LastTick?.UnixMilliseconds ?? 0) == 60_000L * held.LastTick;
+        if (isSame && before?.Version == held.Version && before.NameConflict == held.NameConflict) return;
         var view = ViewBuilder.View(held);
         made[uid] = view;
         if (before is not null)

@@ -73,14 +73,11 @@ sealed class Deleter(ClusterAccess node)
     /// <summary>Deletes all that would be without an owner, and waits until it is gone; the answer says who stays.</summary>
     async Task<ApiAnswer?> DeleteDependentsAsync(string uid, ClusterIndex cluster, CancellationToken ct)
     {
-        var owned = cluster.View.Objects.Where(held => held[Fields.OwnerReferences] is not null)
-            .Select(held => (Held: held, Owners: Cells.Texts(JsonNode.Parse(held[Fields.OwnerReferences]!.Value.Span), "uid").ToArray()))
-            .SelectMany(one => one.Owners, (one, owner) => (one, owner)).ToLookup(pair => pair.owner, pair => pair.one);
         var (going, dependents) = (new HashSet<string> { uid }, new List<ObjectView>());
         for (var next = new Queue<string>([uid]); next.TryDequeue(out var owner);)
-            foreach (var (held, owners) in owned[owner])
+            foreach (var held in cluster.DependentsOf(owner))
             {
-                if (!owners.All(going.Contains) || !going.Add(held.Uid.ToString())) continue;
+                if (!ClusterIndex.OwnersOf(held).All(going.Contains) || !going.Add(held.Uid.ToString())) continue;
                 dependents.Add(held);
                 next.Enqueue(held.Uid.ToString());
             }

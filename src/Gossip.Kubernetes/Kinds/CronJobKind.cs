@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -42,16 +43,16 @@ sealed class CronJobKind : ServedKind
     ];
 
     /// <summary>Its status follows from its Jobs.</summary>
-    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
+    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => ActiveOf(held, cluster).Aggregate(
+        StableHash.Mix(ShownObject.StampOf(held), (ulong)(held.LastTick?.UnixMilliseconds ?? 0)),
+        (stamp, job) => StableHash.Mix(stamp, ShownObject.StampOf(job)));
 
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        var uid = held.Uid.ToString();
-        var active = cluster.ObjectsOf(JobKind.Instance.Kind).Where(job => job.Job is { EndedAt: null } && IsOf(job, uid));
         var status = new JsonObject
         {
-            ["active"] = new JsonArray([.. active.Select(job => (JsonNode)new JsonObject
+            ["active"] = new JsonArray([.. ActiveOf(held, cluster).Select(job => (JsonNode)new JsonObject
             {
                 ["apiVersion"] = job.ApiVersion, ["kind"] = job.Name.Kind, ["namespace"] = job.Name.Namespace, ["name"] = job.Name.Name,
                 ["uid"] = job.Uid.ToString(),
@@ -62,7 +63,6 @@ sealed class CronJobKind : ServedKind
         return root;
     }
 
-    static bool IsOf(ObjectView job, string uid) =>
-        job["metadata.ownerReferences"] is { } json && JsonNode.Parse(json.Span) is JsonArray owners
-        && owners.Any(owner => owner.Below("uid").AsText() == uid);
+    static IEnumerable<ObjectView> ActiveOf(ObjectView cron, ClusterIndex cluster) =>
+        cluster.DependentsOf(cron.Uid.ToString()).Where(job => job is { Job: { EndedAt: null }, NameConflict: false });
 }

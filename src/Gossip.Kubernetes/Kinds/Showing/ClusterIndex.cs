@@ -20,6 +20,8 @@ sealed class ClusterIndex(ClusterView view)
     ILookup<Uid, PodView>? podsByOwner;
     Dictionary<Uid, ObjectView>? objects;
     Dictionary<string, PodView>? pending;
+    ILookup<string, ObjectView>? dependents;
+    readonly ConcurrentDictionary<string, ObjectView[]> byKind = new(StringComparer.Ordinal);
     Dictionary<ObjectName, string>? balanced;
     ILookup<ObjectName, PodView>? podsByName;
     readonly ConcurrentDictionary<string, ResourceUse> uses = new(StringComparer.Ordinal);
@@ -74,7 +76,15 @@ sealed class ClusterIndex(ClusterView view)
     }
 
     /// <summary>Those that count; of two objects of one name only the one that does.</summary>
-    public IEnumerable<ObjectView> ObjectsOf(string kind) => view.Objects.Where(held => held.Name.Kind == kind && !held.NameConflict);
+    public IEnumerable<ObjectView> ObjectsOf(string kind) =>
+        byKind.GetOrAdd(kind, _ => [.. view.Objects.Where(held => held.Name.Kind == kind && !held.NameConflict)]);
+
+    /// <summary>Those that name a uid among their owners.</summary>
+    public IEnumerable<ObjectView> DependentsOf(string uid) => (dependents ??= view.Objects
+        .SelectMany(OwnersOf, (held, owner) => (held, owner)).ToLookup(pair => pair.owner, pair => pair.held))[uid];
+
+    public static IEnumerable<string> OwnersOf(ObjectView held) =>
+        held[Fields.OwnerReferences] is { } json ? Cells.Texts(JsonNode.Parse(json.Span), "uid") : [];
 
     /// <summary>By binary search: a view's objects are in <see cref="ObjectViews.ByName"/> order.</summary>
     public ObjectView? Find(ObjectName name)
