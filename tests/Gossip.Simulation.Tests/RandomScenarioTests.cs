@@ -67,6 +67,7 @@ public class RandomScenarioTests
     /// waited as well. And a grace that ended while a second admission stood: the view showed the first for ever.
     /// </summary>
     [Theory, InlineData(10, 40, 900024UL), InlineData(10, 40, 4083UL), InlineData(5, 20, 4098UL), InlineData(10, 40, 4001UL)]
+    [InlineData(3, 6, 99UL)] // a finished pod stayed for ever in an engine that was away when its node started
     [InlineData(2, 2, 4UL)] // had no room for what every run makes
     public void What_was_found_once_in_clusters_of_other_sizes_stays_away(int nodes, int pods, ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(nodes, pods, Seeds: 1, FirstSeed: seed)).Violations);
