@@ -6,6 +6,7 @@ using Gossip.Mutants;
 // notice each.
 //
 //   dotnet run --project tests/Gossip.Mutants                  every mutant; writes bench/results/mutants.txt
+//   … -- left [--quick] [--within SECONDS]                     those that this table does not show as caught; adds them to it
 //   … -- check                                                 only whether each still applies
 //   … -- some TEXT                                             those with the text in their name or place
 //   … -- eighth [1-8] [--within SECONDS]                       an eighth of them, by the day of the year unless it is named
@@ -17,13 +18,15 @@ var within = at > 0 && at < args.Length ? TimeSpan.FromSeconds(Number(args[at]))
 var root = FindRoot(AppContext.BaseDirectory);
 var sources = new CoreSources(root);
 if (!CheckAll()) return 1;
+var table = Path.Combine(root, "bench", "results", "mutants.txt");
+var listed = args is ["left", ..] ? Report.Read(table) : [];
 Mutant[] chosen = args switch
 {
     ["check", ..] => [],
     ["some", var text, ..] => [.. AllMutants.List.Where(one => (one.Name + one.Where).Contains(text, StringComparison.OrdinalIgnoreCase))],
     ["eighth", ..] => [.. AllMutants.List.Where((_, index) => index % 8 == Eighth())],
-    [] => AllMutants.List,
-    _ => throw new ArgumentException("check, some TEXT, eighth [N], or nothing"),
+    [] or ["left", ..] => [.. AllMutants.List.Except(listed.Keys)],
+    _ => throw new ArgumentException("check, left, some TEXT, eighth [N], or nothing"),
 };
 if (chosen.Length == 0) return 0;
 var place = Directory.CreateTempSubdirectory("gossip-mutants");
@@ -37,7 +40,6 @@ finally
     place.Delete(recursive: true);
 }
 var failed = outcomes.Count(outcome => outcome is { Caught: null, IsCut: false });
-if (args.Length == 0) File.WriteAllText(Path.Combine(root, "bench", "results", "mutants.txt"), Report.Whole(outcomes));
 return failed == 0 ? 0 : 1;
 
 int Eighth() =>
@@ -83,7 +85,7 @@ IReadOnlyList<Outcome> TryAll(string place)
         {
             try
             {
-                done[mine] = workshop.Try(chosen[mine], Seeds.Most, IsSound, end.Token);
+                done[mine] = workshop.Try(chosen[mine], args.Contains("--quick"), IsSound, end.Token);
             }
             catch (DoesNotApply broken)
             {
@@ -91,6 +93,12 @@ IReadOnlyList<Outcome> TryAll(string place)
                 Console.WriteLine($"DOES NOT COMPILE: {broken.Message}");
             }
             Console.WriteLine(Report.Line(done[mine]!, withTime: true));
+            if (args is not ([] or ["left", ..]) || done[mine]!.IsCut) continue;
+            lock (listed)
+            {
+                listed[chosen[mine]] = done[mine]!;
+                Report.Write(table, listed); // after each: the whole list takes an hour
+            }
         }
     })).ToArray();
     foreach (var thread in threads) thread.Start();

@@ -1,16 +1,17 @@
 using System.Globalization;
-using System.Text;
 
 namespace Gossip.Mutants;
 
 /// <summary>The table: mutant, by which law or test, after how many runs.</summary>
 internal static class Report
 {
+    const string Survived = "NOT CAUGHT";
+
     public static string Line(Outcome outcome, bool withTime = false)
     {
-        var by = outcome.Caught ?? (outcome.IsCut ? "no time left" : "NOT CAUGHT");
+        var by = outcome.Caught ?? (outcome.IsCut ? "no time left" : Survived);
         var after = outcome.Runs is { } runs ? runs.ToString(CultureInfo.InvariantCulture) : "";
-        var line = string.Create(CultureInfo.InvariantCulture, $"{outcome.Mutant.Layer,-12} {outcome.Mutant.Name,-64} {after,4}  {by}");
+        var line = string.Create(CultureInfo.InvariantCulture, $"{Head(outcome.Mutant)}{after,4}  {by}");
         return withTime ? $"{line}  [{(int)outcome.Took.TotalSeconds} s]" : line;
     }
 
@@ -22,11 +23,25 @@ internal static class Report
             $"{caught.Length} of {outcomes.Count} mutants caught, {simulated} by the simulator, {caught.Length - simulated} by unit tests");
     }
 
-    public static string Whole(IReadOnlyCollection<Outcome> outcomes)
+    /// <summary>What a table says of the mutants that there are now.</summary>
+    public static Dictionary<Mutant, Outcome> Read(string path)
     {
-        var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"{"layer",-12} {"mutant",-64} runs  caught by\n");
-        foreach (var outcome in outcomes) text.Append(Line(outcome).TrimEnd()).Append('\n');
-        return text.Append('\n').Append(Sum(outcomes)).Append('\n').ToString();
+        var lines = File.Exists(path) ? File.ReadAllLines(path) : [];
+        return (from mutant in AllMutants.List
+                from line in lines.Where(line => line.StartsWith(Head(mutant), StringComparison.Ordinal)).Take(1)
+                let rest = line[Head(mutant).Length..]
+                where rest[6..] != Survived
+                select new Outcome(
+                    mutant, rest[6..], int.TryParse(rest[..4], CultureInfo.InvariantCulture, out var runs) ? runs : null, default))
+            .ToDictionary(outcome => outcome.Mutant);
     }
+
+    public static void Write(string path, Dictionary<Mutant, Outcome> known)
+    {
+        Outcome[] outcomes = [.. AllMutants.List.Where(known.ContainsKey).Select(mutant => known[mutant])];
+        File.WriteAllLines(
+            path, [$"{"layer",-12} {"mutant",-64} runs  caught by", .. outcomes.Select(one => Line(one)), "", Sum(outcomes)]);
+    }
+
+    static string Head(Mutant mutant) => $"{mutant.Layer,-12} {mutant.Name,-64} ";
 }

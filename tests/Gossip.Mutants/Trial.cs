@@ -41,7 +41,8 @@ internal sealed class Workshop : IDisposable
         simulationTests = Copy(Path.Combine(tests, "Gossip.Simulation.Tests", output), "simulation-tests");
     }
 
-    public Outcome Try(Mutant mutant, int runs, Func<int, bool> isSound, CancellationToken end)
+    /// <param name="isQuick">Only the first runs and the unit tests, which catch most.</param>
+    public Outcome Try(Mutant mutant, bool isQuick, Func<int, bool> isSound, CancellationToken end)
     {
         var clock = Stopwatch.StartNew();
         Put(mutant);
@@ -60,7 +61,7 @@ internal sealed class Workshop : IDisposable
         // The cheapest first: all the runs take as long as the unit tests ten times over.
         return Simulate(0, FirstRuns)
             ?? Test(coreTests, "Gossip.Core.Tests", mutant.NearTests + "*") ?? Test(coreTests, "Gossip.Core.Tests")
-            ?? Simulate(FirstRuns, runs) ?? Test(simulationTests, "Gossip.Simulation.Tests") ?? As(null, null);
+            ?? (isQuick ? null : Simulate(FirstRuns, Seeds.Most) ?? Test(simulationTests, "Gossip.Simulation.Tests")) ?? As(null, null);
     }
 
     /// <summary>Whether a run is green without any mutant.</summary>
