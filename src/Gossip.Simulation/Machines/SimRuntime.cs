@@ -86,6 +86,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         sometimes.Count("an engine is lost");
         IsLost = true;
         node.Report(Lost());
+        foreach (var pod in pods.Values) pod.Stopping = false; // what it was asked goes with it
         if (fate == EngineFate.PodsLiveOn) return;
         foreach (var pod in pods.Values.ToArray())
             if (fate == EngineFate.PodsVanish) pods.Remove(pod.Launch.Pod);
