@@ -21,6 +21,15 @@ public class ObjectEndpointsTests
         Assert.Equal(code, (int)(await served.SendAsync(new HttpMethod(method), path, method == "GET" ? null : "{}")).Code);
     }
 
+    [Theory, InlineData("merge-patch+json"), InlineData("strategic-merge-patch+json"), InlineData("apply-patch+yaml")]
+    public async Task A_patch_with_a_million_items_is_refused(string type)
+    {
+        await using var served = await ServedCluster.StartAsync();
+        var patch = $$$"""{"metadata": {"finalizers": [{{{string.Join(',', new int[1_000_000])}}}]}}""";
+        var (code, _) = await served.SendAsync(HttpMethod.Patch, "/api/v1/nodes/n1?fieldManager=a", patch, $"application/{type}");
+        Assert.True(code is HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge, $"{code}");
+    }
+
     [Fact]
     public async Task A_pod_that_waits_is_bound_once()
     {
