@@ -69,6 +69,8 @@ public class RandomScenarioTests
     [Theory, InlineData(10, 40, 900024UL), InlineData(10, 40, 4083UL), InlineData(5, 20, 4098UL), InlineData(10, 40, 4001UL)]
     [InlineData(3, 6, 99UL)] // a finished pod stayed for ever in an engine that was away when its node started
     [InlineData(3, 6, 214UL), InlineData(3, 6, 146UL)] // a crash, and a stop, that such an engine had kept to itself
+    [InlineData(3, 6, 1322UL)] // an engine came and went before its node had begun
+    [InlineData(3, 6, 1769UL)] // a node whose disk had hung was never asked again
     [InlineData(2, 2, 4UL)] // had no room for what every run makes
     public void What_was_found_once_in_clusters_of_other_sizes_stays_away(int nodes, int pods, ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(nodes, pods, Seeds: 1, FirstSeed: seed)).Violations);

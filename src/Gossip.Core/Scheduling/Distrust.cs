@@ -53,7 +53,8 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
         if (!records.TryGetValue(node, out var record) || record.Failures < FailuresMost) return null;
         if (members.Find(node) is not { Capacity: var capacity }) return null;
         var hasMoved = capacity.Boot != record.Boot || capacity.Version != record.Version;
-        if (hasMoved && record.Until <= now.Monotonic) return null;
+        // The capacity of a node that nobody asks may never move. An honest one whose disk hung must get another chance.
+        if (record.Until + (hasMoved ? TimeSpan.Zero : 3 * timings.RoundBackoffMost) <= now.Monotonic) return null;
         var until = hasMoved ? "for a while" : "until its capacity moves";
         return string.Create(CultureInfo.InvariantCulture, $"its word came to nothing {record.Failures} times in a row: not asked {until}");
     }

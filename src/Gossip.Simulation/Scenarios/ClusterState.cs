@@ -147,7 +147,9 @@ internal static class ClusterState
                 continue;
             }
             if (held is null && IsCrowdedOut(world, slot)) continue;
-            if (held is null) return new Shortcoming("A3", observer, $"{slot.Name} is nobody's although it fits");
+            if (held is null)
+                return new Shortcoming(
+                    "A3", observer, $"{slot.Name} is nobody's although it fits: {PendingReason.Of(slot, node => node.ToString())}");
             if (copies > 1) return new Shortcoming("A4", observer, $"{slot.Name} is admitted {copies} times: {Tell(world, slot)}");
             if (held.Status.Containers.Any(container => container.Reason == PodReasons.WaitingForDependencies)
                 && WaitsInVain(world, observer.Machine.Slots, slot))
@@ -220,6 +222,8 @@ internal static class ClusterState
             foreach (var run in node.Runtime.Pods.Keys)
             {
                 if (!node.IsUp) continue; // nobody can stop what runs on a machine whose process is gone
+                // Every disk that knew its workload has lost it. No node can tell that from a workload that is yet to arrive.
+                if (!world.Nodes.Any(one => one.IsUp && one.Machine!.Tables.Covers(run.Pod.Workload))) continue;
                 var slot = observer.Machine!.Slots.Find(run.Pod);
                 var admitted = false;
                 if (slot is not null)

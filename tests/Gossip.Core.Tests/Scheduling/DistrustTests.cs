@@ -29,7 +29,7 @@ public class DistrustTests
         Fail(Distrust.FailuresMost - 1);
         Assert.Null(distrust.WhyNot(node, desk.Now));
         Fail(1);
-        desk.Pass(TimeSpan.FromHours(1));
+        desk.Pass(TimeSpan.FromMinutes(2));
         Assert.Equal("its word came to nothing 3 times in a row: not asked until its capacity moves", distrust.WhyNot(node, desk.Now));
         Move();
         Assert.Null(distrust.WhyNot(node, desk.Now));
@@ -58,6 +58,14 @@ public class DistrustTests
         Fail(Distrust.FailuresMost + 4);
         Move();
         desk.Pass(desk.Timings.RoundBackoffLeast);
+        Assert.Null(distrust.WhyNot(node, desk.Now));
+    }
+
+    [Fact]
+    public void One_whose_capacity_never_moves_is_asked_again_after_minutes()
+    {
+        Fail(Distrust.FailuresMost);
+        desk.Pass(TimeSpan.FromMinutes(4));
         Assert.Null(distrust.WhyNot(node, desk.Now));
     }
 
