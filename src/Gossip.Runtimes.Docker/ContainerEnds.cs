@@ -106,6 +106,7 @@ sealed class ContainerEnds(Engine engine, RuntimeNews reports, CancellationToken
     public static void Learn(DockerContainer container, ContainerFacts found)
     {
         container.StartedAt = found.StartedAt;
+        container.Image = found.Image;
         container.StopSignal = found.StopSignal;
     }
 }

@@ -18,6 +18,9 @@ sealed class DockerContainer(string name, int attempt, string id)
     /// <summary>What it wants to be asked with; most want SIGTERM.</summary>
     public string StopSignal { get; set; } = "SIGTERM";
 
+    /// <summary>The id of its image.</summary>
+    public string Image { get; set; } = "";
+
     /// <summary>Null while it runs. Set before <see cref="Ended"/> completes.</summary>
     public ContainerEnd? End { get; private set; }
 

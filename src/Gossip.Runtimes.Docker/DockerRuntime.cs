@@ -299,10 +299,7 @@ public sealed class DockerRuntime : IPodRuntime
         }
         var found = await engine.InspectAsync(container.Id, cancel).ConfigureAwait(false);
         ContainerEnds.Learn(container, found);
-        reports.Report(new ContainerStarted(run, container.Name, container.Attempt, container.StartedAt)
-        {
-            Id = $"{options.Name}://{Short(container.Id)}", ImageId = $"sha256:{Short(found.Image.Split(':')[^1])}",
-        });
+        reports.Report(StartOf(run, container));
         container.MarkAnnounced();
         if (!found.IsRunning) await ends.LookAsync(pod, container).ConfigureAwait(false);
     }
@@ -335,6 +332,11 @@ public sealed class DockerRuntime : IPodRuntime
         await ends.LookAsync(pod, container).ConfigureAwait(false);
     }
 
+    ContainerStarted StartOf(PodRun run, DockerContainer container) => new(run, container.Name, container.Attempt, container.StartedAt)
+    {
+        Id = $"{options.Name}://{Short(container.Id)}", ImageId = $"sha256:{Short(container.Image.Split(':')[^1])}",
+    };
+
     /// <summary>As the engines print ids, and take them.</summary>
     static string Short(string id) => id[..Math.Min(12, id.Length)];
 
@@ -344,5 +346,5 @@ public sealed class DockerRuntime : IPodRuntime
     /// <summary>A command that was already obeyed is answered once more.</summary>
     void RepeatNews(PodRun run, DockerContainer container) => reports.Report(container.End is { } end
         ? ContainerEnds.ExitOf(run, container, end)
-        : new ContainerStarted(run, container.Name, container.Attempt, container.StartedAt));
+        : StartOf(run, container));
 }

@@ -142,7 +142,7 @@ sealed class ContainerLives(ProcessContext context)
     /// <summary>A command that was already obeyed is answered once more.</summary>
     void RepeatNews(PodRun run, ContainerProcess container) => context.Reports.Report(container.Exit is { } exit
         ? ExitOf(run, container, exit)
-        : new ContainerStarted(run, container.Name, container.Attempt, container.StartedAt));
+        : new ContainerStarted(run, container.Name, container.Attempt, container.StartedAt) { Id = container.Id });
 
     static ContainerExited ExitOf(PodRun run, ContainerProcess container, RecordedExit exit) => new(
         run, container.Name, container.Attempt, exit.Code,
