@@ -159,6 +159,12 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
 
     public void Kill() => IsRunning = false;
 
+    public void Say<TMessage>(SwimNode to, TMessage message) where TMessage : IWireMessage<TMessage>
+    {
+        outbox.Send(to.Address, message, new Turn(net.Clock, this));
+        Settle();
+    }
+
     public void Leave()
     {
         Swim.OnLeave(new Turn(net.Clock, this));

@@ -108,6 +108,19 @@ public sealed class ConvergenceTests
     }
 
     [Fact]
+    public void A_session_with_a_gap_in_its_frames_makes_nothing_dead()
+    {
+        var cluster = new RowCluster(2, 11) { IsCut = static (_, _) => true };
+        for (var i = 0; i < 30; i++) cluster.Peers[0].Create(("data.x", new byte[100_000]));
+        cluster.Rounds(20); // no rumour is left
+        var large = 0;
+        (cluster.IsCut, cluster.LosesFrame) = (static (_, _) => false, length => length > 100_000 && ++large == 2);
+        cluster.UntilConverged();
+        Assert.True(large > 2);
+        Assert.Equal(30, cluster.Peers[1].Rows.Rows(RowKind.Object).Count());
+    }
+
+    [Fact]
     public void A_difference_larger_than_a_session_is_repaired_in_several()
     {
         var cluster = new RowCluster(2, 12);

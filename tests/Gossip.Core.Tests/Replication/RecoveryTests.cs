@@ -150,11 +150,14 @@ public sealed class RecoveryTests
         var (a, b) = (cluster.Peers[0], cluster.Peers[1]);
         cluster.IsCut = static (_, _) => true;
         var uid = a.Create();
+        a.Edit(uid, "data.x", 0);
         a.Edit(uid, "data.x", 1); // its first dot travels in no row any more: b learns it only from a context
         cluster.Rounds(20);
         cluster.IsCut = static (_, _) => false;
         cluster.UntilConverged();
         var stored = b.Stored(isClean: true);
+        b.Restart(stored, bootAtLeast: 1);
+        Assert.True(b.Rows.Table.Context.Covers(uid.Birth with { Seq = uid.Birth.Seq + 1 })); // without damage it is believed
         var damaged = stored.Records.Select(record => record.Length > 2 && record.Span[1] == (byte)JournalKind.Rows ? record[..^2] : record)
             .ToList();
         b.Restart(stored with { Records = damaged }, bootAtLeast: 1);
@@ -241,5 +244,29 @@ public sealed class RecoveryTests
         Assert.Equal(peer.Rows.Version, version);
         peer.Restart(peer.Stored(isClean: true), bootAtLeast: 1);
         Assert.True(peer.Rows.Version > version);
+    }
+
+    [Fact]
+    public void What_a_peer_removed_stays_removed_after_a_restart()
+    {
+        var cluster = new RowCluster(2, 1);
+        var (a, b) = (cluster.Peers[0], cluster.Peers[1]);
+        var uid = a.Create();
+        cluster.UntilConverged();
+        a.Remove(uid);
+        cluster.UntilConverged();
+        b.Restart(b.Stored(isClean: true), bootAtLeast: 1);
+        Assert.Null(b.Rows.Find(uid));
+    }
+
+    [Fact]
+    public void After_a_snapshot_the_writer_goes_on_with_its_next_dot()
+    {
+        var peer = Alone();
+        var first = peer.Create().Birth;
+        var snapshot = new ArrayBufferWriter<byte>();
+        peer.Rows.WriteSnapshot(snapshot);
+        peer.Restart(new StoreContents(snapshot.WrittenMemory, [], IsClean: true), bootAtLeast: 1);
+        Assert.Equal(first with { Seq = first.Seq + 1 }, peer.Create().Birth);
     }
 }

@@ -69,4 +69,17 @@ public sealed class RepairPlanTests
         Assert.Equal([Row(8).Uid, Row(61).Uid], plan.Wants.Order(Comparer<Uid>.Default));
         Assert.Equal([Row(7).Uid], plan.Removed);
     }
+
+    [Fact]
+    public void A_row_that_differs_travels_both_ways()
+    {
+        var (mine, theirs) = Tables();
+        var row = Row(7);
+        theirs.Merge(
+            new Row(row.Uid, RowKind.Object, [row[""]!.Value, new Cell("x", new Dot(new WriterId(2), 1), 1, Stamp.Zero, new byte[] { 2 })]),
+            out _);
+        var plan = RepairPlan.Of(mine, List(theirs, _ => true));
+        Assert.Equal([row.Uid], plan.Send);
+        Assert.Equal([row.Uid], plan.Wants);
+    }
 }

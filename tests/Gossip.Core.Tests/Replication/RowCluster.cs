@@ -24,6 +24,9 @@ sealed class RowCluster
 
     /// <summary>Frames let through before the stream breaks; a broken stream loses the rest of the round.</summary>
     public int FramesMost { get; set; } = int.MaxValue;
+
+    /// <summary>Asked of each frame, with its length: those behind a lost one still arrive, as over a new connection.</summary>
+    public Func<int, bool> LosesFrame { get; set; } = static _ => false;
     public Func<RowPeer, RowPeer, bool> IsCut { get; set; } = static (_, _) => false;
     public TimeSpan Time { get; private set; }
     public int LargestDatagram { get; private set; }
@@ -34,6 +37,7 @@ sealed class RowCluster
     {
         if (isFrame) LargestFrame = Math.Max(LargestFrame, bytes.Length);
         else LargestDatagram = Math.Max(LargestDatagram, bytes.Length);
+        if (isFrame && LosesFrame(bytes.Length)) return;
         wire.Enqueue((from, to, bytes.ToArray(), isFrame));
     }
 

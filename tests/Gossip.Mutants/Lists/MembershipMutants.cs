@@ -39,7 +39,7 @@ internal static class MembershipMutants
         new("who restarted is spoken to as before", "Membership/Swim.Admit",
             "isEarlier && member.IsLive ? Reject.StaleBoot : Reject.None", "Reject.None"),
         new("who was buried alive is never told", "Membership/Swim.Admit",
-            "outbox.Send(from, MemberRecord.Of(member, turn.Now), turn);", ""),
+            "outbox.Send(from, MemberRecord.Of(member, turn.Now), turn);", ";"),
         new("lists of members are never compared", "Membership/Swim.OnAck", "ack.Digest == beliefs.Table.Digest", "true"),
     ];
 }
