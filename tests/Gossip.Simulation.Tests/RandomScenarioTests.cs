@@ -71,6 +71,7 @@ public class RandomScenarioTests
     [InlineData(3, 6, 214UL), InlineData(3, 6, 146UL)] // a crash, and a stop, that such an engine had kept to itself
     [InlineData(3, 6, 1322UL)] // an engine came and went before its node had begun
     [InlineData(3, 6, 1769UL)] // a node whose disk had hung was never asked again
+    [InlineData(3, 6, 2647UL)] // a disk kept the status of a finished pod and lost its completion
     [InlineData(2, 2, 4UL)] // had no room for what every run makes
     public void What_was_found_once_in_clusters_of_other_sizes_stays_away(int nodes, int pods, ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(nodes, pods, Seeds: 1, FirstSeed: seed)).Violations);
