@@ -13,7 +13,7 @@ readonly record struct Objection(string? Why, TimeSpan Again);
 /// <summary>
 /// What speaks against a run here before anybody looks into the books: the node, the slot, another owner, another auctioneer.
 /// </summary>
-sealed class Objections(NodeConfig config, SlotTable slots, Swim members, OwnRoom room)
+sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members, OwnRoom room)
 {
     internal const string NotHeard = "has not heard of it yet";
 

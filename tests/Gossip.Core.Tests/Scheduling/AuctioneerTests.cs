@@ -136,6 +136,8 @@ public class AuctioneerTests
         Assert.Equal(asked[2], Assert.Single(desk.Take<Award>()).To);
         desk.Hear(asked[2], new Verdict(auction, desk.Run, false, "the bid is over"));
         Assert.Equal(asked[3], Assert.Single(desk.Take<Award>()).To);
+        desk.Hear(asked[3], new Verdict(auction, desk.Run, true, ""));
+        Assert.Contains(desk.Slots.Find(desk.Pods[0])!.Summary!.Answers, answer => answer.Why == "the bid is over");
     }
 
     [Fact]

@@ -1,6 +1,8 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
+using Gossip.Core.Tests.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Tests.Scheduling;
@@ -158,5 +160,36 @@ public class BidderTests
         desk.Bidder.OnLeave(new Turn(desk.Now, desk));
         desk.Hear(desk.Ring[0], new Ask(2, desk.Run));
         Assert.Equal("node is unready: leaving", Refused(desk));
+    }
+
+    [Fact]
+    public void A_pod_that_has_an_owner_gets_no_bid_for_its_next_run()
+    {
+        var desk = Open();
+        desk.Admit(desk.Ring[1], epoch: 1, ready: true);
+        var config = new NodeConfig(desk.Find(desk.Self)!.Card, [], desk.Timings, 1, 1);
+        var objection = new Objections(config, desk.Slots, desk, desk.Room).To(desk.Run, desk.Ring[0], null, desk.Now);
+        Assert.Equal($"{desk.Find(desk.Ring[1])!.Name} has it", objection.Why);
+    }
+
+    [Fact]
+    public void A_bid_holds_its_host_port_against_the_next_ask()
+    {
+        var template = TestCluster.Template.Replace(
+            "\"resources\"", """ "ports":[{"containerPort":80,"hostPort":8080}],"resources" """, StringComparison.Ordinal);
+        var desk = new TestNode(rank: 3, replicas: 2, template).Start().Sync();
+        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
+        desk.Hear(desk.Ring[0], new Ask(2, desk.Run with { Pod = desk.Pods[1] }));
+        Assert.Equal(desk.Run, Assert.Single(desk.Take<Bid>()).Message.Run);
+        Assert.Single(desk.Take<Refusal>());
+    }
+
+    [Fact]
+    public void The_room_of_an_adopted_pod_is_announced_as_taken()
+    {
+        var desk = Open();
+        desk.Pass(1000);
+        desk.Turn(() => desk.Room.Adopt(desk.Run, Some.Template, runs: true, new Turn(desk.Now, desk)));
+        Assert.Equal(new MilliCpu(3900), desk.OwnCapacity.Free.Cpu);
     }
 }

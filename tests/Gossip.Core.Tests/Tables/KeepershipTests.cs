@@ -1,6 +1,8 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tests.Membership;
+using Gossip.Core.Turns;
 
 namespace Gossip.Core.Tests.Tables;
 
@@ -37,5 +39,15 @@ public class KeepershipTests
             net.Run(Enough, () => self.View(other)!.State == state);
             Assert.Equal(state, self.View(other)!.State);
         }
+    }
+
+    [Fact]
+    public void A_node_that_has_just_started_waits_before_it_keeps_anything()
+    {
+        var cluster = new TestCluster(nodes: 1);
+        var keepership = new Keepership(new NodeConfig(cluster.Members.All[0].Card, [], NodeTimings.Lan, 1, 1), cluster.Members);
+        keepership.Start(new Turn(cluster.Now, cluster.Effects));
+        Assert.False(keepership.Keeps(new Uid(1, 1), cluster.Now.Monotonic));
+        Assert.True(keepership.Keeps(new Uid(1, 1), cluster.Now.Monotonic + NodeTimings.Lan.Comeback));
     }
 }

@@ -337,4 +337,14 @@ public class SlotTableTests
         .. table.Slots.OrderBy(slot => slot.Id).Select(slot =>
             $"{slot.Id} {slot.Name} {slot.IsDesired} {slot.LeastEpoch} {slot.NextEpoch} {string.Join(',', slot.Admissions.Select(admission => admission.Node))}"),
     ];
+
+    [Fact]
+    public void An_older_admission_that_arrives_late_does_not_lower_the_next_epoch()
+    {
+        cluster.Create("hello", 1);
+        var slot = cluster.Wanted[0];
+        cluster.Admit(slot, "n1", epoch: new Epoch(5));
+        cluster.Admit(slot, "n2", epoch: new Epoch(2));
+        Assert.Equal(new Epoch(6), slot.NextEpoch);
+    }
 }
