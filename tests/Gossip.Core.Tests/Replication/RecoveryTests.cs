@@ -269,4 +269,20 @@ public sealed class RecoveryTests
         peer.Restart(new StoreContents(snapshot.WrittenMemory, [], IsClean: true), bootAtLeast: 1);
         Assert.Equal(first with { Seq = first.Seq + 1 }, peer.Create().Birth);
     }
+
+    /// <summary>R11.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public void Restarts_without_writes_mint_no_dot(bool isClean)
+    {
+        var cluster = new RowCluster(3, 1);
+        foreach (var peer in cluster.Peers) peer.Edit(peer.Create(), "data.x", 1);
+        cluster.UntilConverged();
+        var before = cluster.Peers[0].Rows.Table.Context.Hash();
+        foreach (var peer in cluster.Peers)
+        {
+            peer.Restart(peer.Stored(isClean), bootAtLeast: 1);
+            cluster.Rounds(10);
+        }
+        Assert.All(cluster.Peers, peer => Assert.Equal(before, peer.Rows.Table.Context.Hash()));
+    }
 }
