@@ -72,6 +72,8 @@ public class RandomScenarioTests
     [InlineData(3, 6, 1322UL)] // an engine came and went before its node had begun
     [InlineData(3, 6, 1769UL)] // a node whose disk had hung was never asked again
     [InlineData(3, 6, 2647UL)] // a disk kept the status of a finished pod and lost its completion
+    [InlineData(3, 6, 812UL), InlineData(3, 6, 1972UL)] // W1 judged a step by what came while it was being written
+    [InlineData(3, 6, 8336UL)] // two faults left a disk with files of another node only
     [InlineData(2, 2, 4UL)] // had no room for what every run makes
     public void What_was_found_once_in_clusters_of_other_sizes_stays_away(int nodes, int pods, ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(nodes, pods, Seeds: 1, FirstSeed: seed)).Violations);

@@ -1,8 +1,8 @@
-using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Rollouts;
 using Gossip.Simulation.Machines;
+using MessagePack;
 
 namespace Gossip.Simulation.Checkers;
 
@@ -12,14 +12,22 @@ namespace Gossip.Simulation.Checkers;
 /// </summary>
 internal sealed class RolloutChecker(World world) : CalmChecker(world, "W1")
 {
-    readonly HashSet<(Uid, uint)> known = []; // steps that some node has heard of; looked up only
-
-    public override void RowChanged(SimNode node, in RowChange change)
+    /// <summary>
+    /// A step is judged when its keeper decides it. It reaches the tables only after the disk, and by then a user may have scaled.
+    /// </summary>
+    public override void Logged(SimNode node, ReadOnlySpan<byte> record)
     {
-        if (change.After is not { Kind: RowKind.Slot } row || row[Fields.Rollout] is not { } cell) return;
-        if (change.Before?[Fields.Rollout]?.Dot == cell.Dot || PodFacts.ReadPod(row) is not { } whole) return;
-        // The first to hear of it is the keeper that wrote it, and its slots are still as it saw them when it decided.
-        if (!known.Add((whole.Workload, cell.Generation)) || Rollout.Read(cell) is not { IsWhole: false } step) return;
+        if (record is not [_, (byte)JournalKind.Rows, MessagePackCode.True, .. var ownRows]) return;
+        var reader = new MessagePackReader(ownRows.ToArray());
+        for (var left = reader.ReadArrayHeader(); left > 0; left--)
+            if (RowCodec.TryRead(ref reader) is { Kind: RowKind.Slot } row) Judge(node, row);
+    }
+
+    void Judge(SimNode node, Row written)
+    {
+        var held = node.Machine!.Tables.Find(written.Uid);
+        if (written[Fields.Rollout] is not { } cell || held?[Fields.Rollout]?.Dot == cell.Dot) return;
+        if (PodFacts.ReadPod(held ?? written) is not { } whole || Rollout.Read(cell) is not { IsWhole: false } step) return;
         if (node.Machine!.Slots.Objects.Find(whole.Workload) is not { Spec: { } spec } workload) return;
         World.Sometimes.Count("a rollout takes a step");
         var (most, least) = RolloutRules.Read(workload.Json).BoundsOf(spec.Keys.Count);

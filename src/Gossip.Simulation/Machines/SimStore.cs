@@ -53,7 +53,12 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     {
         if (!keeps) return new StoreContents(null, [], IsClean: false);
         var read = StoreReading.Of(new StoreFiles(snapshot, log.Length > 0 ? log.Written.ToArray() : null, card, closed), owner);
-        Check.That(read.Foreign is null);
+        if (read.Foreign is not null)
+        {
+            // Several faults left only files of another node. A real node refuses to start on them, and is given an empty folder.
+            Wipe();
+            return Open();
+        }
         if (!read.IsSnapshotUsed) snapshot = null;
         snapshotSum = read.Snapshot;
         if (read.LogKeeps is { } length)

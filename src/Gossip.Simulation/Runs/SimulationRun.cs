@@ -32,7 +32,7 @@ public static class SimulationRun
             0, options.Seeds, new ParallelOptions { MaxDegreeOfParallelism = options.Parallelism, CancellationToken = cancel }, i =>
         {
             var seed = options.FirstSeed + (ulong)i;
-            var outcome = RunOne(options, seed);
+            var outcome = NamingSeed(seed, () => RunOne(options, seed));
             if (outcome.Violations.Count > 0 && options.Shrinks)
                 outcome = outcome with { Violations = new Shrinker(RunOne).Shrink(options, seed, outcome).Violations };
             outcomes[i] = outcome;
@@ -70,5 +70,18 @@ public static class SimulationRun
         return new SeedOutcome(
             world.Hash, world.Events, world.Elapsed, world.Violations, world.Sometimes, scenario.ConvergedAfter ?? TimeSpan.Zero,
             (scenario as RandomScenario)?.Faults ?? []);
+    }
+
+    /// <summary>A bug of the simulator itself ends the search. Its message must say which seed shows it.</summary>
+    static T NamingSeed<T>(ulong seed, Func<T> run)
+    {
+        try
+        {
+            return run();
+        }
+        catch (Exception bug) when (bug is not OperationCanceledException)
+        {
+            throw new InvalidOperationException(FormattableString.Invariant($"seed {seed}: {bug.Message}"), bug);
+        }
     }
 }
