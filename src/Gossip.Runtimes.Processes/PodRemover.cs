@@ -45,9 +45,8 @@ sealed class PodRemover(ProcessContext context)
             await EndGroupAsync(Path.GetFileName(folder.Path)).ConfigureAwait(false);
             if (FindSandbox(folder) is { } sandbox)
             {
-                var cable = PodNetwork.IndexOf(ip);
+                await PodNetwork.RemoveAsync(ip).ConfigureAwait(false);
                 await sandbox.EndAsync(context.Watcher).ConfigureAwait(false);
-                if (cable is not null) await PodNetwork.RemoveAsync(ip, cable).ConfigureAwait(false);
             }
         }
     }

@@ -56,23 +56,13 @@ static class PodNetwork
         return "";
     }
 
-    /// <summary>The kernel's number of the machine's end; null when there is none.</summary>
-    public static string? IndexOf(string ip)
+    /// <summary>
+    /// Call it while the pod's network namespace still lives. After that the kernel frees the name at any moment, and another node of the
+    /// machine may give it to a pod of its own.
+    /// </summary>
+    public static async Task RemoveAsync(string ip)
     {
-        try
-        {
-            return File.ReadAllText($"/sys/class/net/{Device(ip)}/ifindex");
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>Also when it is gone already: by then another node of the machine may have given the address to a pod of its own.</summary>
-    /// <param name="index">What <see cref="IndexOf"/> said while the pod lived.</param>
-    public static async Task RemoveAsync(string ip, string index)
-    {
-        if (IndexOf(ip) == index) await Tool.RunAsync([Ip!, "link", "delete", Device(ip)], "").ConfigureAwait(false);
+        if (Directory.Exists($"/proc/sys/net/ipv4/conf/{Device(ip)}"))
+            await Tool.RunAsync([Ip!, "link", "delete", Device(ip)], "").ConfigureAwait(false);
     }
 }
