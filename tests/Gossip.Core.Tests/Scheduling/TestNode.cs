@@ -270,6 +270,7 @@ sealed class TestNode : NodeEffects, IMemberList
                 MessageKind.Verdict => Codec.Read<Verdict>(body),
                 MessageKind.Release => Codec.Read<Release>(body),
                 MessageKind.Unheard => Codec.Read<Unheard>(body),
+                MessageKind.LeaseAsk => Codec.Read<LeaseAsk>(body),
                 _ => kind,
             }));
     }

@@ -126,13 +126,15 @@ sealed class RecordedEffects : NodeEffects
 {
     public Dictionary<ulong, Reply> Replies { get; } = [];
     public List<(NodeTimer Timer, TimeSpan After)> Wakes { get; } = [];
+    public List<Reject> Rejects { get; } = [];
+    public LogPosition Appended { get; private set; }
     public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram) { }
     public override void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame) { }
     public override void Wake(NodeTimer timer, TimeSpan after) => Wakes.Add((timer, after));
-    public override void Persist(LogPosition position, ReadOnlySpan<byte> record) { }
+    public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => Appended = position;
     public override void Perform(PodCommand command) { }
     public override void Reply(RequestId request, Reply reply) => Replies.Add(request.Value, reply);
-    public override void Rejected(NodeAddress from, Reject why) { }
+    public override void Rejected(NodeAddress from, Reject why) => Rejects.Add(why);
     public override void Note(NodeNote note) { }
 }
 
