@@ -30,16 +30,16 @@ sealed class NameServer : IDisposable
         try
         {
             datagrams.Bind(); // the library starts in the background; who has the port must be known now
+            if (upstream.Count > 0) others = new DnsClient(upstream, PatienceMilliseconds);
+            server = new DnsServer(datagrams, new TcpServerTransport(at));
+            server.QueryReceived += AnswerAsync;
+            server.Start();
         }
         catch
         {
             datagrams.Dispose();
             throw;
         }
-        if (upstream.Count > 0) others = new DnsClient(upstream, PatienceMilliseconds);
-        server = new DnsServer(datagrams, new TcpServerTransport(at));
-        server.QueryReceived += AnswerAsync;
-        server.Start();
     }
 
     /// <summary>Answers by these names from now on.</summary>

@@ -16,11 +16,8 @@ public sealed class NameServerTests : IDisposable
 
     public NameServerTests()
     {
-        using (var free = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp))
-        {
-            free.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-            at = (IPEndPoint)free.LocalEndPoint!;
-        }
+        // An address of its own. A port of 127.0.0.1 that is free for UDP may be that of somebody's TCP connection.
+        at = new IPEndPoint(new IPAddress([127, 53, (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)]), 1053);
         server = new NameServer(at, []);
         caller.Connect(at);
     }
