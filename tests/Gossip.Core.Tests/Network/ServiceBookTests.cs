@@ -65,4 +65,13 @@ public class ServiceBookTests
             + "REDIS_MASTER_PORT_6379_TCP_PROTO=tcp REDIS_MASTER_PORT_6379_TCP_PORT=6379 REDIS_MASTER_PORT_6379_TCP_ADDR=127.96.5.5",
             string.Join(' ', ServiceVariables.Of(cluster.Services, "default", terms).Select(pair => $"{pair.Key}={pair.Value}")));
     }
+
+    [Fact]
+    public void Of_two_claims_of_one_port_the_older_counts_though_it_arrives_later()
+    {
+        var (claims, moved) = (new ClaimBook<int>(), new HashSet<ObjectName>());
+        claims.Put(Service("a-young"), new Stamp(2), [30000], moved);
+        claims.Put(Service("old"), new Stamp(1), [30000], moved);
+        Assert.Equal(Service("old"), claims.HolderOf(30000));
+    }
 }
