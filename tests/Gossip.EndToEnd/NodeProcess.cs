@@ -26,7 +26,7 @@ public sealed record NodeSetup(string Name, string Data, string KeyFile, int Por
     public IEnumerable<string> Arguments => Words ??
     [
         "run", "--name", Name, .. IsTemporary ? [] : (string[])["--data", Data],
-        "--key-file", KeyFile, "--cluster", "end-to-end", "--profile", "local",
+        "--key-file", KeyFile, "--cluster", "end-to-end", .. More.Contains("--profile") ? [] : (string[])["--profile", "local"],
         "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", "127.0.0.1:0", .. HasUsers ? [] : (string[])["--insecure-api"],
         "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Join}"),
         "--cpu", "4", "--memory", "8Gi", .. More.Contains("--docker") ? [] : (string[])["--docker", "none"],
