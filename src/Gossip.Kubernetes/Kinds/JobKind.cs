@@ -73,18 +73,17 @@ sealed class JobKind : WorkloadKind
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         foreach (var field in (string[])["observedGeneration", "replicas", "readyReplicas", "availableReplicas"]) status.Remove(field);
-        var succeeded = pods.Count(pod => pod.Phase == Core.Tables.PodPhase.Succeeded);
+        var succeeded = CompletionsOf(held, pods);
         var failed = pods.Count(pod => pod.Phase == Core.Tables.PodPhase.Failed) + (held.Job?.Failures ?? 0);
         var active = held.Job is { EndedAt: not null } ? 0 : pods.Count(pod => !pod.HasEnded);
         status["startTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds);
         if (active > 0) status["active"] = active;
         status["ready"] = pods.Count(pod => pod.Ready);
-        if (succeeded > 0) status["succeeded"] = succeeded;
+        if (succeeded.Length > 0) status["succeeded"] = succeeded.Length;
         if (failed > 0) status["failed"] = failed;
         if (held.Job?.FailedIndexes is { Length: > 0 } lost) status["failedIndexes"] = lost;
-        if (succeeded > 0 && held["spec.completionMode"]?.Span.SequenceEqual("\"Indexed\""u8) == true)
-            status["completedIndexes"] = OrdinalRanges.Of(
-                pods.Where(pod => pod.Phase == Core.Tables.PodPhase.Succeeded).Select(pod => pod.Id.Ordinal).Order()).ToString();
+        if (succeeded.Length > 0 && held["spec.completionMode"]?.Span.SequenceEqual("\"Indexed\""u8) == true)
+            status["completedIndexes"] = OrdinalRanges.Of(succeeded).ToString();
         if (held.Job is not { EndedAt: { } at } end) return;
         var time = ShownTime.Of(at.UnixMilliseconds);
         if (end.Failure.Length == 0) status["completionTime"] = time;
@@ -98,6 +97,16 @@ sealed class JobKind : WorkloadKind
             ["lastTransitionTime"] = time,
         });
     }
+
+    /// <summary>
+    /// The ordinals that succeeded, in order. Rows arrive in any order, so a Job's end may be here before one of its completions. A good
+    /// end that names no success policy says that the keeper saw all of them.
+    /// </summary>
+    static int[] CompletionsOf(ObjectView held, PodView[] pods) =>
+        held.Job is { EndedAt: not null, Failure: "", Message: "" } && held["spec.completions"] is { } json
+        && int.TryParse(json.Span, CultureInfo.InvariantCulture, out var completions)
+            ? [.. Enumerable.Range(0, completions)]
+            : [.. pods.Where(pod => pod.Phase == Core.Tables.PodPhase.Succeeded).Select(pod => pod.Id.Ordinal).Order()];
 
     static string StateOf(JsonObject job)
     {
