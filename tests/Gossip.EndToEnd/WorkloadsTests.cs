@@ -19,9 +19,7 @@ public sealed class WorkloadsTests : IAsyncDisposable
     public async Task Each_kind_does_what_it_is_for()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
-        // This is about a connected cluster. With the local profile a node that gets no cpu for 0.6 s is dead, and then two nodes
-        // can bind one new claim: a known fault (docs/workloads.md).
-        cluster = await LocalCluster.StartAsync(3, _ => ["--profile", "lan"]);
+        cluster = await LocalCluster.StartAsync(3);
         (kubectl, other) = (new Kubectl(cluster[0].Api.BaseAddress!), new Kubectl(cluster[2].Api.BaseAddress!));
         await Task.WhenAll(ScheduleAsync(), DaemonsAsync(), StatefulAsync(), JobsAsync(), AutoscaleAsync());
     }

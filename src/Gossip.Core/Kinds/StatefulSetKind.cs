@@ -12,7 +12,8 @@ namespace Gossip.Core.Kinds;
 sealed class StatefulSetKind : ReplicatedKind
 {
     public const string Kind = "StatefulSet";
-    const string ClaimsField = "spec.volumeClaimTemplates", OrdinalsField = "spec.ordinals";
+    public const string OrdinalsField = "spec.ordinals";
+    const string ClaimsField = "spec.volumeClaimTemplates";
 
     /// <summary>The highest ordinals go first, whatever state they are in.</summary>
     public override bool IsScaled => false;

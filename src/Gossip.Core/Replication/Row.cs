@@ -145,6 +145,13 @@ static class Fields
     public const string Cron = "gossip.cron";
     /// <summary>Of a claim: the name of the PersistentVolume that it got, as JSON. It never gets another.</summary>
     public const string Volume = "gossip.volume";
+
+    /// <summary>Of a claim, followed by a node's id: that node bound it.</summary>
+    public const string BoundPrefix = "gossip.bound.";
+
+    /// <summary>Of a claim: the retention policy of the StatefulSet that uses it.</summary>
+    public const string Retention = "gossip.retention";
+
     /// <summary>Of an admission: how the pod does.</summary>
     public const string Status = "status";
     /// <summary>Of a summary: the last round.</summary>

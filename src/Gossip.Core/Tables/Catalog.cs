@@ -1,12 +1,13 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// The desired objects, by uid and by name. Two partitions may each make an object of one name: the latest birth
+/// The desired objects, by uid and by name. Two partitions may each make an object of one name: one of them
 /// counts, the others show NameConflict until somebody deletes the name. A row whose birth cannot be read stays in
 /// the tables and out of here.
 /// </summary>
@@ -83,13 +84,13 @@ sealed class Catalog
     /// <summary>Decides anew which object of a name counts; returns those for which that changed.</summary>
     internal List<CatalogObject> Judge(ObjectName name)
     {
-        CatalogObject? latest = null;
+        CatalogObject? counting = null;
         foreach (var candidate in Every(name))
-            if (!candidate.IsDeleting && (latest is null || IsLater(candidate, latest))) latest = candidate;
+            if (!candidate.IsDeleting && (counting is null || Outranks(candidate, counting))) counting = candidate;
         var turned = new List<CatalogObject>();
         foreach (var candidate in Every(name))
         {
-            var conflict = !candidate.IsDeleting && candidate != latest;
+            var conflict = !candidate.IsDeleting && candidate != counting;
             if (candidate.NameConflict == conflict) continue;
             candidate.NameConflict = conflict;
             turned.Add(candidate);
@@ -97,9 +98,15 @@ sealed class Catalog
         return turned;
     }
 
-    /// <summary>Of two copies of a register that of the later version is the later one.</summary>
-    static bool IsLater(CatalogObject one, CatalogObject other) =>
-        one.Count != other.Count ? one.Count > other.Count : one.CreatedAt.CompareTo(other.CreatedAt) >= 0;
+    /// <summary>Of two copies of a register the later version counts, of two claims the one bound first, else the later birth.</summary>
+    static bool Outranks(CatalogObject one, CatalogObject other)
+    {
+        if (one.Count != other.Count) return one.Count > other.Count;
+        var (bound, rival) = (ClaimBinding.Of(one), ClaimBinding.Of(other));
+        return (bound?.At, bound?.Node) != (rival?.At, rival?.Node)
+            ? bound?.Precedes(rival) == true
+            : one.CreatedAt.CompareTo(other.CreatedAt) >= 0;
+    }
 
     /// <summary>Null when it cannot be read.</summary>
     public static ObjectBirth? TryReadBirth(Row row)

@@ -21,7 +21,7 @@ sealed class CatalogObject
     /// <summary>Somebody wants to do something before it is gone: it stays until they have taken their names out of the list.</summary>
     public bool HasFinalizers => Json(Fields.Finalizers) is { IsEmpty: false } list && !list.Span.SequenceEqual("[]"u8);
 
-    /// <summary>Another object of the name, made later, counts instead: this one derives nothing.</summary>
+    /// <summary>Another object of the name counts instead: this one derives nothing.</summary>
     public bool NameConflict { get; internal set; }
 
     /// <summary>The number of the change that touched it last (<see cref="SlotTable.Version"/>).</summary>

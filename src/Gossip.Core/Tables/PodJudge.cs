@@ -75,5 +75,6 @@ static class PodJudge
     }
 
     static bool Stands(Slot slot, Admission admission, IMemberList members) =>
-        !admission.Status.Draining && !IsOver(slot, admission.Run.Epoch) && members.Find(admission.Node) is { IsLive: true };
+        !admission.Status.Draining && !IsOver(slot, admission.Run.Epoch) && members.Find(admission.Node) is { IsLive: true }
+        && (slot.Home is null || slot.Home == admission.Node); // a copy away from its volumes is about to leave
 }

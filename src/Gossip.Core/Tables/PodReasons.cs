@@ -22,4 +22,7 @@ static class PodReasons
         ContainerCreating = "ContainerCreating", PodInitializing = "PodInitializing", ContainerConfigError = "CreateContainerConfigError",
         CrashLoopBackOff = "CrashLoopBackOff", ErrImagePull = "ErrImagePull", ImagePullBackOff = "ImagePullBackOff",
         Completed = "Completed", Error = "Error", StatusUnknown = "ContainerStatusUnknown";
+
+    /// <summary>Another node bound one of its claims first.</summary>
+    internal const string VolumeConflict = "VolumeConflict";
 }

@@ -281,6 +281,10 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             case KindRole.NamespaceLabels:
                 Dirty.AddRange(watched.Keys); // rules between pods may mean others now, and let them go elsewhere
                 break;
+            case KindRole.Claim:
+                foreach (var own in AdmissionsOf(members.Self))
+                    if (Find(own.Run.Pod) is { Claims: not null }) Dirty.Add(own.Run.Pod); // its volume may be another now
+                break;
             case KindRole.Configuration:
                 DirtyConfig.Add(changed.Name);
                 break;

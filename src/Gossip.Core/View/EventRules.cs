@@ -52,7 +52,7 @@ static class EventRules
                 if (changed.NameConflict)
                     events.Note(
                         changed.Name, changed.Uid.ToString(), true, "NameConflict",
-                        "another object of this name was made later and counts instead", at);
+                        "another object of this name was made elsewhere and counts instead", at);
                 if (change.Before is null) NoteWhatCameBefore(changed, slots, nodeName, events, at);
                 break;
             case RowKind.Slot:

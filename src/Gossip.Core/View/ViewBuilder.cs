@@ -91,6 +91,12 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             if (cell.Field.StartsWith("spec.", StringComparison.Ordinal)) generation += cell.Generation;
             if (!cell.IsNull && !ObjectRules.IsReserved(cell.Field)) fields.Add(new ObjectField(cell.Field, cell.Value));
         }
+        if (ClaimBinding.Of(held) is { } binding)
+        {
+            fields.RemoveAll(field => field.Path == Fields.Annotations);
+            fields.Add(new ObjectField(Fields.Annotations, binding.ShownIn(held.Json(Fields.Annotations))));
+            fields.Sort((one, other) => string.CompareOrdinal(one.Path, other.Path));
+        }
         return new ObjectView(
             held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, generation, held.Version, held.Deletion, held.NameConflict,
             fields.DrainToImmutable())

@@ -37,7 +37,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
         duties =
         [
             new RolloutDuty(members, keepership, writer, facts), new JobDuty(slots, members, tables, writer, facts),
-            new CronDuty(slots, writer, facts),
+            new CronDuty(slots, writer, facts), new ClaimDuty(slots.Objects, writer),
         ];
     }
 
@@ -91,7 +91,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
 
     void Touch(CatalogObject? changed, Turn turn)
     {
-        if (changed is null || DutyOf(changed) is null || keepership.KeeperOf(changed.Uid) != members.Self) return;
+        if (changed is null || !HasDuties(changed) || keepership.KeeperOf(changed.Uid) != members.Self) return;
         var soon = turn.Monotonic + Pause;
         if (!due.TryGetValue(changed.Uid, out var at) || at > soon) Schedule(changed.Uid, soon);
     }
@@ -106,16 +106,24 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     Instant? Look(Uid uid, Turn turn)
     {
         if (slots.Objects.Find(uid) is { IsDeleting: false, NameConflict: false } held && keepership.KeeperOf(uid) == members.Self)
-            return keepership.Keeps(uid, turn.Monotonic) ? DutyOf(held)!.Look(held, turn) : turn.Monotonic + LookAgain;
+            return keepership.Keeps(uid, turn.Monotonic) ? Perform(held, turn) : turn.Monotonic + LookAgain;
         foreach (var duty in duties) duty.Forget(uid);
         return null;
     }
 
-    IDuty? DutyOf(CatalogObject held)
+    Instant? Perform(CatalogObject held, Turn turn)
+    {
+        Instant? next = null;
+        foreach (var duty in duties)
+            if (duty.IsFor(ObjectKinds.Of(held.Name)) && duty.Look(held, turn) is { } again && (next is null || again < next)) next = again;
+        return next;
+    }
+
+    bool HasDuties(CatalogObject held)
     {
         var kind = ObjectKinds.Of(held.Name);
         foreach (var duty in duties)
-            if (duty.IsFor(kind)) return duty;
-        return null;
+            if (duty.IsFor(kind)) return true;
+        return false;
     }
 }

@@ -57,7 +57,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var present = ManifestMapper.ToJson(held);
         if (NodeOf(present).Length == 0) return false;
         if (metadata["annotations"] is not JsonObject annotations) metadata["annotations"] = annotations = [];
-        foreach (var key in (string[])[ClaimBook.NodeAnnotation, LocalClaims.ReclaimAnnotation])
+        foreach (var key in (string[])[ClaimBinding.NodeAnnotation, ClaimBinding.ReclaimAnnotation])
             if (present.Below("metadata", "annotations", key) is { } value) annotations[key] = value.DeepClone();
             else annotations.Remove(key);
         return true;
@@ -119,5 +119,5 @@ sealed class PersistentVolumeClaimKind : ServedKind
             : ("WaitForFirstConsumer", "the node that first runs a pod with it makes it");
     }
 
-    static string NodeOf(JsonObject claim) => claim.Below("metadata", "annotations", ClaimBook.NodeAnnotation).AsText();
+    static string NodeOf(JsonObject claim) => claim.Below("metadata", "annotations", ClaimBinding.NodeAnnotation).AsText();
 }

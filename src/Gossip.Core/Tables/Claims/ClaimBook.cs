@@ -14,13 +14,11 @@ namespace Gossip.Core.Tables.Claims;
 readonly record struct ClaimState(VolumeSpec? Volume, string? Problem);
 
 /// <summary>
-/// Binds pods to the nodes that have their volumes. A claim is an object; that it is bound says its annotation, as in Kubernetes. The
-/// first node that runs a pod with it writes that, and from then on only that node is asked.
+/// Binds pods to the nodes that have their volumes. The first node that runs a pod with a claim writes a
+/// <see cref="ClaimBinding"/>, and from then on only that node is asked.
 /// </summary>
 sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 {
-    public const string NodeAnnotation = "volume.kubernetes.io/selected-node";
-
     readonly SortedDictionary<PodId, Slot> claimants = [];
     readonly SortedDictionary<string, VolumeSpec> volumes = new(StringComparer.Ordinal);
     readonly Dictionary<NodeId, PlacedNode> nodes = []; // live ones; looked up only
@@ -31,21 +29,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
         PersistentVolumeClaimKind.Kind, slot.Workload.Namespace, volume.IsOfPod ? $"{volume.Name}-{slot.Name}" : volume.Claim);
 
     /// <summary>The name of the node that has the volume; null while none does.</summary>
-    public static string? NodeOf(CatalogObject claim) => AnnotationOf(claim, NodeAnnotation);
-
-    public static string? AnnotationOf(CatalogObject claim, string key)
-    {
-        if (claim.Json(Fields.Annotations) is not { IsEmpty: false } json) return null;
-        try
-        {
-            using var document = JsonDocument.Parse(json);
-            return JsonTexts.Text(document.RootElement, key);
-        }
-        catch (Exception broken) when (JsonTexts.IsBroken(broken))
-        {
-            return null;
-        }
-    }
+    public static string? NodeOf(CatalogObject claim) => ClaimBinding.Of(claim)?.Node;
 
     /// <summary>The PersistentVolume that a claim got, for ever; empty while it has none.</summary>
     public static string VolumeOf(CatalogObject claim) =>

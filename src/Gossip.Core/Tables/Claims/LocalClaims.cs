@@ -8,9 +8,6 @@ namespace Gossip.Core.Tables.Claims;
 /// </summary>
 static class LocalClaims
 {
-    /// <summary><c>Delete</c> or <c>Retain</c>, as the claim's class said when it was bound.</summary>
-    public const string ReclaimAnnotation = "gossip.dev/reclaim-policy";
-
     /// <summary>Below the node's data folder.</summary>
     public const string Folder = "claims";
 
@@ -20,7 +17,7 @@ static class LocalClaims
     const int NameMost = 200; // 255 of a file's name - 37 for the uid - the ending
 
     /// <summary><c>NAMESPACE/NAME_UID</c>; of one that is retained <c>NAMESPACE/NAME</c>.</summary>
-    public static string PathOf(CatalogObject claim) => ClaimBook.AnnotationOf(claim, ReclaimAnnotation) == "Delete"
+    public static string PathOf(CatalogObject claim) => ClaimBinding.Of(claim)?.Reclaim == "Delete"
         ? $"{claim.Name.Namespace}/{claim.Name.Name[..Math.Min(NameMost, claim.Name.Name.Length)]}_{claim.Uid}"
         : $"{claim.Name.Namespace}/{claim.Name.Name}";
 

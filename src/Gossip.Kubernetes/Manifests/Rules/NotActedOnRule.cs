@@ -40,7 +40,6 @@ sealed class NotActedOnRule : ManifestRule
             "allocateLoadBalancerNodePorts=true", "healthCheckNodePort", "ipFamilies=[\"IPv4\"]", "ipFamilyPolicy=SingleStack",
             "loadBalancerClass", "loadBalancerIP", "loadBalancerSourceRanges", "sessionAffinityConfig", "trafficDistribution"),
         [typeof(V1NodeSpec)] = Of("configSource", "externalID", "podCIDR", "podCIDRs", "podPreemptionPolicy", "providerID"),
-        [typeof(V1StatefulSetSpec)] = Of("persistentVolumeClaimRetentionPolicy"),
         [typeof(V1JobSpec)] = Of(
             "managedBy", "manualSelector", "scheduling", "selector"),
         [typeof(V1PersistentVolumeClaimSpec)] = Of(
