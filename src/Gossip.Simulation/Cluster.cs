@@ -119,6 +119,13 @@ public sealed class Cluster
             ? string.Create(CultureInfo.InvariantCulture, $"{address}:{port.NodePort}")
             : null;
 
+    /// <summary>A user wants so many pods with probes and hooks, and a service in front of them.</summary>
+    public Cluster Served(int pods) =>
+        Service(0, "served").Doing($".Served({pods})", _ => users!.Create("served", pods, 100, PodShape.Rich));
+
+    /// <summary>From now on that node sends an unreadable row among those that others lack.</summary>
+    public Cluster Poison(int node) => Doing($".Poison({node})", w => w.Nodes[node].SendsPoison = true);
+
     /// <summary>The voters as a node knows them.</summary>
     public IReadOnlyList<string> VotersOn(int node) => World.Nodes[node].Machine?.Voters.List?.Names ?? [];
 

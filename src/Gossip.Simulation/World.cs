@@ -76,6 +76,9 @@ internal sealed class World
     /// <summary>The root of all that is random in this run; take a stream with <see cref="Core.Primitives.RandomStream.For"/>.</summary>
     public RandomStream RandomStream { get; }
 
+    /// <summary>Pods of which a container has really ended well, whatever the tables say.</summary>
+    public HashSet<PodId> Completed { get; } = [];
+
     public long Events { get; private set; }
     public ulong Hash => trace.Value;
     public IReadOnlyList<Violation> Violations => violations;
@@ -168,6 +171,8 @@ internal sealed class World
 
         public void OnMessage(in Message message)
         {
+            if (message.Kind is MessageKind.ShardList or MessageKind.Repair)
+                foreach (var checker in world.checkers) checker.SessionGoesOn(node, message);
             if (message.Kind < MessageKind.Ask) return;
             foreach (var checker in world.checkers)
             {

@@ -20,7 +20,7 @@ internal static class Report
         var caught = outcomes.Where(outcome => outcome.Caught is not null).ToArray();
         var simulated = caught.Count(outcome => outcome.Runs is not null);
         return string.Create(CultureInfo.InvariantCulture,
-            $"{caught.Length} of {outcomes.Count} mutants caught, {simulated} by the simulator, {caught.Length - simulated} by unit tests");
+            $"{caught.Length} of {outcomes.Count} mutants caught, {simulated} by the simulator, {caught.Length - simulated} by tests");
     }
 
     /// <summary>What a table says of the mutants that there are now.</summary>

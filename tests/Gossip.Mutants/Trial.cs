@@ -55,12 +55,13 @@ internal sealed class Workshop : IDisposable
                 if (isSound(broken.Number)) return As($"{broken.Rule} ({broken.Name})", broken.Number + 1);
             return null;
         }
-        Outcome? Test(string place, string assembly, string? only = null) =>
+        Outcome? Test(string place, string assembly, params string[] only) =>
             RunTests(place, assembly, only, end) is { } test ? As(test, null) : null;
 
         // The cheapest first: all the runs take as long as the unit tests ten times over.
         return Simulate(0, FirstRuns)
-            ?? Test(coreTests, "Gossip.Core.Tests", mutant.NearTests + "*") ?? Test(coreTests, "Gossip.Core.Tests")
+            ?? (mutant.Scenarios is null ? null : Test(simulationTests, "Gossip.Simulation.Tests", "-class", "*." + mutant.Scenarios))
+            ?? Test(coreTests, "Gossip.Core.Tests", "-namespace", mutant.NearTests + "*") ?? Test(coreTests, "Gossip.Core.Tests")
             ?? (isQuick ? null : Simulate(FirstRuns, Seeds.Most) ?? Test(simulationTests, "Gossip.Simulation.Tests")) ?? As(null, null);
     }
 
@@ -95,10 +96,9 @@ internal sealed class Workshop : IDisposable
     }
 
     /// <summary>The first test that fails; null when all are green.</summary>
-    string? RunTests(string place, string assembly, string? @namespace, CancellationToken end)
+    string? RunTests(string place, string assembly, string[] only, CancellationToken end)
     {
         string? failed = null;
-        string[] only = @namespace is null ? [] : ["-namespace", @namespace];
         var how = Run(place, assembly, ["-noColor", "-noLogo", "-stopOnFail", .. only], TestsWithin, eachLine: false, end, line =>
         {
             if (failed is null && line.EndsWith("[FAIL]", StringComparison.Ordinal)) failed = line[..^6].Trim();

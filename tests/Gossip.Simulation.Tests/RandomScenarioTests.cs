@@ -27,7 +27,7 @@ public class RandomScenarioTests
         "a singleton runs", "a disk forgets", "a disk lies about fsync", "an fsync hangs", "a write to a read-only disk fails",
         "a disk that lied loses what it had promised", "a damaged node has the rest from a peer",
         "a machine comes back at another address", "a machine comes back with its clock years off",
-        "members are upgraded to a newer wire",
+        "members are upgraded to a newer wire", "a session is complete",
     ];
 
     /// <summary>Small clusters meet more faults a second of computing, large ones have more to lose.</summary>
@@ -74,6 +74,8 @@ public class RandomScenarioTests
     [InlineData(3, 6, 2647UL)] // a disk kept the status of a finished pod and lost its completion
     [InlineData(3, 6, 812UL), InlineData(3, 6, 1972UL)] // W1 judged a step by what came while it was being written
     [InlineData(3, 6, 8336UL)] // two faults left a disk with files of another node only
+    [InlineData(3, 6, 7777UL), InlineData(3, 6, 8110UL)] // a Job did all its work, and a disk lost the record of some
+    [InlineData(3, 6, 3936UL)] // the simulator let a process that had died go on preparing a pod
     [InlineData(2, 2, 4UL)] // had no room for what every run makes
     public void What_was_found_once_in_clusters_of_other_sizes_stays_away(int nodes, int pods, ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(nodes, pods, Seeds: 1, FirstSeed: seed)).Violations);

@@ -58,4 +58,11 @@ public sealed class RestartTests
         cluster.For(20 * Second);
         Assert.True(cluster.RunningNow.Count() > own, $"{own} of its own, and {cluster.RunningNow.Count()} when the others are lost");
     }
+
+    [Fact]
+    public void A_node_without_its_disk_gets_everything_from_peers_that_send_unreadable_rows_too()
+    {
+        var cluster = Cluster.Of(3).Pods(6).ExpectRest().Poison(0).Poison(1).LoseMachineAndDisk(2).For(20 * Second).Restart(2).ExpectRest();
+        Assert.True(cluster.Sometimes("a session with an unreadable row is complete") > 0);
+    }
 }

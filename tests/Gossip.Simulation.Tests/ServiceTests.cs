@@ -29,4 +29,13 @@ public class ServiceTests
         Assert.NotNull(place);
         Assert.Equal(place, Cluster.Of(1).Seed(5).Pods(1).ExpectOneOwnerPerPod().Service(0, "web").For(1.Seconds()).PlaceOf(0, "web"));
     }
+
+    /// <summary>N2 is watched all along.</summary>
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public void A_service_leads_to_ready_pods_only_while_pods_start_and_machines_fail(ulong seed)
+    {
+        var cluster = Cluster.Of(5).Seed(seed).Pods(15).Served(8).ExpectRest().LoseMachine(1).For(20.Seconds()).Restart(1)
+            .Partition(0..2).For(30.Seconds()).Heal().ExpectRest();
+        Assert.True(cluster.Sometimes("a service leads to a pod") > 100);
+    }
 }

@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 using Gossip.Simulation.Machines;
 
@@ -44,6 +45,9 @@ internal abstract class Checker(World world, string rule)
 
     /// <summary>A scheduling message is about to be handled.</summary>
     public virtual void MessageArrives(SimNode at, NodeId sender, MessageKind kind, ReadOnlyMemory<byte> body) { }
+
+    /// <summary>A frame of anti-entropy is about to be handled.</summary>
+    public virtual void SessionGoesOn(SimNode at, in Message message) { }
 
     /// <summary>A pod of the node is to go for another.</summary>
     public virtual void Evicted(SimNode node, PodRun by, PodRun victim) { }

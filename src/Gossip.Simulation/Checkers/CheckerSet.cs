@@ -22,6 +22,8 @@ internal static class CheckerSet
         new PreemptionChecker(world),
         new MergeOrderChecker(world),
         new GenerationChecker(world),
+        new SessionChecker(world),
+        new RewriteChecker(world),
         new LiveDotsChecker(world),
         new ResurrectionChecker(world),
         new ForgottenRemovalsChecker(world),

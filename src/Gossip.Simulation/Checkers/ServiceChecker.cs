@@ -21,10 +21,13 @@ internal sealed class ServiceChecker(World world) : Checker(world, "N1")
         var machine = node.Machine!;
         foreach (var balancer in planner.Plan(machine.View(node.Now)).Balancers)
             foreach (var backend in balancer.To)
+            {
+                World.Sometimes.Count("a service leads to a pod");
                 if (!machine.Slots.Slots.Any(slot => slot.Admissions.Any(admission =>
                     admission.Status is { Ready: true } status && status.Ip == backend.Address.ToString()
                     && machine.Members.Find(admission.Node) is { IsLive: true })))
                     World.Violate("N2", node, $"sends {balancer.Name} to {backend.Address}, where it knows of nobody who is ready");
+            }
     }
 
     public override void AtRest()

@@ -94,6 +94,9 @@ internal sealed class SimNode : NodeEffects
     /// <summary>Whatever is written to its disk fails, and its process does not start.</summary>
     public bool IsReadOnly { get; set; }
 
+    /// <summary>See <see cref="Poison"/>.</summary>
+    public bool SendsPoison { get; set; }
+
     /// <summary>From now on it sends what a later version would.</summary>
     public void Upgrade() => newer ??= new NewerWire();
 
@@ -306,6 +309,7 @@ internal sealed class SimNode : NodeEffects
     public override void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame)
     {
         Check.That(frame.Length <= Limits.FramePayload);
+        if (SendsPoison) frame = Poison.Into(frame);
         World.Network.SendFrame(this, World.NodeAt(to), to, newer is null ? frame : newer.Say(frame, Limits.FramePayload));
         World.Sent(this, to, frame);
     }

@@ -17,7 +17,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
 
     readonly Dictionary<PodRun, SimPod> pods = [];
     readonly Dictionary<PodRun, TimeSpan> busyUntil = [];
-    int addresses;
+    int addresses, listings;
 
     /// <summary>In the order in which they were prepared.</summary>
     public IReadOnlyDictionary<PodRun, SimPod> Pods => pods;
@@ -38,7 +38,11 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         switch (command)
         {
             case PreparePod prepare:
-                Later(prepare.Pod, Faults.StartDelay, () => Prepare(prepare));
+                var listed = listings;
+                Later(prepare.Pod, Faults.StartDelay, () =>
+                {
+                    if (listed == listings) Prepare(prepare); // it is work of the node's process, which cannot go on in a later life
+                });
                 break;
             case StartContainer start:
                 Later(start.Pod, Faults.StartDelay, () => StartOne(start));
@@ -63,6 +67,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
     /// <summary>The first report of a new life: what still runs, as far as can be known.</summary>
     public PodsSurvived Survivors()
     {
+        listings++;
         if (IsLost)
         {
             sometimes.Count("a node starts while its engine is gone");
@@ -205,6 +210,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
             return;
         if (code is not (0 or Terminated)) sometimes.Count("a container exits");
         pod.Put(container with { ExitCode = code });
+        if (code == 0) node.World.Completed.Add(run.Pod);
         if (!IsLost) node.Report(new ContainerExited(run, name, attempt, code, code == 0 ? "Completed" : "Error", Why, node.Now.Wall));
     }
 

@@ -36,7 +36,10 @@ internal static class Jobs
         {
             if (ObjectKinds.WorkloadOf(job.Name) is not { RunsToEnd: true } || job.IsDeleting || job.NameConflict) continue;
             var succeeded = job.Slots.Count(slot => slot.Succeeded);
-            if (job.End is null || job.End.Failure.Length == 0 && succeeded != JobTerms.Read(job.Json).Completions)
+            var ran = world.Completed.Count(pod => pod.Workload == job.Uid);
+            // A damaged disk may have had the only record of a completion. That the work was done is checked all the same.
+            var isCounted = succeeded == ran || succeeded < ran && world.Nodes.Any(node => node.Disks > 0);
+            if (job.End is null || job.End.Failure.Length == 0 && (ran != JobTerms.Read(job.Json).Completions || !isCounted))
                 return new Shortcoming("W4", observer, $"{job.Name} has {succeeded} completions: {job.End?.ToString() ?? "it goes on"}");
         }
         return null;

@@ -20,9 +20,11 @@ internal static class RegisterMutants
         new("an old version may write", "Registers/StrongWrites.Decide", "replace.IfVersion != now.Version", "false"),
         new("a register is forgotten by most", "Registers/Proposer.Needed", "asked.What is CollectRegister", "false"),
         new("a new voter takes nothing over", "Registers/Takeover.Suffices",
-            "whole == list.Names.Length", "whole > 0"),
-        new("a voter without its disk believes itself", "Registers/RegisterBook.Enter", "terms.Row != list.Row && !isNew", "false"),
+            "whole == list.Names.Length", "whole > 0", "TakeoverTests"),
+        new("a voter without its disk believes itself", "Registers/RegisterBook.Enter",
+            "terms.Row != list.Row && !isNew", "false", "TakeoverTests"),
         new("copies are not mended", "Registers/RegisterKeeper.Differs",
-            "return state.IsEmpty ? copies.Length > 0 : copies is not [var only] || only.Count != state.Version;", "return false;"),
+            "return state.IsEmpty ? copies.Length > 0 : copies is not [var only] || only.Count != state.Version;", "return false;",
+            "TakeoverTests"),
     ];
 }

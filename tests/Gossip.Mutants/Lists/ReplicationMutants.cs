@@ -53,5 +53,11 @@ internal static class ReplicationMutants
         new("the joined context of a peer is not logged", "Replication/Replica.Join", "Journal.Context(theirs, turn);", ""),
         new("a removal is not told on", "Replication/Replica.Apply", "gossip.Offer(removal, change?.Before)", "change?.ToString()"),
         new("a doubted writer writes on", "Replication/Replica.DoubtWriter", "!Writer.IsDoubted(Table.Context)", "true"),
+        new("a session leaves a row out", "Replication/RepairSender.Cut",
+            "RowCodec.Parts(row)", "RowCodec.Parts(row).Skip(uid == rows[0] && rows.Count > 1 ? 1 : 0)"),
+        new("an unreadable row takes the others with it", "Replication/AntiEntropy.OnRepair",
+            "repair.Rows", "repair.Poisoned > 0 ? [] : repair.Rows", "RestartTests"),
+        new("a start writes the labels of all objects again", "Workloads/VolumeKeeper.OnSynced", "OnSettled(turn);",
+            "foreach (var one in objects.OfRole(KindRole.Workload)) Write(one.Uid, Fields.Labels, one.Json(Fields.Labels), turn);"),
     ];
 }

@@ -23,5 +23,10 @@ internal static class WorkloadMutants
         new("a volume is given twice", "Tables/Claims/VolumeChoice.Objection",
             "volume.Claim is { } other && other != (claim.Namespace, claim.Name)", "false"),
         new("a pod is told to end before its endpoint left", "Pods/Ending/PodEnder.KeepEnding", "turn.Monotonic < pod.End.From", "false"),
+        new("the last binding of a claim counts", "Tables/Claims/ClaimBinding.Precedes",
+            "At.CompareTo(rival.At)", "rival.At.CompareTo(At)", "ClaimTests"),
+        new("a pod runs on away from its claim", "Pods/Departures/ClaimDeparture.Judge", "node != config.Card.Name", "false", "ClaimTests"),
+        new("a retained claim is deleted", "Workloads/ClaimDuty.Look", "policy.GoesWithOrdinal && copy is { GoesWithOrdinal: true }",
+            "true", "ClaimTests"),
     ];
 }

@@ -61,4 +61,16 @@ public class TakeoverTests
         cluster.Heal().For(10.Seconds()).Kill(0);
         Assert.IsType<ObjectStored>(Ask(cluster, 2, new ReadObject(lease)));
     }
+
+    [Fact]
+    public void What_was_decided_is_shown_although_its_writer_died_before_it_could_tell_anybody()
+    {
+        var cluster = Cluster.Of(5).Seed(1).Pods(5).Singletons(1).ExpectOneOwnerPerPod();
+        var (writer, reader) = (cluster.World.Nodes[4], cluster.World.Nodes[3]);
+        writer.Ask(new CreateObject(lease, "coordination.k8s.io/v1", []), _ => cluster.World.After(TimeSpan.Zero, writer.LosePower));
+        cluster.For(1.Seconds());
+        Assert.Null(reader.Machine!.Slots.Objects.Find(lease));
+        cluster.For(20.Seconds());
+        Assert.NotNull(reader.Machine.Slots.Objects.Find(lease));
+    }
 }
