@@ -32,6 +32,8 @@ public sealed class MachineNetwork : IPodNetwork
     static readonly NetworkPlan Nothing = new([], [], [], []);
 
     readonly SystemTool nft;
+    readonly RuleWriter writer;
+    readonly Connections connections = new();
     readonly SystemTool? conntrack;
     readonly MachineLinks links;
     readonly PodRoutes routes;
@@ -52,6 +54,7 @@ public sealed class MachineNetwork : IPodNetwork
     MachineNetwork(SystemTool ip, SystemTool nft, WireGuard? encrypted, RuntimeFacts facts)
     {
         this.nft = nft;
+        writer = new RuleWriter(nft);
         note = facts.Note;
         conntrack = SystemTool.Find("conntrack");
         var self = Ipv4.TryParse(facts.Address.Host) ?? default;
@@ -136,6 +139,7 @@ public sealed class MachineNetwork : IPodNetwork
         await stop.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);
         names?.Dispose();
+        writer.Dispose();
     }
 
     async Task RunAsync()
@@ -181,10 +185,18 @@ public sealed class MachineNetwork : IPodNetwork
         if (await WriteAsync(RuleSet.Of(plan, rules), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
             return Tell("rules", refused);
         if (conntrack is not null)
-            foreach (var words in Connections.Outdated(applied, plan)) await conntrack.RunAsync(words).ConfigureAwait(false);
-        if (isCheck || ReferenceEquals(applied, Nothing)) firewall = await Firewalls.FindAsync(nft).ConfigureAwait(false);
+            foreach (var words in connections.Outdated(applied, plan)) await conntrack.RunAsync(words).ConfigureAwait(false);
+        if (isCheck || ReferenceEquals(applied, Nothing)) await LookAroundAsync().ConfigureAwait(false);
         applied = plan;
         return Tell("", "");
+    }
+
+    /// <summary>At what others run on the machine: its firewall and its resolver.</summary>
+    async Task LookAroundAsync()
+    {
+        firewall = await Firewalls.FindAsync(nft).ConfigureAwait(false);
+        if (await MachineResolver.LeadHereAsync().ConfigureAwait(false) is { Length: > 0 } advice && ReferenceEquals(applied, Nothing))
+            note(new NodeNote(NoteLevel.Information, "NamesOnlyForPods", "resolver", advice));
     }
 
     bool TryServeNames()
@@ -213,9 +225,7 @@ public sealed class MachineNetwork : IPodNetwork
             }
         }
         // All of it in one transaction, so that there is no moment without rules, also where an earlier life of the node left some.
-        var script = rules is null ? RuleSet.Fixed(AddressPlan.Pods) + next.Since(new RuleSet()) : next.Since(rules);
-        if (script.Length == 0) return "";
-        var (_, problem) = await nft.RunAsync(["-f", "-"], script).ConfigureAwait(false);
+        var problem = await (rules is null ? writer.ReplaceAsync(next) : writer.ChangeAsync(next.Since(rules))).ConfigureAwait(false);
         rules = problem.Length == 0 ? next : null;
         return problem;
     }

@@ -15,7 +15,8 @@ sealed class PretendView
     readonly Dictionary<ObjectName, int> places = [];
     ulong version = 1;
 
-    public ClusterView View => new(version, default, default, [], [.. objects], [], [], []);
+    public ClusterView View =>
+        new(version, default, default, [], [.. objects.OrderBy(held => held.Name, ObjectViews.ByName)], [], [], []);
 
     public static Ipv4 AddressOf(int service) => AddressPlan.Services[AddressPlan.NamedServices + service];
 

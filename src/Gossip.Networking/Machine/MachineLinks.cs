@@ -11,7 +11,7 @@ namespace Gossip.Networking.Machine;
 /// </summary>
 sealed class MachineLinks(SystemTool ip, SystemTool? iptables, Ipv4 self)
 {
-    const string Device = "gossip0";
+    public const string Device = "gossip0";
     const string Mark = "gossip pods";
 
     /// <returns>What went wrong; empty when nothing did.</returns>

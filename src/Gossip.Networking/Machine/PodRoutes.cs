@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Text;
@@ -63,19 +64,14 @@ sealed class PodRoutes(SystemTool ip, SystemTool? bridge, WireGuard? encrypted, 
         async Task<string> RaiseTunnelAsync()
         {
             if (bridge is null) return "'bridge' is not installed (package iproute2)";
-            if (!Directory.Exists($"/proc/sys/net/ipv4/conf/{Tunnel}"))
-            {
-                var (_, refused) = await ip.RunAsync(
-                [
-                    "link", "add", Tunnel, "address", HardwareOf(self), "type", "vxlan", "id", FormattableString.Invariant($"{TunnelId}"),
-                    "dstport", FormattableString.Invariant($"{TunnelPort}"), "local", self.ToString(), "nolearning",
-                ]).ConfigureAwait(false);
-                if (refused.Length > 0) return refused;
-                (_, refused) = await ip.RunAsync(
-                    ["link", "set", Tunnel, "mtu", FormattableString.Invariant($"{mtu - TunnelOverhead}"), "up"]).ConfigureAwait(false);
-                if (refused.Length > 0) return refused;
-                await File.WriteAllTextAsync($"/proc/sys/net/ipv4/conf/{Tunnel}/forwarding", "1").ConfigureAwait(false);
-            }
+            var (present, _) = await ip.RunAsync(["link", "show", Tunnel]).ConfigureAwait(false);
+            var steps = new StringBuilder();
+            if (!present.Contains(HardwareOf(self), StringComparison.Ordinal)) // none, or one of the machine's earlier address
+                steps.Append(present.Length > 0 ? $"link delete {Tunnel}\n" : "").Append($"link add {Tunnel} address {HardwareOf(self)} ")
+                    .Append(CultureInfo.InvariantCulture, $"type vxlan id {TunnelId} dstport {TunnelPort} local {self} nolearning\n");
+            steps.Append(CultureInfo.InvariantCulture, $"link set {Tunnel} mtu {mtu - TunnelOverhead} up\n");
+            if (await ip.RunAsync(["-batch", "-"], steps.ToString()).ConfigureAwait(false) is (_, { Length: > 0 } refused)) return refused;
+            await File.WriteAllTextAsync($"/proc/sys/net/ipv4/conf/{Tunnel}/forwarding", "1").ConfigureAwait(false);
             var ends = string.Concat(far.Select(route => $"fdb replace {HardwareOf(route.Via)} dev {Tunnel} dst {route.Via}\n"));
             return (await bridge.RunAsync(["-batch", "-"], ends).ConfigureAwait(false)).Problem;
         }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
 namespace Gossip.Networking.Rules;
@@ -10,14 +11,16 @@ namespace Gossip.Networking.Rules;
 /// of TCP those to pods that are gone, whose callers then hear of it at once; of UDP, where callers go on for ever, all that would be sent
 /// elsewhere now. Others are never cut, however long they are idle.
 /// </summary>
-static class Connections
+sealed class Connections
 {
+    /// <summary>Pods that get no new connections and may have open ones: most are unready or suspected before they are gone.</summary>
+    readonly HashSet<Ipv4> draining = [];
+
     /// <returns>The words of one call of <c>conntrack</c> each.</returns>
-    public static IEnumerable<ImmutableArray<string>> Outdated(NetworkPlan before, NetworkPlan now)
+    public IEnumerable<ImmutableArray<string>> Outdated(NetworkPlan before, NetworkPlan now)
     {
         var running = now.Running.ToHashSet();
         var balancers = now.Balancers.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
-        var gone = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var old in before.Balancers)
         {
             var present = balancers.GetValueOrDefault(old.Name);
@@ -25,12 +28,14 @@ static class Connections
             foreach (var backend in old.To)
             {
                 if (present?.To.Contains(backend) == true) continue;
-                if (!running.Contains(backend.Address)) gone.Add(backend.Address.ToString());
-                else if (old.Protocol == PortProtocol.Udp)
+                draining.Add(backend.Address);
+                if (old.Protocol == PortProtocol.Udp && running.Contains(backend.Address))
                     yield return ["-D", "-p", "udp", "--reply-src", backend.Address.ToString(), "--reply-port-src", Text(backend.Port)];
             }
         }
-        foreach (var address in gone) yield return ["-D", "--reply-src", address];
+        Ipv4[] gone = [.. draining.Where(address => !running.Contains(address)).Order()];
+        draining.ExceptWith(gone);
+        foreach (var address in gone) yield return ["-D", "--reply-src", address.ToString()];
         // Who called a UDP service before there was anybody behind it is remembered with its own address.
         var known = before.Balancers.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
         foreach (var balancer in now.Balancers)

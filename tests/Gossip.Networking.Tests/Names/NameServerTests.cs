@@ -94,6 +94,21 @@ public sealed class NameServerTests : IDisposable
         }
     }
 
+    /// <summary>As fast as it answers, with 50 under way. <c>bench network</c> tells how fast that is.</summary>
+    [Fact]
+    public async Task Twenty_thousand_questions_in_a_flood_are_all_answered()
+    {
+        const int UnderWay = 50, All = 20_000;
+        Use(("web", 0x0A60_0501));
+        var (question, answer) = (Question("web"), new byte[512]);
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1)); // a bound for an answer that was lost
+        for (var i = 0; i < All + UnderWay; i++)
+        {
+            if (i < All) await caller.SendAsync(question);
+            if (i >= UnderWay) Assert.Equal([10, 96, 5, 1], answer[..await caller.ReceiveAsync(answer, patience.Token)][^4..]);
+        }
+    }
+
     public void Dispose()
     {
         caller.Dispose();

@@ -17,8 +17,10 @@ public class ConnectionsTests
         ],
         [], [], [.. running]);
 
-    static string Outdated(NetworkPlan before, NetworkPlan now) =>
-        string.Join("; ", Connections.Outdated(before, now).Select(words => string.Join(' ', words)));
+    readonly Connections connections = new();
+
+    string Outdated(NetworkPlan before, NetworkPlan now) =>
+        string.Join("; ", connections.Outdated(before, now).Select(words => string.Join(' ', words)));
 
     [Fact]
     public void An_open_connection_to_a_pod_that_only_gets_no_new_ones_is_left_alone() =>
@@ -40,5 +42,14 @@ public class ConnectionsTests
         var (none, one) = (Plan(PortProtocol.Udp, [], First), Plan(PortProtocol.Udp, [First], First));
         Assert.Equal("-D -p udp --reply-src 100.64.0.2 --reply-port-src 5353", Outdated(one, none));
         Assert.Equal("-D -p udp --orig-dst 10.96.5.5 --orig-port-dst 53", Outdated(none, one));
+    }
+
+    [Fact]
+    public void Callers_hear_of_it_also_when_the_pods_node_was_suspected_before_it_died()
+    {
+        var (suspected, dead) = (Plan(PortProtocol.Tcp, [Second], First, Second), Plan(PortProtocol.Tcp, [Second], Second));
+        Outdated(Plan(PortProtocol.Tcp, [First, Second], First, Second), suspected);
+        Assert.Equal("-D --reply-src 100.64.0.2", Outdated(suspected, dead));
+        Assert.Equal("", Outdated(dead, dead));
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Core.Network;
+using Gossip.Networking.Machine;
 using Gossip.Networking.Rules;
 
 namespace Gossip.Networking.Tests.Rules;
@@ -22,6 +23,52 @@ public class KernelTests
         Assert.False(ReadRules.Match(await ListAsync($"{script}flush chain ip gossip {before.Chains.Keys.First()}\n"), before));
         Assert.False(ReadRules.Match(await ListAsync(script + "flush chain ip gossip leave\n"), before));
         Assert.False(ReadRules.Match(await ListAsync(script + "flush map ip gossip services\n"), before));
+    }
+
+    [Fact]
+    public Task Changes_go_to_one_process_and_none_is_lost_when_it_is_killed() => OnAMachineAsync(async (writer, has) =>
+    {
+        RuleSet[] steps = [.. Enumerable.Range(0, 4).Select(pods => RuleSet.Of(RuleSetTests.Plan(pods, 3 - pods)))];
+        Assert.Equal("", await writer.ReplaceAsync(steps[0]));
+        Assert.Equal("", await writer.ChangeAsync(steps[1].Since(steps[0])));
+        using var session = Process.GetProcessById(Assert.NotNull(writer.ProcessId));
+        Assert.Equal("", await writer.ChangeAsync(steps[2].Since(steps[1])));
+        Assert.Equal(session.Id, writer.ProcessId);
+        Assert.True(await has(steps[2]));
+
+        session.Kill();
+        Assert.Equal("", await writer.ChangeAsync(steps[3].Since(steps[2])));
+        Assert.Contains("No such file", await writer.ChangeAsync(steps[0].Since(steps[3]) + "delete chain ip gossip absent\n"));
+        Assert.True(await has(steps[3])); // nothing of a change that failed
+    });
+
+    [Fact]
+    public Task Five_thousand_services_with_fifty_thousand_endpoints_are_written_and_changed() => OnAMachineAsync(async (writer, has) =>
+    {
+        var plan = RuleSetTests.Plan([.. Enumerable.Repeat(10, 5000)]) with { Isolated = [] };
+        var (all, fewer) = (RuleSet.Of(plan), RuleSet.Of(plan with { Balancers = plan.Balancers[1..] }));
+        Assert.Equal("", await writer.ReplaceAsync(all));
+        Assert.Equal("", await writer.ChangeAsync(fewer.Since(all)));
+        Assert.True(await has(fewer));
+    });
+
+    /// <summary>The test gets a writer for a network namespace of its own, and a way to ask whether that has some rules.</summary>
+    static async Task OnAMachineAsync(Func<RuleWriter, Func<RuleSet, Task<bool>>, Task> test)
+    {
+        Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
+        const string Script = """
+            printf '#!/bin/sh\nexec nsenter -t %s -n /usr/sbin/nft "$@"\n' $$ >$0 && chmod 700 $0 && echo && read end; rm $0
+            """;
+        var path = Path.GetTempFileName();
+        using var machine = Process.Start(new ProcessStartInfo("unshare", ["--net", "sh", "-c", Script, path])
+        {
+            RedirectStandardInput = true, RedirectStandardOutput = true,
+        })!;
+        await using var keepsItAlive = machine.StandardInput;
+        await machine.StandardOutput.ReadLineAsync();
+        var nft = new SystemTool(path);
+        using var writer = new RuleWriter(nft);
+        await test(writer, async rules => ReadRules.Match((await nft.RunAsync(["-j", "list", "table", "ip", "gossip"])).Output, rules));
     }
 
     /// <summary>The table as nft lists it after the script.</summary>
