@@ -29,8 +29,8 @@ public sealed class DockerRuntime : IPodRuntime
     readonly EngineWatch watch;
     readonly PodAccess access;
     readonly PodUseMeter meter;
+    readonly SemaphoreSlim bridging = new(1); // a bridge is made or removed
     bool hasPauseImage;
-    PodBridge? bridge; // null while pods are on the engine's usual one
 
     /// <summary>Asks the engine nothing yet: one that is away is reported when the node starts.</summary>
     public DockerRuntime(DockerRuntimeOptions options)
@@ -190,6 +190,7 @@ public sealed class DockerRuntime : IPodRuntime
         if (!pods.TryGetValue(run, out var pod)) return;
         pod.Folder.Rest();
         await watch.PersistAsync(() => engine.SignalAsync(pod.Pause, "SIGKILL", cancel), cancel).ConfigureAwait(false);
+        await KeepBridgeAsync(pod.Launch, isNeeded: false, cancel).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -208,6 +209,7 @@ public sealed class DockerRuntime : IPodRuntime
             if (!stopped) return;
             pod.Folder.Delete(options.Note);
             pods.TryRemove(run, out _);
+            await KeepBridgeAsync(pod.Launch, isNeeded: false, cancel).ConfigureAwait(false);
         }
         reports.Report(new PodStopped(run));
     }
@@ -241,20 +243,39 @@ public sealed class DockerRuntime : IPodRuntime
         if (stop.IsCancellationRequested) return;
         await stop.CancelAsync().ConfigureAwait(false);
         await watch.Watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (bridge is not null && pods.IsEmpty) await bridge.RemoveAsync(engine).ConfigureAwait(false);
         engine.Dispose();
         stop.Dispose();
+    }
+
+    /// <summary>
+    /// The bridge of a pod's range is there while pods have that range, and no longer. The node may have lost the range to another one,
+    /// and then the bridge's route would hide that node's pods.
+    /// </summary>
+    /// <returns>Null for a pod that is on the engine's usual bridge, or on none.</returns>
+    async Task<PodBridge?> KeepBridgeAsync(PodLaunch launch, bool isNeeded, CancellationToken cancel)
+    {
+        if (Ipv4Range.TryParse(launch.Range) is not { } range || launch.Template.HostNetwork) return null;
+        var bridge = PodBridge.Of(range, options.Name);
+        await bridging.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            if (isNeeded) await bridge.EnsureAsync(engine, cancel).ConfigureAwait(false);
+            else if (!pods.Values.Any(other => other.Launch.Range == launch.Range && !other.Launch.Template.HostNetwork
+                && !other.Folder.Rests))
+                await bridge.RemoveAsync(engine).ConfigureAwait(false);
+            return bridge;
+        }
+        finally
+        {
+            bridging.Release();
+        }
     }
 
     async Task StartPauseAsync(DockerPod pod, CancellationToken cancel)
     {
         if (!hasPauseImage) await PauseImage.EnsureAsync(engine, cancel).ConfigureAwait(false);
         hasPauseImage = true;
-        if (Ipv4Range.TryParse(pod.Launch.Range) is { } range && !pod.Launch.Template.HostNetwork)
-        {
-            bridge = PodBridge.Of(range, options.Name);
-            await bridge.EnsureAsync(engine, cancel).ConfigureAwait(false);
-        }
+        var bridge = await KeepBridgeAsync(pod.Launch, isNeeded: true, cancel).ConfigureAwait(false);
         var recipe = Recipe.Pause(pod.Launch, pod.Run, labels, options, bridge?.Name ?? "bridge");
         try
         {
