@@ -29,18 +29,20 @@ static class OpenbBench
         {
             Description = "Another trace of the same form, drawn with this seed: nothing may be tuned to those that there are",
         };
+        var cpuOnly = new Option<int?>("--cpu-only") { Description = "So many of a hundred pods ask for no device" };
         var (json, plot) = (Options.Json(), Options.Plot());
         var command = new Command("openb", "How well a real workload is packed, beside the paper's central schedulers")
         {
-            traces, only, seeds, reshape, json, plot,
+            traces, only, seeds, reshape, cpuOnly, json, plot,
         };
         command.SetAction(parsed =>
         {
             try
             {
-                return Run(
-                    parsed.GetValue(traces)!, parsed.GetValue(only), parsed.GetValue(seeds), parsed.GetValue(reshape),
-                    parsed.GetValue(json), parsed.GetValue(plot));
+                var chosen = OpenbTrace.ReadAll(parsed.GetValue(traces)!, parsed.GetValue(only))
+                    .Select(trace => parsed.GetValue(reshape) is { } seed ? trace.Reshaped(seed) : trace)
+                    .Select(trace => parsed.GetValue(cpuOnly) is { } percent ? trace.WithCpuOnly(percent) : trace);
+                return Run(chosen, parsed.GetValue(seeds), parsed.GetValue(json), parsed.GetValue(plot));
             }
             catch (Exception wrong) when (wrong is FormatException or IOException or UnauthorizedAccessException or OverflowException)
             {
@@ -51,19 +53,18 @@ static class OpenbBench
         return command;
     }
 
-    static int Run(string folder, string? only, int seeds, int? reshape, bool asJson, string? plot)
+    static int Run(IEnumerable<OpenbTrace> traces, int seeds, bool asJson, string? plot)
     {
         if (seeds < 1) throw new FormatException($"--seeds {seeds}: at least 1");
         Console.WriteLine(Honestly);
         var figures = new List<OpenbFigures>();
-        foreach (var read in OpenbTrace.ReadAll(folder, only))
+        foreach (var trace in traces)
         {
-            var trace = reshape is { } other ? read.Reshaped(other) : read;
             var clock = Stopwatch.StartNew();
             var runs = Enumerable.Range(FirstSeed, seeds).Select(seed => new OpenbRun(trace, seed).Run()).ToArray();
             var figure = OpenbFigures.Of(trace.Name, runs, clock.Elapsed);
             figures.Add(figure);
-            Print(figure, seeds);
+            Print(figure, seeds, Enumerable.Range(FirstSeed, seeds).Average(seed => CentralFgd.Run(trace, seed)));
             if (asJson)
                 Console.WriteLine(
                     JsonSerializer.Serialize(
@@ -74,7 +75,7 @@ static class OpenbBench
         return figures.All(figure => figure.Overcommits == 0) ? 0 : 1;
     }
 
-    static void Print(OpenbFigures figure, int seeds)
+    static void Print(OpenbFigures figure, int seeds, double central)
     {
         Console.WriteLine();
         Console.WriteLine(
@@ -82,6 +83,7 @@ static class OpenbBench
         Line("", "at 100 %", "at 130 %");
         if (Paper.Of(figure.Trace) is { } paper)
             for (var i = 0; i < paper.Length; i++) Line(Paper.Policies[i], Text(paper[i].At100), Text(paper[i].At130));
+        Line("FGD, here", "", Text(central));
         Line("Gossip", Text(figure.At100), Text(figure.At130), $"   (seeds from {Text(figure.Least130)} to {Text(figure.Most130)})");
         Console.WriteLine($"""
               rejections a pod {figure.RejectionsPerPod:F3} ({figure.PodsRejectedPercent:F1} % of pods had one), rounds a pod {figure.RoundsPerPod:F3}, messages a pod {figure.MessagesPerPod:F1}, overcommits {figure.Overcommits}

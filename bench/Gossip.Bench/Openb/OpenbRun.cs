@@ -13,8 +13,6 @@ namespace Gossip.Bench.Openb;
 /// </summary>
 sealed class OpenbRun(OpenbTrace trace, int seed)
 {
-    const int PercentMost = 130;
-
     /// <summary>Of one pod. A round that finds nobody is repeated with twice the width, so after these all have been asked.</summary>
     const int RoundsMost = 16;
 
@@ -44,10 +42,7 @@ sealed class OpenbRun(OpenbTrace trace, int seed)
     public OpenbRun Run()
     {
         var random = new RandomStream((ulong)seed);
-        var arriving = new List<PodTemplate>();
-        for (var demand = 0L; demand * 100 < trace.DeviceMilli * PercentMost; demand += OpenbTrace.DemandOf(arriving[^1]))
-            arriving.Add(trace.Pods[random.Below(trace.Pods.Length)]);
-        random.Shuffle(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(arriving));
+        var arriving = trace.Arrivals(random);
         cluster = new StaleCluster(trace, random);
         var arrived = 0L;
         foreach (var pod in arriving)

@@ -61,6 +61,27 @@ sealed class OpenbTrace(string name, ImmutableArray<NodeCard> nodes, ImmutableAr
         return new OpenbTrace($"{name}~{seed}", some, others.ToImmutable());
     }
 
+    /// <summary>The same, with so many of a hundred pods asking for no device. The paper's cpu100 has 10, its cpu250 has 25.</summary>
+    /// <exception cref="FormatException">There is no such trace.</exception>
+    public OpenbTrace WithCpuOnly(int percent)
+    {
+        PodTemplate[] plain = [.. pods.Where(pod => pod.Device is null)], others = [.. pods.Where(pod => pod.Device is not null)];
+        if (percent is < 0 or > 90 || plain.Length == 0) throw new FormatException("--cpu-only: 0 to 90, of a trace that has such pods");
+        var random = new RandomStream((ulong)percent);
+        var drawn = Enumerable.Range(0, others.Length * percent / (100 - percent)).Select(_ => plain[random.Below(plain.Length)]);
+        return new OpenbTrace($"{name}+{percent}", nodes, [.. others, .. drawn]);
+    }
+
+    /// <summary>Pods drawn from the list until they ask for 1.3 times the cluster's devices, shuffled.</summary>
+    public List<PodTemplate> Arrivals(RandomStream random)
+    {
+        var arriving = new List<PodTemplate>();
+        for (var demand = 0L; demand * 100 < DeviceMilli * 130; demand += DemandOf(arriving[^1]))
+            arriving.Add(pods[random.Below(pods.Length)]);
+        random.Shuffle(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(arriving));
+        return arriving;
+    }
+
     static string NameOf(string file) =>
         Path.GetFileNameWithoutExtension(file) is var bare
             ? bare[(bare.IndexOf(PodList, StringComparison.Ordinal) + PodList.Length)..]

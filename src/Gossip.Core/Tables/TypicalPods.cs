@@ -26,6 +26,9 @@ public sealed class TypicalPods : ITableObserver
     /// <summary>How many pods the weights stand for.</summary>
     public long Weight { get; private set; }
 
+    /// <summary>Thousandths of a core that all these pods ask for, by each whole device that they ask for; 0 for none.</summary>
+    internal long CpuPerDevice { get => Shapes.IsEmpty ? 0 : field; private set; }
+
     /// <summary>The most frequent first.</summary>
     public ReadOnlySpan<TypicalPod> Shapes
     {
@@ -66,6 +69,9 @@ public sealed class TypicalPods : ITableObserver
                 .Take(Most).Select(counted => new TypicalPod(counted.Key.Cpu, counted.Key.Device, counted.Value)),
         ];
         Weight = typical.Sum(shape => (long)shape.Count);
+        var devices = typical.Sum(shape => shape.Device is { } device ? (decimal)shape.Count * device.Count * device.Milli : 0);
+        var cpu = typical.Sum(shape => (decimal)shape.Count * shape.Cpu);
+        CpuPerDevice = devices == 0 ? 0 : long.CreateSaturating(cpu * DeviceRequest.Whole / devices);
     }
 }
 

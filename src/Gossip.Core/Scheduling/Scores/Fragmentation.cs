@@ -9,7 +9,7 @@ namespace Gossip.Core.Scheduling.Scores;
 /// typical pods; the best node for a pod is where it grows least. Alike nodes are filled one after the other: what stays
 /// free counts for a little, so that whole nodes are left for those who need them.
 /// Source: Weng et al., "Beware of Fragmentation: Scheduling GPU-Sharing Workloads with Fragmentation Gradient Descent",
-/// USENIX ATC 2023, section 4; the last part is ours.
+/// USENIX ATC 2023, section 4; the last part and <see cref="Stranding"/> are ours.
 /// </summary>
 static class Fragmentation
 {
@@ -25,7 +25,8 @@ static class Fragmentation
     {
         var devices = node.Free.Devices;
         if (devices.IsNone || node.Typical is not { HaveDevices: true } typical) return Neutral;
-        return (int)Math.Clamp(Neutral - Growth(pod, node.Free.Cpu.Value, devices, typical) - (devices.Free >> FreeShift), 0, Greatest);
+        var growth = Growth(pod, node.Free.Cpu.Value, devices, typical) + Stranding(pod, node.Free, typical);
+        return (int)Math.Clamp(Neutral - growth - (devices.Free >> FreeShift), 0, Greatest);
     }
 
     /// <summary>
@@ -71,5 +72,19 @@ static class Fragmentation
             if (runsAfter && fitAfter >= shape.Count) lost -= after;
         }
         return lost;
+    }
+
+    /// <summary>
+    /// By how much the devices grow that the node's cpu will not suffice for. Fragmentation asks whether one more pod fits, so it sees a
+    /// lack of cpu only at the last pod. This sees it coming, and sends pods that need much cpu to where cpu is left over. It is a
+    /// forecast, and counts half.
+    /// </summary>
+    static long Stranding(PodTemplate pod, in Resources free, TypicalPods typical)
+    {
+        if (typical.CpuPerDevice is not (> 0 and var usual)) return 0;
+        long Stranded(long devices, long cpu) => (long)Int128.Clamp(devices - (Int128)cpu * DeviceRequest.Whole / usual, 0, int.MaxValue);
+        var taken = pod.Device is { } request ? (long)request.Count * request.Milli : 0;
+        var before = Stranded(free.Devices.Free, free.Cpu.Value);
+        return (Stranded(free.Devices.Free - taken, free.Cpu.Value - pod.Requests.Cpu.Value) - before) / 2;
     }
 }

@@ -86,4 +86,14 @@ public class FragmentationTests
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
         Assert.True(sum > 0);
     }
+
+    /// <summary>On either node one more typical pod would fit afterwards, so their fragmentation is the same.</summary>
+    [Fact]
+    public void A_pod_that_needs_much_cpu_goes_where_enough_is_left_for_the_other_devices()
+    {
+        var (typical, hungry) = (Typical((One, 1)), One with { Requests = Some.Room(3000) });
+        NodeFacts tight = Node(typical, 4000, 1000, 1000, 1000, 1000), roomy = Node(typical, 6000, 1000, 1000, 1000, 1000);
+        Assert.Equal(Growth(hungry, tight), Growth(hungry, roomy));
+        Assert.True(Fragmentation.Score(hungry, roomy) > Fragmentation.Score(hungry, tight));
+    }
 }
