@@ -47,7 +47,7 @@ sealed class OneTable : ITables, IRowWriter
 
     public void Raise(Uid uid, string field, uint to, ReadOnlyMemory<byte> value, Turn turn, WriteDone? then = null)
     {
-        var before = table.Find(uid)!;
+        var before = table.Find(uid) ?? writes.First(write => write.Uid == uid).Delta!; // it may have been made in this turn
         writes.Enqueue(
             new Write(
                 uid, before with { Cells = [before[Fields.Birth]!.Value,

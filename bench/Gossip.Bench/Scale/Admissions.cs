@@ -1,3 +1,4 @@
+using Gossip.Core;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -26,6 +27,12 @@ sealed class Admissions(World world) : Checker(world, "BENCH")
 
     /// <summary>While this holds, deaths are meant: a partition.</summary>
     public bool DeathsAreMeant { get; set; }
+
+    /// <summary>Datagrams and frames of every kind that have arrived.</summary>
+    public long Messages { get; private set; }
+
+    public override void Before(SimNode node, in NodeInput input) =>
+        Messages += input.Kind is NodeInputKind.DatagramArrived or NodeInputKind.FrameArrived ? 1 : 0;
 
     public override void RowChanged(SimNode node, in RowChange change)
     {

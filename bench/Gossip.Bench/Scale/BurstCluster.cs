@@ -2,6 +2,7 @@ using Gossip.Bench.Placement;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Simulation.Network;
 using Gossip.Simulation.Time;
@@ -42,6 +43,12 @@ sealed class BurstCluster : BenchCluster
 
     /// <summary>Bytes of rows that every node hears of in the end.</summary>
     public long News { get; private set; }
+
+    /// <summary>Changes of rows: each is a rumour that goes to every node.</summary>
+    public long Rumours { get; private set; }
+
+    /// <summary>An admission is on its node's disk.</summary>
+    public Action<Uid, AdmissionBirth>? OnAdmitted { get; set; }
 
     public long Events { get; private set; }
     public TimeSpan Elapsed => new(queue.Now);
@@ -113,11 +120,14 @@ sealed class BurstCluster : BenchCluster
     {
         syncs = false;
         RowChange[] changes = [.. Tables.Commit(Now)];
+        Rumours += changes.Length;
         foreach (var change in changes)
         {
             if (change.After is { } row) News += Listener.Encode(row).Length;
             if (change.Kind != RowKind.Admission || change.Before is not null || change.After is null) continue;
-            if (!Admitted.TryAdd(Core.Tables.AdmissionCodec.ReadBirth(change.After[Fields.Birth]!.Value.Value).Run.Pod, Elapsed)) Doubled++;
+            var birth = AdmissionCodec.ReadBirth(change.After[Fields.Birth]!.Value.Value);
+            if (!Admitted.TryAdd(birth.Run.Pod, Elapsed)) Doubled++;
+            OnAdmitted?.Invoke(change.Uid, birth);
         }
         After(Gossip, () =>
         {

@@ -3,21 +3,23 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Simulation.Scenarios;
 
 namespace Gossip.Bench.Scale;
 
 /// <summary>Large clusters under virtual time.</summary>
 static class ScaleBench
 {
-    const string Big = "big-burst";
+    const string Big = "big-burst", Rolled = "rollout", BigRolled = "big-rollout";
 
     public static Command Create()
     {
         var nodes = new Option<int>("--nodes") { Description = "Of the cluster", DefaultValueFactory = _ => 1000 };
         var seed = new Option<ulong>("--seed") { Description = "What all that is random is drawn from", DefaultValueFactory = _ => 1 };
-        var only = new Option<string?>("--only") { Description = $"This one only; {Big} is run by name alone" }.AcceptOnlyFromAmong(
-            "single", "burst", "loss", "split", Big);
-        var pods = new Option<int>("--pods") { Description = $"Of {Big}", DefaultValueFactory = _ => 100_000 };
+        var only = new Option<string?>("--only") { Description = "This one only; the last three run by name alone" }.AcceptOnlyFromAmong(
+            "single", "burst", "loss", "split", Rolled, Big, BigRolled);
+        var pods = new Option<int>("--pods") { Description = $"Of {Big} and {BigRolled}", DefaultValueFactory = _ => 100_000 };
         var (json, plot) = (Options.Json(), Options.Plot());
         var command = new Command("scale", "What a large cluster does under virtual time: one pod, a burst, a lost machine, a healed split")
         {
@@ -32,17 +34,17 @@ static class ScaleBench
 
     static int Run(int nodes, ulong seed, string? only, int pods, bool asJson, string? plot)
     {
-        if (only != Big)
+        if (only is not (Big or BigRolled))
             Console.WriteLine(
                 "Every node is a whole NodeMachine with its own tables, members and runtime, under virtual time, "
                 + "gossiping every 200 ms. They know each other from the start, share immutable objects, note no events, "
                 + "and their disks take time and keep nothing.");
         var figures = new List<ScaleFigure>();
         foreach (var (name, run) in (ReadOnlySpan<(string, Func<int, ulong, IEnumerable<ScaleFigure>>)>)[
-            ("single", Single), ("burst", Burst), ("loss", Loss), ("split", Split),
-            (Big, (many, drawn) => BigBurst.Run(many, drawn, pods))])
+            ("single", Single), ("burst", Burst), ("loss", Loss), ("split", Split), (Rolled, Rollout),
+            (Big, (many, drawn) => BigBurst.Run(many, drawn, pods)), (BigRolled, (many, drawn) => BigRollout.Run(many, drawn, pods))])
         {
-            if (only is not null ? only != name : name == Big) continue; // that one wants another number of nodes
+            if (only is not null ? only != name : name is Rolled or Big or BigRolled) continue; // they want another number of nodes
             foreach (var figure in run(nodes, seed))
             {
                 figures.Add(figure);
@@ -75,6 +77,29 @@ static class ScaleBench
         trial.Create(1000);
         trial.RunUntil(() => trial.Admissions.At.Count >= 1000, 120);
         return [ScaleFigure.Of("burst of 1,000 admitted", nodes, seed, trial.Now - from, trial, 5)];
+    }
+
+    /// <summary>Ten pods a node. Every datagram and frame counts until the rumours are over, less those of an idle cluster.</summary>
+    static IEnumerable<ScaleFigure> Rollout(int nodes, ulong seed)
+    {
+        var (trial, pods) = (new Trial(nodes, seed, NodeTimings.Lan, 20), 10 * nodes);
+        var (afterwards, idle) = (TimeSpan.FromSeconds(30), 0.0);
+        (TimeSpan Took, double Messages) Measure(Func<bool> isDone)
+        {
+            var (from, before) = (trial.Now, trial.Admissions.Messages);
+            Check.That(trial.RunUntil(isDone, 600));
+            var took = trial.Now - from;
+            trial.RunFor(afterwards);
+            return (took, trial.Admissions.Messages - before - idle * (took + afterwards).TotalSeconds);
+        }
+        idle = Measure(() => true).Messages / afterwards.TotalSeconds;
+        trial.Create(pods);
+        var first = Measure(() => trial.Running == pods);
+        trial.World.Nodes[0].Ask(Manifests.Changed("w0", pods, 100, "2", PodShape.Plain, ""), _ => { });
+        var (took, messages) = Measure(() => trial.World.Nodes[0].Machine!.Slots.Objects.All.Single().Rollout is { IsWhole: true });
+        var what = string.Create(CultureInfo.InvariantCulture,
+            $"rollout of {pods} pods ({messages / pods:F0} messages a pod, {messages / first.Messages:F2} x a first placement)");
+        return [ScaleFigure.Of(what, nodes, seed, took, trial, 0)];
     }
 
     static IEnumerable<ScaleFigure> Loss(int nodes, ulong seed)
