@@ -1,7 +1,8 @@
 namespace Gossip.Tests.Engines;
 
 /// <summary>A private Podman behind its Docker-compatible socket, with storage and a network of its own.</summary>
-public sealed class PodmanEngine : TestEngine
+/// <param name="machine">As for a <see cref="DockerEngine"/>.</param>
+public sealed class PodmanEngine(params string[] machine) : TestEngine
 {
     readonly string bridge = $"gpm{Environment.ProcessId % 100_000}";
 
@@ -40,13 +41,13 @@ public sealed class PodmanEngine : TestEngine
               { "type": "firewall" }, { "type": "tuning" } ] }
             """);
         Start("podman", new() { ["CONTAINERS_CONF"] = At("containers.conf"), ["CONTAINERS_STORAGE_CONF"] = At("storage.conf") },
-            "podman", "system", "service", "--time=0", $"unix://{Socket}");
+            [.. machine, "podman", "system", "service", "--time=0", $"unix://{Socket}"]);
         await UntilAnswersAsync();
     }
 
     protected override async Task CleanAsync()
     {
-        await RunAsync("ip", "link", "delete", bridge);
+        if (machine.Length == 0) await RunAsync("ip", "link", "delete", bridge);
         await DeleteFolderAsync();
     }
 

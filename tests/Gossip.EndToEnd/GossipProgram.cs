@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Node.Sealing;
 
 namespace Gossip.EndToEnd;
 
@@ -20,6 +21,7 @@ static class GossipProgram
         };
         // It lives for seconds: compiling its methods a second time, for speed, would be half of all that it does.
         start.Environment["DOTNET_TC_CallCountingDelayMs"] = "5000";
+        start.Environment["DOTNET_EnableWriteXorExecute"] = "0"; // a tenth of a start goes into mapping each compiled method twice
         return start;
     }
 
@@ -48,7 +50,7 @@ static class GossipProgram
     /// <summary>Writes a fresh key for a cluster into a file of its own.</summary>
     public static async Task MakeKeyAsync(string path)
     {
-        var made = await RunAsync("keygen", "--to", path);
-        Assert.True(made.ExitCode == 0, made.Error);
+        await File.WriteAllTextAsync(path, Keyring.Generate().Reveal());
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
     }
 }

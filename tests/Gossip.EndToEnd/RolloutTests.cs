@@ -20,7 +20,7 @@ public sealed class RolloutTests
         """;
 
     /// <summary>Three, or as many as GOSSIP_ROLLOUTS says.</summary>
-    static int Rollouts => int.Parse(Environment.GetEnvironmentVariable("GOSSIP_ROLLOUTS") ?? "3", CultureInfo.InvariantCulture);
+    static int Rollouts => Rounds.Of("GOSSIP_ROLLOUTS", 3);
 
     /// <param name="probed">8080 is where it answers.</param>
     /// <param name="deadline">Seconds without progress after which the rollout has failed.</param>
@@ -83,6 +83,7 @@ public sealed class RolloutTests
         await stop.CancelAsync();
 
         var (asked, failed) = await client;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{Rollouts} rollouts, {asked} requests, {failed.Count} failed");
         Assert.True(asked > 20, $"only {asked} requests");
         Assert.Equal([], failed);
         Assert.Equal("one", await first.OkAsync("get deploy web -o jsonpath={.spec.template.spec.containers[0].env[0].value}"));

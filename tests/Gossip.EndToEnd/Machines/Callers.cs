@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net.Sockets;
 using System.Text;
 
 namespace Gossip.EndToEnd.Machines;
@@ -7,8 +8,7 @@ namespace Gossip.EndToEnd.Machines;
 /// <summary>People on one machine who call a page over and over, each time by a new connection. What failed is kept.</summary>
 sealed class Callers : IAsyncDisposable
 {
-    const int People = 4;
-    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10); // so at most 400 calls a second
+    const int Burst = 8; // a server of busybox lets 9 connections wait
     static readonly byte[] Question = "GET / HTTP/1.0\r\n\r\n"u8.ToArray();
 
     readonly ConcurrentQueue<(long Began, string Problem)> failures = [];
@@ -16,8 +16,15 @@ sealed class Callers : IAsyncDisposable
     readonly Task calling;
     int answered;
 
-    public Callers(NetworkNamespace machine, string host, int port) =>
-        calling = Task.WhenAll(Enumerable.Range(0, People).Select(_ => Task.Run(() => CallAsync(machine, host, port))));
+    /// <param name="rate">Calls a second. None waits for the one before it.</param>
+    public Callers(NetworkNamespace machine, string host, int port, int rate = 50) => calling = Task.Run(async () =>
+    {
+        List<Task> calls = [];
+        for (var clock = Stopwatch.StartNew(); !stop.IsCancellationRequested; await Task.Delay(Math.Max(1, 1000 / rate)))
+            for (var burst = 0; burst < Burst && calls.Count < clock.Elapsed.TotalSeconds * rate; burst++)
+                calls.Add(CallAsync(machine, host, port));
+        await Task.WhenAll(calls);
+    });
 
     /// <summary>Calls that went well so far.</summary>
     public int Answered => Volatile.Read(ref answered);
@@ -33,30 +40,33 @@ sealed class Callers : IAsyncDisposable
         return LocalCluster.UntilAsync($"{calls} more calls go well", () => Task.FromResult(Answered - before >= calls));
     }
 
+    /// <summary>How long after that moment the last call began that failed.</summary>
+    public TimeSpan LastFailureAfter(long moment) =>
+        Stopwatch.GetElapsedTime(moment, failures.Select(one => one.Began).Append(moment).Max());
+
+    /// <summary>Asks for the page on a connection that is open.</summary>
+    /// <exception cref="IOException">The answer is no page.</exception>
+    public static async Task AskAsync(Socket socket, CancellationToken cancel)
+    {
+        await socket.SendAsync(Question, cancel);
+        using var reader = new StreamReader(new NetworkStream(socket));
+        var answer = await reader.ReadToEndAsync(cancel);
+        if (answer.Split(' ') is not [_, "200", ..]) throw new IOException($"{answer.Length} bytes of answer");
+    }
+
     async Task CallAsync(NetworkNamespace machine, string host, int port)
     {
-        var answer = new byte[4096];
-        while (!stop.IsCancellationRequested)
+        var began = Stopwatch.GetTimestamp();
+        try
         {
-            var began = Stopwatch.GetTimestamp();
-            try
-            {
-                using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-                using var socket = await machine.ConnectAsync(host, port).WaitAsync(patience.Token);
-                await socket.SendAsync(Question, patience.Token);
-                var length = 0;
-                while (length < answer.Length && await socket.ReceiveAsync(answer.AsMemory(length), patience.Token) is > 0 and var more)
-                    length += more;
-                if (!Encoding.ASCII.GetString(answer, 0, length).StartsWith("HTTP/1.0 200", StringComparison.Ordinal)
-                    && !Encoding.ASCII.GetString(answer, 0, length).StartsWith("HTTP/1.1 200", StringComparison.Ordinal))
-                    throw new IOException($"{length} bytes of answer");
-                Interlocked.Increment(ref answered);
-            }
-            catch (Exception failed) when (failed is IOException or System.Net.Sockets.SocketException or OperationCanceledException)
-            {
-                failures.Enqueue((began, failed.Message));
-            }
-            await Task.Delay(Pause);
+            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            using var socket = await machine.ConnectAsync(host, port, cancel: patience.Token);
+            await AskAsync(socket, patience.Token);
+            Interlocked.Increment(ref answered);
+        }
+        catch (Exception failed) when (failed is IOException or SocketException or OperationCanceledException)
+        {
+            failures.Enqueue((began, failed.Message));
         }
     }
 

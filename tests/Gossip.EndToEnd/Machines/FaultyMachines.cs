@@ -46,16 +46,9 @@ public sealed class FaultyMachines : IAsyncLifetime
         link = await Link.CreateAsync(3);
         foreach (var machine in link.Machines) await machine.SeparateRunAsync();
         cluster = await MachineCluster.StartAsync(link);
-        await CreateAsync(Web);
+        await cluster.CreateAsync(Web);
         Address = await AddressOfAsync("web");
         await UntilWholeAsync();
-    }
-
-    public async Task CreateAsync(string manifest)
-    {
-        var file = Path.Combine(Cluster.Folder, $"{Guid.NewGuid():N}.yaml");
-        await File.WriteAllTextAsync(file, manifest);
-        await Cluster.KubectlAsync(0, "create", "-f", file);
     }
 
     public async Task<string> AddressOfAsync(string service) =>
@@ -67,7 +60,7 @@ public sealed class FaultyMachines : IAsyncLifetime
         {
             foreach (var machine in machines)
             {
-                var rules = await this[machine].RunAsync("nft", "list", "table", "ip", "gossip");
+                var rules = await this[machine].RunAsync("nft", "list", "ruleset"); // a test may have taken the table away
                 var rule = rules.Split('\n').FirstOrDefault(line => line.Contains("default/web:80/tcp\"", StringComparison.Ordinal)) ?? "";
                 if (rule.Split(" : ").Length - 1 != pods) return false;
             }

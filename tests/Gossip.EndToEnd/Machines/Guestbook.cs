@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Tests.Engines;
 
@@ -22,6 +23,15 @@ static class Guestbook
         esac
         """;
 
+    /// <summary>The same for people: a form, and the message as a replica has it.</summary>
+    const string Form = """
+        #!/bin/sh
+        [ "$QUERY_STRING" ] && /usr/bin/redis-cli -h redis-master set messages "$(/bin/busybox httpd -d "${QUERY_STRING#*=}")" >/dev/null
+        printf 'Content-Type: text/html\r\n\r\n<body style="font: 20px sans-serif; margin: 2em"><h2>Guestbook</h2>'
+        echo "<form><input name=message> <button>Submit</button></form><p>$(/usr/bin/redis-cli -h redis-replica get messages)</p>"
+        echo "<small>asked at $HTTP_HOST, served by $(/bin/busybox hostname)</small>"
+        """;
+
     public static string? Obstacle { get; } =
         ((string[])[Redis, Client, Busybox]).FirstOrDefault(program => !File.Exists(program)) is { } missing ? $"needs {missing}" : null;
 
@@ -33,14 +43,30 @@ static class Guestbook
         await File.WriteAllTextAsync(page, Script);
         await File.WriteAllTextAsync(settings, "*.php:/bin/sh\n");
 
+        var (form, index) = (Path.Combine(site, "form.php"), Path.Combine(site, "index.html"));
+        await File.WriteAllTextAsync(form, Form);
+        await File.WriteAllTextAsync(index, "Welcome");
+        string[] redis = [Redis, "--protected-mode", "no", "--repl-diskless-sync-delay", "0"];
+        string[] web = [Busybox, "httpd", "-f", "-h", site, "-c", settings];
         using (var tree = await TestImage.TreeAsync([Redis]))
-            await engine.Client.ImportAsync("registry.k8s.io/redis:e2e", tree, $"CMD [\"{Redis}\", \"--protected-mode\", \"no\"]");
-        using (var tree = await TestImage.TreeAsync([Redis]))
-            await engine.Client.ImportAsync("gcr.io/google_samples/gb-redisslave:v1", tree,
-                $"CMD [\"{Redis}\", \"--slaveof\", \"redis-master\", \"6379\", \"--protected-mode\", \"no\"]");
-        using (var tree = await TestImage.TreeAsync([Busybox, Client, page, settings], ("bin", Busybox, ["sh"])))
-            await engine.Client.ImportAsync("gcr.io/google-samples/gb-frontend:v5", tree,
-                $"CMD [\"{Busybox}\", \"httpd\", \"-f\", \"-p\", \"80\", \"-h\", \"{site}\", \"-c\", \"{settings}\"]");
+        {
+            await ImportAsync(engine, tree, redis, "registry.k8s.io/redis:e2e", "redis:7.2");
+            await ImportAsync(engine, tree, [.. redis, "--slaveof", "redis-master", "6379"],
+                "gcr.io/google_samples/gb-redisslave:v1", "registry.k8s.io/redis-slave:v2");
+        }
+        using (var tree = await TestImage.TreeAsync([Busybox, Client, page, form, index, settings], ("bin", Busybox, ["sh"])))
+        {
+            await ImportAsync(
+                engine, tree, web, "gcr.io/google-samples/gb-frontend:v5", "gcr.io/google_samples/gb-frontend:v4", "nginx:1.16.0");
+            await ImportAsync(engine, tree, [.. web, "-p", "3000"], "registry.k8s.io/guestbook:v3");
+        }
+    }
+
+    static async Task ImportAsync(DockerEngine engine, MemoryStream tree, string[] command, params string[] names)
+    {
+        await engine.Client.ImportAsync(names[0], new MemoryStream(tree.ToArray()), $"CMD {JsonSerializer.Serialize(command)}");
+        foreach (var name in names[1..].Select(name => name.Split(':')))
+            await engine.Client.Images.TagImageAsync(names[0], new() { RepositoryName = name[0], Tag = name[1] });
     }
 
     /// <summary>Enters a message at that machine's address, as a browser would.</summary>

@@ -3,6 +3,9 @@ namespace Gossip.EndToEnd.Machines;
 /// <summary>Some machines on one link, all made of network namespaces. Nothing of it touches the network of this machine.</summary>
 public sealed class Link : IAsyncDisposable
 {
+    /// <summary>A host that has no route to pods, and refuses every connection.</summary>
+    public const string Outside = "192.0.2.253";
+
     static int links;
 
     readonly string name = FormattableString.Invariant($"gsl{Environment.ProcessId}x{Interlocked.Increment(ref links)}");
@@ -26,6 +29,7 @@ public sealed class Link : IAsyncDisposable
             await Command.OkAsync("ip", "netns", "add", link.name);
             await Command.OkAsync("ip", "-n", link.name, "link", "add", "switch", "type", "bridge");
             await Command.OkAsync("ip", "-n", link.name, "link", "set", "switch", "up");
+            await Command.OkAsync("ip", "-n", link.name, "address", "add", $"{Outside}/24", "dev", "switch");
             for (var i = 1; i <= machines; i++) await link.AddAsync(i);
             return link;
         }

@@ -20,7 +20,9 @@ public sealed class MachineCluster : IAsyncDisposable
     public IReadOnlyList<NodeProcess> Nodes => nodes;
 
     /// <param name="more">Further arguments of the node on that machine.</param>
-    public static async Task<MachineCluster> StartAsync(Link link, Func<int, string[]>? more = null, string network = "kernel")
+    /// <param name="apart">Names of nodes that cannot meet yet; null for nodes that do.</param>
+    public static async Task<MachineCluster> StartAsync(
+        Link link, Func<int, string[]>? more = null, string network = "kernel", string[]? apart = null)
     {
         var cluster = new MachineCluster(link);
         try
@@ -29,7 +31,7 @@ public sealed class MachineCluster : IAsyncDisposable
             await GossipProgram.MakeKeyAsync(key);
             for (var i = 0; i < cluster.nodes.Length; i++)
             {
-                var (name, data) = ($"node-{i + 1}", Path.Combine(cluster.Folder, $"node-{i + 1}"));
+                var (name, data) = (apart?[i] ?? $"node-{i + 1}", Path.Combine(cluster.Folder, $"node-{i + 1}"));
                 string[] words =
                 [
                     "run", "--name", name, "--data", data, "--key-file", key, "--cluster", "machines", "--profile", "local",
@@ -38,8 +40,8 @@ public sealed class MachineCluster : IAsyncDisposable
                 ];
                 await cluster.StartAsync(i, new NodeSetup(name, data, key, 7373, 7373, []) { Words = words });
             }
-            await LocalCluster.UntilAsync("every node knows the others", async () =>
-                (await cluster.GetAsync(cluster.nodes.Length - 1, "api/v1/nodes"))["items"]!.AsArray().Count == cluster.nodes.Length);
+            await LocalCluster.UntilAsync("every node knows the others", async () => apart is not null
+                || (await cluster.GetAsync(cluster.nodes.Length - 1, "api/v1/nodes"))["items"]!.AsArray().Count == cluster.nodes.Length);
             return cluster;
         }
         catch
@@ -80,6 +82,13 @@ public sealed class MachineCluster : IAsyncDisposable
                 pod["status"]!["podIP"]!.GetValue<string>()))
             .OrderBy(pod => pod.Node, StringComparer.Ordinal),
     ];
+
+    public async Task CreateAsync(string manifest, int machine = 0)
+    {
+        var file = Path.Combine(Folder, $"{Guid.NewGuid():N}.yaml");
+        await File.WriteAllTextAsync(file, manifest);
+        await KubectlAsync(machine, "create", "--validate=false", "-f", file);
+    }
 
     /// <summary>kubectl, on that machine.</summary>
     public Task<string> KubectlAsync(int machine, params string[] words) =>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 
 namespace Gossip.EndToEnd.Machines;
@@ -14,13 +15,16 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
         this.machines = machines;
     }
 
+    /// <summary>Calls a second.</summary>
+    static int Rate => Rounds.Of("GOSSIP_CALLS", 50);
+
     MachineCluster Cluster => machines.Cluster;
 
     [Fact]
     public async Task No_call_fails_while_a_node_starts_again_and_while_every_pod_is_replaced()
     {
         var began = Stopwatch.GetTimestamp();
-        await using var callers = new Callers(machines[0], machines.Address, 80);
+        await using var callers = new Callers(machines[0], machines.Address, 80, Rate);
         await callers.MoreAsync(20);
         await Cluster.RestartAsync(2, words => words);
         await callers.MoreAsync(20);
@@ -32,28 +36,76 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
         await machines.UntilWholeAsync();
     }
 
+    /// <summary>GOSSIP_FAILOVERS says how often. The times are printed, not judged.</summary>
     [Fact]
-    public async Task Callers_are_led_past_what_died_and_past_a_node_that_is_paused()
+    public async Task Callers_are_led_past_what_died()
     {
-        await using var callers = new Callers(machines[0], machines.Address, 80);
-        await callers.MoreAsync(20);
-        var dead = Stopwatch.GetTimestamp();
-        await Cluster.Nodes[2].LoseAsync();
-        await machines.UntilLedToAsync(2, 0, 1);
-        var known = Stopwatch.GetTimestamp();
-        await callers.MoreAsync(100);
-        Assert.Empty(callers.FailedSince(known));
-        TestContext.Current.TestOutputHelper?.WriteLine(
-            $"known after {Stopwatch.GetElapsedTime(dead, known)}; of {callers.Answered} calls failed: "
-            + string.Join(", ", callers.FailedSince(dead)));
-        await Cluster.RestartAsync(2);
-        await machines.UntilWholeAsync();
+        List<TimeSpan> failing = [];
+        for (var round = Rounds.Of("GOSSIP_FAILOVERS", 1); round > 0; round--)
+        {
+            var callers = new Callers(machines[0], machines.Address, 80, Rate);
+            long began = Stopwatch.GetTimestamp(), dead, known;
+            await using (callers)
+            {
+                await callers.MoreAsync(Rate);
+                dead = Stopwatch.GetTimestamp();
+                await Cluster.Nodes[2].LoseAsync();
+                await machines.UntilLedToAsync(2, 0, 1);
+                known = Stopwatch.GetTimestamp();
+                await callers.MoreAsync(2 * Rate);
+                Say($"{callers.Answered / Stopwatch.GetElapsedTime(began).TotalSeconds:F0} answers a second");
+            }
+            await Cluster.RestartAsync(2);
+            await machines.UntilWholeAsync();
+            Assert.Empty(callers.FailedSince(known));
+            failing.Add(callers.LastFailureAfter(dead));
+        }
+        Say("kill -9 to the last call that failed", failing);
+    }
 
+    /// <summary>The pod's page is the time of its start.</summary>
+    [Fact]
+    public async Task A_new_pod_is_reached_from_every_machine()
+    {
+        await Cluster.KubectlAsync(0, "create", "service", "clusterip", "new", "--tcp=80:8080");
+        var page = $"http://{await machines.AddressOfAsync("new")}/";
+        List<TimeSpan> took = [];
+        for (var round = Rounds.Of("GOSSIP_FAILOVERS", 1); round > 0; round--)
+        {
+            await Cluster.CreateAsync("""
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: new, labels: {app: new}}
+                spec:
+                  runtimeClassName: process
+                  terminationGracePeriodSeconds: 1
+                  containers: [{name: main, command: [sh, -c, 'date +%s%3N >/tmp/index.html; exec busybox httpd -f -p 8080 -h /tmp']}]
+                """);
+            var started = 0L;
+            await Task.WhenAll(Cluster.Link.Machines.Select(machine =>
+                LocalCluster.UntilAsync("it answers", async () => (started = long.Parse(await machine.Browser.GetStringAsync(page))) > 0)));
+            took.Add(DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(started));
+            await Cluster.KubectlAsync(0, "delete", "pod", "new");
+        }
+        await Cluster.KubectlAsync(0, "delete", "service", "new");
+        Say("start of a pod to an answer on every machine", took);
+    }
+
+    static void Say(string what, List<TimeSpan> times) =>
+        Say($"{what}, s: {string.Join(' ', times.Order().Select(time => $"{time.TotalSeconds:F2}"))}");
+
+    static void Say(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);
+
+    [Fact]
+    public async Task Callers_are_led_past_a_node_that_is_paused()
+    {
+        await using var callers = new Callers(machines[0], machines.Address, 80, Rate);
+        await callers.MoreAsync(20);
         var paused = Stopwatch.GetTimestamp();
         var process = Cluster.Nodes[1].ProcessId.ToString(System.Globalization.CultureInfo.InvariantCulture);
         await Command.OkAsync("kill", "-STOP", process);
         await machines.UntilLedToAsync(2, 0, 2);
-        known = Stopwatch.GetTimestamp();
+        var known = Stopwatch.GetTimestamp();
         await callers.MoreAsync(100);
         Assert.Empty(callers.FailedSince(known));
         await Command.OkAsync("kill", "-CONT", process);
@@ -69,6 +121,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
         var broken = Path.Combine(Cluster.Folder, "nft");
         await File.WriteAllTextAsync(broken, "#!/bin/sh\nkill -KILL $$\n");
         await machines[2].RunAsync("sh", "-c", $"chmod 755 {broken} && mount --bind {broken} /usr/sbin/nft");
+        await Command.RunAsync("pkill", "-KILL", "--parent", $"{Cluster.Nodes[2].ProcessId}", "-x", "nft");
 
         for (var i = 0; i < 3; i++)
         {
@@ -117,7 +170,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
     {
         const string Python = "/usr/bin/python3";
         Assert.SkipUnless(File.Exists(Python), $"needs {Python}");
-        await machines.CreateAsync($$"""
+        await Cluster.CreateAsync($$"""
             apiVersion: v1
             kind: Service
             metadata: {name: echo}
@@ -170,7 +223,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
     [Fact]
     public async Task A_pod_that_calls_by_anothers_address_is_not_heard()
     {
-        await machines.CreateAsync("""
+        await Cluster.CreateAsync("""
             apiVersion: v1
             kind: Pod
             metadata: {name: liar}
@@ -201,5 +254,44 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
         await Cluster.KubectlAsync(0, "delete", "pod", "liar");
         string[] heard = [.. sources.Where(source => !seen.Contains($"packets 0 bytes 0 comment \"{source}\"", StringComparison.Ordinal))];
         Assert.True(heard is [var only] && only == own, seen);
+    }
+
+    /// <summary>The kernel's timers run 240 times faster here, so five seconds are twenty minutes.</summary>
+    [Fact]
+    public async Task A_connection_that_is_idle_for_twenty_minutes_stays_while_rules_change()
+    {
+        const string Timers = "/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_*";
+        await machines[0].RunAsync(
+            "sh", "-ec", $"for f in {Timers}; do s=$(cat $f); echo \"echo $s >$f\"; echo $((s / 240 + 1)) >$f; done >/run/timers");
+        using var idle = await machines[0].ConnectAsync(machines.Address, 80);
+        await Cluster.KubectlAsync(0, "create", "service", "clusterip", "meanwhile", "--tcp=80");
+        await Task.Delay(TimeSpan.FromSeconds(5));
+        await Cluster.KubectlAsync(0, "delete", "service", "meanwhile");
+        await machines[0].RunAsync("sh", "/run/timers");
+
+        var port = ((IPEndPoint)idle.LocalEndPoint!).Port;
+        Assert.Contains("ESTABLISHED", await machines[0].RunAsync("conntrack", "-L", "-p", "tcp", "--sport", $"{port}"));
+        await Callers.AskAsync(idle, CancellationToken.None);
+    }
+
+    /// <summary>One of 5 s; GOSSIP_PARTITIONS says how many, and they grow to 60 s.</summary>
+    [Fact]
+    public async Task No_name_or_address_of_a_service_outlives_a_partition()
+    {
+        var rounds = Rounds.Of("GOSSIP_PARTITIONS", 1);
+        for (var round = 0; round < rounds; round++)
+        {
+            var (cut, other) = (round % 3, (round + 1) % 3);
+            await Cluster.KubectlAsync(other, "expose", "service/web", "--name=brief", "--port=80", "--target-port=8080");
+            await LocalCluster.UntilAsync("it has a name", () => machines[cut].ResolvesAsync("brief"));
+            await Cluster.Link.PlugAsync(cut, isIn: false);
+            await Cluster.KubectlAsync(other, "delete", "service", "brief");
+            await Task.Delay(TimeSpan.FromSeconds(5 + 55.0 * round / Math.Max(1, rounds - 1)));
+            await Cluster.Link.PlugAsync(cut, isIn: true);
+
+            await LocalCluster.UntilAsync("the name is gone", async () => !await machines[cut].ResolvesAsync("brief"));
+            await machines.UntilWholeAsync();
+            Assert.DoesNotContain("default/brief", await machines[cut].RunAsync("nft", "list", "table", "ip", "gossip"));
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
@@ -11,6 +12,7 @@ namespace Gossip.EndToEnd.Machines;
 public sealed partial class NetworkNamespace : IAsyncDisposable
 {
     const int NewNetwork = 0x4000_0000; // CLONE_NEWNET
+    const int Internet = 2, Stream = 1, Datagrams = 2, CloseOnExec = 0x8_0000; // of socket(2)
 
     readonly Lazy<HttpClient> browser;
     Process? files; // sees the machine's own ones
@@ -21,7 +23,7 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
         browser = new Lazy<HttpClient>(() => new HttpClient(new SocketsHttpHandler
         {
             ConnectCallback = async (context, cancel) => new NetworkStream(
-                await ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port).WaitAsync(cancel), ownsSocket: true),
+                await ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancel: cancel), ownsSocket: true),
             PooledConnectionLifetime = TimeSpan.Zero, // each request is a new connection, which may go to another pod
         }) { Timeout = TimeSpan.FromSeconds(5) });
     }
@@ -29,7 +31,7 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
     /// <summary>As <c>ip netns</c> knows it.</summary>
     public string Name { get; }
 
-    public string Address { get; }
+    public string Address { get; private set; }
 
     /// <summary>A client that is on this machine. Names are not looked up: it wants addresses.</summary>
     public HttpClient Browser => browser.Value;
@@ -69,38 +71,47 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
         return start;
     }
 
-    /// <summary>A socket of this machine. It stays where it was made, whatever becomes of the thread.</summary>
+    /// <summary>A socket of this machine.</summary>
     /// <exception cref="IOException">It is refused, or nobody answers.</exception>
-    public Task<Socket> ConnectAsync(string host, int port, ProtocolType protocol = ProtocolType.Tcp) =>
-        Task.Run(() => Connect(host, port, protocol));
-
-    Socket Connect(string host, int port, ProtocolType protocol)
+    public async Task<Socket> ConnectAsync(
+        string host, int port, ProtocolType protocol = ProtocolType.Tcp, CancellationToken cancel = default)
     {
-        Socket? socket = null;
-        Exception? fault = null;
-        var thread = new Thread(() =>
+        var socket = Open(protocol);
+        try
         {
-            try
-            {
-                using var there = File.OpenHandle($"/run/netns/{Name}");
-                if (SetNamespace(there, NewNetwork) != 0)
-                    throw new IOException($"cannot enter {Name}: error {Marshal.GetLastPInvokeError()}");
-                socket = protocol == ProtocolType.Udp
-                    ? new Socket(AddressFamily.InterNetwork, SocketType.Dgram, protocol)
-                    : new Socket(AddressFamily.InterNetwork, SocketType.Stream, protocol) { NoDelay = true };
-                socket.Connect(host, port);
-            }
-            catch (Exception refused)
-            {
-                socket?.Dispose();
-                fault = refused;
-            }
-        }); // of its own, and gone after: no other work finds itself on that machine
-        thread.IsBackground = true;
-        thread.Start();
-        thread.Join();
-        return fault is null ? socket! : throw new IOException(fault.Message, fault);
+            await socket.ConnectAsync(IPAddress.Parse(host), port, cancel);
+            return socket;
+        }
+        catch (Exception failed)
+        {
+            socket.Dispose();
+            if (failed is SocketException) throw new IOException(failed.Message, failed);
+            throw;
+        }
     }
+
+    /// <summary>A socket stays in the namespace in which it was made, so the thread is there for that one call.</summary>
+    Socket Open(ProtocolType protocol)
+    {
+        using SafeHandle here = File.OpenHandle("/proc/self/ns/net"), there = File.OpenHandle($"/run/netns/{Name}");
+        if (SetNamespace(there, NewNetwork) != 0) throw new IOException($"cannot enter {Name}: error {Marshal.GetLastPInvokeError()}");
+        var made = MakeSocket(Internet, (protocol == ProtocolType.Udp ? Datagrams : Stream) | CloseOnExec, 0);
+        if (SetNamespace(here, NewNetwork) != 0) Environment.FailFast($"a thread cannot leave {Name}");
+        return new Socket(new SafeSocketHandle(made, ownsHandle: true));
+    }
+
+    /// <summary>Whether a name server has an address for a service of the default namespace.</summary>
+    public async Task<bool> ResolvesAsync(string service, string server = "10.96.0.10") =>
+        (await RunAsync("sh", "-c", $"busybox nslookup -type=a {service}.default.svc.cluster.local {server}; true")).Contains("Name:");
+
+    /// <summary>Gives the machine another address.</summary>
+    /// <param name="isAlone">No other machine is on its link, as in many clouds.</param>
+    public Task MoveAsync(string address, bool isAlone) => RunAsync("sh", "-ec", $"""
+        ip address flush dev eth0
+        ip address add {Address = address}/{(isAlone ? 32 : 24)} dev eth0
+        ip route replace 192.0.2.0/24 dev eth0
+        ip route replace default via 192.0.2.254
+        """);
 
     public async ValueTask DisposeAsync()
     {
@@ -117,4 +128,7 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
 
     [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
     private static partial int SetNamespace(SafeHandle file, int type);
+
+    [LibraryImport("libc", EntryPoint = "socket")]
+    private static partial int MakeSocket(int family, int type, int protocol);
 }

@@ -31,7 +31,7 @@ public sealed class TunnelsTests
                   exec /bin/busybox httpd -f -p 8080 -h /tmp
         """;
 
-    static readonly string? NoWireGuard = ((string[])["wg", "wireguard-go"])
+    internal static readonly string? NoWireGuard = ((string[])["wg", "wireguard-go"])
         .FirstOrDefault(tool => !File.Exists($"/usr/bin/{tool}")) is { } missing ? $"'{missing}' is not installed" : null;
 
     [Fact]
@@ -43,9 +43,7 @@ public sealed class TunnelsTests
         foreach (var machine in link.Machines)
         {
             await machine.SeparateRunAsync();
-            await machine.RunAsync("sh", "-c", $"""
-                ip address flush dev eth0 && ip address add {machine.Address}/32 dev eth0 && ip route add 192.0.2.0/24 dev eth0
-                """);
+            await machine.MoveAsync(machine.Address, isAlone: true);
         }
         await using var cluster = await MachineCluster.StartAsync(link);
         var file = Path.Combine(cluster.Folder, "web.yaml");
