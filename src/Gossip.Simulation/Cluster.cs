@@ -50,6 +50,9 @@ public sealed class Cluster
     /// <summary>Everybody is told of the first node only, which is told of nobody.</summary>
     public Cluster OneSeed() => Before(() => faults = faults with { Seeds = 1 }).Said(".OneSeed()");
 
+    /// <summary>Pods have addresses of ranges that their nodes claim.</summary>
+    public Cluster Ranges() => Before(() => faults = faults with { HasRanges = true }).Said(".Ranges()");
+
     /// <summary>Virtual time since the start.</summary>
     public TimeSpan Elapsed => World.Elapsed;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core;
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -56,6 +57,7 @@ internal sealed class World
             var config = new NodeConfig(card(i), [.. seeds], timings, StableHash.Mix(seed, (ulong)i), 0) 
             {
                 Acquainted = acquainted, KeepsVoters = faults.KeepsVoters,
+                Network = faults.HasRanges ? new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) : null,
             };
             Nodes[i] = new SimNode(
                 this, i, config, clock, new RandomStream(StableHash.Mix(seed, (ulong)(i + 1000))), shared, lies: i == faults.Liar);
@@ -330,6 +332,9 @@ internal sealed record WorldFaults(double Drift, TimeSpan WallError)
 
     /// <summary>The first node founds the voters' list, and the others help to keep it.</summary>
     public bool KeepsVoters { get; init; }
+
+    /// <summary>Nodes claim ranges for the addresses of their pods.</summary>
+    public bool HasRanges { get; init; }
 
     public static readonly WorldFaults None = new(0, TimeSpan.Zero);
 }

@@ -1,3 +1,11 @@
+using System.Text;
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Requests;
+using Gossip.Core.View;
+using Gossip.Simulation.Runs;
+using Gossip.Simulation.Scenarios;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -25,4 +33,39 @@ public class RolloutTests
     public void Both_sides_of_a_partition_roll_out_and_one_plan_is_left(ulong seed) =>
         Cluster.Of(6).Seed(seed).Pods(18).ExpectOneOwnerPerPod().For(10.Seconds()).Partition(0..3).For(15.Seconds())
             .Edit().For(20.Seconds()).Heal().ExpectOneOwnerPerPod().ExpectRolledOut().ExpectRest();
+
+    /// <summary>Beside all that a seed draws: faults, scaling, drains, Jobs and ticks. GOSSIP_SEEDS says how many seeds.</summary>
+    [Fact]
+    public void Edits_undos_and_pauses_at_random_break_no_law()
+    {
+        var seen = new Sometimes();
+        const ulong First = 75; // a pause took the surge back by ending old pods that served
+        for (var seed = First; seed < First + ulong.Parse(Environment.GetEnvironmentVariable("GOSSIP_SEEDS") ?? "12"); seed++)
+        {
+            var scenario = new RandomScenario(new SimOptions(Nodes: 4, Pods: 12, Seeds: 1), seed);
+            Meddle(scenario.World, scenario.World.RandomStream.For("meddler"));
+            scenario.Run();
+            Assert.True(scenario.World.Violations.Count == 0, $"with the meddler: {string.Join('\n', scenario.World.Violations)}");
+            seen.Add(scenario.World.Sometimes);
+        }
+        Assert.All(["edit", "undo", "pause", "resume"], what => Assert.True(seen[what] > 0));
+    }
+
+    /// <summary>Every few seconds, at any node. After the heal it only resumes.</summary>
+    static void Meddle(World world, RandomStream random) => world.After(random.Between(200.Milliseconds(), 6.Seconds()), () =>
+    {
+        Meddle(world, random);
+        if (world.Nodes[random.Below(world.Nodes.Length)] is not { IsUp: true, IsPaused: false } node
+            || node.Machine!.Slots.Objects.Find(Manifests.NameOf("web-0")) is not { } held) return;
+        var (what, path, json) = (world.IsHealed ? -1 : random.Below(5)) switch
+        {
+            0 => ("edit", Fields.Template, Encoding.UTF8.GetString(held.Json(Fields.Template).Span).Replace("VERSION", "VERSION_")),
+            1 when held.Revisions is [.., var last, _] => ("undo", Fields.Template, Encoding.UTF8.GetString(last.Json.Span)),
+            2 => ("pause", "spec.paused", "true"),
+            _ => ("resume", "spec.paused", "null"),
+        };
+        world.Sometimes.Count(what);
+        var others = ViewBuilder.View(held).Fields.Where(field => field.Path != path);
+        node.Ask(new ReplaceObject(held.Name, 0, [.. others, new ObjectField(path, Encoding.UTF8.GetBytes(json))]), _ => { });
+    });
 }

@@ -1,3 +1,9 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Network;
+using Gossip.Core.Requests;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -37,5 +43,24 @@ public class ServiceTests
         var cluster = Cluster.Of(5).Seed(seed).Pods(15).Served(8).ExpectRest().LoseMachine(1).For(20.Seconds()).Restart(1)
             .Partition(0..2).For(30.Seconds()).Heal().ExpectRest();
         Assert.True(cluster.Sometimes("a service leads to a pod") > 100);
+    }
+
+    /// <summary>That no address is in use twice is watched at rest.</summary>
+    [Theory, InlineData(1UL), InlineData(2UL)]
+    public void Of_two_nodes_that_claimed_one_range_in_two_partitions_one_moves_its_pods(ulong seed)
+    {
+        var cluster = Cluster.Of(2).Seed(seed).Pods(6).Ranges().ExpectRest().Partition(0..1).For(20.Seconds());
+        var both = cluster.World.Nodes;
+        bool UsesIt(SimNode node) => node.Runtime.Pods.Values.Any(pod => pod.Ip.StartsWith("100.64.0.", StringComparison.Ordinal));
+        var range = new ObjectField(PodRangeKind.RangeField, "\"100.64.0.0/23\""u8.ToArray());
+        CatalogObject ClaimOf(SimNode node) => node.Machine!.Slots.Objects.Find(RangeBook.NameOf(node.Config.Card.Name))!;
+        foreach (var node in both) node.Machine!.Tables.Edit(ClaimOf(node).Uid, [(range.Path, range.Json)], new Turn(node.Now, node));
+        cluster.For(60.Seconds());
+        Assert.All(both, node => Assert.True(UsesIt(node)));
+
+        cluster.Heal().For(90.Seconds()).ExpectRest();
+
+        var loser = Assert.Single(both, node => !ClaimOf(node).Json(range.Path).Span.SequenceEqual(range.Json.Span));
+        Assert.False(UsesIt(loser));
     }
 }

@@ -43,7 +43,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
             watches.Remove(uid); // its first pods came by themselves, and everybody sees that they are ready
             return null;
         }
-        var step = rules.IsPaused ? Hold(workload, seen) : Advance(workload, wish, seen, rules, watch, now);
+        var step = rules.IsPaused ? Hold(workload, seen, rules) : Advance(workload, wish, seen, rules, watch, now);
         if (step is not null && !step.Equals(workload.Rollout)) Write(workload, step, seen, watch, turn);
         else if (!rules.IsPaused && workload.Rollout is { } failed && failed.Failed == wish.Hash && rules.TurnsBack)
         {
@@ -87,9 +87,9 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
     }
 
     /// <summary>The user has it paused: only the number of pods follows the object. Null when that needs no word.</summary>
-    static Rollout? Hold(CatalogObject workload, RolloutSight seen) =>
+    static Rollout? Hold(CatalogObject workload, RolloutSight seen, RolloutRules rules) =>
         workload.Rollout is { IsWhole: false } last
-            ? last with { Steps = RolloutPlan.Hold(last.Target, workload.Spec!.Keys, seen.Pods) }
+            ? last with { Steps = RolloutPlan.Hold(rules, last.Target, workload.Spec!.Keys, seen.Pods) }
             : null;
 
     void Write(CatalogObject workload, Rollout step, RolloutSight seen, RolloutWatch watch, Turn turn)

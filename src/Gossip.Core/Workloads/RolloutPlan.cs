@@ -69,11 +69,15 @@ static class RolloutPlan
 
     /// <summary>The same while the user has the rollout paused: pods come and go only as the workload is scaled.</summary>
     /// <param name="target">What it was on its way to.</param>
-    public static ImmutableArray<RolloutStep> Hold(ulong target, IReadOnlyList<SlotKey> wanted, IReadOnlyCollection<RolledPod> pods)
+    public static ImmutableArray<RolloutStep> Hold(
+        RolloutRules rules, ulong target, IReadOnlyList<SlotKey> wanted, IReadOnlyCollection<RolledPod> pods)
     {
         var fresh = Fresh(target, pods);
         var old = Old(target, pods);
-        old.RemoveRange(0, Math.Clamp(fresh.Count + old.Count - wanted.Count, 0, old.Count));
+        // The surge stays. People pause when the new pods do not work, and then the old ones are all that serves.
+        var (most, least) = wanted.Count == 0 ? (0, 0) : rules.BoundsOf(wanted.Count);
+        var spare = old.Count(pod => pod.IsDown) + Math.Max(0, pods.Count(pod => !pod.IsDown) - least);
+        old.RemoveRange(0, Math.Clamp(Math.Min(fresh.Count + old.Count - most, spare), 0, old.Count));
         Open(wanted, fresh, wanted.Count - old.Count);
         return Steps(target, fresh, old);
     }

@@ -8,18 +8,25 @@ namespace Gossip.Simulation.Checkers;
 /// <summary>
 /// N1: at rest every service has the address and the node ports that it wants, and none of them has two owners.
 /// N2: a node sends nothing to a pod that is not ready by its own tables, nor to one on a node that it believes dead.
+/// N3: the plan of a node is a function of its tables, whatever it planned before.
 /// </summary>
 internal sealed class ServiceChecker(World world) : Checker(world, "N1")
 {
-    readonly NetworkPlanner planner = new();
+    readonly Dictionary<SimNode, NetworkPlanner> planners = [];
     int turn;
+
+    public override void Started(SimNode node) => planners[node] = new NetworkPlanner();
 
     public override void EverySecond()
     {
         var node = World.Nodes[turn++ % World.Nodes.Length];
         if (!node.IsUp || node.IsPaused) return;
         var machine = node.Machine!;
-        foreach (var balancer in planner.Plan(machine.View(node.Now)).Balancers)
+        var view = machine.View(node.Now);
+        var plan = planners[node].Plan(view);
+        if (!plan.Balancers.IsEmpty && !plan.Equals(new NetworkPlanner().Plan(view)))
+            World.Violate("N3", node, "has a plan that does not follow from its tables");
+        foreach (var balancer in plan.Balancers)
             foreach (var backend in balancer.To)
             {
                 World.Sometimes.Count("a service leads to a pod");

@@ -1,7 +1,13 @@
 using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
+using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Tests.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
 
 namespace Gossip.Core.Tests.Registers;
 

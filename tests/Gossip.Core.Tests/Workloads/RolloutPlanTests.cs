@@ -107,8 +107,11 @@ public class RolloutPlanTests
     public void While_it_is_held_only_the_number_follows_the_scale()
     {
         List<RolledPod> pods = [new(0, New, true), new(1, New, true), new(2, Old, true), new(3, Old, false)];
-        Assert.Equal((4, 2), Count(RolloutPlan.Hold(New, Keys(6), pods)));
-        Assert.Equal((2, 1), Count(RolloutPlan.Hold(New, Keys(3), pods)));
+        var rules = RolloutRules.Read(_ => default); // 25 % each
+        Assert.Equal((4, 2), Count(RolloutPlan.Hold(rules, New, Keys(6), pods)));
+        Assert.Equal((2, 1), Count(RolloutPlan.Hold(rules, New, Keys(2), pods)));
+        Assert.Equal((0, 0), Count(RolloutPlan.Hold(rules, New, Keys(0), pods[2..])));
+        Assert.Equal((1, 1), Count(RolloutPlan.Hold(rules, New, Keys(1), [new(0, New, false), new(0, Old, true)]))); // a surge
 
         static (int, int) Count(IEnumerable<RolloutStep> steps) => (Of(New, steps), Of(Old, steps));
 

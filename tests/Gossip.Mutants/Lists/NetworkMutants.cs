@@ -10,5 +10,8 @@ internal static class NetworkMutants
             "!(spec.Address is { } has && addresses.IsFreeFor(has, name))", "spec.Address is null", "ServiceTests"),
         new("pods that are not ready take calls", "Network/NetworkPlanner.Plan",
             "spec.ShowsUnready ? all.Ready.Concat(all.NotReady) : all.Ready", "all.Ready.Concat(all.NotReady)", "ServiceTests"),
+        new("a plan remembers what a service was", "Network/NetworkPlanner.Plan",
+            "known.Version == service.Version", "true", "ServiceTests"),
+        new("who lost its range keeps it", "Network/RangeBook.Of", "claims.IsFreeFor(range, NameOf(node))", "true", "ServiceTests"),
     ];
 }
