@@ -78,7 +78,7 @@ public sealed class Cluster
     public Cluster For(TimeSpan time) => Doing($".For({time.TotalSeconds:0.###} s)", w => w.RunFor(time));
 
     /// <summary>Cuts those machines off from all others, both ways.</summary>
-    public Cluster Partition(Range side) => Doing($".Partition({side})", w => Cut(w, side));
+    public Cluster Partition(Range side) => Doing($".Partition({side})", w => w.Cut(side));
 
     /// <summary>What <paramref name="from"/> sends to <paramref name="to"/> is lost; the other way works.</summary>
     public Cluster OneWay(int from, int to) => Doing($".OneWay({from}, {to})", w => w.Network.Block(from, to, true));
@@ -393,14 +393,5 @@ public sealed class Cluster
     {
         sentence.Append(CultureInfo.InvariantCulture, $"{words}");
         return this;
-    }
-
-    static void Cut(World world, Range side)
-    {
-        var (offset, length) = side.GetOffsetAndLength(world.Nodes.Length);
-        for (var a = 0; a < world.Nodes.Length; a++)
-            for (var b = 0; b < world.Nodes.Length; b++)
-                if (a - offset is var i && b - offset is var j && (i >= 0 && i < length) != (j >= 0 && j < length))
-                    world.Network.Block(a, b, true);
     }
 }

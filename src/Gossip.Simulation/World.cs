@@ -99,6 +99,15 @@ internal sealed class World
     /// <summary>Whoever has the address now.</summary>
     public SimNode? NodeAt(NodeAddress address) => Network.HolderOf(address) is >= 0 and var index ? Nodes[index] : null;
 
+    /// <summary>Cuts those machines off from all others, both ways.</summary>
+    public void Cut(Range side)
+    {
+        var inside = Nodes[side];
+        foreach (var from in Nodes)
+            foreach (var to in Nodes)
+                if (inside.Contains(from) != inside.Contains(to)) Network.Block(from.Index, to.Index, true);
+    }
+
     /// <summary>Runs a step of the scenario later.</summary>
     public void After(TimeSpan after, Action what) =>
         Queue.Add(Queue.Now + Math.Max(0, after.Ticks), new SimEvent { Kind = SimEventKind.Script, Payload = what });

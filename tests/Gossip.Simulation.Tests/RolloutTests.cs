@@ -39,10 +39,11 @@ public class RolloutTests
     public void Edits_undos_and_pauses_at_random_break_no_law()
     {
         var seen = new Sometimes();
-        const ulong First = 75; // a pause took the surge back by ending old pods that served
-        for (var seed = First; seed < First + ulong.Parse(Environment.GetEnvironmentVariable("GOSSIP_SEEDS") ?? "12"); seed++)
+        // 75: a pause ended old pods that served. 231, 303: an undo counted on pods that were ending. 83: a crash was blamed on a step.
+        int[] found = [75, 83, 231, 303];
+        foreach (var seed in found.Union(Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("GOSSIP_SEEDS") ?? "8"))))
         {
-            var scenario = new RandomScenario(new SimOptions(Nodes: 4, Pods: 12, Seeds: 1), seed);
+            var scenario = new RandomScenario(new SimOptions(Nodes: 4, Pods: 12, Seeds: 1), (ulong)seed);
             Meddle(scenario.World, scenario.World.RandomStream.For("meddler"));
             scenario.Run();
             Assert.True(scenario.World.Violations.Count == 0, $"with the meddler: {string.Join('\n', scenario.World.Violations)}");
@@ -65,7 +66,7 @@ public class RolloutTests
             _ => ("resume", "spec.paused", "null"),
         };
         world.Sometimes.Count(what);
-        var others = ViewBuilder.View(held).Fields.Where(field => field.Path != path);
-        node.Ask(new ReplaceObject(held.Name, 0, [.. others, new ObjectField(path, Encoding.UTF8.GetBytes(json))]), _ => { });
+        ObjectField[] changes = [new(path, Encoding.UTF8.GetBytes(json)), new("spec.progressDeadlineSeconds", "60"u8.ToArray())];
+        node.Ask(new ReplaceObject(held.Name, 0, [.. changes.UnionBy(ViewBuilder.View(held).Fields, field => field.Path)]), _ => { });
     });
 }

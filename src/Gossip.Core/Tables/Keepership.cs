@@ -14,7 +14,7 @@ sealed class Keepership(NodeConfig config, IMemberList members) : INodePart
     bool hasSynced;
 
     /// <summary>By then what a node wrote before it went, or before this one took over, has come round.</summary>
-    TimeSpan Patience => config.Timings.Comeback;
+    public TimeSpan Patience => config.Timings.Comeback;
 
     public static ulong PointOf(Uid row) => StableHash.Mix(row.Birth.Writer.Value, row.Birth.Seq);
 

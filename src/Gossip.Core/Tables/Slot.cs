@@ -35,6 +35,10 @@ sealed class Slot
 
     /// <summary>That run was evicted, and its pod is to run elsewhere.</summary>
     public bool IsEvicted(Epoch epoch) => IsDesired && LeastBecause == RunEnd.Evicted && epoch < LeastEpoch;
+    /// <summary>The admission does not drain, and is of a run that nobody has ended.</summary>
+    public bool Counts(Admission admission) =>
+        !admission.Status.Draining && admission.Run.Epoch >= LeastEpoch && !FailedEpochs.Contains(admission.Run.Epoch);
+
     public bool Succeeded { get; internal set; }
     public ImmutableArray<Epoch> FailedEpochs { get; internal set; } = [];
 

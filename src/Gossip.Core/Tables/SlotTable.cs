@@ -202,7 +202,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public Admission? Standing(Slot slot, Instant now)
     {
         foreach (var admission in slot.Admissions)
-            if (Counts(slot, admission) && (admission.Status.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now)))
+            if (slot.Counts(admission) && (admission.Status.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now)))
                 return admission;
         return null;
     }
@@ -227,15 +227,12 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         return open;
     }
 
-    static bool Counts(Slot slot, Admission admission) =>
-        !admission.Status.Draining && admission.Run.Epoch >= slot.LeastEpoch && !slot.FailedEpochs.Contains(admission.Run.Epoch);
-
     IEnumerable<Uid> Unneeded(Instant now) => garbage.Find(admission => nodes.Answers(admission.Node, TimeSpan.Zero, now));
 
     bool IsHeld(Slot slot)
     {
         foreach (var admission in slot.Admissions)
-            if (Counts(slot, admission) && (admission.Status.HasEnded || members.Find(admission.Node) is { IsLive: true })) return true;
+            if (slot.Counts(admission) && (admission.Status.HasEnded || members.Find(admission.Node) is { IsLive: true })) return true;
         return false;
     }
 
@@ -282,8 +279,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 Dirty.AddRange(watched.Keys); // rules between pods may mean others now, and let them go elsewhere
                 break;
             case KindRole.Claim:
-                foreach (var own in AdmissionsOf(members.Self))
-                    if (Find(own.Run.Pod) is { Claims: not null }) Dirty.Add(own.Run.Pod); // its volume may be another now
+                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod)); // their volumes may be elsewhere now
                 break;
             case KindRole.Configuration:
                 DirtyConfig.Add(changed.Name);

@@ -33,12 +33,15 @@ sealed record RolloutSight(
             if (!slot.IsDesired)
             {
                 oldRuns |= RunsAnywhere(slot, members);
+                foreach (var admission in slot.Admissions) watch.Unwanted(admission.Run, now);
                 continue;
             }
             var standing = PodJudge.First(slot, members);
             var isAvailable = false;
             if (standing is not { Status.Ready: true }) watch.Unready(slot.Id);
-            else if (keepership.IsDoubtful(members.Find(standing.Node)!, now)) changesAt = Earlier(changesAt, now + Doubt);
+            else if (keepership.IsDoubtful(members.Find(standing.Node)!, now)
+                || now < watch.UnwantedAt(standing.Run) + keepership.Patience)
+                changesAt = Earlier(changesAt, now + Doubt);
             else
             {
                 var at = watch.ReadySince(standing.Run, now) + minReady;

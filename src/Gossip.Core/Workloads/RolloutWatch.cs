@@ -9,6 +9,7 @@ namespace Gossip.Core.Workloads;
 sealed class RolloutWatch(Instant now)
 {
     readonly Dictionary<PodId, (Epoch Epoch, Instant At)> ready = []; // looked up only
+    readonly Dictionary<PodRun, Instant> unwanted = []; // when each was last seen so; looked up only
     (int Fresh, int FreshAvailable, int Old) last;
 
     /// <summary>When the numbers of pods last moved.</summary>
@@ -27,6 +28,12 @@ sealed class RolloutWatch(Instant now)
         ready[run.Pod] = (run.Epoch, now);
         return now;
     }
+
+    /// <summary>The rollout has taken the run away, and its node may be ending it.</summary>
+    public void Unwanted(PodRun run, Instant now) => unwanted[run] = now;
+
+    /// <summary>When a run was last seen unwanted; null for never. An undo wants it again while its row may still say "ready".</summary>
+    public Instant? UnwantedAt(PodRun run) => unwanted.TryGetValue(run, out var at) ? at : null;
 
     /// <summary>It is not ready: when it is again, it begins anew.</summary>
     public void Unready(PodId pod) => ready.Remove(pod);

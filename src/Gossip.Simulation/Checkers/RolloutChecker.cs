@@ -47,12 +47,12 @@ internal sealed class RolloutChecker(World world) : CalmChecker(world, "W1")
         if (count > most && count > before) Violated(node, $"lets {workload.Name} have {count} pods, of {most} at most");
     }
 
-    /// <summary>It runs somewhere, and is ready by the word of its own node.</summary>
+    /// <summary>Its node said that it is ready, and nobody has stopped it. Of a crash a moment ago no keeper can know.</summary>
     bool IsAvailable(Slot slot)
     {
         foreach (var admission in slot.Admissions)
             if (admission.Status.Ready && World.NodeOf(admission.Node) is { IsUp: true } owner
-                && owner.Runtime.Pods.TryGetValue(admission.Run, out var pod) && pod.Runs)
+                && owner.Runtime.Pods.TryGetValue(admission.Run, out var pod) && !pod.Stopping)
                 return true;
         return false;
     }

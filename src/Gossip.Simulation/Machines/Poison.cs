@@ -1,4 +1,3 @@
-using System.Buffers;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Wire;

@@ -122,8 +122,8 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         if (!pods.TryGetValue(prepare.Pod, out var pod))
         {
             addresses++;
-            var ip = Ipv4Range.TryParse(prepare.Launch.Range)?[addresses % 250 + 2].ToString() ?? string.Create(CultureInfo.InvariantCulture,
-                $"127.{node.Index / 250 + 1}.{node.Index % 250}.{addresses % 250 + 1}");
+            var ip = Ipv4Range.TryParse(prepare.Launch.Range)?[addresses % 250 + 2].ToString()
+                ?? string.Create(CultureInfo.InvariantCulture, $"127.{node.Index / 250 + 1}.{node.Index % 250}.{addresses % 250 + 1}");
             pods.Add(prepare.Pod, pod = new SimPod(prepare.Launch, prepare.Runtime, ip));
             node.World.Prepared(node);
         }

@@ -10,7 +10,7 @@ internal static class TableMutants
         new("failed epochs are forgotten", "Tables/PodFacts.CopyTo", "(failed ??= []).Add(new Epoch(epoch));", ";"),
         new("a pod that succeeded runs again", "Tables/PodFacts.CopyTo", "succeeded = true", "succeeded = false"),
         new("the greatest epoch is that of the admissions there are", "Tables/PodFacts.Saw", "Epoch.Max(greatestSeen, epoch)", "epoch"),
-        new("the older of two objects of one name counts", "Tables/Catalog.IsLater",
+        new("the older of two objects of one name counts", "Tables/Catalog.Outranks",
             "one.CreatedAt.CompareTo(other.CreatedAt) >= 0", "one.CreatedAt.CompareTo(other.CreatedAt) < 0"),
         new("an object goes while its pods run", "Tables/Garbage.Find",
             "PodsOf(uid, held).Any(pod => pod.Facts.Admissions.Any(answers))", "false"),
