@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -39,8 +40,7 @@ sealed record RolloutSight(
             var standing = PodJudge.First(slot, members);
             var isAvailable = false;
             if (standing is not { Status.Ready: true }) watch.Unready(slot.Id);
-            else if (keepership.IsDoubtful(members.Find(standing.Node)!, now)
-                || now < watch.UnwantedAt(standing.Run) + keepership.Patience)
+            else if (MayBeStale(standing, members.Find(standing.Node)!, watch, keepership, now))
                 changesAt = Earlier(changesAt, now + Doubt);
             else
             {
@@ -61,6 +61,11 @@ sealed record RolloutSight(
         var isWhole = freshAvailable == workload.Spec!.Keys.Count && fresh == pods.Count && fresh == freshAvailable && !oldRuns;
         return new RolloutSight(pods, available, isWhole, oldRuns, changesAt, why);
     }
+
+    /// <summary>Its row says "ready", and the pod may have ended. A node cannot tell that while its disk hangs.</summary>
+    static bool MayBeStale(Admission ready, Member node, RolloutWatch watch, Keepership keepership, Instant now) =>
+        keepership.IsDoubtful(node, now) || node.Capacity.Disk is DiskState.Slow or DiskState.Failing
+        || now < watch.UnwantedAt(ready.Run) + keepership.Patience;
 
     static Instant Earlier(Instant? one, Instant other) => one < other ? one.Value : other;
 

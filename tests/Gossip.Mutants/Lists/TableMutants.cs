@@ -20,7 +20,7 @@ internal static class TableMutants
             "member.State == MemberState.Dead && IsBefore(member.Since + grace, now)", "member.State == MemberState.Dead"),
         new("the dead have no grace", "Tables/NodeBook.Answers",
             "member.State == MemberState.Dead && IsBefore(member.Since + grace, now)", "false"),
-        new("an admission that drains stands", "Tables/SlotTable.Counts", "!admission.Status.Draining", "true"),
+        new("an admission that drains stands", "Tables/Slot.Counts", "!admission.Status.Draining", "true"),
         new("a view does not follow the end of a grace", "View/ViewBuilder.Build", "now.Monotonic >= turnsAt", "false"),
         new("a view keeps its pods whatever changed", "View/ViewBuilder.Build", "slots.Version == built.Version + plain", "true"),
         new("a view keeps an object that was edited", "View/ObjectViews.Renew", "before?.Version == held.Version", "before is not null"),

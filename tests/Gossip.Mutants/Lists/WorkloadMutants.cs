@@ -28,7 +28,7 @@ internal static class WorkloadMutants
         new("a pod runs on away from its claim", "Pods/Departures/ClaimDeparture.Judge", "node != config.Card.Name", "false", "ClaimTests"),
         new("a retained claim is deleted", "Workloads/ClaimDuty.Look", "policy.GoesWithOrdinal && copy is { GoesWithOrdinal: true }",
             "true", "ClaimTests"),
-        new("an undo counts on pods that are ending", "Workloads/RolloutSight.Of",
-            "now < watch.UnwantedAt(standing.Run) + keepership.Patience", "false", "RolloutTests"),
+        new("an undo counts on pods that are ending", "Workloads/RolloutSight.MayBeStale",
+            "now < watch.UnwantedAt(ready.Run) + keepership.Patience", "false", "RolloutTests"),
     ];
 }
