@@ -1,3 +1,4 @@
+using System.Collections;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
@@ -65,8 +66,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
     readonly List<NodeRefusal> unasked = [];
     readonly List<(Member Member, int Score, int SpreadCount)> ranked = []; // many more are looked at than asked
     readonly List<PodTemplate> crowdedOut = []; // those that no live node had room for when all were looked at, and none since
-    ulong[] visits = [];
-    ulong visit;
+    readonly BitArray visited = new(0); // by place on the ring
 
     /// <summary>max(4, ceil(log2 n)), doubled with each empty round, up to n.</summary>
     public static int Width(int live, int emptyRounds)
@@ -95,8 +95,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         var (template, run, width) = search;
         var around = search.Around;
         var live = members.Live;
-        if (visits.Length < live.Length) Array.Resize(ref visits, live.Length * 2);
-        visit++;
+        BeginWalk();
         var seed = StableHash.Mix(run.Pod.Hash(), run.Epoch.Value);
         var at = 0;
         var seen = 0;
@@ -150,9 +149,9 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
                 member, isRanked ? rules.Score(template, facts) : 0, spreadsFirst ? SpreadCount.Of(facts.Around.Rules, facts) : 0));
     }
 
-    /// <summary>It is asked whatever is heard of it: there is no other.</summary>
     const string VolumesAreThere = "is gone, and has the pod's volumes: it waits for that node, or for its claims to be made anew";
 
+    /// <summary>It is asked whatever is heard of it: there is no other.</summary>
     bool ChooseHome(NodeId home, List<Candidate> chosen, List<NodeRefusal> passedOver)
     {
         if (members.Find(home) is { IsLive: true } member) chosen.Add(new Candidate(member.Id, member.Address));
@@ -189,7 +188,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
     {
         var live = members.Live;
         var around = default(Surroundings);
-        visit++;
+        BeginWalk();
         var seed = StableHash.Mix(run.Pod.Hash(), run.Epoch.Value);
         var found = false;
         var most = Math.Min(live.Length, LookedAtToEvict * width);
@@ -208,6 +207,12 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         return found;
     }
 
+    void BeginWalk()
+    {
+        visited.Length = members.Live.Length;
+        visited.SetAll(false);
+    }
+
     /// <summary>
     /// Draws the next node of a walk, and after so many draws that most are repetitions takes the next on the ring.
     /// False: it has been there.
@@ -215,8 +220,8 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
     bool Visit(ref int at, int draw, ulong seed, int width)
     {
         at = draw < 4 * width ? members.Successor(StableHash.Mix(seed, (ulong)draw)) : (at + 1) % members.Live.Length;
-        if (visits[at] == visit) return false;
-        visits[at] = visit;
+        if (visited[at]) return false;
+        visited[at] = true;
         return true;
     }
 }
