@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Simulation.Time;
 
@@ -56,6 +57,28 @@ public sealed class ClaimTests
         var home = cluster.For(1.Seconds()).Heal().ExpectRest().Running("db-0").Single();
         cluster.LoseMachine(home).For(20.Seconds()).Restart(home).ExpectRest();
         Assert.Equal(files, FilesOf(cluster));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_claim_keeps_the_PersistentVolume_that_it_got_first(bool isKnownToBoth)
+    {
+        var claim = new CreateObject(Claim("data"), "v1", [Field("spec.storageClassName", "\"\"")]);
+        var cluster = Cluster.Of(3).For(5.Seconds());
+        if (isKnownToBoth) Ask(cluster, 0, claim).For(5.Seconds());
+        cluster.Partition(2..3).For(60.Seconds());
+        foreach (var (node, volume) in new[] { (0, "first"), (2, "second") })
+        {
+            if (!isKnownToBoth) Ask(cluster, node, claim);
+            Ask(cluster, node, new CreateObject(new ObjectName(PersistentVolumeKind.Kind, "", volume), "v1",
+                [Field("spec.capacity", """{"storage":"1Gi"}"""), Field("spec.hostPath", """{"path":"/disk"}""")])).For(20.Seconds());
+            Assert.Equal(volume, VolumeAt(node));
+        }
+
+        cluster.Heal().ExpectRest();
+
+        Assert.Equal("first", VolumeAt(2));
+
+        string VolumeAt(int node) => ClaimBook.VolumeOf(cluster.World.Nodes[node].Machine!.Slots.Objects.Find(claim.Name)!);
     }
 
     [Theory]

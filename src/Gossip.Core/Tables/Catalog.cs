@@ -102,7 +102,7 @@ sealed class Catalog
     static bool Outranks(CatalogObject one, CatalogObject other)
     {
         if (one.Count != other.Count) return one.Count > other.Count;
-        var (bound, rival) = (ClaimBinding.Of(one), ClaimBinding.Of(other));
+        var (bound, rival) = (ClaimBinding.FirstUseOf(one), ClaimBinding.FirstUseOf(other));
         return (bound?.At, bound?.Node) != (rival?.At, rival?.Node)
             ? bound?.Precedes(rival) == true
             : one.CreatedAt.CompareTo(other.CreatedAt) >= 0;

@@ -53,7 +53,8 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
                 Give(volume, claim, turn);
         }
         else if (claims.Volumes.FirstOrDefault(volume => volume.IsOf(claim.Uid)) is { } given)
-            Write(claim.Uid, Fields.Volume, Encoding.UTF8.GetBytes(JsonValue.Create(given.Name).ToJsonString()), turn);
+            Write(
+                claim.Uid, $"{Fields.Volume}.{members.Self}", Encoding.UTF8.GetBytes(JsonValue.Create(given.Name).ToJsonString()), turn);
         else if (claims.ChoiceFor(claim, taken) is { } choice)
         {
             taken.Add(choice.Name);

@@ -32,7 +32,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 
     /// <summary>The PersistentVolume that a claim got, for ever; empty while it has none.</summary>
     public static string VolumeOf(CatalogObject claim) =>
-        VolumeSpec.Text(JsonTexts.TryParse(claim.Json(Fields.Volume)) ?? default) ?? "";
+        VolumeSpec.Text(JsonTexts.TryParse(ClaimBinding.VolumeCellOf(claim)?.Value ?? default) ?? default) ?? "";
 
     /// <summary>In order of name.</summary>
     public IReadOnlyCollection<VolumeSpec> Volumes => volumes.Values;
