@@ -108,6 +108,9 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary>How the node's disk does.</summary>
     public DiskState Disk { get; init; }
 
+    /// <summary>What the node writes does not reach its rows now, so they may be stale.</summary>
+    internal bool CannotWrite => Disk is DiskState.Slow or DiskState.Failing;
+
     /// <summary>What the node's machine is short of.</summary>
     public Pressures Pressures { get; init; }
 

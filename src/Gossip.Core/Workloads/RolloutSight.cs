@@ -1,6 +1,5 @@
 using System.Globalization;
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -64,8 +63,7 @@ sealed record RolloutSight(
 
     /// <summary>Its row says "ready", and the pod may have ended. A node cannot tell that while its disk hangs.</summary>
     static bool MayBeStale(Admission ready, Member node, RolloutWatch watch, Keepership keepership, Instant now) =>
-        keepership.IsDoubtful(node, now) || node.Capacity.Disk is DiskState.Slow or DiskState.Failing
-        || now < watch.UnwantedAt(ready.Run) + keepership.Patience;
+        keepership.IsDoubtful(node, now) || node.Capacity.CannotWrite || now < watch.UnwantedAt(ready.Run) + keepership.Patience;
 
     static Instant Earlier(Instant? one, Instant other) => one < other ? one.Value : other;
 
