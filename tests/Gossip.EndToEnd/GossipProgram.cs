@@ -22,6 +22,7 @@ static class GossipProgram
         // It lives for seconds: compiling its methods a second time, for speed, would be half of all that it does.
         start.Environment["DOTNET_TC_CallCountingDelayMs"] = "5000";
         start.Environment["DOTNET_EnableWriteXorExecute"] = "0"; // a tenth of a start goes into mapping each compiled method twice
+        start.Environment["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0"; // a dozen nodes on two cores must not wait by spinning
         return start;
     }
 

@@ -74,7 +74,7 @@ public sealed class LocalCluster : IAsyncDisposable
                 if (await holds()) return;
                 last = null;
             }
-            catch (Exception failed) when (failed is HttpRequestException or TaskCanceledException)
+            catch (Exception failed) when (failed is HttpRequestException or TaskCanceledException or Machines.CommandFailed)
             {
                 last = failed; // a node that is busy, or just gone, or silent for as long as the client waits
             }

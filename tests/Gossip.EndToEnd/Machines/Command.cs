@@ -20,7 +20,9 @@ public static class Command
     {
         string[] all = [.. words];
         var (code, output, error) = await RunAsync(program, all);
-        Assert.True(code == 0, $"{program} {string.Join(' ', all)} ended with {code}: {error}{output}");
-        return output;
+        return code == 0 ? output : throw new CommandFailed($"{program} {string.Join(' ', all)} ended with {code}: {error}{output}");
     }
 }
+
+/// <summary>It fails a test, unless the test is waiting: a route or a table may be absent for a moment.</summary>
+public sealed class CommandFailed(string message) : Exception(message);

@@ -3,7 +3,10 @@ using Gossip.Runtimes.Processes;
 
 namespace Gossip.EndToEnd.Machines;
 
-/// <summary>A node on each of some machines that share a link, as root and with the kernel's network.</summary>
+/// <summary>
+/// A node on each of some machines that share a link, as root and with the kernel's network. They have the default timings: by the local
+/// profile a node that gets no cpu for a second is dead, and its routes and connections go.
+/// </summary>
 public sealed class MachineCluster : IAsyncDisposable
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-machines-");
@@ -34,7 +37,7 @@ public sealed class MachineCluster : IAsyncDisposable
                 var (name, data) = (apart?[i] ?? $"node-{i + 1}", Path.Combine(cluster.Folder, $"node-{i + 1}"));
                 string[] words =
                 [
-                    "run", "--name", name, "--data", data, "--key-file", key, "--cluster", "machines", "--profile", "local",
+                    "run", "--name", name, "--data", data, "--key-file", key, "--cluster", "machines",
                     "--bind", link.Machines[i].Address, "--join", $"{link.Machines[0].Address}:7373", "--cpu", "4", "--memory", "8Gi",
                     "--network", network, "--insecure-api", .. more?.Invoke(i) ?? ["--docker", "none"],
                 ];

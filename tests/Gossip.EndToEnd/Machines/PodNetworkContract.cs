@@ -47,7 +47,7 @@ public sealed class PodNetworkContract
         await UntilServedAsync("at the port of a node without a pod", there, $"{here.Address}:30080");
         Assert.Contains(address, await here.RunAsync("busybox", "nslookup", "-type=a", "web.default.svc.cluster.local", names));
         await LocalCluster.UntilAsync($"packets go by {route}", async () => await cluster.ReadyPodsAsync() is [var pod]
-            && (await here.RunAsync("sh", "-c", $"ip route get {pod.Ip}; true")).Contains(route, StringComparison.Ordinal));
+            && (await here.RunAsync("ip", "route", "get", pod.Ip)).Contains(route, StringComparison.Ordinal));
 
         var before = there.Address;
         await there.MoveAsync("192.0.2.22", isAlone: way != Way.Routes);

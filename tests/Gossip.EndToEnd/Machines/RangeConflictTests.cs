@@ -45,7 +45,7 @@ public sealed class RangeConflictTests
         {
             var calls = $"busybox wget -qO- {names[1 - i]}; timeout 5 busybox wget -qO- {Link.Outside} 2>&1; true";
             await LocalCluster.UntilAsync($"pod {i} reaches the other by name, and the outside", async () =>
-                await link.Machines[i].RunAsync("sh", "-c", $"kubectl exec rc/{names[i]} -- sh -c '{calls}'; true") is var said
+                await cluster.KubectlAsync(i, "exec", $"rc/{names[i]}", "--", "sh", "-c", calls) is var said
                 && said.StartsWith(names[1 - i], StringComparison.Ordinal) && said.Contains("refused", StringComparison.Ordinal));
         }
     }
