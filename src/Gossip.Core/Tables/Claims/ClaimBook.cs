@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 
