@@ -199,9 +199,10 @@ public sealed class ProcessRuntimeTests : ProcessRuntimeContract
         await PrepareAsync(launch);
         await StartAsync(launch);
         await UntilSaidAsync(launch.Pod, "main", "end\n");
+        // Until a reading begins after the cut. One that the cut overtakes is short too, and says what it lost.
         string[] log;
         do log = (await LogAsync(launch.Pod, "main")).Split('\n');
-        while (log.Length > 20_000); // until the next look at it
+        while (log.Length > 20_000 || log.Any(line => line.Contains("were dropped", StringComparison.Ordinal)));
 
         Assert.InRange(log.Length, 5_000, 20_000);
         var last = lines - (log.Length - 2) + 1;
