@@ -17,6 +17,9 @@ sealed class NodeDrain(NodeClient client, string node)
 {
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250), TryAgain = TimeSpan.FromSeconds(1);
 
+    /// <summary>Five seconds. A node that was only slow is called dead as well, and refutes that within moments.</summary>
+    const int LooksAtTheDead = 20;
+
     /// <summary>By uid.</summary>
     readonly Dictionary<string, (Task<(HttpStatusCode Code, string Message)?> Asked, TimeSpan Again)> evictions =
         new(StringComparer.Ordinal);
@@ -27,6 +30,9 @@ sealed class NodeDrain(NodeClient client, string node)
     public IReadOnlyList<DrainedPod> Pods =>
         [.. pods.Values.OrderBy(pod => pod.Namespace, StringComparer.Ordinal).ThenBy(pod => pod.Name, StringComparer.Ordinal)];
 
+    /// <summary>Pods of a node that does not answer. They are replaced, and may still run there.</summary>
+    public int Unconfirmed { get; private set; }
+
     public static Task CordonAsync(NodeClient client, string node, bool on, CancellationToken cancel) => client.PatchAsync(
         $"api/v1/nodes/{Uri.EscapeDataString(node)}",
         new JsonObject { ["spec"] = new JsonObject { ["unschedulable"] = on ? true : null } }, cancel);
@@ -36,10 +42,16 @@ sealed class NodeDrain(NodeClient client, string node)
     public async Task RunAsync(Action<DrainedPod> changed, CancellationToken cancel)
     {
         await CordonAsync(client, node, on: true, cancel);
-        while (true)
+        for (var silent = 0; ; await Task.Delay(Look, cancel))
         {
             var there = await client.GetAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/pods", cancel);
-            if (there.Text("state") is "Dead" or "Left") return; // its pods move without anybody's help
+            if (there.Text("state") is "Dead" or "Left")
+            {
+                Unconfirmed = there.Items("pods").Count(pod => !pod.Flag("stays"));
+                if (Unconfirmed > 0 && ++silent < LooksAtTheDead) continue;
+                return; // its pods move without anybody's help
+            }
+            (silent, Unconfirmed) = (0, 0);
             var left = there.Items("pods").Where(pod => !pod.Flag("stays")).DistinctBy(pod => pod.Text("uid"))
                 .ToDictionary(pod => pod.Text("uid"), pod => pod!, StringComparer.Ordinal);
             foreach (var (uid, pod) in pods.ToArray())
@@ -48,7 +60,6 @@ sealed class NodeDrain(NodeClient client, string node)
             if (left.Count == 0) return;
             if (left.Keys.All(uid => pods[uid].State == "failed"))
                 throw new CliFailure($"{left.Count} pods are left on {node} that cannot be evicted: {pods[left.Keys.First()].Why}");
-            await Task.Delay(Look, cancel);
         }
     }
 

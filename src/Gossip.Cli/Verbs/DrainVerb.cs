@@ -51,6 +51,8 @@ static class DrainVerb
                 throw new CliFailure($"{name} is cordoned, and after {most.TotalSeconds:0} s not empty:", 1,
                     drain.Pods.Where(pod => pod.State != "gone").Select(Line));
             }
+            if (drain.Unconfirmed > 0)
+                Output.Note($"{name} does not answer: its {drain.Unconfirmed} pods are replaced, and may still run on its machine");
             if (asJson) Write(name, true, drain);
             else Output.Line($"node/{name} drained");
             return 0;

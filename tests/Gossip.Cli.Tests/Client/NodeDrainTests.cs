@@ -16,6 +16,8 @@ public sealed class NodeDrainTests
 
         public string State { get; set; } = "Alive";
 
+        public int DeadForLooks { get; set; }
+
         /// <summary>A daemon's pod, which belongs to the node.</summary>
         public string Daemon { get; init; } = "";
         public List<string> Log { get; } = [];
@@ -47,7 +49,7 @@ public sealed class NodeDrainTests
                 uid = $"uid-{pod}", @namespace = "default", name = pod, leaves = leaving.Contains(pod), stays = pod == Daemon,
             }).ToList();
             there.RemoveAll(leaving.Contains);
-            return new Answer(JsonSerializer.Serialize(new { state = State, pods = shown }));
+            return new Answer(JsonSerializer.Serialize(new { state = DeadForLooks-- > 0 ? "Dead" : State, pods = shown }));
         }
     }
 
@@ -117,8 +119,16 @@ public sealed class NodeDrainTests
     public async Task Pods_of_a_dead_node_move_without_anybody_asking(string state)
     {
         var cluster = new Cluster("a") { State = state };
-        await DrainAsync(cluster);
+        var (drain, _) = await DrainAsync(cluster);
         Assert.DoesNotContain("evict a", cluster.Log);
+        Assert.Equal(1, drain.Unconfirmed);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_called_dead_for_a_moment_is_emptied_all_the_same()
+    {
+        var (drain, seen) = await DrainAsync(new Cluster("a") { DeadForLooks = 3 });
+        Assert.Equal(("gone", 0), (seen[^1].State, drain.Unconfirmed));
     }
 
     [Fact]
