@@ -6,6 +6,7 @@ using System.Text.Json;
 namespace Gossip.EndToEnd;
 
 /// <summary>The first thing that a newcomer runs. It must hold, and leave nothing behind, whatever happens to it.</summary>
+[Collection<DemoRunsAlone>]
 public class DemoTests
 {
     [Fact]
@@ -128,3 +129,10 @@ public class DemoTests
         public void Dispose() => temporary.Delete(recursive: true);
     }
 }
+
+/// <summary>
+/// The demo gives each step 20 s, for five nodes that bury one another after a second without cpu. Beside two more clusters on one free
+/// core it cannot hold that.
+/// </summary>
+[CollectionDefinition(DisableParallelization = true)]
+public sealed class DemoRunsAlone;
