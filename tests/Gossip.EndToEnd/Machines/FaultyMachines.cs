@@ -51,6 +51,9 @@ public sealed class FaultyMachines : IAsyncLifetime
         await UntilWholeAsync();
     }
 
+    public async Task<bool> KnowsAsync(int machine, string service) =>
+        (await Cluster.GetAsync(machine, "api/v1/services"))["items"]!.AsArray().Any(one => (string?)one!["metadata"]!["name"] == service);
+
     public async Task<string> AddressOfAsync(string service) =>
         (await Cluster.GetAsync(0, $"api/v1/namespaces/default/services/{service}"))["spec"]!["clusterIP"]!.GetValue<string>();
 

@@ -132,6 +132,9 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
             if (i > 0) await Cluster.KubectlAsync(i, "delete", "service", $"both-{i - 1}");
             if (i < 2) await machines.UntilLedToAsync(2, side);
             await Cluster.Link.PlugAsync(i, isIn: true);
+            foreach (var machine in (int[])[0, 1, 2]) // the next round deletes one of them behind a cut
+                await LocalCluster.UntilAsync("both sides' services are known", async () =>
+                    await machines.KnowsAsync(machine, $"alone-{i}") && await machines.KnowsAsync(machine, $"both-{i}"));
         }
         await machines[2].RunAsync("umount", "/usr/sbin/nft");
         await machines.UntilWholeAsync();
