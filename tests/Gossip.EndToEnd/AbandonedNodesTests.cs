@@ -46,11 +46,11 @@ public sealed class AbandonedNodesTests : IAsyncLifetime
         var stays = Assert.Single(Pods().Except(left));
 
         await dead.KillAsync();
-        Assert.All(left, pid => Assert.True(IsAlive(pid), $"{pid} ended with its node")); // or there is nothing to end
+        Assert.All(left, pid => Assert.True(PodRecords.IsAlive(pid), $"{pid} ended with its node")); // or there is nothing to end
 
         var successor = await StartAsync(next, isolation);
-        Assert.All(left, pid => Assert.False(IsAlive(pid), $"{pid} runs on"));
-        Assert.True(IsAlive(stays));
+        Assert.All(left, pid => Assert.False(PodRecords.IsAlive(pid), $"{pid} runs on"));
+        Assert.True(PodRecords.IsAlive(stays));
         Assert.Equal([stays], Pods());
         Assert.Equal(2, Folders().Length);
         Assert.Contains("AbandonedNodeEnded node-1: it was killed; ended its 3 pods", successor.Said(), StringComparison.Ordinal);
@@ -107,17 +107,4 @@ public sealed class AbandonedNodesTests : IAsyncLifetime
 
     static int FirstNumber(string line) => line.Contains('(', StringComparison.Ordinal)
         && int.TryParse(line.Split(' ')[0], CultureInfo.InvariantCulture, out var pid) ? pid : 0;
-
-    /// <summary>Ended but not yet reaped is ended.</summary>
-    static bool IsAlive(int pid)
-    {
-        try
-        {
-            return File.ReadAllText($"/proc/{pid}/stat").Split(") ")[^1][0] is not ('Z' or 'X');
-        }
-        catch (IOException)
-        {
-            return false;
-        }
-    }
 }

@@ -21,4 +21,17 @@ static class PodRecords
     }
 
     public static int Count(LocalCluster cluster) => cluster.Nodes.Sum(node => Of(node).Count);
+
+    /// <summary>Ended but not yet reaped is ended.</summary>
+    public static bool IsAlive(int pid)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{pid}/stat").Split(") ")[^1][0] is not ('Z' or 'X');
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
 }

@@ -19,12 +19,12 @@ public sealed class SingletonTests
         var had = Enumerable.Range(0, 3).Single(index => PodRecords.Of(cluster[index]).Count == 1);
         var process = ProcessOf(cluster[had]);
         await cluster[had].KillAsync(); // its pod is nobody's child now, and goes on
-        Assert.True(IsAlive(process));
+        Assert.True(PodRecords.IsAlive(process));
         var others = cluster.Nodes.Where((_, index) => index != had).ToList();
         await LocalCluster.UntilAsync("another node runs it", () =>
         {
             var replaced = others.Any(node => PodRecords.Of(node).Count == 1);
-            Assert.False(replaced && IsAlive(process), "two copies at one instant");
+            Assert.False(replaced && PodRecords.IsAlive(process), "two copies at one instant");
             return Task.FromResult(replaced);
         });
     }
@@ -45,6 +45,4 @@ public sealed class SingletonTests
     /// </summary>
     static int ProcessOf(NodeProcess node) =>
         int.Parse(PodRecords.Of(node).Single().Split('\n')[2].Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture);
-
-    static bool IsAlive(int process) => File.Exists($"/proc/{process}/cmdline") && File.ReadAllText($"/proc/{process}/cmdline").Length > 0;
 }

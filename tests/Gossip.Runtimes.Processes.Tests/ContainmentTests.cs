@@ -71,10 +71,10 @@ public sealed class ContainmentTests : IDisposable
         var launch = IsolatedPod.Of("cat /proc/self/cgroup; until [ -e /tmp/end ]; do sleep 0.01; done");
         var seen = await RunAsync(launch, meanwhile: async (runtime, _) =>
         {
-            var inside = ProcessTable.Members(0, $"{PodEnvironment.Mark}={folder}").Select(process => $"/proc/{process.Pid}")
-                .First(process => File.ReadAllText($"{process}/cmdline").Contains("/tmp/end", StringComparison.Ordinal)
-                    && File.ReadAllText($"{process}/status").Contains("Seccomp:\t2", StringComparison.Ordinal));
-            groups = File.ReadAllText($"{inside}/cgroup");
+            groups = ProcessTable.Members(0, $"{PodEnvironment.Mark}={folder}")
+                .Where(process => FileOf(process, "cmdline").Contains("/tmp/end", StringComparison.Ordinal)
+                    && FileOf(process, "status").Contains("Seccomp:\t2", StringComparison.Ordinal))
+                .Select(process => FileOf(process, "cgroup")).First(text => text.Length > 0);
             await EndAsync(runtime, launch);
         });
         Assert.All(groups.TrimEnd().Split('\n'), line => Assert.Contains(":/gossip/", line, StringComparison.Ordinal));
@@ -90,7 +90,7 @@ public sealed class ContainmentTests : IDisposable
         var said = await RunAsync(launch, start, async (runtime, _) =>
         {
             var around = ProcessTable.Members(0, $"{PodEnvironment.Mark}={folder}")
-                .Where(process => File.ReadAllText($"/proc/{process.Pid}/status").Contains("Seccomp:\t0", StringComparison.Ordinal))
+                .Where(process => FileOf(process, "status").Contains("Seccomp:\t0", StringComparison.Ordinal))
                 .ToList();
             Assert.NotEmpty(around);
             Assert.All(around, process => Assert.DoesNotContain("GOSSIP_TEST", ProcessTable.Variables(process.Pid).Keys));
@@ -149,4 +149,7 @@ public sealed class ContainmentTests : IDisposable
             Assert.All(heard, one => Assert.Equal(ip, one));
         });
     }
+
+    /// <summary>Empty when the process has ended since it was listed, as the pods' short sleeps do.</summary>
+    static string FileOf(ProcessStat process, string name) => ProcessTable.ReadText($"/proc/{process.Pid}/{name}") ?? "";
 }

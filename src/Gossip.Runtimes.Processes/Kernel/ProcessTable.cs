@@ -88,7 +88,8 @@ static class ProcessTable
         return false;
     }
 
-    static string? ReadText(string path) => ReadBytes(path) is { Length: > 0 } bytes ? Encoding.UTF8.GetString(bytes) : null;
+    /// <summary>A file below /proc; null when its process is gone.</summary>
+    public static string? ReadText(string path) => ReadBytes(path) is { Length: > 0 } bytes ? Encoding.UTF8.GetString(bytes) : null;
 
     /// <summary>Empty when the process is gone or is not ours to look at.</summary>
     static byte[] ReadBytes(string path)
