@@ -51,10 +51,11 @@ static class DrainVerb
                 throw new CliFailure($"{name} is cordoned, and after {most.TotalSeconds:0} s not empty:", 1,
                     drain.Pods.Where(pod => pod.State != "gone").Select(Line));
             }
+            if (asJson) Write(name, drain.Unconfirmed == 0, drain);
             if (drain.Unconfirmed > 0)
-                Output.Note($"{name} does not answer: its {drain.Unconfirmed} pods are replaced, and may still run on its machine");
-            if (asJson) Write(name, true, drain);
-            else Output.Line($"node/{name} drained");
+                throw new CliFailure($"{name} is cordoned and does not answer: its {drain.Unconfirmed} pods may still run on its machine. "
+                    + "Switch the machine off, or start its node and drain it again");
+            if (!asJson) Output.Line($"node/{name} drained");
             return 0;
         });
         return command;

@@ -141,4 +141,13 @@ public sealed class NodeDrainTests
         Assert.Contains("gossip: node-1 is cordoned, and after 1 s not empty:", run.Error, StringComparison.Ordinal);
         Assert.Contains("  pod/a -n default waiting: the budget [allows]\\nnone", run.Error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_script_is_not_told_that_a_dead_node_with_pods_is_drained()
+    {
+        await using var fake = await FakeNode.StartAsync(new Cluster("a") { State = "Dead" }.Tell);
+        var run = await VerbRun.RunAsync(fake.Url, "drain", "node-1", "--json");
+        Assert.Equal((1, false), (run.ExitCode, (bool)JsonNode.Parse(run.Output)!["drained"]!));
+        Assert.Contains("may still run on its machine", run.Error, StringComparison.Ordinal);
+    }
 }
