@@ -1,3 +1,6 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Tables;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -41,4 +44,20 @@ public class DrainTests
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void What_does_not_tolerate_a_taint_leaves_the_node_at_once(ulong seed) =>
         Cluster.Of(6).Seed(seed).Pods(24).ExpectOneOwnerPerPod().Taint(1).ExpectEmpty(1).TakeBack(1).ExpectRest();
+
+    [Fact]
+    public void A_budget_does_not_count_on_pods_whose_node_cannot_write_and_lets_them_leave()
+    {
+        var cluster = Cluster.Of(4).Seed(1).Copies(4).ExpectRuns("copies").BudgetOf("copies", 1).For(20.Seconds());
+        var members = cluster.World.Nodes[0].Machine!.Members;
+        var budget = cluster.World.Nodes[0].Machine!.Slots.Objects.OfRole(KindRole.Budget).Single();
+        var keeper = members.Live[members.Successor(Keepership.PointOf(budget.Uid))].Id;
+        var others = cluster.World.Nodes.Where(node => node.Id != keeper && node.Runtime.Pods.Count > 0).ToArray();
+        var (sick, sound) = (others[0].Index, others[1].Index);
+
+        cluster.SlowDisk(sick, 3.Seconds()).Service(sound, "a-write-shows-it").For(5.Seconds()).Drain(sound).For(5.Seconds());
+        Assert.Equal(0, cluster.Sometimes("a pod is evicted"));
+        Assert.True(cluster.Sometimes("a budget forbids an eviction") > 0);
+        cluster.ExpectEmpty(sick).ExpectEmpty(sound);
+    }
 }

@@ -63,7 +63,7 @@ sealed class BudgetKeeper(
         if (PodJudge.IsOver(slot, run.Epoch)) return (EvictionVerdict.Granted, "");
         if (slot.GreatestEpoch < run.Epoch || runs && PodJudge.First(slot, members)?.Status.Phase is not PodPhase.Running)
             return (EvictionVerdict.NotYet, "the keeper of its budget has not heard yet that it runs");
-        var doubtful = BudgetBook.Of(slot) is [var guard] ? Doubtful(guard, now.Monotonic) : 0;
+        var doubtful = BudgetBook.Of(slot) is [var guard] ? Doubtful(guard, slot, now.Monotonic) : 0;
         var judged = budgets.Judge(slot, doubtful);
         if (judged.Answer == DisruptionAnswer.Ambiguous) return (EvictionVerdict.Ambiguous, judged.Why);
         if (judged.Budget is not { } budget) return (EvictionVerdict.Granted, "");
@@ -76,16 +76,18 @@ sealed class BudgetKeeper(
 
     /// <summary>
     /// What is not to be counted upon: granted and not yet in the tables; or healthy by the word of a node that has only just come (back),
-    /// whose rows may be old.
+    /// whose rows may be old, or of one that cannot write that a pod has failed.
     /// </summary>
-    int Doubtful(Budget budget, Instant now)
+    int Doubtful(Budget budget, Slot leaving, Instant now)
     {
+        // Pods on sick disks must not hold each other there.
+        var leavesSickDisk = PodJudge.First(leaving, members) is { } first && members.Find(first.Node)!.Capacity.CannotWrite;
         var doubtful = 0;
         foreach (var (_, taken) in underWay)
             if (taken == budget) doubtful++;
         foreach (var member in members.All)
         {
-            if (!keepership.IsDoubtful(member, now)) continue;
+            if (!keepership.IsDoubtful(member, now) && (leavesSickDisk || !member.Capacity.CannotWrite)) continue;
             foreach (var admission in slots.AdmissionsOf(member.Id))
                 if (slots.Find(admission.Run.Pod) is { Budgets: { IsHealthy: true } share } slot && share.By.Contains(budget)
                     && PodJudge.First(slot, members)?.Uid == admission.Uid)
