@@ -23,9 +23,12 @@ public sealed class ClaimTests
     [InlineData(2UL, true, "oldest")]
     [InlineData(3UL, false, "newest")]
     [InlineData(4UL, true, "newest")]
-    public void A_node_that_binds_a_claim_later_does_not_take_the_pod_from_its_files(ulong seed, bool isUsersClaim, string onHeal)
+    [InlineData(5UL, false, "oldest", -365)]
+    [InlineData(6UL, true, "oldest", -365)]
+    public void A_node_that_binds_a_claim_later_does_not_take_the_pod_from_its_files(
+        ulong seed, bool isUsersClaim, string onHeal, int daysOff = 0)
     {
-        var cluster = Split(seed, isUsersClaim, onHeal);
+        var cluster = Split(seed, isUsersClaim, onHeal).StepWallClock(2, TimeSpan.FromDays(daysOff));
         Change(cluster, 0, Set(1, onHeal: onHeal)).For(60.Seconds());
         var home = Assert.Single(cluster.Running("db-0"));
         var files = FilesOf(cluster);
@@ -59,11 +62,11 @@ public sealed class ClaimTests
         Assert.Equal(files, FilesOf(cluster));
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public void A_claim_keeps_the_PersistentVolume_that_it_got_first(bool isKnownToBoth)
+    [Theory, InlineData(true, 0), InlineData(false, 0), InlineData(true, -365), InlineData(false, -365)]
+    public void A_claim_keeps_the_PersistentVolume_that_it_got_first(bool isKnownToBoth, int daysOff)
     {
         var claim = new CreateObject(Claim("data"), "v1", [Field("spec.storageClassName", "\"\"")]);
-        var cluster = Cluster.Of(3).For(5.Seconds());
+        var cluster = Cluster.Of(3).StepWallClock(2, TimeSpan.FromDays(daysOff)).For(5.Seconds());
         if (isKnownToBoth) Ask(cluster, 0, claim).For(5.Seconds());
         cluster.Partition(2..3).For(60.Seconds());
         foreach (var (node, volume) in new[] { (0, "first"), (2, "second") })

@@ -19,20 +19,39 @@ sealed class ClockWatch(MemberTable table)
     /// <summary>Beyond it stamps are not followed any more (<c>HybridClock.Ahead</c>), so that the later write may lose.</summary>
     static readonly TimeSpan Off = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A node that has peers gets several answers in this time.</summary>
+    static readonly TimeSpan Fresh = TimeSpan.FromSeconds(5);
+
     readonly (NodeId Node, long Ahead)[] others = new (NodeId, long)[Heard];
     int next, differs;
 
+    Now? agreed; // the median of all clocks at the last answer
     /// <summary>How far this clock is before those of most others; negative when behind them, zero while it is right.</summary>
     public TimeSpan Ahead { get; private set; }
 
+    /// <summary>
+    /// The time by most members' clocks. A node that hears nobody counts on from the last answer, or takes its own clock where that is
+    /// later: the monotonic clock stands still while a machine sleeps.
+    /// </summary>
+    public WallTime Agreed(Now now)
+    {
+        if (agreed is not { } last) return now.Wall;
+        var since = now.Monotonic - last.Monotonic;
+        var counted = last.Wall.UnixMilliseconds + (long)since.TotalMilliseconds;
+        return new WallTime(since < Fresh ? counted : Math.Max(counted, now.Wall.UnixMilliseconds));
+    }
+
     /// <summary>Somebody answered in time. True when <see cref="Ahead"/> has changed, and is to be told.</summary>
-    public bool Take(NodeId node, WallTime its, WallTime ours)
+    public bool Take(NodeId node, WallTime its, Now now)
     {
         var at = 0;
         while (at < Heard && others[at].Node != node) at++;
         if (at == Heard) next = (at = next) + 1 < Heard ? next + 1 : 0;
-        others[at] = (node, ours.UnixMilliseconds - its.UnixMilliseconds);
-        var median = Median();
+        others[at] = (node, now.Wall.UnixMilliseconds - its.UnixMilliseconds);
+        // Of two medians the later time is agreed on, and the one further off is told: half of the nodes are against this one.
+        var (low, high) = Medians();
+        agreed = now with { Wall = new WallTime(now.Wall.UnixMilliseconds - low) };
+        var median = TimeSpan.FromMilliseconds(Math.Abs(low) > Math.Abs(high) ? low : high);
         var wasOff = Ahead != TimeSpan.Zero;
         var isOff = median.Duration() > (wasOff ? Off / 2 : Off);
         // Told again when it is wrong in another way, not with every millisecond that it drifts.
@@ -44,8 +63,8 @@ sealed class ClockWatch(MemberTable table)
         return true;
     }
 
-    /// <summary>Of an even number the one further off: half of the nodes are against this one.</summary>
-    TimeSpan Median()
+    /// <summary>Milliseconds by which this clock is ahead. The two differ only among an even number of nodes.</summary>
+    (long Low, long High) Medians()
     {
         Span<long> all = stackalloc long[Heard + 1];
         var count = 1; // this node itself, which agrees with itself
@@ -53,7 +72,6 @@ sealed class ClockWatch(MemberTable table)
             if (node != NodeId.None && table.Find(node) is { IsLive: true }) all[count++] = ahead;
         all = all[..count];
         all.Sort();
-        long low = all[(count - 1) / 2], high = all[count / 2];
-        return TimeSpan.FromMilliseconds(Math.Abs(low) > Math.Abs(high) ? low : high);
+        return (all[(count - 1) / 2], all[count / 2]);
     }
 }

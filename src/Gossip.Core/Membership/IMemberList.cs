@@ -16,6 +16,9 @@ interface IMemberList
 
     /// <summary>How many members of an earlier life of this node have not been heard of in this one.</summary>
     int Missed => 0;
+
+    /// <summary>The time by most members' clocks, for an order that one wrong clock must not turn round.</summary>
+    WallTime AgreedTime(Now now) => now.Wall;
 }
 
 static class MemberListExtensions

@@ -68,6 +68,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;
     public int Missed => beliefs.Missed;
 
+    public WallTime AgreedTime(Now now) => clock.Agreed(now);
     /// <summary>The capacity this node last announced; at first, all that its card allows.</summary>
     public Capacity OwnCapacity => beliefs.Own.Capacity;
 
@@ -291,7 +292,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     void OnAck(in Ack ack, NodeId sender, Turn turn)
     {
         if (!probe.OnAck(ack, sender, turn, out var inTime)) return;
-        if (inTime && ack.Wall.UnixMilliseconds > 0 && clock.Take(ack.Node, ack.Wall, turn.Wall)) TellClock(turn);
+        if (inTime && ack.Wall.UnixMilliseconds > 0 && clock.Take(ack.Node, ack.Wall, turn.Now)) TellClock(turn);
         refusals.OnAnswer(ack.Node);
         mismatches = ack.Digest == beliefs.Table.Digest ? 0 : mismatches + 1;
         if (mismatches < MismatchesMost || Find(ack.Node) is not { } member) return;

@@ -143,7 +143,7 @@ static class Fields
     public const string Ticked = "ticked";
     /// <summary>Of a Job: which CronJob made it.</summary>
     public const string Cron = "gossip.cron";
-    /// <summary>Of a claim, followed by a keeper's id: the name of the PersistentVolume that it gave, as JSON.</summary>
+    /// <summary>Of a claim, followed by a keeper's id and a time: the name of the PersistentVolume that it gave, as JSON.</summary>
     public const string Volume = "gossip.volume";
 
     /// <summary>Of a claim, followed by a node's id: that node bound it.</summary>

@@ -41,7 +41,7 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
         foreach (var claim in objects.OfRole(KindRole.Claim)) Settle(claim, taken, turn);
         foreach (var volume in claims.Volumes)
             if (volume.GoesWithClaim && Uid.TryParse(volume.ClaimUid) is { } owner && tables.Covers(owner) && tables.Find(owner) is null)
-                Write(volume.Row, Fields.Deleting, Deletion.WriteGrace(TimeSpan.Zero), turn);
+                Write(volume.Row, (Fields.Deleting, Deletion.WriteGrace(TimeSpan.Zero)), turn);
     }
 
     void Settle(CatalogObject claim, HashSet<string> taken, Turn turn)
@@ -53,8 +53,7 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
                 Give(volume, claim, turn);
         }
         else if (claims.Volumes.FirstOrDefault(volume => volume.IsOf(claim.Uid)) is { } given)
-            Write(
-                claim.Uid, $"{Fields.Volume}.{members.Self}", Encoding.UTF8.GetBytes(JsonValue.Create(given.Name).ToJsonString()), turn);
+            Write(claim.Uid, new VolumeBinding(Stamp.At(members.AgreedTime(turn.Now)), given.Name).ToCell(members.Self), turn);
         else if (claims.ChoiceFor(claim, taken) is { } choice)
         {
             taken.Add(choice.Name);
@@ -69,13 +68,13 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
             ["apiVersion"] = claim.Birth.ApiVersion, ["kind"] = claim.Name.Kind, ["namespace"] = claim.Name.Namespace,
             ["name"] = claim.Name.Name, ["uid"] = claim.Uid.ToString(),
         };
-        Write(volume.Row, "spec.claimRef", Encoding.UTF8.GetBytes(to.ToJsonString()), turn);
+        Write(volume.Row, ("spec.claimRef", Encoding.UTF8.GetBytes(to.ToJsonString())), turn);
     }
 
-    void Write(Uid row, string field, ReadOnlyMemory<byte> value, Turn turn)
+    void Write(Uid row, (string Field, ReadOnlyMemory<byte> Value) cell, Turn turn)
     {
         if (!writing.Add(row)) return;
-        writer.Edit(row, [(field, value)], turn, (written, _) =>
+        writer.Edit(row, [cell], turn, (written, _) =>
         {
             writing.Remove(written);
             claims.IsUnsettled = true; // there may be a next step

@@ -5,7 +5,7 @@ namespace Gossip.Core.Tests.Membership;
 
 public sealed class ClockWatchTests
 {
-    static readonly WallTime Now = new(1_790_000_000_000);
+    static readonly Now Now = new(default, new WallTime(1_790_000_000_000));
 
     readonly MemberTable table = new();
 
@@ -17,7 +17,7 @@ public sealed class ClockWatchTests
                 SwimNet.Card($"other-{i}", SwimNet.AddressOf(i)), new Incarnation(1, 0), MemberState.Alive, default, Capacity.Unknown));
         for (var round = 0; round < 5; round++)
             for (var i = 0; i < others.Length; i++)
-                watch.Take(NodeId.Of($"other-{i}"), new WallTime(Now.UnixMilliseconds + (long)others[i].TotalMilliseconds), Now);
+                watch.Take(NodeId.Of($"other-{i}"), new WallTime(Now.Wall.UnixMilliseconds + (long)others[i].TotalMilliseconds), Now);
         return watch.Ahead;
     }
 
@@ -49,4 +49,21 @@ public sealed class ClockWatchTests
     [InlineData(-1.5, "1.5 s behind")]
     public void It_is_told_in_words(double seconds, string words) =>
         Assert.Equal(words, Capacity.Tell(TimeSpan.FromSeconds(seconds)));
+
+    [Theory]
+    [InlineData(new[] { 100, 100 }, 1, 101)]
+    [InlineData(new[] { 100, 100 }, 60, 160)]
+    [InlineData(new[] { -100, -100 }, 1, -99)]
+    [InlineData(new[] { -100, -100 }, 60, 60)]
+    [InlineData(new[] { -100 }, 1, 1)]
+    [InlineData(new[] { 100 }, 1, 101)]
+    [InlineData(new int[0], 1, 1)]
+    public void The_agreed_time_is_that_of_most_and_in_doubt_the_later(int[] othersAhead, int silentFor, int seconds)
+    {
+        var watch = new ClockWatch(table);
+        After(watch, [.. othersAhead.Select(ahead => TimeSpan.FromSeconds(ahead))]);
+        Assert.Equal(At(seconds), watch.Agreed(new Now(Now.Monotonic + TimeSpan.FromSeconds(silentFor), At(silentFor))));
+
+        static WallTime At(int second) => new(Now.Wall.UnixMilliseconds + 1000 * second);
+    }
 }

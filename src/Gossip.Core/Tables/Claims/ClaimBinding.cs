@@ -32,18 +32,8 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
             : null;
     }
 
-    /// <summary>The first cell by which a keeper gave the claim a PersistentVolume; null for none, and for other objects.</summary>
-    public static Cell? VolumeCellOf(CatalogObject claim)
-    {
-        if (ObjectKinds.RoleOf(claim.Name) != KindRole.Claim) return null;
-        Cell? first = null;
-        foreach (var cell in claim.Row)
-            if (cell.Field.StartsWith(Fields.Volume, StringComparison.Ordinal) && !(first?.Stamp.Value <= cell.Stamp.Value)) first = cell;
-        return first;
-    }
-
     /// <summary>When the claim got a place for its files, be that a PersistentVolume or a node; null while it has none.</summary>
-    public static ClaimBinding? FirstUseOf(CatalogObject claim) => VolumeCellOf(claim) is { } given ? new(given.Stamp, "", "") : Of(claim);
+    public static ClaimBinding? FirstUseOf(CatalogObject claim) => VolumeBinding.Of(claim) is { } given ? new(given.At, "", "") : Of(claim);
 
     public bool Precedes(ClaimBinding? other) =>
         other is not { } rival || (At != rival.At ? At.CompareTo(rival.At) : string.CompareOrdinal(Node, rival.Node)) < 0;

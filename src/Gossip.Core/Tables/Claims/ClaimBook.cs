@@ -30,8 +30,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     public static string? NodeOf(CatalogObject claim) => ClaimBinding.Of(claim)?.Node;
 
     /// <summary>The PersistentVolume that a claim got, for ever; empty while it has none.</summary>
-    public static string VolumeOf(CatalogObject claim) =>
-        VolumeSpec.Text(JsonTexts.TryParse(ClaimBinding.VolumeCellOf(claim)?.Value ?? default) ?? default) ?? "";
+    public static string VolumeOf(CatalogObject claim) => VolumeBinding.Of(claim)?.Volume ?? "";
 
     /// <summary>In order of name.</summary>
     public IReadOnlyCollection<VolumeSpec> Volumes => volumes.Values;
