@@ -68,7 +68,7 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
             lease.Inquiry.PutOff(turn.Monotonic + Patience * (0.5 + jitter * lease.Failures));
             return;
         }
-        if (voters.List is { } list) Ask(lease, list, turn);
+        if (voters.List is { } list && lease.Place is { } place) Ask(lease, place, list, turn);
         else lease.Inquiry.PutOff(turn.Monotonic + Patience);
     }
 
@@ -102,11 +102,11 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
         $"{lease.GrantsOf(list, now.Monotonic - term)} of {list.Names.Length} voters have granted it, "
         + $"{list.Majority} must{(lease.Why.Length > 0 ? $"; {lease.Why}" : "")}");
 
-    void Ask(Lease lease, VoterList list, Turn turn)
+    void Ask(Lease lease, ulong place, VoterList list, Turn turn)
     {
         lease.IsHeldElsewhere = false;
         lease.Asked(++numbers, turn.Monotonic);
-        lease.Inquiry.Ask(list.Ids.AsSpan(), new LeaseAsk(numbers, lease.Run, list.Version), turn);
+        lease.Inquiry.Ask(list.Ids.AsSpan(), new LeaseAsk(numbers, lease.Run, list.Version, place), turn);
     }
 
     void GiveBack(Lease lease, Turn turn)

@@ -10,21 +10,23 @@ namespace Gossip.Core.Leases;
 
 /// <summary>To a voter: let me run that for one term from now.</summary>
 /// <param name="List">Version of the voters' list that the asker counts by.</param>
-readonly record struct LeaseAsk(ulong Number, PodRun Run, uint List) : IWireMessage<LeaseAsk>
+/// <param name="Place">See <see cref="Lease.Place"/>. An older node sends none; then the pod is a place of its own.</param>
+readonly record struct LeaseAsk(ulong Number, PodRun Run, uint List, ulong Place) : IWireMessage<LeaseAsk>
 {
     public static MessageKind Kind => MessageKind.LeaseAsk;
 
     public static void Write(ref MessagePackWriter writer, in LeaseAsk message)
     {
-        PodCodec.WriteHead(ref writer, 3, message.Number, message.Run);
+        PodCodec.WriteHead(ref writer, 4, message.Number, message.Run);
         writer.Write(message.List);
+        writer.Write(message.Place);
     }
 
     public static LeaseAsk Read(ref MessagePackReader reader)
     {
         var fields = PodCodec.ReadHead(ref reader, 3, "lease", out var number, out var run);
-        var ask = new LeaseAsk(number, run, reader.ReadUInt32());
-        Codec.SkipRest(ref reader, fields - 3);
+        var ask = new LeaseAsk(number, run, reader.ReadUInt32(), fields > 3 ? reader.ReadUInt64() : run.Pod.Hash());
+        Codec.SkipRest(ref reader, Math.Max(0, fields - 4));
         return ask;
     }
 }

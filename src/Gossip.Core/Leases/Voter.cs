@@ -9,7 +9,7 @@ using MessagePack;
 namespace Gossip.Core.Leases;
 
 /// <summary>
-/// This node's vote: it grants a pod to one run on one node at a time, for a term of its own monotonic clock. What it granted
+/// This node's vote: it grants a place to one run on one node at a time, for a term of its own monotonic clock. What it granted
 /// is in memory only; instead of remembering it over a restart it grants nothing for the first term of each life.
 /// (Gray, Cheriton, "Leases", 1989; ALGORITHM.md, Singletons.)
 /// </summary>
@@ -19,9 +19,10 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
     /// <summary>A cluster of more singletons than this wants another scheduler.</summary>
     const int GrantsMost = 65_536;
 
-    readonly record struct Grant(NodeId Holder, Epoch Epoch, ulong Number, Instant Until);
+    readonly record struct Grant(NodeId Holder, PodRun Run, ulong Place, ulong Number, Instant Until);
 
     readonly Dictionary<PodId, Grant> grants = []; // looked up, and cleared of what is over
+    readonly Dictionary<ulong, PodId> places = []; // of the same grants; looked up only
     Instant silentUntil;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.LeaseAsk, MessageKind.LeaseEnd];
@@ -37,13 +38,13 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
                 var ask = LeaseAsk.Read(ref reader);
                 var (verdict, why) = Judge(ask, message.Sender, turn.Monotonic);
                 if (verdict == LeaseVerdict.Granted)
-                    grants[ask.Run.Pod] = new Grant(message.Sender, ask.Run.Epoch, ask.Number, turn.Monotonic + config.Timings.LeaseTerm);
+                    Give(new Grant(message.Sender, ask.Run, ask.Place, ask.Number, turn.Monotonic + config.Timings.LeaseTerm));
                 outbox.Send(message.From, new LeaseReply(ask.Number, ask.Run, verdict, why), turn);
                 break;
             case MessageKind.LeaseEnd:
                 var end = LeaseEnd.Read(ref reader);
                 if (grants.TryGetValue(end.Run.Pod, out var ended) && IsOf(ended, end.Run, message.Sender) && ended.Number <= end.Number)
-                    grants.Remove(end.Run.Pod);
+                    Forget(end.Run.Pod);
                 break;
         }
     }
@@ -60,26 +61,38 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
                 LeaseVerdict.Silent,
                 string.Create(
                     CultureInfo.InvariantCulture, $"has restarted, and grants nothing for {(silentUntil - now).TotalSeconds:0.#} s"));
-        if (grants.TryGetValue(ask.Run.Pod, out var held))
-        {
-            if (now < held.Until && !IsOf(held, ask.Run, sender))
+        foreach (var pod in (ReadOnlySpan<PodId>)[ask.Run.Pod, places.GetValueOrDefault(ask.Place, ask.Run.Pod)])
+            if (grants.TryGetValue(pod, out var held) && now < held.Until && !IsOf(held, ask.Run, sender))
                 return (
                     LeaseVerdict.Held,
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"has granted it to {members.Find(held.Holder)?.Name ?? held.Holder.ToString()}, run {held.Epoch}, "
+                        $"has granted it to {members.Find(held.Holder)?.Name ?? held.Holder.ToString()}, run {held.Run.Epoch}, "
                         + $"for {(held.Until - now).TotalSeconds:0.#} s"));
-        }
-        else if (grants.Count >= GrantsMost && !MakeRoom(now)) return (LeaseVerdict.Held, "has granted too many");
+        if (grants.Count >= GrantsMost && !grants.ContainsKey(ask.Run.Pod) && !MakeRoom(now))
+            return (LeaseVerdict.Held, "has granted too many");
         return (LeaseVerdict.Granted, "");
     }
 
-    static bool IsOf(in Grant grant, PodRun run, NodeId node) => grant.Holder == node && grant.Epoch == run.Epoch;
+    void Give(in Grant grant)
+    {
+        Forget(grant.Run.Pod);
+        if (places.TryGetValue(grant.Place, out var before)) Forget(before);
+        grants.Add(grant.Run.Pod, grant);
+        places.Add(grant.Place, grant.Run.Pod);
+    }
+
+    void Forget(PodId pod)
+    {
+        if (grants.Remove(pod, out var grant)) places.Remove(grant.Place);
+    }
+
+    static bool IsOf(in Grant grant, PodRun run, NodeId node) => grant.Holder == node && grant.Run == run;
 
     bool MakeRoom(Instant now)
     {
         foreach (var (pod, grant) in grants)
-            if (grant.Until <= now) grants.Remove(pod);
+            if (grant.Until <= now) Forget(pod);
         return grants.Count < GrantsMost;
     }
 }

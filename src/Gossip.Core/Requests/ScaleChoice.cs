@@ -18,6 +18,7 @@ static class ScaleChoice
         if (workload.Spec is not { Template: { } template } spec || replicas == spec.Keys.Count) return skip;
         if (replicas > spec.Keys.Count) return OrdinalRanges.Of(skip.Ordinals().Skip(replicas - spec.Keys.Count));
 
+        if (template.IsSingleton) return skip; // its leases go by ordinal, and a workload that is made anew has the smallest ones
         var kept = spec.Keys
             .Select(key => (key.Ordinal, Admission: StandingOf(new PodId(workload.Uid, key, template.Hash), slots, now)))
             .OrderByDescending(pod => pod.Admission is null ? 0 : pod.Admission.Status.Ready ? 2 : 1)

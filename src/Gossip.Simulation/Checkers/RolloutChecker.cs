@@ -30,7 +30,7 @@ internal sealed class RolloutChecker(World world) : CalmChecker(world, "W1")
         if (PodFacts.ReadPod(held ?? written) is not { } whole || Rollout.Read(cell) is not { IsWhole: false } step) return;
         if (node.Machine!.Slots.Objects.Find(whole.Workload) is not { Spec: { } spec } workload) return;
         World.Sometimes.Count("a rollout takes a step");
-        var (most, least) = RolloutRules.Read(workload.Json).BoundsOf(spec.Keys.Count);
+        var (most, least) = RolloutRules.Of(workload).BoundsOf(spec.Keys.Count);
         var (before, available, count, takes) = (0, 0, 0, "");
         foreach (var (_, keys) in step.Steps) count += keys.Length;
         foreach (var slot in workload.Slots)
@@ -47,12 +47,15 @@ internal sealed class RolloutChecker(World world) : CalmChecker(world, "W1")
         if (count > most && count > before) Violated(node, $"lets {workload.Name} have {count} pods, of {most} at most");
     }
 
-    /// <summary>Its node said that it is ready, and nobody has stopped it. Of a crash a moment ago no keeper can know.</summary>
+    /// <summary>
+    /// Its node said that it is ready, and nobody has deleted or stopped it. No keeper can know of a crash or an eviction a moment ago.
+    /// </summary>
     bool IsAvailable(Slot slot)
     {
         foreach (var admission in slot.Admissions)
-            if (admission.Status.Ready && World.NodeOf(admission.Node) is { IsUp: true } owner
-                && owner.Runtime.Pods.TryGetValue(admission.Run, out var pod) && !pod.Stopping)
+            if (admission.Status.Ready && admission.Run.Epoch >= slot.LeastEpoch && World.NodeOf(admission.Node) is { IsUp: true } owner
+                && owner.Runtime.Pods.TryGetValue(admission.Run, out var pod)
+                && (!pod.Stopping || owner.Machine!.Slots.Find(slot.Id)?.LeastEpoch > admission.Run.Epoch))
                 return true;
         return false;
     }

@@ -34,6 +34,7 @@ public class GrantTests
         voter.Start(Turn);
         holder = new LeaseHolder(config, cluster.Voters, cluster.Members, outbox);
         lease = holder.Begin(Some.Run(0), cluster.Now);
+        lease.Place = 1;
     }
 
     Turn Turn => new(cluster.Now, cluster.Effects);
@@ -59,10 +60,23 @@ public class GrantTests
         Assert.Equal(asked, holder.From(lease));
     }
 
-    /// <summary>The voter's reply to a new ask. The holder has not heard it.</summary>
-    byte[] Ask()
+    [Fact]
+    public void A_place_is_granted_to_another_pod_only_when_the_term_is_over()
     {
-        holder.Keep(lease, runs: true, Turn);
+        var successor = holder.Begin(Some.Run(1), cluster.Now);
+        successor.Place = lease.Place;
+        cluster.Pass(term);
+        Assert.Equal((LeaseVerdict.Granted, LeaseVerdict.Held), (VerdictOn(lease), VerdictOn(successor)));
+        cluster.Pass(term);
+        Assert.Equal((LeaseVerdict.Granted, LeaseVerdict.Held), (VerdictOn(successor), VerdictOn(lease)));
+
+        LeaseVerdict VerdictOn(Lease asking) => Codec.Read<LeaseReply>(Ask(asking)).Verdict;
+    }
+
+    /// <summary>The voter's reply to a new ask. The holder has not heard it.</summary>
+    byte[] Ask(Lease? other = null)
+    {
+        holder.Keep(other ?? lease, runs: true, Turn);
         voter.OnMessage(new Message(MessageKind.LeaseAsk, TakeBody(), self, outbox.Address), Turn);
         return TakeBody();
     }

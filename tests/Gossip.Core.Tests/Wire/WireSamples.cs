@@ -76,7 +76,7 @@ static class WireSamples
         Of(new Unheard(9, Run)),
         Of(new EvictionAsk(9, Run, true, true)),
         Of(new EvictionReply(9, Run, EvictionVerdict.Forbidden, "needs 2 healthy pods")),
-        Of(new LeaseAsk(9, Run, 4)),
+        Of(new LeaseAsk(9, Run, 4, 21)),
         Of(new LeaseReply(9, Run, LeaseVerdict.Held, "has granted it to b")),
         Of(new LeaseEnd(9, Run)),
         Of(new VoteAsk(4, new Ballot(2, Node, 5), ["a", "b"])),

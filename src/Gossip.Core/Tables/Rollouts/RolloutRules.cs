@@ -32,6 +32,15 @@ sealed record RolloutRules(
 
     static readonly Share Quarter = Share.TryRead("\"25%\""u8)!.Value;
 
+    /// <summary>Those of a workload. A pod that cannot start beside its predecessor is replaced in its place.</summary>
+    public static RolloutRules Of(CatalogObject workload)
+    {
+        var rules = Read(workload.Json, ObjectKinds.WorkloadOf(workload.Name) is { HasPlaces: true });
+        return workload.Spec?.Template is { IsSingleton: true } or { StopsFirst: true } && !rules.IsRecreate
+            ? rules with { HasPlaces = true, Surge = new Share(0, false) }
+            : rules;
+    }
+
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
     /// <param name="hasPlaces">Each pod has its place: then one is replaced after the other by default.</param>
     public static RolloutRules Read(Func<string, ReadOnlyMemory<byte>> json, bool hasPlaces = false)
