@@ -278,8 +278,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             case KindRole.NamespaceLabels:
                 Dirty.AddRange(watched.Keys); // rules between pods may mean others now, and let them go elsewhere
                 break;
-            case KindRole.Claim:
-                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod)); // their volumes may be elsewhere now
+            case KindRole.Claim: // the volumes of own pods may be elsewhere now
+                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Where(pod => Find(pod)?.Claims is not null));
                 break;
             case KindRole.Configuration:
                 DirtyConfig.Add(changed.Name);

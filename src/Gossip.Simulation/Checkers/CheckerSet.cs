@@ -18,6 +18,7 @@ internal static class CheckerSet
         new MakingWayChecker(world),
         new BudgetChecker(world),
         new RolloutChecker(world),
+        new PlaceChecker(world),
         new TickChecker(world),
         new PreemptionChecker(world),
         new MergeOrderChecker(world),
