@@ -29,14 +29,19 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
         await StartEngineAsync();
     }
 
-    /// <summary>Beside those of other engines.</summary>
+    /// <summary>
+    /// Beside those of other engines. None of them may manage the firewall: a dockerd that starts deletes the chains that all of them use.
+    /// So the bridge gets one rule from here, and ports of the host go through Docker's proxy.
+    /// </summary>
     async Task MakeBridgeAsync()
     {
         await RunAsync("ip", "link", "add", Bridge, "type", "bridge");
         await RunAsync("ip", "address", "add", $"{Address}/24", "dev", Bridge);
         await RunAsync("ip", "link", "set", Bridge, "up");
+        await ForwardingAsync("--insert");
     }
 
+    Task ForwardingAsync(string change) => RunAsync("iptables", "--wait", change, "FORWARD", "--in-interface", Bridge, "--jump", "ACCEPT");
     public async Task StartEngineAsync()
     {
         File.Delete(At("engine.pid"));
@@ -44,7 +49,7 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
         [
             .. machine, "dockerd", "--containerd", At("containerd.sock"), "--data-root", At("data"), "--exec-root", At("exec"),
             "--pidfile", At("engine.pid"), "--host", $"unix://{Socket}", "--live-restore", "--log-level", "warn",
-            .. machine.Length == 0 ? (string[])["--bridge", Bridge] : [],
+            .. machine.Length == 0 ? (string[])["--bridge", Bridge, "--iptables=false"] : [],
         ]);
         await UntilAnswersAsync();
     }
@@ -58,7 +63,11 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
 
     protected override async Task CleanAsync()
     {
-        if (machine.Length == 0) await RunAsync("ip", "link", "delete", Bridge);
+        if (machine.Length == 0)
+        {
+            await ForwardingAsync("--delete");
+            await RunAsync("ip", "link", "delete", Bridge);
+        }
         await DeleteFolderAsync();
     }
 
