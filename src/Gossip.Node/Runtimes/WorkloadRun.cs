@@ -29,7 +29,9 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     int isTold;
 
     public ContainerStarted Report => report;
-    public bool HasEnded => running.IsCompleted;
+
+    /// <summary>True before the end is reported: the node may ask for the next attempt while this one's task is still completing.</summary>
+    public bool HasEnded => Volatile.Read(ref isTold) == 1;
 
     /// <param name="since">When the pod was asked for, by <see cref="Stopwatch"/>.</param>
     public void Start(long since)

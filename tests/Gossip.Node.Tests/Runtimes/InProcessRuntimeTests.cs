@@ -113,4 +113,32 @@ public sealed class InProcessRuntimeTests : PodRuntimeContract
         await Runtime.PrepareAsync(Launch(Workload("main", "unheard-of")), [], default);
         Assert.Contains("unheard-of", (await Reports.Await<PodFailed>()).Message, StringComparison.Ordinal);
     }
+
+    /// <summary>The request was once taken for a repetition, and the workload never ran again.</summary>
+    [Fact]
+    public async Task The_next_attempt_may_be_asked_for_the_moment_that_an_end_is_reported()
+    {
+        await using var runtime = Create();
+        var node = new QuickNode(runtime);
+        var launch = Launch(Container("main", Behaviour.Fails));
+        await runtime.AdoptAsync(node, default);
+        await runtime.PrepareAsync(launch, [], default);
+        await runtime.StartContainerAsync(launch.Pod, new ContainerStart("main", 0, [], []), default);
+        await await node.Asked.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal([0, 1], node.Started);
+    }
+
+    /// <summary>Asks for a second attempt before the report of the first one's end has returned.</summary>
+    sealed class QuickNode(IPodRuntime runtime) : IPodReports
+    {
+        public List<int> Started { get; } = [];
+        public TaskCompletionSource<Task> Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Report(PodReport report)
+        {
+            if (report is ContainerStarted started) Started.Add(started.Attempt);
+            if (report is ContainerExited { Attempt: 0 } exited)
+                Asked.SetResult(runtime.StartContainerAsync(exited.Pod, new ContainerStart("main", 1, [], []), default));
+        }
+    }
 }
