@@ -53,7 +53,8 @@ public sealed class AbandonedNodesTests : IAsyncLifetime
         Assert.True(PodRecords.IsAlive(stays));
         Assert.Equal([stays], Pods());
         Assert.Equal(2, Folders().Length);
-        Assert.Contains("AbandonedNodeEnded node-1: it was killed; ended its 3 pods", successor.Said(), StringComparison.Ordinal);
+        await LocalCluster.UntilAsync("its log says so", () => // which is another pipe than that of the line "ready"
+            Task.FromResult(successor.Said().Contains("AbandonedNodeEnded node-1: it was killed; ended its 3 pods")));
 
         await successor.StopAsync();
         await living.StopAsync();

@@ -65,6 +65,7 @@ public sealed class ConfigurationTests
         await LocalCluster.UntilAsync(
             "it runs", async () => (await kubectl.OkAsync("get pods")).Contains("Running", StringComparison.Ordinal));
         Assert.Matches(@"shop\s+2/2\s+Running", await kubectl.OkAsync("get pods"));
+        await LocalCluster.UntilAsync("it has said something", async () => await kubectl.OkAsync("logs shop") != "");
         Assert.Equal("mode fast, a password of 7 letters, fast shop on node-1\n", await kubectl.OkAsync("logs shop"));
 
         var described = await kubectl.OkAsync("describe pod shop");

@@ -24,10 +24,8 @@ public sealed class DamagedFolderTests
     [Fact]
     public async Task With_a_peer_every_damage_is_made_good_and_deletes_nothing()
     {
-        await using var cluster = await LocalCluster.StartAsync(2);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(2);
         var (data, other) = (cluster[1].Setup.Data, cluster[0].Setup.Data);
-        await LocalCluster.UntilAsync("both know each other", async () =>
-            (await cluster[1].GetAsync("gossip/v1/members"))["members"]!.AsArray().Count == 2);
         foreach (var name in Names) Assert.Equal(HttpStatusCode.Created, await ConfigMaps.CreateAsync(cluster[0], name));
         await LocalCluster.UntilAsync("the second has them", async () => (await ConfigMaps.NamesAsync(cluster[1])).IsSupersetOf(Names));
         await cluster[1].KillAsync();

@@ -45,13 +45,13 @@ public sealed class DrainTests
         var refused = await kubectl.RunAsync($"drain {node} --timeout=3s");
         Assert.NotEqual(0, refused.Code);
         Assert.Contains("Cannot evict pod as it would violate the pod's disruption budget.", refused.Error, StringComparison.Ordinal);
-        Assert.NotEqual(0, await PodsOnAsync(cluster, node));
+        Assert.NotEqual(0, await PodsOnAsync(cluster[0], node));
 
         await kubectl.OkAsync(
             "replace -f -",
             Web[(Web.IndexOf("---", StringComparison.Ordinal) + 4)..].Replace("MIN", "maxUnavailable: 1", StringComparison.Ordinal));
         Assert.Contains($"node/{node} drained", await kubectl.OkAsync($"drain {node}"), StringComparison.Ordinal);
-        Assert.Equal(0, await PodsOnAsync(cluster, node)); // not only moved: ended
+        Assert.Equal(0, await PodsOnAsync(cluster[0], node)); // not only moved: ended
         await UntilReadyAsync(kubectl);
         Assert.DoesNotContain(node, await kubectl.OkAsync("get pods -o jsonpath={.items[*].spec.nodeName}"), StringComparison.Ordinal);
         Assert.Equal($"node/{node} uncordoned", (await kubectl.OkAsync($"uncordon {node}")).Trim());
@@ -64,7 +64,7 @@ public sealed class DrainTests
         var report = JsonNode.Parse(drained.Output)!;
         Assert.True((bool)report["drained"]!);
         Assert.All(report["pods"]!.AsArray(), pod => Assert.Equal("gone", (string)pod!["state"]!));
-        Assert.Equal(0, await PodsOnAsync(cluster, next));
+        Assert.Equal(0, await PodsOnAsync(cluster[1], next));
         var back = await GossipProgram.RunAsync("uncordon", next, "--server", cluster[1].Api.BaseAddress!.ToString());
         Assert.True(back.ExitCode == 0, back.Error);
         await UntilReadyAsync(kubectl);
@@ -76,9 +76,10 @@ public sealed class DrainTests
             "broken=yes:NoExecute",
             await kubectl.OkAsync($"get node {third} -o jsonpath={{range.spec.taints[*]}}{{.key}}={{.value}}:{{.effect}}{{end}}"),
             StringComparison.Ordinal);
-        await LocalCluster.UntilAsync("the tainted node is empty", async () => await PodsOnAsync(cluster, third) == 0);
+        await LocalCluster.UntilAsync("the tainted node is empty", async () => await PodsOnAsync(cluster[0], third) == 0);
         await UntilReadyAsync(kubectl);
-        Assert.Contains("TaintManagerEviction", await kubectl.OkAsync("get events"), StringComparison.Ordinal);
+        await LocalCluster.UntilAsync("an event says why", async () =>
+            (await kubectl.OkAsync("get events")).Contains("TaintManagerEviction", StringComparison.Ordinal));
         await kubectl.OkAsync($"taint node {third} broken-");
         Assert.Equal("old", await kubectl.OkAsync($"get node {third} -o jsonpath={{.metadata.labels.disk}}"));
         Assert.Equal("", await kubectl.OkAsync($"get node {third} -o jsonpath={{.spec.taints}}"));
@@ -89,6 +90,6 @@ public sealed class DrainTests
 
     static async Task<string> NodeOfOneAsync(Kubectl kubectl) => await kubectl.OkAsync("get pods -o jsonpath={.items[0].spec.nodeName}");
 
-    static async Task<int> PodsOnAsync(LocalCluster cluster, string node) =>
-        (await cluster[0].GetAsync($"gossip/v1/nodes/{node}/pods"))["pods"]!.AsArray().Count;
+    static async Task<int> PodsOnAsync(NodeProcess asked, string node) =>
+        (await asked.GetAsync($"gossip/v1/nodes/{node}/pods"))["pods"]!.AsArray().Count;
 }

@@ -25,7 +25,8 @@ public sealed class EngineCluster : IAsyncDisposable
                 await engine.StartAsync();
                 await prepare(engine);
             }
-            return new EngineCluster(engines, await LocalCluster.StartAsync(size, node => ["--docker", engines[node].Endpoint.ToString()]));
+            return new EngineCluster(engines, await LocalCluster.StartAsync(
+                size, node => ["--profile", "local", "--docker", engines[node].Endpoint.ToString()]));
         }
         catch
         {

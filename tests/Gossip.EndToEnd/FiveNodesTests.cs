@@ -16,21 +16,15 @@ public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFix
 
         public LocalCluster Nodes { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync()
-        {
+        public async ValueTask InitializeAsync() =>
             Nodes = await LocalCluster.StartAsync(5, index => ["--label", $"topology.kubernetes.io/zone={Zones[index]}"]);
-            await LocalCluster.UntilAsync("every node knows five", async () =>
-            {
-                foreach (var node in Nodes.Nodes)
-                    if ((await node.GetAsync("api/v1/nodes"))["items"]!.AsArray().Count != 5) return false;
-                return true;
-            });
-        }
 
         public string ZoneOf(string node) => Zones[Nodes.Nodes.ToList().FindIndex(known => known.Name == node)];
 
         public ValueTask DisposeAsync() => Nodes.DisposeAsync();
     }
+
+    const string Drained = "node-5";
 
     static readonly string[] Used = ["zones.yaml", "urgent.yaml", "priority.yaml", "gang.yaml"];
 
@@ -42,8 +36,10 @@ public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFix
         if (!Kubectl.IsThere) return;
         using var kubectl = StartKubectl();
         foreach (var example in Used) await kubectl.OkAsync($"delete --ignore-not-found -f {Examples.Path(example)}");
-        await LocalCluster.UntilAsync("nothing runs any more", () => Task.FromResult(PodRecords.Count(cluster.Nodes) == 0));
-        foreach (var node in cluster.Nodes.Nodes) await GossipProgram.RunAsync("uncordon", node.Name, "--server", Server);
+        await GossipProgram.RunAsync("uncordon", Drained, "--server", Server);
+        await cluster.Nodes.UntilAtEveryNodeAsync("nothing runs and nothing is cordoned", async node =>
+            PodRecords.Of(node).Count == 0 && await PodsAsync("", node) is []
+            && (bool?)(await node.GetAsync($"api/v1/nodes/{Drained}"))["spec"]!["unschedulable"] != true);
     }
 
     string Server => cluster.Nodes[3].Api.BaseAddress!.ToString();
@@ -62,6 +58,9 @@ public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFix
             (await PodsAsync("app=zones")).SingleOrDefault(pod => NodeOf(pod) is null) is { } waiting
             && Reason(waiting).StartsWith("0/5 nodes are available", StringComparison.Ordinal));
         var fourth = (await PodsAsync("app=zones")).Single(pod => NodeOf(pod) is null)["metadata"]!["name"]!.GetValue<string>();
+        // The reason above comes from a node's own tables. The refusals come later, with the summary of the auction's first round.
+        await LocalCluster.UntilAsync("the round is known", async () =>
+            (await cluster.Nodes[3].GetAsync($"gossip/v1/why/default/{fourth}")).ToJsonString().Contains("called by"));
         var why = await GossipProgram.RunAsync("why", fourth, "--server", Server);
         Assert.True(why.Output.Contains("topology.kubernetes.io/zone", StringComparison.Ordinal), why.Output);
         Assert.Equal(3, PodRecords.Count(cluster.Nodes));
@@ -93,11 +92,11 @@ public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFix
         await kubectl.OkAsync($"create -f {await WithAsync("priority.yaml", "replicas: 18", "replicas: 15")}");
         await UntilRunningAsync("app=batch", 15);
 
-        var drained = await GossipProgram.RunAsync("drain", "node-5", "--server", Server);
+        var drained = await GossipProgram.RunAsync("drain", Drained, "--server", Server);
         Assert.True(drained.ExitCode == 0, drained.Output + drained.Error);
         Assert.Empty(PodRecords.Of(cluster.Nodes[4]));
         await UntilRunningAsync("app=batch", 15); // 16 cpu on the other four
-        Assert.DoesNotContain(await PodsAsync("app=batch"), pod => NodeOf(pod) == "node-5");
+        Assert.DoesNotContain(await PodsAsync("app=batch"), pod => NodeOf(pod) == Drained);
     }
 
     [Fact]
@@ -124,12 +123,12 @@ public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFix
         return new Kubectl(cluster.Nodes[1].Api.BaseAddress!);
     }
 
-    async Task<List<JsonNode>> PodsAsync(string selector) =>
-        [.. (await cluster.Nodes[2].GetAsync($"api/v1/namespaces/default/pods?labelSelector={Uri.EscapeDataString(selector)}"))[
+    async Task<List<JsonNode>> PodsAsync(string selector, NodeProcess? at = null) =>
+        [.. (await (at ?? cluster.Nodes[2]).GetAsync($"api/v1/namespaces/default/pods?labelSelector={Uri.EscapeDataString(selector)}"))[
             "items"]!.AsArray().Select(pod => pod!)];
 
-    Task UntilRunningAsync(string selector, int count) => LocalCluster.UntilAsync($"{count} of {selector} run", async () =>
-        (await PodsAsync(selector)).Count(pod => pod["status"]!["phase"]!.GetValue<string>() == "Running") == count);
+    Task UntilRunningAsync(string selector, int count) => cluster.Nodes.UntilAtEveryNodeAsync($"{count} of {selector} run", async node =>
+        (await PodsAsync(selector, node)).Count(pod => pod["status"]!["phase"]!.GetValue<string>() == "Running") == count);
 
     static string? NodeOf(JsonNode pod) => pod["spec"]!["nodeName"]?.GetValue<string>();
 

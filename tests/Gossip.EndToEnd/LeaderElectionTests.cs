@@ -13,7 +13,7 @@ public sealed class LeaderElectionTests
     [Fact]
     public async Task Two_electors_at_two_nodes_never_lead_at_once_and_one_follows_when_the_leaders_node_is_killed()
     {
-        await using var cluster = await LocalCluster.StartAsync(3);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);
         await LocalCluster.UntilAsync("three nodes are voters without anybody's word", async () =>
             (await cluster[2].GetAsync("gossip/v1/voters"))["voters"]!.AsArray().Count == 3);
         using var end = new CancellationTokenSource();

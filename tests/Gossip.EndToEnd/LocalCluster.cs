@@ -26,6 +26,13 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>A place for the test's own files, which goes with the cluster.</summary>
     public string Folder => folder.FullName;
 
+    /// <summary>
+    /// For tests that kill nodes. With the local profile a death is known within two seconds. A node that gets no cpu for that long is
+    /// taken for dead, too. Such a test must hold when pods move for that reason.
+    /// </summary>
+    public static Task<LocalCluster> StartWithQuickFailoverAsync(int size) => StartAsync(size, _ => ["--profile", "local"]);
+
+    /// <summary>Starts nodes with the default timings, and waits until they know each other.</summary>
     /// <param name="more">Further arguments of the node with this index.</param>
     public static async Task<LocalCluster> StartAsync(int size, Func<int, IReadOnlyList<string>>? more = null, string? trusts = null)
     {
@@ -83,6 +90,17 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>What one node shows, another may not have heard yet. A test that goes on at another node waits for all of them.</summary>
+    public Task UntilAtEveryNodeAsync(string what, Func<NodeProcess, Task<bool>> holds) => UntilAsync($"at every node, {what}", async () =>
+    {
+        foreach (var node in nodes)
+            if (!await holds(node)) return false;
+        return true;
+    });
+
+    public Task UntilAllAreAliveAsync() => UntilAtEveryNodeAsync("all are alive", async node =>
+        (await node.GetAsync("gossip/v1/members"))["members"]!.AsArray().Count(one => (string?)one!["state"] == "Alive") == nodes.Length);
+
     async Task StartNodesAsync(Func<int, IReadOnlyList<string>> more, string? trusts)
     {
         var keyFile = Path.Combine(Folder, "key");
@@ -92,9 +110,10 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             var setup = new NodeSetup($"node-{i + 1}", Path.Combine(Folder, $"node-{i + 1}"), keyFile, ports[i], ports[0], more(i));
             Directory.CreateDirectory(setup.Data);
-            everStarted.Add(nodes[i] = NodeProcess.Launch(setup with { Trusts = trusts }));
+            everStarted.Add(nodes[i] = NodeProcess.Launch(setup with { Trusts = trusts, Profile = "lan" }));
         }
         await Task.WhenAll(nodes.Select(node => node.UntilReadyAsync()));
+        await UntilAllAreAliveAsync();
     }
 
     public async ValueTask DisposeAsync()

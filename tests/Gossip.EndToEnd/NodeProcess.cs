@@ -20,13 +20,16 @@ public sealed record NodeSetup(string Name, string Data, string KeyFile, int Por
     /// <summary>The file of the authorities that it trusts; null for the system's.</summary>
     public string? Trusts { get; init; }
 
+    /// <summary>Its timings, unless <see cref="More"/> names others.</summary>
+    public string Profile { get; init; } = "local";
+
     /// <summary>All that it is started with, where the usual words do not fit; else null.</summary>
     public IReadOnlyList<string>? Words { get; init; }
 
     public IEnumerable<string> Arguments => Words ??
     [
         "run", "--name", Name, .. IsTemporary ? [] : (string[])["--data", Data],
-        "--key-file", KeyFile, "--cluster", "end-to-end", .. More.Contains("--profile") ? [] : (string[])["--profile", "local"],
+        "--key-file", KeyFile, "--cluster", "end-to-end", .. More.Contains("--profile") ? [] : (string[])["--profile", Profile],
         "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", "127.0.0.1:0", .. HasUsers ? [] : (string[])["--insecure-api"],
         "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Join}"),
         "--cpu", "4", "--memory", "8Gi", .. More.Contains("--docker") ? [] : (string[])["--docker", "none"],

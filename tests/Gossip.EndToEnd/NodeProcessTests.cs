@@ -8,8 +8,7 @@ public sealed class NodeProcessTests
     [Fact]
     public async Task Nodes_find_each_other_by_one_seed_and_one_that_was_killed_comes_back_as_the_same_member_in_a_later_life()
     {
-        await using var cluster = await LocalCluster.StartAsync(3);
-        await AllAliveAsync(cluster);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);
         await ATakenPortIsToldInWordsAsync(cluster);
         var before = Text(await MemberAsync(cluster[0], "node-2"), "incarnation");
 
@@ -17,7 +16,7 @@ public sealed class NodeProcessTests
         await LocalCluster.UntilAsync(
             "node-1 finds node-2 gone", async () => Text(await MemberAsync(cluster[0], "node-2"), "state") != "Alive");
         await cluster.RestartAsync(1);
-        await AllAliveAsync(cluster);
+        await cluster.UntilAllAreAliveAsync();
 
         Assert.NotEqual(before, Text(await MemberAsync(cluster[0], "node-2"), "incarnation"));
         Assert.Equal(3, (await MembersAsync(cluster[0])).Count);
@@ -33,13 +32,6 @@ public sealed class NodeProcessTests
         Assert.Contains(setup.Port.ToString(System.Globalization.CultureInfo.InvariantCulture), refusal.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("   at Gossip.", refusal.Message, StringComparison.Ordinal);
     }
-
-    static Task AllAliveAsync(LocalCluster cluster) => LocalCluster.UntilAsync("every node sees every node alive", async () =>
-    {
-        foreach (var node in cluster.Nodes)
-            if ((await MembersAsync(node)).Count(member => Text(member, "state") == "Alive") != cluster.Nodes.Count) return false;
-        return true;
-    });
 
     static async Task<JsonArray> MembersAsync(NodeProcess node) => (await node.GetAsync("gossip/v1/members"))["members"]!.AsArray();
 

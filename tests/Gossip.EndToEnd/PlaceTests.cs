@@ -35,7 +35,7 @@ public sealed class PlaceTests
     public async Task A_deleted_pod_of_a_StatefulSet_and_a_restarted_singleton_end_before_their_successors_begin()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
-        await using var cluster = await LocalCluster.StartAsync(1, _ => ["--profile", "lan"]);
+        await using var cluster = await LocalCluster.StartAsync(1);
         using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
         await kubectl.OkAsync("create -f -", Writer("StatefulSet", "db", "") + Writer("Deployment", "one", "gossip.dev/singleton: 'true'"));
         await UntilWrittenAsync(lines: 1);

@@ -25,14 +25,8 @@ public sealed class PlanTests
     public async Task A_plan_tells_what_fits_and_what_does_not_on_any_node_and_changes_nothing()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
-        await LocalCluster.UntilAsync("every node has heard what all three have free", async () =>
-        {
-            foreach (var node in cluster.Nodes)
-                if ((await node.GetAsync("gossip/v1/members"))["members"]!.AsArray()
-                    .Count(member => (long)member!["freeMilliCpu"]! == 4000) != 3)
-                    return false;
-            return true;
-        });
+        await cluster.UntilAtEveryNodeAsync("it is known what all three have free", async node =>
+            (await node.GetAsync("gossip/v1/members"))["members"]!.AsArray().Count(member => (long)member!["freeMilliCpu"]! == 4000) == 3);
 
         var fits = await PlanAsync(cluster, 0, Deployment("web", 3, "3"), "--json");
         Assert.True(fits.ExitCode == 0, fits.Output + fits.Error);

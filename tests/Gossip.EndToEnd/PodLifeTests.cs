@@ -68,7 +68,7 @@ public sealed class PodLifeTests(PodLifeTests.Pair pair) : IClassFixture<PodLife
         await LocalCluster.UntilAsync("it is held back", async () =>
             Text(await ContainerAsync(cluster, "hasty"), "state", "waiting", "reason") == "CrashLoopBackOff");
         Assert.Equal("7", (await ContainerAsync(cluster, "hasty"))!["lastState"]!["terminated"]!["exitCode"]!.ToJsonString());
-        Assert.True(await ReadyAsync(cluster, "steady"));
+        await LocalCluster.UntilAsync("its neighbour runs", () => ReadyAsync(cluster, "steady"));
         Assert.Equal(0, (await ContainerAsync(cluster, "steady"))!["restartCount"]!.GetValue<int>());
     }
 
@@ -88,9 +88,13 @@ public sealed class PodLifeTests(PodLifeTests.Pair pair) : IClassFixture<PodLife
               - name: web
                 command: ["gossip", "hello", "--port", "8080"]
                 ports: [{name: http, containerPort: 8080}]
-                startupProbe: {tcpSocket: {port: http}, periodSeconds: 1}
+                startupProbe: {tcpSocket: {port: http}, periodSeconds: 1, failureThreshold: 60}
                 readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 1}
-                livenessProbe: {exec: {command: ["sh", "-c", "test ! -e sick || { rm sick; exit 1; }"]}, periodSeconds: 1, failureThreshold: 1}
+                livenessProbe:
+                  exec: {command: ["sh", "-c", "test ! -e sick || { rm sick; exit 1; }"]}
+                  periodSeconds: 1
+                  timeoutSeconds: 60 # only the file may cause the restart, not a busy machine
+                  failureThreshold: 1
                 lifecycle: {postStart: {exec: {command: ["sh", "-c", "echo started > started"]}}}
             """);
         await LocalCluster.UntilAsync("it is ready", () => ReadyAsync(cluster, "steered"));

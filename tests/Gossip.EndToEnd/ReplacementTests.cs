@@ -49,20 +49,14 @@ public sealed class ReplacementTests
                 && await RunningAsync(others[0]) == 3 && await RunningAsync(others[1]) == 3;
         });
 
-    static Task UntilThreeRunAsync(LocalCluster cluster) => LocalCluster.UntilAsync("three pods run, and every node says so", async () =>
-    {
-        foreach (var node in cluster.Nodes)
-            if (await RunningAsync(node) != 3) return false;
-        return PodRecords.Count(cluster) == 3;
-    });
+    static Task UntilThreeRunAsync(LocalCluster cluster) => cluster.UntilAtEveryNodeAsync(
+        "three pods run", async node => await RunningAsync(node) == 3 && PodRecords.Count(cluster) == 3);
 
     static async Task<LocalCluster> StartWithThreePodsAsync()
     {
-        var cluster = await LocalCluster.StartAsync(3);
+        var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);
         try
         {
-            await LocalCluster.UntilAsync("node-1 knows three nodes", async () =>
-                (await cluster[0].GetAsync("api/v1/nodes"))["items"]!.AsArray().Count == 3);
             var manifest = Path.Combine(cluster.Folder, "web.yaml");
             await File.WriteAllTextAsync(manifest, Deployment);
             var applied = await GossipProgram.RunAsync("apply", "-f", manifest, "--server", cluster[0].Api.BaseAddress!.ToString());

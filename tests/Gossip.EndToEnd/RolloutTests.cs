@@ -61,13 +61,16 @@ public sealed class RolloutTests
         using var first = new Kubectl(cluster[0].Api.BaseAddress!);
         using var last = new Kubectl(cluster[1].Api.BaseAddress!);
         await first.OkAsync("apply -f -", Manifest("one"));
+        await UntilKnownAsync(cluster, "one");
         await last.OkAsync("rollout status deploy/web --timeout=60s");
         using var stop = new CancellationTokenSource();
         var client = AskAllTheTimeAsync(cluster[1].Api, stop.Token);
 
         await first.OkAsync("apply -f -", Manifest("two"));
+        await UntilKnownAsync(cluster, "two");
         await last.OkAsync("rollout status deploy/web --timeout=60s");
         await last.OkAsync("rollout undo deploy/web");
+        await UntilKnownAsync(cluster, "one");
         await first.OkAsync("rollout status deploy/web --timeout=60s");
         await first.OkAsync("create pdb web --selector=app=web --min-available=2");
         await first.OkAsync("rollout restart deploy/web");
@@ -113,6 +116,11 @@ public sealed class RolloutTests
         await LocalCluster.UntilAsync("an event tells the log of what crashed", async () =>
             Regex.IsMatch((await cluster[0].GetAsync("api/v1/events")).ToJsonString(), "Went back to [^\"]*no database"));
     }
+
+    /// <summary>A node that has not heard of a change says that the rollout is complete.</summary>
+    static Task UntilKnownAsync(LocalCluster cluster, string version) => cluster.UntilAtEveryNodeAsync($"{version} is wanted", async node =>
+        (await node.GetAsync("apis/apps/v1/namespaces/default/deployments/web"))["spec"]!["template"]!["spec"]!["containers"]![0] is { } web
+        && (string?)web["env"]![0]!["value"] == version);
 
     /// <summary>Takes the service's endpoints as a node tells them, and asks them at once: as a balancer that is up to date does.</summary>
     internal static async Task<(int Asked, List<string> Failed)> AskAllTheTimeAsync(HttpClient api, CancellationToken stop)

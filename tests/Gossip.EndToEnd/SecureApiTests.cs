@@ -91,7 +91,7 @@ public sealed class SecureApiTests : IAsyncDisposable
         await StartAsync(3);
         var server = ServerOf(nodes[0]);
         await OkAsync(GossipProgram.With("kubeconfig", "--merge", "--server", server, "--key-file", Key));
-        await LocalCluster.UntilAsync("all know each other", async () => Alive(await OkAsync(GossipProgram.With("members"))) == 3);
+        await UntilAliveAsync(3);
         await KubectlAsync("create -f -", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: kept}");
         var old = await File.ReadAllTextAsync(Key, TestContext.Current.CancellationToken);
 
@@ -102,7 +102,7 @@ public sealed class SecureApiTests : IAsyncDisposable
         var refused = await RunAsync(Kubectl("get nodes"));
         Assert.NotEqual(0, refused.Code); // a certificate of the old key
         await OkAsync(GossipProgram.With("kubeconfig", "--merge", "--server", server, "--key-file", Key));
-        Assert.Equal(3, Alive(await OkAsync(GossipProgram.With("members"))));
+        await UntilAliveAsync(3);
 
         // A node sleeps through the next rotation: it starts with the key that it had, and is alone.
         await nodes[2].StopAsync();
@@ -114,7 +114,7 @@ public sealed class SecureApiTests : IAsyncDisposable
         await nodes[^1].UntilReadyAsync();
         await LocalCluster.UntilAsync("it is told why", () => Task.FromResult(
             nodes.Any(node => node.Said().Contains("its Keyring is another", StringComparison.Ordinal))));
-        Assert.Equal(2, Alive(await OkAsync(GossipProgram.With("members"))));
+        await UntilAliveAsync(2);
 
         // With the new key before its own it is let in, and opens what was written under the old ones.
         await nodes[^1].StopAsync();
@@ -122,7 +122,7 @@ public sealed class SecureApiTests : IAsyncDisposable
         await File.WriteAllTextAsync(slept.KeyFile, string.Join(',', keys), TestContext.Current.CancellationToken);
         nodes.Add(NodeProcess.Launch(slept));
         await nodes[^1].UntilReadyAsync();
-        await LocalCluster.UntilAsync("it is back", async () => Alive(await OkAsync(GossipProgram.With("members"))) == 3);
+        await UntilAliveAsync(3);
         Assert.Contains("kept", await KubectlAsync($"get cm -o name -s {ServerOf(nodes[^1])}"), StringComparison.Ordinal);
     }
 
@@ -138,7 +138,9 @@ public sealed class SecureApiTests : IAsyncDisposable
 
     static string ServerOf(NodeProcess node) => node.Api.BaseAddress!.GetLeftPart(UriPartial.Authority);
 
-    static int Alive(string members) => members.Split('\n').Count(line => line.Contains(" Alive ", StringComparison.Ordinal));
+    /// <summary>On a busy machine a member is a suspect now and then.</summary>
+    Task UntilAliveAsync(int members) => LocalCluster.UntilAsync($"{members} members are alive", async () =>
+        (await OkAsync(GossipProgram.With("members"))).Split('\n').Count(line => line.Contains(" Alive ")) == members);
 
     Task<string> KubectlAsync(string arguments, string? input = null) => OkAsync(Kubectl(arguments), input);
 

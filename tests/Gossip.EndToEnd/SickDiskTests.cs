@@ -20,11 +20,9 @@ public sealed partial class SickDiskTests
     public async Task A_byte_flipped_in_the_middle_of_one_nodes_snapshot_deletes_nothing()
     {
         const int Count = 42;
-        await using var cluster = await LocalCluster.StartAsync(2);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(2);
         var (keeper, forgetful) = (cluster[0], cluster[1]);
         var data = forgetful.Setup.Data;
-        await LocalCluster.UntilAsync("both know each other", async () =>
-            (await forgetful.GetAsync("gossip/v1/members"))["members"]!.AsArray().Count == 2);
         for (var i = 0; i < Count; i++)
             Assert.Equal(HttpStatusCode.Created, await ConfigMaps.CreateAsync(keeper, $"map-{i}", letters: 450_000));
         var snapshot = Path.Combine(data, "snapshot");

@@ -6,7 +6,7 @@ public sealed class SingletonTests
     [Fact]
     public async Task It_is_replaced_only_once_what_was_left_behind_is_dead()
     {
-        await using var cluster = await LocalCluster.StartAsync(3);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);
         var server = cluster[0].Api.BaseAddress!.ToString();
         var applied = await GossipProgram.RunAsync("apply", "-f", Examples.Path("singleton.yaml"), "--server", server);
         Assert.True(applied.ExitCode == 0, applied.Error);

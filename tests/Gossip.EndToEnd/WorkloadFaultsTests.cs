@@ -15,7 +15,7 @@ public sealed class WorkloadFaultsTests
     public async Task A_Job_is_done_and_counts_each_completion_once_while_nodes_die()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
-        await using var cluster = await LocalCluster.StartAsync(5);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(5);
         var ran = Path.Combine(Shared(cluster), "ran");
         using var first = new Kubectl(cluster[0].Api.BaseAddress!);
         await first.OkAsync("apply -f -", $$$"""
@@ -60,7 +60,7 @@ public sealed class WorkloadFaultsTests
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
         Assert.SkipUnless(Kubectl.Has("redis-server") && Kubectl.Has("redis-cli"), "redis-server and redis-cli are not installed");
-        await using var cluster = await LocalCluster.StartAsync(3);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);
         using (var kubectl = new Kubectl(cluster[0].Api.BaseAddress!))
         {
             await kubectl.OkAsync("apply -f -", Redis(cluster));
@@ -89,13 +89,14 @@ public sealed class WorkloadFaultsTests
     public async Task A_rollout_goes_on_and_fails_no_request_when_the_node_that_keeps_it_is_killed()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
-        await using var cluster = await LocalCluster.StartAsync(3);
+        await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);
         using var first = new Kubectl(cluster[0].Api.BaseAddress!);
         await first.OkAsync("apply -f -", RolloutTests.Manifest("one"));
         await first.OkAsync("rollout status deploy/web --timeout=55s");
         var keeper = await KeeperAsync(cluster, first, "deploy/web");
         var other = cluster[(keeper + 1) % 3];
         using var kubectl = new Kubectl(other.Api.BaseAddress!);
+        await kubectl.OkAsync("rollout status deploy/web --timeout=55s"); // this node has heard of the endpoints, too
         using var stop = new CancellationTokenSource();
         var client = RolloutTests.AskAllTheTimeAsync(other.Api, stop.Token);
 

@@ -32,10 +32,10 @@ public sealed class WorkloadsTests : IAsyncDisposable
         cluster = await LocalCluster.StartAsync(2);
         (kubectl, other) = (new Kubectl(cluster[0].Api.BaseAddress!), new Kubectl(cluster[1].Api.BaseAddress!));
         foreach (var file in (string[])["on-every-machine", "every-night", "always-three", "with-a-disk", "hundred-parts"])
-            await kubectl.OkAsync($"apply -f {Examples.Path($"{file}.yaml")}");
+            await ApplyAsync(File.ReadAllText(Examples.Path($"{file}.yaml")));
         var photos = Directory.CreateDirectory(Path.Combine(cluster.Folder, "photos"));
         File.WriteAllText(Path.Combine(photos.FullName, "sea.jpg"), "");
-        await kubectl.OkAsync("apply -f -", File.ReadAllText(Examples.Path("given-disk.yaml"))
+        await ApplyAsync(File.ReadAllText(Examples.Path("given-disk.yaml"))
             .Replace("/tmp/photos", photos.FullName, StringComparison.Ordinal));
         await other.OkAsync("create job now --from=cronjob/tidy");
         foreach (var rollout in (string[])["ds/heartbeat", "deploy/greeter", "sts/notes", "deploy/album"])
@@ -60,7 +60,7 @@ public sealed class WorkloadsTests : IAsyncDisposable
         await other.OkAsync("rollout undo ds/logs");
         await other.OkAsync("rollout status ds/logs --timeout=50s");
         Assert.Equal("", await kubectl.OkAsync("get ds logs -o jsonpath={.spec.template.spec.containers[0].env}"));
-        Assert.Equal("4/4", await kubectl.OkAsync("get ds logs -o jsonpath={.status.numberReady}/{.status.updatedNumberScheduled}"));
+        Assert.Equal("4/4", await other.OkAsync("get ds logs -o jsonpath={.status.numberReady}/{.status.updatedNumberScheduled}"));
     }
 
     async Task StatefulAsync()
@@ -73,7 +73,7 @@ public sealed class WorkloadsTests : IAsyncDisposable
         var places = await other.OkAsync("get pods -l app=db -o custom-columns=:metadata.name,:spec.nodeName --no-headers");
         await other.OkAsync("rollout restart sts/db");
         await other.OkAsync("rollout status sts/db --timeout=50s");
-        Assert.Equal(places, await kubectl.OkAsync("get pods -l app=db -o custom-columns=:metadata.name,:spec.nodeName --no-headers"));
+        Assert.Equal(places, await other.OkAsync("get pods -l app=db -o custom-columns=:metadata.name,:spec.nodeName --no-headers"));
         await LocalCluster.UntilAsync("it has found what it wrote before", async () => await other.OkAsync("logs db-1") == "db-1\ndb-1\n");
         Assert.Equal(["1", "2"], Numbers(await other.OkAsync("rollout history sts/db")));
     }
