@@ -5,6 +5,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -20,11 +21,13 @@ sealed class Board
     readonly SlotSet<PodId> slots = new(slot => slot.Id);
     readonly Dictionary<NodeId, BoardNode> byId = [];
     readonly PlacedPods placed;
+    readonly Func<ObjectName, string?> nodeOfClaim;
     readonly TypicalPods typical = new();
 
     public Board(ClusterView view)
     {
         placed = new PlacedPods(NodeId.None, slots);
+        nodeOfClaim = NodesOfClaims(view).GetValueOrDefault;
         foreach (var node in view.Nodes)
         {
             if (!node.Member.IsLive) continue;
@@ -45,6 +48,7 @@ sealed class Board
         foreach (var pod in view.Pods)
         {
             var slot = SlotOf(pod);
+            slot.Home = ClaimBook.HomeOf(slot, nodeOfClaim);
             slots.Put(slot);
             if (HasBudgets) Count(slot, budgets, pod.Ready);
         }
@@ -77,6 +81,7 @@ sealed class Board
     /// <summary>A pod that is to be; nobody has it yet.</summary>
     public void Add(Slot slot)
     {
+        slot.Home = ClaimBook.HomeOf(slot, nodeOfClaim);
         slots.Put(slot);
         typical.Count(slot.Template, 1);
         placed.OnSlot(null, slot);
@@ -130,6 +135,16 @@ sealed class Board
 
     BoardNode? HolderOf(Admission admission) =>
         admission.Status.HasEnded ? null : byId.GetValueOrDefault(admission.Node);
+
+    static Dictionary<ObjectName, string?> NodesOfClaims(ClusterView view)
+    {
+        Dictionary<ObjectName, string?> nodes = [];
+        foreach (var held in view.Objects)
+            if (ObjectKinds.RoleOf(held.Name) == KindRole.Claim && !held.Deleting && !held.NameConflict
+                && JsonTexts.TryParse(held[Fields.Annotations] ?? default) is { } annotations)
+                nodes[held.Name] = JsonTexts.Text(annotations, ClaimBinding.NodeAnnotation);
+        return nodes;
+    }
 
     static void Count(Slot slot, Budget[] budgets, bool isReady)
     {

@@ -18,7 +18,7 @@ sealed class Diagnoses(ClusterView view)
 {
     sealed record Found(Diagnosis Diagnosis, HashSet<NodeId> Fitting);
 
-    readonly Dictionary<PodTemplate, Found> known = new(ReferenceEqualityComparer.Instance);
+    readonly Dictionary<(Uid Workload, ulong Template, NodeId? Home), Found> known = [];
     readonly Lock gate = new();
     Board? board;
 
@@ -31,7 +31,8 @@ sealed class Diagnoses(ClusterView view)
         {
             board ??= new Board(view);
             if (board.Find(pod.Id) is not { } slot || IsBound(pod.Summary, board)) return null;
-            if (!known.TryGetValue(slot.Template, out var found)) known.Add(slot.Template, found = Look(slot, board));
+            var alike = (slot.Id.Workload, slot.Id.Template, slot.Home);
+            if (!known.TryGetValue(alike, out var found)) known.Add(alike, found = Look(slot, board));
             // of a gang, what refused may have been held for its other pods
             return pod.HasFailedScheduling && pod.Gang.Length == 0 ? Correct(found, pod.Summary!) : found.Diagnosis;
         }
@@ -51,7 +52,8 @@ sealed class Diagnoses(ClusterView view)
     {
         var fitting = new HashSet<NodeId>();
         var causes = new Dictionary<(int Filter, string Cause), SharedCause>();
-        foreach (var node in board.Nodes)
+        var possible = Array.FindAll(board.Nodes, node => !slot.HasHomeOtherThan(node.Member.Id));
+        foreach (var node in possible)
         {
             if (Filtering.Object(slot.Template, board.Facts(node, slot)) is not { } objection)
             {
@@ -68,6 +70,11 @@ sealed class Diagnoses(ClusterView view)
                 .ThenBy(told => told.Key.Cause, StringComparer.Ordinal)
                 .Select(told => told.Value.ToGroup(told.Key.Cause)),
         ];
+        if (board.Nodes.Length - possible.Length is > 0 and var others)
+        {
+            var isDaemon = ObjectKinds.WorkloadOf(slot.Workload) is { IsOnEveryNode: true };
+            groups = groups.Add(new RefusalGroup(isDaemon ? "are not the node of this daemon" : "do not have its volumes", others, "", ""));
+        }
         var hopeless = Contradiction.Of(slot.Template) ?? AffinityCircle.Of(slot, board.Slots) ?? "";
         return new Found(new Diagnosis(board.Nodes.Length, fitting.Count, groups, hopeless), fitting);
     }

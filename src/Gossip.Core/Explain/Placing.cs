@@ -55,7 +55,10 @@ static class Placing
         return new PlacementPlan(board.Nodes.Length, [.. told.Select(tell => tell())]);
     }
 
-    /// <summary>Alike pods need no second look once one of them found no place, until something else moved.</summary>
+    /// <summary>
+    /// Once a pod found no place on any node, the others of its batch need no look until something else moved. That does not follow from a
+    /// pod that has a home.
+    /// </summary>
     static void Place(Board board, Batch[] batches, CancellationToken cancel)
     {
         for (var moved = true; moved;)
@@ -64,25 +67,34 @@ static class Placing
             foreach (var batch in batches)
             {
                 var sheet = new ScoreSheet(board);
-                while (batch.Waiting.TryPeek(out var slot))
+                var isFull = false;
+                for (var left = batch.Waiting.Count; left > 0; left--)
                 {
                     cancel.ThrowIfCancellationRequested();
-                    ImmutableArray<string> evicted = [];
-                    var node = sheet.Best(slot, out var score);
-                    if (node is null)
+                    var slot = batch.Waiting.Dequeue();
+                    if (!isFull && TryPlace(slot, batch, sheet, board) is { } placed)
                     {
-                        if (!batch.MayPreempt || sheet.Cheapest(slot, batch.Priority) is not { } cheapest) break;
-                        (node, score) = (cheapest.Node, cheapest.Score);
-                        evicted = [
-                            .. cheapest.Plan.Victims.Select(victim => board.Evict(victim, cheapest.Node))
-                                .Select(victim => $"{victim.Workload.Namespace}/{victim.Name}")];
+                        batch.Placed.Add(placed);
+                        moved = true;
+                        continue;
                     }
-                    batch.Placed.Add(new Placed(slot, node, score, board.Put(slot, node), evicted));
-                    batch.Waiting.Dequeue();
-                    moved = true;
+                    batch.Waiting.Enqueue(slot);
+                    isFull |= slot.Home is null;
                 }
             }
         }
+    }
+
+    static Placed? TryPlace(Slot slot, Batch batch, ScoreSheet sheet, Board board)
+    {
+        if (sheet.Best(slot, out var score) is { } node) return new Placed(slot, node, score, board.Put(slot, node), []);
+        if (!batch.MayPreempt || sheet.Cheapest(slot, batch.Priority) is not { } cheapest) return null;
+        ImmutableArray<string> evicted =
+        [
+            .. cheapest.Plan.Victims.Select(victim => board.Evict(victim, cheapest.Node))
+                .Select(victim => $"{victim.Workload.Namespace}/{victim.Name}"),
+        ];
+        return new Placed(slot, cheapest.Node, cheapest.Score, board.Put(slot, cheapest.Node), evicted);
     }
 
     /// <summary>Gangs of which fewer than they need have a place get none; true when there was one, and others may have its room.</summary>
@@ -162,10 +174,10 @@ static class Placing
 
         IEnumerable<Misfit> Misfits(Board board)
         {
-            if (Waiting.TryPeek(out var first))
+            foreach (var alike in Waiting.GroupBy(slot => WhyNot.Length == 0 ? slot.Home : null))
             {
-                var diagnosis = WhyNot.Length == 0 ? Diagnoses.Of(first, board) : null;
-                yield return new Misfit(first.Name, Waiting.Count, diagnosis?.Words ?? WhyNot, diagnosis);
+                var diagnosis = WhyNot.Length == 0 ? Diagnoses.Of(alike.First(), board) : null;
+                yield return new Misfit(alike.First().Name, alike.Count(), diagnosis?.Words ?? WhyNot, diagnosis);
             }
             if (beyond > 0)
                 yield return new Misfit(

@@ -31,6 +31,7 @@ sealed class ScoreSheet(Board board)
         for (var i = 0; i < scores.Length; i++)
         {
             var node = board.Nodes[i];
+            if (slot.HasHomeOtherThan(node.Member.Id)) continue;
             if (versions[i] != node.Version || soft && scores[i] != Unfit)
             {
                 var facts = board.Facts(node, slot);
@@ -55,6 +56,7 @@ sealed class ScoreSheet(Board board)
         for (var i = 0; i < evictions.Length; i++)
         {
             var node = board.Nodes[i];
+            if (slot.HasHomeOtherThan(node.Member.Id)) continue;
             // What goes elsewhere uses up a budget here, and moves what rules between pods read.
             var version = slot.Rules is null ? node.Version + (board.HasBudgets ? board.Evicted.Count : 0L) : long.MaxValue;
             if (evictions[i].Version != version || version == long.MaxValue)

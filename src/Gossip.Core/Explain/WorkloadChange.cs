@@ -7,7 +7,7 @@ using Gossip.Core.View;
 namespace Gossip.Core.Explain;
 
 /// <summary>
-/// What writing a workload does to its pods: which stay, which go, which come. Chosen as the clerk and the slot table would.
+/// What writing a workload does to its pods: which stay, which go, which come. Chosen as the slot table would.
 /// </summary>
 sealed class WorkloadChange
 {
@@ -36,7 +36,8 @@ sealed class WorkloadChange
     {
         problem = "";
         if (ObjectKinds.WorkloadOf(intent.Name) is not { } kind) return null;
-        var spec = kind.Derive(path => ObjectRules.Json(intent.Fields, path), intent.Fields.Select(field => field.Path), null, null);
+        ReadOnlyMemory<byte> Json(string path) => ObjectRules.Json(intent.Fields, path);
+        var spec = kind.Derive(Json, intent.Fields.Select(field => field.Path), null, null);
         if (spec.Template is not { } template)
         {
             problem = $"{spec.Field}: {spec.Problem}";
@@ -44,22 +45,35 @@ sealed class WorkloadChange
         }
         var held = view.Objects.FirstOrDefault(held => held.Name == intent.Name && !held.Deleting && !held.NameConflict);
         var present = held is null ? [] : pods[held.Uid].Where(pod => !pod.Deleting).ToArray();
-        var change = new WorkloadChange(intent.Name, template, present.Length, spec.Keys.Count);
-        foreach (var pod in present.Where(pod => pod.Id.Template != template.Hash)) change.leave.Add((pod, "its template changes"));
-        // Down: pending ones go first, then unready ones, then the youngest; as ScaleChoice has it.
-        var alike = present.Where(pod => pod.Id.Template == template.Hash)
-            .OrderByDescending(pod => pod.Standing is null ? 0 : pod.Ready ? 2 : 1)
-            .ThenBy(pod => pod.Standing?.AdmittedAt ?? Stamp.Zero).ThenBy(pod => pod.Id.Ordinal).ToArray();
-        foreach (var pod in alike.Skip(change.After)) change.leave.Add((pod, "scaled down"));
-        var kept = alike.Take(change.After).OrderBy(pod => pod.Id.Ordinal).ToArray();
-        foreach (var pod in kept)
-            if (pod.Standing is null && pod.Phase == PodPhase.Pending && board.Find(pod.Id) is { } waiting) change.Come.Add(waiting);
+        var keys = (kind switch
+        {
+            { IsOnEveryNode: true } => NodesOf(template, view),
+            { RunsToEnd: true } => AtATime(spec.Keys, present, JobTerms.Read(Json), held?.Job),
+            { IsScaled: true } =>
+                ScaleChoice.KeptFirst(present.Select(pod => (pod.Id.Key, pod.Standing)), template).Union(spec.Keys).Take(spec.Keys.Count),
+            _ => spec.Keys,
+        }).ToHashSet();
+        var change = new WorkloadChange(intent.Name, template, present.Length, keys.Count);
+        foreach (var pod in present.OrderBy(pod => pod.Id.Key))
+            if (pod.Id.Template != template.Hash) change.leave.Add((pod, "its template changes"));
+            else if (!keys.Remove(pod.Id.Key)) change.leave.Add((pod, "scaled down"));
+            else if (pod.Standing is null && pod.Phase == PodPhase.Pending && board.Find(pod.Id) is { } waiting) change.Come.Add(waiting);
             else change.Stay.Add(pod);
-        var taken = kept.Select(pod => pod.Id.Ordinal).ToHashSet();
         var uid = held?.Uid ?? new Uid(StableHash.Of(intent.Name.ToString()), 1); // nobody has it yet; only ties of scores depend on it
-        for (var ordinal = 0; taken.Count < change.After; ordinal++)
-            if (taken.Add(ordinal)) change.Come.Add(NewSlot(intent.Name, new PodId(uid, ordinal, template.Hash), template));
+        foreach (var key in keys.OrderBy(key => key.Value))
+            change.Come.Add(NewSlot(intent.Name, new PodId(uid, key, template.Hash), template));
         return change;
+    }
+
+    static IEnumerable<SlotKey> NodesOf(PodTemplate daemon, ClusterView view) => view.Nodes
+        .Where(node => NodeBook.Admits(node.Member, new NodeSettings(node.Labels, node.Taints, node.Unschedulable), daemon))
+        .Select(node => SlotKey.Of(node.Member.Id));
+
+    /// <summary>The pods of a Job that have ended, and as many others as may run at a time.</summary>
+    static IEnumerable<SlotKey> AtATime(IEnumerable<SlotKey> completions, PodView[] present, JobTerms terms, JobView? job)
+    {
+        var ended = present.Where(pod => pod.HasEnded).Select(pod => pod.Id.Key).ToArray();
+        return ended.Concat(completions.Except(ended).Take(terms.IsSuspended || job?.EndedAt is not null ? 0 : terms.Parallelism));
     }
 
     static Slot NewSlot(ObjectName workload, PodId id, PodTemplate template) =>

@@ -58,16 +58,15 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
     {
         var admitted = new List<SlotKey>();
         foreach (var member in members.All)
-        {
-            if (!member.HasPods || daemon.NodeName.Length > 0 && daemon.NodeName != member.Name) continue;
-            if (!Runs(member.Card.Runtimes, daemon.RuntimeClass)) continue;
-            var (labels, taints, _) = SettingsOf(member.Id);
-            if (!labels.Contains(daemon.NodeSelector) || !daemon.NodeAffinity.Admits(labels, member.Name)) continue;
-            if (taints.All(taint => taint.Effect == TaintEffect.PreferNoSchedule || daemon.Tolerates(taint)))
-                admitted.Add(SlotKey.Of(member.Id));
-        }
+            if (Admits(member, SettingsOf(member.Id), daemon)) admitted.Add(SlotKey.Of(member.Id));
         return admitted;
     }
+
+    public static bool Admits(Member member, NodeSettings settings, PodTemplate daemon) =>
+        member.HasPods && (daemon.NodeName.Length == 0 || daemon.NodeName == member.Name)
+        && Runs(member.Card.Runtimes, daemon.RuntimeClass)
+        && settings.Labels.Contains(daemon.NodeSelector) && daemon.NodeAffinity.Admits(settings.Labels, member.Name)
+        && settings.Taints.All(taint => taint.Effect == TaintEffect.PreferNoSchedule || daemon.Tolerates(taint));
 
     /// <summary>Code of a host app is named beside its class: <c>in-process/mailer</c>.</summary>
     static bool Runs(ImmutableArray<string> runtimes, string name) =>

@@ -89,6 +89,8 @@ sealed class Slot
     /// </summary>
     public NodeId? Home { get; internal set; }
 
+    public bool HasHomeOtherThan(NodeId node) => Home is { } home && home != node;
+
     /// <summary>Where its claims are looked up; null for a pod without any.</summary>
     internal ClaimBook? Claims { get; set; }
 

@@ -42,6 +42,13 @@ sealed class JobKind : WorkloadKind
         .. WideColumns,
     ];
 
+    /// <summary>Counts the pods that run at a time.</summary>
+    public override IEnumerable<string> Outlook(Manifest manifest, ClusterView? view, IEnumerable<Manifest> all)
+    {
+        var terms = Core.Kinds.JobTerms.Read(path => Core.Tables.ObjectRules.Json(manifest.Fields, path));
+        return PodOutlook.Of(terms.IsSuspended ? 0 : Math.Min(terms.Parallelism, terms.Completions), PodOf(manifest.Root)?.Spec, view, all);
+    }
+
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {
         if (!JsonNode.DeepEquals(present.Below("spec", "template"), wanted.Below("spec", "template")))

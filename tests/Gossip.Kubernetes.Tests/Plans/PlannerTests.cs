@@ -32,6 +32,13 @@ public class PlannerTests
     }
 
     [Fact]
+    public void Of_a_Job_it_counts_the_pods_that_run_at_a_time()
+    {
+        var job = Web.Replace("apps/v1", "batch/v1").Replace("Deployment", "Job").Replace("replicas: 3", "parallelism: 4");
+        Assert.Contains("4 pods x (100m cpu, 100Mi)", Assert.Single(Plan(job).Steps).Outlook);
+    }
+
+    [Fact]
     public void It_says_which_runtime_is_lacking()
     {
         var cluster = new FakeCluster().WithNode("n1", "process");

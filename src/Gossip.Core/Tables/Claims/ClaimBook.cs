@@ -29,6 +29,16 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     /// <summary>The name of the node that has the volume; null while none does.</summary>
     public static string? NodeOf(CatalogObject claim) => ClaimBinding.Of(claim)?.Node;
 
+    /// <summary>See <see cref="Slot.Home"/>.</summary>
+    /// <param name="nodeOf">The name of the node that a claim is bound to; null for none.</param>
+    public static NodeId? HomeOf(Slot slot, Func<ObjectName, string?> nodeOf)
+    {
+        if (ObjectKinds.WorkloadOf(slot.Workload) is { IsOnEveryNode: true }) return slot.Id.Key.Node;
+        foreach (var volume in slot.Template.Volumes)
+            if (volume is ClaimVolume claim && nodeOf(NameOf(claim, slot)) is { Length: > 0 } node) return NodeId.Of(node);
+        return null;
+    }
+
     /// <summary>The PersistentVolume that a claim got, for ever; empty while it has none.</summary>
     public static string VolumeOf(CatalogObject claim) => VolumeBinding.Of(claim)?.Volume ?? "";
 
@@ -165,13 +175,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
         else nodes[node] = now;
     }
 
-    void Bind(Slot slot)
-    {
-        slot.Home = ObjectKinds.WorkloadOf(slot.Workload) is { IsOnEveryNode: true } ? slot.Id.Key.Node : null;
-        foreach (var volume in slot.Template.Volumes)
-            if (volume is ClaimVolume claim && objects.Find(NameOf(claim, slot)) is { } held && NodeOf(held) is { Length: > 0 } node)
-                slot.Home ??= NodeId.Of(node);
-    }
+    void Bind(Slot slot) => slot.Home = HomeOf(slot, claim => objects.Find(claim) is { } held ? NodeOf(held) : null);
 
     /// <summary>Of the first pod with the claim that any has admitted.</summary>
     PlacedNode? NodeOfPod(ObjectName claim)
