@@ -13,7 +13,7 @@ namespace Gossip.Simulation.Tests;
 /// <summary>Every write here is planned first. The plan must say what the cluster then does.</summary>
 public sealed class PlanTests
 {
-    const string Claim = """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}], """;
+    internal const string Claim = """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}], """;
 
     readonly Cluster cluster = Cluster.Of(3).Singletons(0).For(20.Seconds());
 
@@ -97,10 +97,10 @@ public sealed class PlanTests
         cluster.For(30.Seconds());
     }
 
-    static ObjectField Template(long milliCpu = 1, string more = "", string annotations = "") => Field(Fields.Template, $$"""
+    internal static ObjectField Template(long milliCpu = 1, string more = "", string annotations = "") => Field(Fields.Template, $$"""
         {"metadata":{"labels":{"app":"app"},"annotations":{ {{annotations}} } },"spec":{ {{more}} "runtimeClassName":"process",
         "containers":[{"name":"main","command":["server"],"resources":{"requests":{"cpu":"{{milliCpu}}m"} } }]} }
         """);
 
-    static ObjectField Field(string path, string json) => new(path, Encoding.UTF8.GetBytes(json));
+    internal static ObjectField Field(string path, string json) => new(path, Encoding.UTF8.GetBytes(json));
 }

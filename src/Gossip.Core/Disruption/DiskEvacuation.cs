@@ -49,7 +49,8 @@ sealed class DiskEvacuation(
     bool HasPlace(Slot slot)
     {
         foreach (var member in members.Live)
-            if (member.Id != members.Self && Filtering.Passes(slot.Template, hearsay.Of(member, placed.Around(slot)))) return true;
+            if (member.Id != members.Self && slot.MayGoTo(member.Id)
+                && Filtering.Passes(slot.Template, hearsay.Of(member, placed.Around(slot)))) return true;
         return false;
     }
 }

@@ -101,7 +101,7 @@ sealed class Rebalancer(
             {
                 var facts = hearsay.Of(member, placed.Around(slot));
                 var with = 1000 - LeastLeft(facts, facts.Free - slot.Template.Requests);
-                if (with >= least || !Filtering.Passes(slot.Template, facts)) continue;
+                if (with >= least || !slot.MayGoTo(member.Id) || !Filtering.Passes(slot.Template, facts)) continue;
                 least = with;
                 best = (admission.Run, member);
             }

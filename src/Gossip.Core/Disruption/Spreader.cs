@@ -113,7 +113,7 @@ sealed class Spreader(
             var count = SpreadCount.Of(slot.Rules, facts);
             // One that has only just come says before it has looked around that it takes pods, and then refuses them for a while.
             if (count < least && count < own && now.Monotonic - member.Since >= config.Timings.Comeback
-                && Filtering.Passes(slot.Template, facts))
+                && slot.MayGoTo(member.Id) && Filtering.Passes(slot.Template, facts))
                 (target, least) = (member, count);
             // Ours is without the pod itself, which each constraint counts once.
             if (count < SpreadCount.Nowhere && (count > own + itself || count == own + itself && member.Id.CompareTo(members.Self) < 0)

@@ -196,7 +196,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         {
             if (!Visit(ref at, i, seed, width)) continue;
             seen++;
-            if (whyNot?.Invoke(live[at].Id) is not null) continue;
+            if (slot.HasHomeOtherThan(live[at].Id) || whyNot?.Invoke(live[at].Id) is not null) continue;
             if (!hearsay.MightFitByEvicting(slot, live[at], hearsay.Of(live[at], around))) continue;
             if (!found) chosen.Clear();
             found = true;

@@ -36,7 +36,7 @@ sealed class GangAuction(
 
     readonly SortedDictionary<PodId, Auction> auctions = []; // of its pods that nobody holds
     readonly List<Auction> called = []; // of the present attempt, in the order in which they are called
-    readonly HashSet<ulong> exhausted = []; // templates that no node takes (any more), and whose round said so last; looked up only
+    readonly HashSet<(ulong Template, NodeId? Home)> exhausted = []; // pods that no node takes any more; looked up only
     int failedAttempts; // in a row; each doubles the wait
     Instant began, ended, nextAttempt;
     Instant? openSince; // since when it could be called; null while it could not
@@ -144,6 +144,7 @@ sealed class GangAuction(
     public void OnNoBid(Auction auction, Turn turn)
     {
         if (!auction.IsAlone) oneByOne = true;
+        else if (context.Slots.Find(auction.Pod)?.Home is not null) Exhaust(auction); // there is nobody else to ask
         else if (!auction.Round.HasAskedAll) auction.Widen();
         else if (auction.Round.Asked.Count >= context.Members.Live.Length
             || !auction.TryLookAgain(LooksMost, turn.Monotonic + 2 * context.Timings.GossipInterval)) Exhaust(auction);
@@ -278,7 +279,7 @@ sealed class GangAuction(
         {
             if (asking >= lacks || asking >= (oneByOne ? 1 : OpenRounds.Most)) break;
             if (auction.Stage != AuctionStage.Waiting || context.Slots.Find(auction.Pod) is not { } slot) continue;
-            if (exhausted.Contains(slot.Template.Hash)) continue;
+            if (exhausted.Contains((slot.Template.Hash, slot.Home))) continue;
             if (auction.NextRound > turn.Monotonic)
             {
                 queue.WakeBy(auction.NextRound, turn);
@@ -294,7 +295,7 @@ sealed class GangAuction(
     void Exhaust(Auction auction)
     {
         if (context.Slots.Find(auction.Pod) is not { } slot) return;
-        exhausted.Add(slot.Template.Hash);
+        exhausted.Add((slot.Template.Hash, slot.Home));
         failing = auction;
     }
 

@@ -14,8 +14,12 @@ static class GangRoom
     {
         var left = new Dictionary<ulong, (Slot Slot, int Count)>();
         foreach (var auction in auctions)
-            if (context.Slots.Find(auction.Pod) is { } slot)
-                left[slot.Template.Hash] = (slot, left.GetValueOrDefault(slot.Template.Hash).Count + 1);
+        {
+            if (context.Slots.Find(auction.Pod) is not { } slot) continue;
+            if (slot.Home is not { } home) left[slot.Template.Hash] = (slot, left.GetValueOrDefault(slot.Template.Hash).Count + 1);
+            else if (context.Members.Find(home) is { IsLive: true } its
+                && Filtering.Passes(slot.Template, context.Hearsay.Of(its, context.Placed.Around(slot))) && --wanted <= 0) return true;
+        }
         foreach (var member in context.Members.Live)
         {
             Resources? rest = null; // of this node, once some of the gang were thought to be there

@@ -91,6 +91,9 @@ sealed class Slot
 
     public bool HasHomeOtherThan(NodeId node) => Home is { } home && home != node;
 
+    /// <summary>Its home and its claims allow that node. The filters see only the template, so whoever moves a pod asks this too.</summary>
+    public bool MayGoTo(NodeId node) => !HasHomeOtherThan(node) && Claims?.ObjectionsTo(this)?.Invoke(node) is null;
+
     /// <summary>Where its claims are looked up; null for a pod without any.</summary>
     internal ClaimBook? Claims { get; set; }
 
