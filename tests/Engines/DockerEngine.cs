@@ -42,6 +42,7 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
     }
 
     Task ForwardingAsync(string change) => RunAsync("iptables", "--wait", change, "FORWARD", "--in-interface", Bridge, "--jump", "ACCEPT");
+
     public async Task StartEngineAsync()
     {
         File.Delete(At("engine.pid"));

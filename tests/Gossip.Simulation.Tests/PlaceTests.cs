@@ -20,6 +20,7 @@ public sealed class PlaceTests
     static readonly ObjectName Leader = Manifests.NameOf("leader"), Cache = Db with { Name = "cache" }; // the cache has no claim
     static readonly ObjectName Hosted = Manifests.NameOf("hosted"); // stops first, as the workloads of host apps do
     static readonly TimeSpan Soon = 100.Milliseconds();
+
     /// <summary>
     /// GOSSIP_SEEDS says how many. 61: a copy away from its claim waited for ever. 121: an eviction was blamed on a step of a rollout.
     /// </summary>

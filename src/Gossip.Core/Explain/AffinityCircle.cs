@@ -13,7 +13,7 @@ static class AffinityCircle
     /// <summary>Templates that are followed. A greater knot is not claimed to be one.</summary>
     const int Most = 64;
 
-    /// <summary>In words; null when the pod's company may still come.</summary>
+    /// <summary>In words; null when the neighbour that the pod needs may still come.</summary>
     public static string? Of(Slot slot, IEnumerable<Slot> slots)
     {
         if (!Waits(slot)) return null;
@@ -23,20 +23,20 @@ static class AffinityCircle
             .OrderBy(other => other.Name, StringComparer.Ordinal))
             pending.TryAdd(other.Template, other);
         List<Slot> met = [slot];
-        var company = new List<int[]>(); // of each one met, as indices into them
+        var awaited = new List<int[]>(); // of each one met, as indices into them
         for (var i = 0; i < met.Count; i++)
         {
             if (met.Count > Most) return null;
-            company.Add([.. Waits(met[i]) ? pending.Values.Where(other => WouldDo(other, met[i])).ToArray().Select(IndexOf) : []]);
+            awaited.Add([.. Waits(met[i]) ? pending.Values.Where(other => WouldDo(other, met[i])).ToArray().Select(IndexOf) : []]);
         }
         var free = met.ConvertAll(one => !Waits(one));
         for (var moved = true; moved;)
         {
             moved = false;
             for (var i = 0; i < met.Count; i++)
-                if (!free[i] && company[i].Any(other => free[other])) moved = free[i] = true;
+                if (!free[i] && awaited[i].Any(other => free[other])) moved = free[i] = true;
         }
-        return free[0] ? null : Told(met, company);
+        return free[0] ? null : Told(met, awaited);
 
         int IndexOf(Slot other)
         {
@@ -46,10 +46,10 @@ static class AffinityCircle
         }
     }
 
-    static string Told(List<Slot> met, List<int[]> company)
+    static string Told(List<Slot> met, List<int[]> awaited)
     {
         var path = new List<int> { 0 };
-        while (company[path[^1]] is [var next, ..])
+        while (awaited[path[^1]] is [var next, ..])
         {
             var isClosed = path.Contains(next);
             path.Add(next);
@@ -60,7 +60,7 @@ static class AffinityCircle
         string Words() => string.Join(" waits for ", path.Select(at => $"{met[at].Workload.Namespace}/{met[at].Name}"));
     }
 
-    /// <summary>It must have company, nobody of that kind is placed, and it is not of that kind itself.</summary>
+    /// <summary>It needs a neighbour, nobody of that kind is placed, and it is not of that kind itself.</summary>
     static bool Waits(Slot slot) =>
         slot.Rules is { Affinity.Length: > 0, DrawsItself: false } rules && rules.Affinity[0].Total == 0;
 

@@ -16,7 +16,6 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
 
     public PodRun Run => run;
 
-
     /// <summary>
     /// What is granted to one pod at a time: a hash of the workload's name and the pod's key. It stays the same when the template changes
     /// or the workload is made anew. Null while a node that lost its tables does not know the name; it cannot ask then.
@@ -24,6 +23,7 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
     public ulong? Place { get; set; }
 
     public static ulong PlaceOf(Slot slot) => StableHash.Mix(StableHash.Of(slot.Workload.ToString()), slot.Id.Key.Value);
+
     /// <summary>When this life of the node first wanted it.</summary>
     public Instant Since { get; } = since;
 

@@ -26,6 +26,7 @@ sealed class ClockWatch(MemberTable table)
     int next, differs;
 
     Now? agreed; // the median of all clocks at the last answer
+
     /// <summary>How far this clock is before those of most others; negative when behind them, zero while it is right.</summary>
     public TimeSpan Ahead { get; private set; }
 

@@ -12,12 +12,12 @@ readonly record struct MemberSync(
         : IWireMessage<MemberSync>
 {
     /// <summary>
-    /// Records in one frame: 800 x 1,138 B (a datagram each) + 4,096 graves x 34 B = 1.05 MB, below <see cref="Limits.FramePayload"/>.
+    /// Records in one frame: 800 x 1,138 B (a datagram each) + 4,096 addresses x 34 B = 1.05 MB, below <see cref="Limits.FramePayload"/>.
     /// </summary>
     public const int RecordsMost = 800;
 
     const int Fields = 6;
-    const int GraveFields = 4;
+    const int AddressFields = 4;
 
     /// <summary>Bytes that the shortest record takes: a count above what the frame could hold is a lie.</summary>
     const int RecordLeast = 30;
@@ -31,11 +31,11 @@ readonly record struct MemberSync(
         writer.Write(message.Asks);
         writer.WriteArrayHeader(message.Members.Length);
         foreach (ref readonly var member in message.Members.Span) MemberRecord.Write(ref writer, member);
-        writer.WriteArrayHeader(message.RememberedAddresses.Length * GraveFields);
-        foreach (var grave in message.RememberedAddresses.Span)
+        writer.WriteArrayHeader(message.RememberedAddresses.Length * AddressFields);
+        foreach (var remembered in message.RememberedAddresses.Span)
         {
-            writer.Write(grave.Node.Value);
-            Codec.WriteAddress(ref writer, grave.Address);
+            writer.Write(remembered.Node.Value);
+            Codec.WriteAddress(ref writer, remembered.Address);
         }
     }
 
@@ -50,11 +50,11 @@ readonly record struct MemberSync(
         for (var i = 0; i < members.Length; i++) members[i] = MemberRecord.Read(ref reader);
 
         room = reader.Sequence.Length - reader.Consumed; // a field takes a byte at least
-        var most = (int)Math.Min(Membership.RememberedAddresses.Most * GraveFields, room);
-        var graves = new RememberedAddress[Codec.ReadCount(ref reader, most, "memberSync.graves") / GraveFields];
-        for (var i = 0; i < graves.Length; i++)
-            graves[i] = new RememberedAddress(new NodeId(reader.ReadUInt64()), Codec.ReadAddress(ref reader));
+        var most = (int)Math.Min(Membership.RememberedAddresses.Most * AddressFields, room);
+        var addresses = new RememberedAddress[Codec.ReadCount(ref reader, most, "memberSync.addresses") / AddressFields];
+        for (var i = 0; i < addresses.Length; i++)
+            addresses[i] = new RememberedAddress(new NodeId(reader.ReadUInt64()), Codec.ReadAddress(ref reader));
         Codec.SkipRest(ref reader, fields - Fields);
-        return new MemberSync(replyTo, asks, members, graves);
+        return new MemberSync(replyTo, asks, members, addresses);
     }
 }

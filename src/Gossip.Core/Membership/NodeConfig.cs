@@ -104,7 +104,7 @@ public sealed record NodeTimings
     public TimeSpan AwayGrace { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The loss grace of a whole partition. A node that had company, and reaches nobody after its start, keeps to its own pods for so
+    /// The loss grace of a whole partition. A node that had peers, and reaches nobody after its start, keeps to its own pods for so
     /// long; only then it takes the others for gone, and bids for theirs.
     /// </summary>
     public TimeSpan PartitionGrace { get; init; } = TimeSpan.FromMinutes(3);

@@ -7,22 +7,22 @@ readonly record struct RememberedAddress(NodeId Node, NodeAddress Address);
 
 /// <summary>
 /// The addresses of the dead, kept without limit of time: two sides of a partition that buried each other find
-/// together again because each goes on knocking at the other's graves. Newest last; one for each node.
+/// together again because each keeps trying the other's addresses. Newest last; one for each node.
 /// </summary>
 sealed class RememberedAddresses
 {
     public const int Most = 4096;
 
-    readonly List<RememberedAddress> graves = [];
+    readonly List<RememberedAddress> addresses = [];
 
-    public int Count => graves.Count;
-    public RememberedAddress this[int index] => graves[index];
+    public int Count => addresses.Count;
+    public RememberedAddress this[int index] => addresses[index];
 
-    public void Add(RememberedAddress grave)
+    public void Add(RememberedAddress address)
     {
-        Remove(grave.Node);
-        if (graves.Count == Most) graves.RemoveAt(0);
-        graves.Add(grave);
+        Remove(address.Node);
+        if (addresses.Count == Most) addresses.RemoveAt(0);
+        addresses.Add(address);
     }
 
     public bool Has(NodeId node) => IndexOf(node) >= 0;
@@ -30,15 +30,15 @@ sealed class RememberedAddresses
     public void Remove(NodeId node)
     {
         var index = IndexOf(node);
-        if (index >= 0) graves.RemoveAt(index);
+        if (index >= 0) addresses.RemoveAt(index);
     }
 
-    public RememberedAddress[] ToArray() => [.. graves];
+    public RememberedAddress[] ToArray() => [.. addresses];
 
     int IndexOf(NodeId node)
     {
-        for (var i = graves.Count - 1; i >= 0; i--)
-            if (graves[i].Node == node) return i;
+        for (var i = addresses.Count - 1; i >= 0; i--)
+            if (addresses[i].Node == node) return i;
         return -1;
     }
 }

@@ -6,7 +6,7 @@ namespace Gossip.Core.Membership;
 
 /// <summary>
 /// How nodes find together, at the start and after any partition. A node alone asks its seeds, and whom it knew before, until one
-/// answers; one in company goes on knocking, now and then, at an address of the dead or at a seed that it does not see. Where
+/// answers; one with peers tries, now and then, an address of the dead or a seed that it does not see. Where
 /// somebody answers, both sides exchange their whole lists.
 /// </summary>
 /// <remarks>Messages: <see cref="MemberSync"/>. Timers: JoinRetry, DeadRetry.</remarks>
@@ -79,21 +79,21 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     {
         var records = new MemberRecord[beliefs.Table.All.Length];
         for (var i = 0; i < records.Length; i++) records[i] = MemberRecord.Of(beliefs.Table.All[i], turn.Now);
-        var graves = beliefs.RememberedAddresses.ToArray();
+        var remembered = beliefs.RememberedAddresses.ToArray();
         for (var start = 0; start < records.Length; start += MemberSync.RecordsMost)
         {
             var isLast = start + MemberSync.RecordsMost >= records.Length;
             var part = records.AsMemory(start, Math.Min(MemberSync.RecordsMost, records.Length - start));
-            outbox.SendFrame(to, new MemberSync(address, asks && isLast, part, isLast ? graves : default), turn);
+            outbox.SendFrame(to, new MemberSync(address, asks && isLast, part, isLast ? remembered : default), turn);
         }
     }
 
     public void OnSync(in MemberSync sync, Turn turn)
     {
         foreach (ref readonly var record in sync.Members.Span) beliefs.Learn(record, hearsay: true, turn);
-        foreach (var grave in sync.RememberedAddresses.Span)
-            if (beliefs.Table.Find(grave.Node) is null && !beliefs.RememberedAddresses.Has(grave.Node))
-                beliefs.RememberedAddresses.Add(grave);
+        foreach (var remembered in sync.RememberedAddresses.Span)
+            if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node))
+                beliefs.RememberedAddresses.Add(remembered);
         if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn);
     }
 

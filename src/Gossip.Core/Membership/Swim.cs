@@ -37,7 +37,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     readonly ClockWatch clock;
     readonly RandomStream random;
 
-
     /// <summary>When a sender was last told how it is spoken of.</summary>
     readonly Dictionary<NodeId, Instant> told = [];
     int mismatches;
@@ -69,6 +68,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public int Missed => beliefs.Missed;
 
     public WallTime AgreedTime(Now now) => clock.Agreed(now);
+
     /// <summary>The capacity this node last announced; at first, all that its card allows.</summary>
     public Capacity OwnCapacity => beliefs.Own.Capacity;
 

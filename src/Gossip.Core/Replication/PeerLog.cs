@@ -34,7 +34,7 @@ sealed class PeerLog(NodeConfig config, Replica replica, IMemberList members)
         Write(new KnownPeer(member.Id, member.Address, standing), turn);
     }
 
-    /// <summary>Looks for those who have been dead, or have not been met in this life, for too long to count as company.</summary>
+    /// <summary>Looks for those who have been dead, or have not been met in this life, for too long to count as peers.</summary>
     public void Review(Turn turn)
     {
         if (turn.Monotonic < reviewAt) return;

@@ -15,6 +15,7 @@ sealed class Slot
 {
     public required PodId Id { get; init; }
     public required ObjectName Workload { get; init; }
+
     /// <summary>The pod's own name: of a bare Pod the object's, else <c>WORKLOAD-HASH-ORDINAL</c>.</summary>
     public string Name => PodName.Of(this).ToString();
     public required PodTemplate Template { get; init; }
@@ -35,6 +36,7 @@ sealed class Slot
 
     /// <summary>That run was evicted, and its pod is to run elsewhere.</summary>
     public bool IsEvicted(Epoch epoch) => IsDesired && LeastBecause == RunEnd.Evicted && epoch < LeastEpoch;
+
     /// <summary>The admission does not drain, and is of a run that nobody has ended.</summary>
     public bool Counts(Admission admission) =>
         !admission.Status.Draining && admission.Run.Epoch >= LeastEpoch && !FailedEpochs.Contains(admission.Run.Epoch);

@@ -1,7 +1,6 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 
-
 namespace Gossip.Core.Turns;
 
 /// <summary>

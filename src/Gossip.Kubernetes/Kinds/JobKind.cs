@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
+using Gossip.Kubernetes.Plans;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;

@@ -16,7 +16,6 @@ public sealed class PlanPageTests
     static string Pods(string field, string node, params IEnumerable<string> names) =>
         $"\"{field}\": [{string.Join(", ", names.Select(name => Pod(node, name)))}]";
 
-
     static string Pod(string node, string name) => $$"""{"pod": "{{name}}", "node": "{{node}}", "because": "smaller", "evicts": []}""";
 
     [Fact]

@@ -1,4 +1,6 @@
+using Gossip.Core.Leases;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 
 namespace Gossip.Core.Tests.Primitives;
 
@@ -14,6 +16,14 @@ public class StableHashTests
         Assert.Equal(StableHash.Of("node-1"), StableHash.Of("node-1"u8));
         Assert.Equal(FrozenNode1, NodeId.Of("node-1").ToString());
         Assert.Equal(FrozenPod, new PodId(new Uid(1, 2), 3, 4).Hash().ToString("x16"));
+    }
+
+    /// <summary>Two builds that named a place differently would each be granted a lease for it.</summary>
+    [Fact]
+    public void The_place_of_a_singleton_is_frozen()
+    {
+        var slot = new Slot { Id = new PodId(new Uid(1, 2), 3, 4), Workload = new("Deployment", "default", "leader"), Template = null! };
+        Assert.Equal("a737027a122b50f2", Lease.PlaceOf(slot).ToString("x16"));
     }
 
     [Theory]

@@ -13,7 +13,7 @@ internal static class WorkloadMutants
             "(uint)(now.ToUnixTimeSeconds() / 60)"),
         new("a completion is counted before its pod did well", "Tables/PodFacts.HasSucceeded",
             "Greatest(Fields.Succeeded) is { IsNull: false }", "Greatest(Fields.Succeeded) is null"),
-        new("a daemon goes where its rules keep it away", "Tables/NodeBook.AdmittedBy", "daemon.Tolerates(taint)", "true"),
+        new("a daemon goes where its rules keep it away", "Tables/NodeBook.Admits", "daemon.Tolerates(taint)", "true"),
         new("a template that changed takes its pods with it", "Tables/Rollouts/Cohorts.Of",
             "workload.Revisions.IsEmpty || wish.Gang is not null", "true"),
         new("a keeper that has just begun decides at once", "Tables/Keepership.Keeps",
