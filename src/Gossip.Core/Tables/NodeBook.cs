@@ -62,11 +62,14 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
         return admitted;
     }
 
-    public static bool Admits(Member member, NodeSettings settings, PodTemplate daemon) =>
-        member.HasPods && (daemon.NodeName.Length == 0 || daemon.NodeName == member.Name)
-        && Runs(member.Card.Runtimes, daemon.RuntimeClass)
-        && settings.Labels.Contains(daemon.NodeSelector) && daemon.NodeAffinity.Admits(settings.Labels, member.Name)
-        && settings.Taints.All(taint => taint.Effect == TaintEffect.PreferNoSchedule || daemon.Tolerates(taint));
+    public static bool Admits(Member member, NodeSettings settings, PodTemplate daemon)
+    {
+        foreach (var taint in settings.Taints)
+            if (taint.Effect != TaintEffect.PreferNoSchedule && !daemon.Tolerates(taint)) return false;
+        return member.HasPods && (daemon.NodeName.Length == 0 || daemon.NodeName == member.Name)
+            && Runs(member.Card.Runtimes, daemon.RuntimeClass)
+            && settings.Labels.Contains(daemon.NodeSelector) && daemon.NodeAffinity.Admits(settings.Labels, member.Name);
+    }
 
     /// <summary>Code of a host app is named beside its class: <c>in-process/mailer</c>.</summary>
     static bool Runs(ImmutableArray<string> runtimes, string name) =>

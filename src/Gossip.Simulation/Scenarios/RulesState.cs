@@ -26,7 +26,7 @@ internal static class RulesState
         foreach (var slot in slots.Slots)
         {
             if (!slot.IsDesired || slot.Succeeded || slot.IsGated || slots.LacksClass(slot) || slot.LacksVoters
-                || !HasNeighbours(slot, observer))
+                || !IsPlacedSingly(slot, observer))
                 continue;
             if (!isWhole && (slot.Template.IsSingleton || slot.Template.StopsAlone)) continue;
             if (slot.Admissions.Any(admission => machines.Any(node => node.IsUp && node.Id == admission.Node))) continue;
@@ -98,7 +98,7 @@ internal static class RulesState
     }
 
     /// <summary>The others of its gang have their places, or it has no gang: then it is placed like a single pod.</summary>
-    static bool HasNeighbours(Slot slot, SimNode observer) =>
+    static bool IsPlacedSingly(Slot slot, SimNode observer) =>
         slot.Gang is not { } gang
             || GangState.Of(gang, observer.Machine!.Slots, observer.Machine.Members, observer.Now.Monotonic).HasStarted;
 
@@ -117,7 +117,7 @@ internal static class RulesState
                     + $"{ClusterState.Tell(world, slot)}");
             if (!held[0].Status.Ready || !world.NodeOf(held[0].Node)!.Runtime.Pods.TryGetValue(held[0].Run, out var pod) || !pod.Runs)
                 return new Shortcoming(
-                    HasNeighbours(slot, observer) ? "A3" : "A11", observer,
+                    IsPlacedSingly(slot, observer) ? "A3" : "A11", observer,
                     $"{slot.Name} is admitted and does not run: {held[0].Status.Reason} {ClusterState.Tell(world, slot)}");
         }
         return null;
