@@ -15,6 +15,9 @@ sealed class EngineFault(HttpStatusCode? status, string message) : Exception(mes
     public bool IsSilence => status is null;
     public bool IsNotFound => status == HttpStatusCode.NotFound;
     public bool IsConflict => status == HttpStatusCode.Conflict;
+
+    /// <summary>Of a signal. Docker answers 409; Podman may answer 500 and say it in words.</summary>
+    public bool IsNotRunning => IsConflict || Message.Contains("can only kill running containers", StringComparison.Ordinal);
 }
 
 /// <summary>The calls we make to a container engine, with all their faults turned into <see cref="EngineFault"/>.</summary>
@@ -23,6 +26,9 @@ sealed class Engine : IDisposable
 {
     // What Docker 20.10 and Podman 4 both speak.
     static readonly System.Version Api = new(1, 41);
+
+    const int InspectionsMost = 4;
+    static readonly TimeSpan BetweenInspections = TimeSpan.FromMilliseconds(100);
 
     readonly DockerClient client;
     CancellationTokenSource life = new();
@@ -66,8 +72,20 @@ sealed class Engine : IDisposable
     public Task StartAsync(string id, CancellationToken cancel) =>
         AskAsync(token => client.Containers.StartContainerAsync(id, new ContainerStartParameters(), token), cancel);
 
-    public async Task<ContainerFacts> InspectAsync(string id, CancellationToken cancel) =>
-        ContainerFacts.Of(await AskAsync(token => client.Containers.InspectContainerAsync(id, token), cancel).ConfigureAwait(false));
+    /// <remarks>Podman answers 500 when the container's process ends during the call. A moment later it knows of the end.</remarks>
+    public async Task<ContainerFacts> InspectAsync(string id, CancellationToken cancel)
+    {
+        for (var tried = 1; ; tried++)
+            try
+            {
+                return ContainerFacts.Of(
+                    await AskAsync(token => client.Containers.InspectContainerAsync(id, token), cancel).ConfigureAwait(false));
+            }
+            catch (EngineFault fault) when (fault.Status == HttpStatusCode.InternalServerError && tried < InspectionsMost)
+            {
+                await Task.Delay(BetweenInspections, cancel).ConfigureAwait(false);
+            }
+    }
 
     /// <summary>False when it does not run.</summary>
     public async Task<bool> SignalAsync(string id, string signal, CancellationToken cancel)
@@ -82,7 +100,7 @@ sealed class Engine : IDisposable
             }, cancel).ConfigureAwait(false);
             return true;
         }
-        catch (EngineFault ended) when (ended.IsConflict || ended.IsNotFound)
+        catch (EngineFault ended) when (ended.IsNotRunning || ended.IsNotFound)
         {
             return false;
         }
