@@ -17,6 +17,7 @@ using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Core.Workloads;
@@ -47,6 +48,7 @@ sealed class NodeMachine
     readonly Proposer strong;
     readonly DiskWatch disk;
     readonly AloneWatch alone;
+    readonly NewerDataWatch newer;
     readonly ViewBuilder views;
     readonly NodeParts parts;
     readonly IMemberObserver[] memberObservers;
@@ -111,7 +113,7 @@ sealed class NodeMachine
             slots,
             views,
             bidder,
-            disk, alone,
+            disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper,
             Auctioneer,
             .. VoterParts(config),
@@ -306,13 +308,18 @@ sealed class NodeMachine
         {
             var message = new Message(kind, body, sender, from);
             trace?.OnMessage(message);
+            // The reply to a name query is read before the node starts; a late one is no news.
+            if (!parts.Reads(kind) && kind != MessageKind.NameAnswer) newer.OnSkipped(message, NewerData.Messages, turn);
             try
             {
+                var skipped = Unknown.SkippedFields;
                 parts.Deliver(message, turn, only: isStale ? swim : null);
+                if (Unknown.SkippedFields != skipped) newer.OnSkipped(message, NewerData.Fields, turn);
             }
             catch (Exception malformed) when (Codec.IsMalformed(malformed))
             {
                 turn.Rejected(from, Reject.Malformed); // this message is lost; those beside it are not
+                newer.OnMalformed(message, turn);
             }
         }
         if (verdict != Reject.None) turn.Rejected(from, verdict);

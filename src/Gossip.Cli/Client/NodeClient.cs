@@ -14,6 +14,9 @@ sealed record MemberInfo(
 {
     /// <summary>What is not as it should be with the node, a phrase each.</summary>
     public IReadOnlyList<string> Conditions { get; init; } = [];
+
+    /// <summary>The version of Gossip that the member runs. Empty if the queried node runs 0.1.0, which reports none.</summary>
+    public string Version { get; init; } = "";
 }
 
 /// <summary>The explanation that <c>/gossip/v1/why/NAMESPACE/POD</c> gives; <paramref name="Lines"/> tell all of it to people.</summary>

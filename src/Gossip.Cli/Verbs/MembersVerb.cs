@@ -14,7 +14,7 @@ static class MembersVerb
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("members", """
-            Who is in the cluster, as the asked node sees it.
+            Lists the nodes of the cluster, with their state and version.
 
             Examples:
               gossip members
@@ -33,13 +33,15 @@ static class MembersVerb
 
     internal static TextTable Table(IReadOnlyList<MemberInfo> members)
     {
-        var table = new TextTable("NAME", "STATE", "ADDRESS", "INCARNATION", "PODS", "FREE CPU", "FREE MEMORY", "RUNTIMES", "CONDITIONS");
+        var table = new TextTable(
+            "NAME", "STATE", "ADDRESS", "INCARNATION", "PODS", "FREE CPU", "FREE MEMORY", "RUNTIMES", "VERSION", "CONDITIONS");
         foreach (var member in members)
             table.Add(
                 member.Name + (member.Self ? " *" : ""),
                 new Cell(member.State, member.State switch { "Alive" => Tone.Good, "Suspect" => Tone.Waiting, _ => Tone.Bad }),
                 member.Address, member.Incarnation, member.Pods.ToString(CultureInfo.InvariantCulture),
                 $"{member.FreeMilliCpu}m", $"{member.FreeMemory >> 20}Mi", string.Join(',', member.Runtimes),
+                member.Version.Length > 0 ? member.Version : "unknown",
                 new Cell(string.Join("; ", member.Conditions), Tone.Bad));
         return table;
     }

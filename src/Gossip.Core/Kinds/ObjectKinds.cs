@@ -36,7 +36,17 @@ static class ObjectKinds
         [LeaseKind.Kind] = new LeaseKind(),
     };
 
+    /// <summary>The other built-in kinds: the core stores them, and the API acts on them.</summary>
+    static readonly string[] OfApi =
+    [
+        "ClusterRole", "ClusterRoleBinding", "ControllerRevision", "CustomResourceDefinition", "Event", "HorizontalPodAutoscaler",
+        "Ingress", "IngressClass", "LimitRange", "ResourceQuota", "Role", "RoleBinding", "RuntimeClass",
+    ];
+
     public static IReadOnlyCollection<string> Names => Known.Keys;
+
+    /// <summary>False for a built-in kind of a newer version. A custom kind is stored as <c>Kind.group</c>.</summary>
+    public static bool IsSupported(string kind) => Known.ContainsKey(kind) || kind.Contains('.') || OfApi.Contains(kind);
 
     public static ObjectKind Of(in ObjectName name) => Known.GetValueOrDefault(name.Kind, Other);
 

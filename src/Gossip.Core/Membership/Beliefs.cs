@@ -38,7 +38,10 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         foreach (var known in config.Acquainted) Table.Set(known);
         Table.Set(
             new Member(
-                config.Card, new Incarnation(boot, 0), MemberState.Alive, default, new Capacity(boot, 1, config.Card.Allocatable, "")));
+                config.Card, new Incarnation(boot, 0), MemberState.Alive, default, new Capacity(boot, 1, config.Card.Allocatable, ""))
+            {
+                Release = config.Release,
+            });
     }
 
     /// <summary>Whom an earlier life of this node had met: it looks for them as for the dead.</summary>
@@ -80,7 +83,12 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
             else Replace(null, news, turn);
         }
         else if (news.Overrides(held)) Replace(held, news, turn);
-        else Learn(held.Id, record.Capacity);
+        else
+        {
+            if (held.Release.Length == 0 && record.Release.Length > 0 && held.Incarnation.Boot == record.Incarnation.Boot)
+                Put(held, held with { Release = record.Release });
+            Learn(held.Id, record.Capacity);
+        }
     }
 
     /// <summary>Changes the state of a member by this node's own evidence.</summary>
@@ -198,6 +206,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         var after = new Member(record.Card, record.Incarnation, record.State, since, capacity)
         {
             LiveSince = isSameBoot && before!.IsLive ? before.LiveSince : since,
+            Release = isSameBoot && record.Release.Length == 0 ? before!.Release : record.Release,
         };
         Put(before, after);
         Offer(after.Id.Value, MemberRecord.Of(after, turn.Now));

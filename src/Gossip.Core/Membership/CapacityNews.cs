@@ -20,11 +20,14 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     /// <summary>The first of what is wrong; the node's own log has all of it.</summary>
     public const int DamageMost = 96;
 
+    /// <summary>What this version sends of it: a member record has to fit a datagram with its release, 24 bytes and a header.</summary>
+    public const int DamageSent = DamageMost - Releases.MaxLength - 2;
+
     /// <summary>Far from overflow when a node steps past it.</summary>
     const ulong VersionMost = 1UL << 62;
 
     const int Fields = 2;
-    const int CapacityFields = 10, CapacityFieldsLeast = 4, TailMost = 4;
+    const int CapacityFields = 11, CapacityFieldsLeast = 4, TailMost = 5;
 
     /// <summary>In milliseconds; a hybrid stamp holds no more.</summary>
     const long ClockMost = 1L << 48;
@@ -62,7 +65,8 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     public static void WriteFields(ref MessagePackWriter writer, in Capacity capacity)
     {
         // All is well nearly always.
-        var tail = capacity.ClockAhead != TimeSpan.Zero ? 4 : capacity.Pressures != Pressures.None ? 3
+        var tail = capacity.NewerData != NewerData.None ? 5
+            : capacity.ClockAhead != TimeSpan.Zero ? 4 : capacity.Pressures != Pressures.None ? 3
             : capacity.Disk != default ? 2 : capacity.StoreDamage.Length > 0 ? 1 : 0;
         writer.WriteArrayHeader(CapacityFields - TailMost + tail);
         writer.Write(capacity.Boot);
@@ -71,10 +75,11 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         writer.Write(capacity.Unready);
         writer.Write(capacity.LostRuntimes);
         writer.Write(capacity.HostFault);
-        if (tail > 0) writer.Write(capacity.StoreDamage);
+        if (tail > 0) Codec.WriteText(ref writer, capacity.StoreDamage, DamageSent);
         if (tail > 1) writer.Write((byte)capacity.Disk);
         if (tail > 2) writer.Write((byte)capacity.Pressures);
         if (tail > 3) writer.Write((long)capacity.ClockAhead.TotalMilliseconds);
+        if (tail > 4) writer.Write((byte)capacity.NewerData);
     }
 
     public static Capacity ReadFields(ref MessagePackReader reader)
@@ -98,6 +103,8 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
             capacity = capacity with { Pressures = (Pressures)Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.pressures") };
         if (fields > CapacityFieldsLeast + 5)
             capacity = capacity with { ClockAhead = TimeSpan.FromMilliseconds(Math.Clamp(reader.ReadInt64(), -ClockMost, ClockMost)) };
+        if (fields > CapacityFieldsLeast + 6)
+            capacity = capacity with { NewerData = (NewerData)Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.newerData") };
         Codec.SkipRest(ref reader, fields - CapacityFields);
         return capacity;
     }

@@ -114,6 +114,9 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary>What the node's machine is short of.</summary>
     public Pressures Pressures { get; init; }
 
+    /// <summary>What the node has met from another version and cannot act on.</summary>
+    internal NewerData NewerData { get; init; }
+
     /// <summary>Such as <c>3 days ahead of</c> or <c>1.5 s behind</c>.</summary>
     internal static string Tell(TimeSpan clockAhead)
     {
@@ -148,6 +151,9 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
 
     /// <summary>When this node came to believe that it lives. A suspicion that was refuted is no return.</summary>
     internal Instant LiveSince { get; init; } = Since;
+
+    /// <summary>The version of Gossip that it runs; empty if it has reported none. See <see cref="Releases.Of"/>.</summary>
+    internal string Release { get; init; } = "";
 
     /// <summary>The card's name.</summary>
     public string Name => Card.Name;

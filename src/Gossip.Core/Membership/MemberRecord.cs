@@ -17,8 +17,14 @@ readonly record struct MemberRecord(
 
     public NodeId Id => Card.Id;
 
+    /// <summary>Empty if the member, or a node that relayed the record, runs 0.1.0. It is not in the card, which may be full.</summary>
+    public string Release { get; init; } = "";
+
     public static MemberRecord Of(Member member, Now now) =>
-        new(member.Card, member.Incarnation, member.State, member.IsLive ? TimeSpan.Zero : now.Monotonic - member.Since, member.Capacity);
+        new(member.Card, member.Incarnation, member.State, member.IsLive ? TimeSpan.Zero : now.Monotonic - member.Since, member.Capacity)
+        {
+            Release = member.Release,
+        };
 
     /// <summary>True when it says more than what is held.</summary>
     public bool Overrides(Member held) => new Head(Id, Incarnation, State, Card.Address).Overrides(held);
@@ -46,6 +52,9 @@ readonly record struct MemberRecord(
         return new Head(id, incarnation, state, CardCodec.ReadAddressOf(ref reader));
     }
 
+    /// <summary>Whether an encoded record is long enough to carry a release. Consumes nothing.</summary>
+    internal static bool MayHaveRelease(MessagePackReader reader) => reader.ReadArrayHeader() > Fields;
+
     static Head ReadFront(ref MessagePackReader reader, out int fields)
     {
         fields = Codec.ReadArray(ref reader, Fields, "member");
@@ -57,7 +66,7 @@ readonly record struct MemberRecord(
 
     public static void Write(ref MessagePackWriter writer, in MemberRecord message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.Release.Length == 0 ? Fields : Fields + 1);
         writer.Write(message.Id.Value);
         writer.Write(message.Incarnation.Boot);
         writer.Write(message.Incarnation.Refutation);
@@ -65,6 +74,7 @@ readonly record struct MemberRecord(
         writer.Write((ulong)(message.Age.Ticks / TimeSpan.TicksPerSecond));
         CardCodec.Write(ref writer, message.Card);
         CapacityNews.WriteFields(ref writer, message.Capacity);
+        if (message.Release.Length > 0) Codec.WriteText(ref writer, message.Release, Releases.MaxLength);
     }
 
     public static MemberRecord Read(ref MessagePackReader reader)
@@ -74,7 +84,10 @@ readonly record struct MemberRecord(
         var card = CardCodec.Read(ref reader);
         if (card.Id != head.Id) throw Codec.Bad("member.id", "is not that of its name");
         var capacity = CapacityNews.ReadFields(ref reader);
-        Codec.SkipRest(ref reader, fields - Fields);
-        return new MemberRecord(card, head.Incarnation, head.State, age, capacity);
+        var hasRelease = fields > Fields && reader.NextMessagePackType == MessagePackType.String;
+        var release = hasRelease ? Codec.ReadText(ref reader, Releases.MaxLength, "member.release") : "";
+        if (hasRelease && !Releases.IsValid(release)) release = ""; // no reason to lose the member
+        Codec.SkipRest(ref reader, fields - Fields - (hasRelease ? 1 : 0));
+        return new MemberRecord(card, head.Incarnation, head.State, age, capacity) { Release = release };
     }
 }

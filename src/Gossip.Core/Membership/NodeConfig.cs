@@ -19,6 +19,9 @@ sealed record NodeConfig(
     /// <summary>It founds the voters' list where it founds the cluster, and helps to keep it; else people name the voters.</summary>
     public bool KeepsVoters { get; init; }
 
+    /// <summary>The version of Gossip that it reports; empty to report none, as 0.1.0 does.</summary>
+    public string Release { get; init; } = "";
+
     /// <summary>How its pods see the cluster's network; null on a node that does nothing for it.</summary>
     public NetworkTerms? Network { get; init; }
 

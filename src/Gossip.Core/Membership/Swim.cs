@@ -75,7 +75,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public ReadOnlySpan<MessageKind> Messages =>
     [
         MessageKind.Ping, MessageKind.Ack, MessageKind.PingRequest, MessageKind.Member, MessageKind.Capacity, MessageKind.MemberSync,
-        MessageKind.Accusation, MessageKind.NameQuery,
+        MessageKind.Accusation, MessageKind.NameQuery, MessageKind.ReleaseQuery,
     ];
 
     public ReadOnlySpan<NodeTimerKind> Timers =>
@@ -151,12 +151,17 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
                 break;
             case MessageKind.Member:
                 var front = MemberRecord.ReadHead(ref reader);
-                if (Find(front.Id) is { } held && front.Id != Self && !front.Overrides(held)) break;
+                if (Find(front.Id) is { } held && front.Id != Self && !front.Overrides(held)
+                    && (held.Release.Length > 0 || !MemberRecord.MayHaveRelease(new MessagePackReader(body)))) break;
                 reader = new MessagePackReader(body);
                 beliefs.Learn(MemberRecord.Read(ref reader), hearsay: false, turn);
                 break;
             case MessageKind.NameQuery:
                 OnNameQuery(NameQuery.Read(ref reader), message.From, turn);
+                break;
+            case MessageKind.ReleaseQuery:
+                ReleaseQuery.Read(ref reader);
+                outbox.Send(message.From, MemberRecord.Of(beliefs.Own, turn.Now), turn);
                 break;
             case MessageKind.Accusation:
                 beliefs.Hear(Accusation.Read(ref reader), turn);
@@ -221,7 +226,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         Unready = Codec.Cut(capacity.Unready, CapacityNews.UnreadyMost),
         LostRuntimes = Codec.Cut(capacity.LostRuntimes, CapacityNews.LostMost),
         HostFault = Codec.Cut(capacity.HostFault, CapacityNews.FaultMost),
-        StoreDamage = Codec.Cut(capacity.StoreDamage, CapacityNews.DamageMost),
+        StoreDamage = Codec.Cut(capacity.StoreDamage, CapacityNews.DamageSent),
         ClockAhead = clock.Ahead,
     });
 
@@ -254,6 +259,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         if (probe.Begin(turn) is { } asked)
         {
             TellCapacity(asked.Address, turn);
+            if (asked.Release.Length == 0 && config.Release.Length > 0) outbox.Send(asked.Address, new ReleaseQuery(), turn);
             if (asked.State == MemberState.Suspect) outbox.Send(asked.Address, MemberRecord.Of(asked, turn.Now), turn);
         }
         turn.Wake(new NodeTimer(NodeTimerKind.ProbePeriod), probe.Interval);

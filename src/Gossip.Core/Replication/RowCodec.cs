@@ -62,7 +62,8 @@ static class RowCodec
             var dot = new Dot(writer, reader.ReadUInt64());
             var generation = reader.ReadUInt32();
             var stamp = new Stamp(reader.ReadUInt64());
-            Codec.SkipRest(ref reader, elements - 5);
+            Unknown.Skip(ref reader); // the value
+            Codec.SkipRest(ref reader, elements - 6);
             var there = cells.MoveNext();
             while (there && !field.SequenceEqual(cells.Name)) there = cells.MoveNext();
             if (!there || cells.Dot != dot || cells.Generation != generation || cells.Stamp != stamp) return false;

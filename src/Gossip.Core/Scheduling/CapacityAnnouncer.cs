@@ -74,6 +74,15 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
         Announce(turn.Now);
     }
 
+    /// <summary>What the node has met from another version and cannot act on. It does not keep the node from bidding.</summary>
+    public NewerData NewerData { get; private set; }
+
+    public void Report(NewerData found, Turn turn)
+    {
+        NewerData = found;
+        Changed(turn);
+    }
+
     /// <summary>As of the last announcement.</summary>
     public Capacity Announced => members.OwnCapacity;
 
@@ -132,6 +141,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
             StoreDamage = StoreDamage,
             Alone = trouble,
             Disk = disk,
+            NewerData = NewerData,
             Pressures = unready.Length + alone.Length + diskTrouble.Length == 0 ? pressure.Now : Pressures.None, // what Unready tells of
         });
     }

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Wire;
 
 namespace Gossip.Core.Turns;
 
@@ -48,6 +49,8 @@ sealed class NodeParts
         foreach (var part in parts) part.OnCommands(turn);
         foreach (var part in parts) part.OnPerformed(turn);
     }
+
+    public bool Reads(MessageKind kind) => messages[(byte)kind] is not null;
 
     public void Fire(NodeTimer timer, Turn turn) => timers[(byte)timer.Kind]?.OnTimer(timer, turn);
 

@@ -43,9 +43,10 @@ static class Codec
         return count >= least ? count : throw Bad(field, "too few fields");
     }
 
+    /// <summary>Skips the fields that a newer version has appended.</summary>
     public static void SkipRest(ref MessagePackReader reader, int fields)
     {
-        for (var i = 0; i < fields; i++) Unknown.Skip(ref reader);
+        for (var i = 0; i < fields; i++) Unknown.SkipField(ref reader);
     }
 
     /// <summary>The count of an array, refused when above <paramref name="most"/>.</summary>

@@ -5,6 +5,18 @@ namespace Gossip.Core.Wire;
 /// <summary>Passes over values that this build does not know, from senders of a later one.</summary>
 static class Unknown
 {
+    [ThreadStatic] static int skippedFields;
+
+    /// <summary>Counts this thread's calls of <see cref="SkipField"/>. Only the difference across one read has a meaning.</summary>
+    public static int SkippedFields => skippedFields;
+
+    /// <summary>Skips a field that a newer version has appended.</summary>
+    public static void SkipField(ref MessagePackReader reader)
+    {
+        Skip(ref reader);
+        skippedFields = unchecked(skippedFields + 1);
+    }
+
     /// <summary>Skips one value without recursion, so that no nesting can exhaust the stack.</summary>
     public static void Skip(ref MessagePackReader reader)
     {

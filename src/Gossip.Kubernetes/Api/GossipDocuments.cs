@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
@@ -24,6 +25,7 @@ static class GossipDocuments
     {
         ["name"] = node.Member.Name,
         ["state"] = node.Member.State.ToString(),
+        ["version"] = Releases.Of(node.Member),
         ["address"] = node.Member.Address.ToString(),
         ["incarnation"] = node.Member.Incarnation.ToString(),
         ["apiUrl"] = node.Member.Card.ApiUrl,

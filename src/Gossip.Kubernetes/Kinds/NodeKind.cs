@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Templates;
@@ -130,7 +131,7 @@ sealed class NodeKind : ServedKind
                 ["kernelVersion"] = "",
                 ["osImage"] = "",
                 ["containerRuntimeVersion"] = string.Join(",", card.Runtimes),
-                ["kubeletVersion"] = Api.Discovery.Version,
+                ["kubeletVersion"] = $"{Api.Discovery.Version}.{Releases.Of(node.Member)}", // build metadata, so clients can parse it
                 ["kubeProxyVersion"] = "",
                 ["operatingSystem"] = "",
                 ["architecture"] = "",

@@ -219,6 +219,7 @@ sealed class RunningNode
         {
             AcceptsLoss = options.AcceptLoss,
             KeepsVoters = true,
+            Release = Releases.Current,
             Network = network?.Terms,
             Credentials = options.Credentials,
         };

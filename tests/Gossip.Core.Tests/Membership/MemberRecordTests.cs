@@ -96,7 +96,9 @@ public sealed class MemberRecordTests
                 HostFault = new string('x', CapacityNews.FaultMost),
                 StoreDamage = new string('x', CapacityNews.DamageMost),
                 Disk = DiskState.Failing,
-            });
+                ClockAhead = TimeSpan.FromDays(3650),
+                NewerData = NewerData.Workloads,
+            }) { Release = new string('1', Releases.MaxLength) };
         RoundTrip(record); // within every bound
         Assert.InRange(Bytes(record).Length, 700, Limits.DatagramMessage);
     }

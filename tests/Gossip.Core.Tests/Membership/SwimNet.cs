@@ -134,6 +134,7 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
     NodeParts parts = null!;
 
     public Swim Swim { get; private set; } = null!;
+    public string Release { get; set; } = "";
     public bool IsRunning { get; private set; }
     public int Life { get; private set; }
     public ulong Boot => outbox.Boot;
@@ -149,7 +150,7 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
         Life++;
         IsRunning = true;
         outbox = new Outbox(card.Id) { Boot = boot };
-        var config = new NodeConfig(card, [.. seeds.Select(SwimNet.AddressOf)], net.Timings, boot, boot);
+        var config = new NodeConfig(card, [.. seeds.Select(SwimNet.AddressOf)], net.Timings, boot, boot) { Release = Release };
         Swim = new Swim(config, boot, new RandomStream(StableHash.Mix(net.Seed, StableHash.Mix(card.Id.Value, boot))), outbox);
         outbox.Piggyback = Swim;
         parts = new NodeParts(Swim);

@@ -62,6 +62,7 @@ static class WireSamples
         Of(new Accusation(Node, new Incarnation(5, 1), new NodeId(3))),
         Of(new NameQuery(Node, 7)),
         Of(new NameAnswer(Node, Address, false, 7)),
+        Of(new ReleaseQuery()),
         Of(new RowDelta(Row)),
         Of(RowRemoval.Of(Row)),
         Of(new Digest(Hashes, 7, true)),

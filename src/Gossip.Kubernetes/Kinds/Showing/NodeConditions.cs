@@ -28,6 +28,7 @@ static class NodeConditions
             conditions.Add((JsonNode)Condition("StoreIntact", "False", "StoreDamaged",
                 $"{damage}; what could be read was kept, and its peers bring back the rest"));
         if (ClockOf(node) is { } clock) conditions.Add((JsonNode)Condition("ClockInSync", "False", "ClockOff", clock));
+        if (NewerDataOf(node) is { } newer) conditions.Add((JsonNode)Condition("NewerData", "True", "UpgradeNeeded", newer));
         if (node.Labels[IsolationLabel] is { } isolation)
             conditions.Add((JsonNode)(isolation == "none"
                 ? Condition("ProcessIsolation", "False", "PlainProcesses",
@@ -53,12 +54,28 @@ static class NodeConditions
         if (capacity.Alone is { Length: > 0 } alone) yield return $"Alone: {alone}";
         if (capacity.StoreDamage is { Length: > 0 } damage) yield return $"StoreDamaged: {damage}";
         if (ClockOf(node) is { } clock) yield return $"ClockOff: {clock}";
+        if (NewerDataOf(node) is { } newer) yield return $"NewerData: {newer}";
         if (LostOf(node) is { Length: > 0 } lost) yield return $"RuntimeLost: {string.Join(", ", lost)}";
         if (capacity.HostFault is { Length: > 0 } fault) yield return $"HostRuleFailed: {fault}";
     }
 
     static string? ClockOf(NodeView node) => node.Member.Capacity.ClockAhead is var ahead && ahead == TimeSpan.Zero ? null
         : $"the machine's clock is {Capacity.Tell(ahead)} those of most others: set it, as by NTP";
+
+    static readonly (NewerData Flag, string Text)[] NewerDataTexts =
+    [
+        (NewerData.Messages, "unknown messages"), (NewerData.Fields, "unknown message fields"), (NewerData.Rows, "unknown records"),
+        (NewerData.Kinds, "objects of unknown kinds"), (NewerData.Workloads, "workloads that it cannot run"),
+    ];
+
+    static string? NewerDataOf(NodeView node)
+    {
+        var found = node.Member.Capacity.NewerData;
+        if (found == NewerData.None) return null;
+        var texts = NewerDataTexts.Where(one => found.HasFlag(one.Flag)).Select(one => one.Text).DefaultIfEmpty("unknown data");
+        return $"version {Releases.Of(node.Member)} ignores data from another version ({string.Join(", ", texts)}). "
+            + "See the node's log for details, and upgrade the node.";
+    }
 
     static string[] LostOf(NodeView node) => node.Member.Capacity.LostRuntimes.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
