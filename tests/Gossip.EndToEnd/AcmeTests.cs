@@ -10,6 +10,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>Certificates from Pebble, the authority that Let's Encrypt makes for tests. It refuses some good nonces on purpose.</summary>
+[SystemTest]
 public sealed class AcmeTests : IDisposable
 {
     readonly TemporaryFolder folder = new();

@@ -51,6 +51,7 @@ public class ApplyTests
           versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
         """;
 
+    [SystemTest]
     [Fact]
     public async Task A_backup_shows_no_Secret_and_restored_to_another_cluster_wants_the_same_there()
     {

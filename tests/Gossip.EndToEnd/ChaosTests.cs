@@ -2,6 +2,7 @@ using System.Text.Json;
 
 namespace Gossip.EndToEnd;
 
+[SystemTest]
 public class ChaosTests
 {
     /// <summary>Short, so that it meets a fault or two; <c>gossip chaos --minutes 10</c> meets many.</summary>

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>Claims that a node makes on its own disk.</summary>
+[SystemTest]
 public class ClaimTests
 {
     static string Claim(string name, string size, string storageClass = "local") => $$$"""

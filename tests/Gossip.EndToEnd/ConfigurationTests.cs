@@ -5,6 +5,7 @@ namespace Gossip.EndToEnd;
 /// <summary>
 /// A pod of init container, sidecar and main container that is made of a ConfigMap and a Secret, by plain kubectl on a real node.
 /// </summary>
+[SystemTest]
 public sealed class ConfigurationTests
 {
     const string Pod = """

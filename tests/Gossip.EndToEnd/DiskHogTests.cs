@@ -11,6 +11,7 @@ public sealed class DiskHogTests : IDisposable
 
     public void Dispose() => folder.Delete(recursive: true);
 
+    [SystemTest]
     [Fact]
     public async Task The_pod_that_fills_the_disk_is_evicted_and_nothing_else_is()
     {

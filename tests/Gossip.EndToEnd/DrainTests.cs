@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>A node is emptied by plain kubectl and by gossip, no faster than a budget allows, and taints drive pods out.</summary>
+[SystemTest]
 public sealed class DrainTests
 {
     const string Web = """

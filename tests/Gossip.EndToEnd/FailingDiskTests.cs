@@ -3,6 +3,7 @@ using System.Net;
 namespace Gossip.EndToEnd;
 
 /// <summary>A disk that hangs, and one that becomes read-only, under a running node.</summary>
+[SystemTest]
 public sealed class FailingDiskTests : IDisposable
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-failing-");

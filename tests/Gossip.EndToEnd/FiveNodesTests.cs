@@ -7,6 +7,7 @@ namespace Gossip.EndToEnd;
 /// The auction's rules on five real nodes in three zones, with the manifests that the repository shows: whatever a node says,
 /// what counts is which processes run.
 /// </summary>
+[SystemTest]
 public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFixture<FiveNodesTests.FiveNodes>, IAsyncLifetime
 {
     /// <summary>Five nodes of 4 cpu each; zones a, a, b, b, c.</summary>

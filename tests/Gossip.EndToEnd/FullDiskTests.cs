@@ -3,6 +3,7 @@ using System.Net;
 namespace Gossip.EndToEnd;
 
 /// <summary>A real node on a disk that is full, and on one that is read-only.</summary>
+[SystemTest]
 public sealed class FullDiskTests : IDisposable
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-full-");

@@ -5,6 +5,7 @@ using Gossip.Tests.Engines;
 namespace Gossip.EndToEnd;
 
 /// <summary>A pod of several containers on a real engine: the example of this repository, from its first file to its last log.</summary>
+[SystemTest]
 public sealed class GuestPageTests
 {
     [Fact]

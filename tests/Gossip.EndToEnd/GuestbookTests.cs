@@ -6,6 +6,7 @@ using Gossip.Tests.Engines;
 namespace Gossip.EndToEnd;
 
 /// <summary>The redis master of Kubernetes' guestbook example, as it is, on real engines that fail one after another.</summary>
+[SystemTest]
 public sealed class GuestbookTests
 {
     const string Image = "registry.k8s.io/redis:e2e";

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>Plain kubectl against real nodes: any of them will do, and all tell the same.</summary>
+[SystemTest]
 public sealed class KubectlTests
 {
     const string Web = """

@@ -1,6 +1,7 @@
 namespace Gossip.EndToEnd;
 
 /// <summary>An application of two tiers, as plain processes on nodes that use no privilege for the network.</summary>
+[SystemTest]
 public sealed class LoopbackServicesTests
 {
     const string Store = "/usr/bin/redis-server", Client = "/usr/bin/redis-cli";

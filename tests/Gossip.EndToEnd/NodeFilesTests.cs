@@ -4,6 +4,7 @@ using System.Runtime.Versioning;
 namespace Gossip.EndToEnd;
 
 /// <summary>What a node keeps on disk is for its own user, and for none of its pods.</summary>
+[SystemTest]
 public sealed class NodeFilesTests : IDisposable
 {
     // Not below /tmp, of which a pod has its own.

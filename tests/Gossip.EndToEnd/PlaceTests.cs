@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>Real processes that take two seconds to end write into their claim when they begin and end.</summary>
+[SystemTest]
 public sealed class PlaceTests
 {
     static string Writer(string kind, string name, string annotations) => $$"""

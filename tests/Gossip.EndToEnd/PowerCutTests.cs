@@ -6,6 +6,7 @@ using Gossip.Cli.Demo;
 namespace Gossip.EndToEnd;
 
 /// <summary>All nodes lose power at once, in the middle of writes, again and again: nothing that was acknowledged is lost.</summary>
+[SystemTest]
 public sealed class PowerCutTests : IDisposable
 {
     /// <summary>How many rounds; a few by default, 20 by <c>GOSSIP_POWER_CUTS=20</c>.</summary>

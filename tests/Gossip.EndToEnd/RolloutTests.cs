@@ -7,6 +7,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>A Deployment's template changes under plain kubectl, while a client asks its service all the time.</summary>
+[SystemTest]
 public sealed class RolloutTests
 {
     /// <summary>Answers each connection with its version; told to end, it ends at once, as many programs do.</summary>

@@ -49,6 +49,7 @@ public sealed class SecureApiTests : IAsyncDisposable
         Assert.DoesNotContain("secrets", seen, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_client_in_a_pod_finds_the_api_and_may_what_its_account_may()
     {

@@ -179,6 +179,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
         Assert.All(used, pod => Assert.InRange(pod!["memory"]!.GetValue<long>(), 1, 1L << 30));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Plain_kubectl_sees_into_pods_through_any_node()
     {
@@ -202,6 +203,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
         Assert.Matches(@"pair\s+\d+m\s+\d+Mi", await kubectl.OkAsync("top pods"));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Plain_kubectl_follows_a_log()
     {
@@ -220,6 +222,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
         }
     }
 
+    [SystemTest]
     [Fact]
     public async Task Plain_kubectl_forwards_a_port_of_a_pod_elsewhere()
     {

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>Writes to one object at several nodes: what each cares for survives, and what belongs together goes together.</summary>
+[SystemTest]
 public sealed class SharedObjectsTests
 {
     const string Definition = """

@@ -50,6 +50,7 @@ public sealed partial class SickDiskTests
         Assert.True(File.Exists(snapshot + ".damaged"));
     }
 
+    [SystemTest]
     [Fact]
     public async Task No_write_is_acknowledged_after_an_fsync_that_failed_and_the_node_ends_with_what_to_do()
     {

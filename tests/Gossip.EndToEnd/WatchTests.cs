@@ -2,6 +2,7 @@ using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd;
 
+[SystemTest]
 public class WatchTests
 {
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(1); // a bound for what hangs, not a measure

@@ -9,6 +9,7 @@ namespace Gossip.EndToEnd;
 /// Workloads whose nodes are killed on the way. The pods note what they do in a folder that all nodes share, so that it counts what really
 /// ran, and not what any node says.
 /// </summary>
+[SystemTest]
 public sealed class WorkloadFaultsTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>Every kind that runs pods, under plain kubectl. They share a cluster and go on at the same time.</summary>
+[SystemTest]
 public sealed class WorkloadsTests : IAsyncDisposable
 {
     LocalCluster cluster = null!;

@@ -6,6 +6,7 @@ using Gossip.Tests.Runtimes;
 namespace Gossip.Runtimes.Docker.Tests;
 
 [Collection(DockerCollection.Name)]
+[SystemTest]
 public sealed class DockerContractTests(DockerFixture fixture) : EngineContract(fixture.Engine, DockerEngine.Obstacle)
 {
     [Fact]

@@ -18,6 +18,7 @@ public sealed class PauseImageTests
     public void An_unknown_architecture_is_refused_by_its_name() =>
         Assert.Contains("riscv64", Assert.Throws<EngineFault>(() => PauseImage.Program("riscv64")).Message);
 
+    [SystemTest]
     [Fact]
     public async Task The_sources_build_the_programs_that_are_checked_in()
     {

@@ -25,6 +25,7 @@ public sealed class PodmanCollection : ICollectionFixture<PodmanFixture>
 }
 
 [Collection(PodmanCollection.Name)]
+[SystemTest]
 public sealed class PodmanContractTests(PodmanFixture fixture) : EngineContract(fixture.Engine, PodmanEngine.Obstacle)
 {
     protected override string EngineName => RuntimeNames.Podman;

@@ -11,6 +11,7 @@ namespace Gossip.Runtimes.Processes.Tests;
 /// Ways out of an isolated pod, each tried from inside, and each shown to work where nothing forbids it: else a test could pass because a
 /// tool is missing. Needs root, runc, util-linux and iproute2.
 /// </summary>
+[SystemTest]
 public sealed class ContainmentTests : IDisposable
 {
     /// <summary>What a privileged pod can do, and no other.</summary>

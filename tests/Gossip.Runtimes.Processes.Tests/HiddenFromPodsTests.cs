@@ -12,6 +12,7 @@ namespace Gossip.Runtimes.Processes.Tests;
 /// An isolated pod sees neither the data folder nor the key, wherever they are: a pod tries to read each file. Every layout has a
 /// file that the pod does see, so that a pod which sees nothing at all does not pass. Needs root, util-linux and iproute2.
 /// </summary>
+[SystemTest]
 public sealed class HiddenFromPodsTests : IAsyncDisposable
 {
     const string Secret = "of-the-node-alone";

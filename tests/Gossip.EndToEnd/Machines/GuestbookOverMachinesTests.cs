@@ -4,6 +4,7 @@ using Gossip.Tests.Engines;
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Kubernetes' guestbook example as it is, over three machines, each with a node and a Docker Engine of its own.</summary>
+[SystemTest]
 public sealed class GuestbookOverMachinesTests
 {
     [Fact]

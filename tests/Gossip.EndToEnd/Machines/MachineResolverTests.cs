@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>A real systemd-resolved, with a bus of its own.</summary>
+[SystemTest]
 public sealed class MachineResolverTests
 {
     static readonly string? Resolved = Array.Find(["/lib/systemd/systemd-resolved", "/usr/local/bin/systemd-resolved"], File.Exists);

@@ -4,6 +4,7 @@ namespace Gossip.EndToEnd.Machines;
 /// Process pods with the names, ports and calls of two well-known demos, Online Boutique and Bookinfo, whose images cannot be made here.
 /// Each answers with its name and with the answers of those that it calls.
 /// </summary>
+[SystemTest]
 public sealed class MicroservicesTests
 {
     sealed record Part(int Port, params string[] Calls);

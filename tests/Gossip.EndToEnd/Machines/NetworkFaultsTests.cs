@@ -5,6 +5,7 @@ using System.Net.Sockets;
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>What goes wrong on machines while people call a service at its address. Each test leaves the machines whole.</summary>
+[SystemTest]
 public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
 {
     readonly FaultyMachines machines;
@@ -168,6 +169,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
         await machines[1].RunAsync("nft", "delete table inet wall");
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_caller_by_datagrams_finds_its_service_again_after_there_was_nobody()
     {

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>NetworkPolicies between process pods on two machines, by the kernel's own rules.</summary>
+[SystemTest]
 public sealed class NetworkPoliciesTests
 {
     static string Pod(string name, int node, string command) => $$"""

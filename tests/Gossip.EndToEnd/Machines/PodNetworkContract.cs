@@ -6,6 +6,7 @@ namespace Gossip.EndToEnd.Machines;
 /// What every <c>IPodNetwork</c> promises, on each way between two machines. The pod is on the second machine and the caller on the first.
 /// The promises share one cluster, because its start is most of the work.
 /// </summary>
+[SystemTest]
 public sealed class PodNetworkContract
 {
     const string Web = """

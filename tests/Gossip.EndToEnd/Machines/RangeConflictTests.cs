@@ -5,6 +5,7 @@ using Gossip.Tests.Engines;
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Two nodes that have not met claim one range, and give the same addresses to their pods.</summary>
+[SystemTest]
 public sealed class RangeConflictTests
 {
     [Theory, InlineData("docker", "docker"), InlineData("podman", "process")]

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Services of process pods over machines: names, addresses and balancing, while things fail.</summary>
+[SystemTest]
 public sealed class ServicesTests
 {
     const string Web = """

@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Ways between machines without a link in common, as in many clouds: VXLAN, and WireGuard where asked for.</summary>
+[SystemTest]
 public sealed class TunnelsTests
 {
     /// <summary>More than fits one packet, so that packets of full length are tried.</summary>

@@ -109,6 +109,7 @@ public class ConfigApiTests
         Assert.Equal(("data", FaultReason.Forbidden), (fault.Field, fault.Reason));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Kubectl_shows_them_as_tables_describes_and_replaces_them()
     {

@@ -7,6 +7,7 @@ using Gossip.Kubernetes.Tests.Fakes;
 namespace Gossip.Kubernetes.Tests.Api;
 
 /// <summary>What plain kubectl, the real one, does with the API.</summary>
+[SystemTest]
 public class KubectlTests
 {
     const string Web = """
@@ -163,6 +164,7 @@ public class KubectlTests
         Assert.Contains("2 desired", await served.Kubectl.OkAsync("describe deploy web"), StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task Every_manifest_of_the_corpus_survives_create_and_get_with_all_its_fields()
     {

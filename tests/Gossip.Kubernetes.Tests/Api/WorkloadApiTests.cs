@@ -27,6 +27,7 @@ public class WorkloadApiTests
         });
     }
 
+    [SystemTest]
     [Fact]
     public async Task Who_expects_a_pod_to_be_adopted_is_told_that_it_is_not()
     {

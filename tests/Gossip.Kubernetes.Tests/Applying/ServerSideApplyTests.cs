@@ -87,6 +87,7 @@ public class ServerSideApplyTests
         Assert.Contains(word, (string)status["message"]!, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task Kubectl_applies_on_the_server_and_takes_over_what_it_applied_itself()
     {

@@ -5,6 +5,7 @@ using Gossip.Kubernetes.Tests.Api.Pods;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>Ansible's collection kubernetes.core: it writes, scales, rolls back, runs commands and drains.</summary>
+[SystemTest]
 public sealed class AnsibleTests(ShownPod pod) : IClassFixture<ShownPod>
 {
     const string Collection = "/usr/share/ansible/collections/ansible_collections/kubernetes/core";

@@ -9,6 +9,7 @@ namespace Gossip.Kubernetes.Tests.Clients;
 /// What each version of kubectl does with the API. The outcome is docs/conformance.md: when it changes, run this test with
 /// GOSSIP_WRITE_DOCS=1 and look at what became of it.
 /// </summary>
+[SystemTest]
 public class ConformanceTests
 {
     static readonly string[] Versions = ["1.20", "1.27", "1.32", "1.35"];

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>Real manifests on a real node: those beside the repository, or any folder that GOSSIP_MANIFESTS names.</summary>
+[SystemTest]
 public class CorpusTests
 {
     [Theory, InlineData(""), InlineData("--server-side")]

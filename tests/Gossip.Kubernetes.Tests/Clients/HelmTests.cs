@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Tests.Fakes;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>The chart that <c>helm create</c> makes, through its life: Helm 3 patches, Helm 4 applies on the server.</summary>
+[SystemTest]
 public class HelmTests
 {
     /// <summary>Nothing listens in the pods of these nodes.</summary>

@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Tests.Fakes;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary><c>kubectl apply -k</c>: one base, and an overlay for production.</summary>
+[SystemTest]
 public sealed class KustomizeTests
 {
     static readonly (string File, string Text)[] Files =

@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Tests.Api.Pods;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>@kubernetes/client-node, which dashboards and operators in JavaScript are made of.</summary>
+[SystemTest]
 public sealed class NodeClientTests(ShownPod pod) : IClassFixture<ShownPod>
 {
     [Fact]

@@ -5,6 +5,7 @@ using Gossip.Kubernetes.Tests.Fakes;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>The client that most tools in Python are made of.</summary>
+[SystemTest]
 public class PythonClientTests
 {
     const string Python = "/usr/bin/python3"; // Debian's own: another one on the PATH has other packages

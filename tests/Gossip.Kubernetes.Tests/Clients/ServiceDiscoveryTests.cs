@@ -16,6 +16,7 @@ namespace Gossip.Kubernetes.Tests.Clients;
 /// Prometheus' <c>kubernetes_sd_configs</c>, with the token and the role that its manual gives it. The program is conda-forge's:
 /// Debian builds it without them.
 /// </summary>
+[SystemTest]
 public sealed class ServiceDiscoveryTests
 {
     const string Program = "prometheus-2.34";

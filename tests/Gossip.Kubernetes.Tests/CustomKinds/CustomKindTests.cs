@@ -82,6 +82,7 @@ public class CustomKindTests
         Assert.Equal(((HttpStatusCode)422, field), (code, (string)status["details"]!["causes"]![0]!["field"]!));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Kubectl_uses_it_like_any_other_kind()
     {

@@ -45,6 +45,7 @@ public class StoredKindTests
             "status"]?.ToJsonString());
     }
 
+    [SystemTest]
     [Fact]
     public async Task What_nobody_acts_on_yet_is_said_when_it_is_made()
     {

@@ -36,6 +36,7 @@ public class ManifestMapperTests
         Assert.True(JsonNode.DeepEquals(root, back), back.ToJsonString());
     }
 
+    [SystemTest]
     [Fact]
     public void Every_manifest_of_the_corpus_survives_with_all_its_fields()
     {

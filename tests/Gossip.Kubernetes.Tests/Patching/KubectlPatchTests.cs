@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.Kubernetes.Tests.Patching;
 
 /// <summary>What the real kubectl does to objects that are there.</summary>
+[SystemTest]
 public class KubectlPatchTests
 {
     const string Web = """

@@ -88,6 +88,7 @@ public class PlannerTests
         Assert.Equal("create", (string?)json["steps"]![0]!["action"]);
     }
 
+    [SystemTest]
     [Fact]
     public void Every_manifest_of_the_corpus_has_a_plan_that_a_reader_believes()
     {

@@ -25,6 +25,7 @@ public class KubernetesProtobufTests
         "priorityclass high --value=100 --preemption-policy=Never",
     ];
 
+    [SystemTest]
     [Fact]
     public async Task What_kubectl_creates_is_what_it_would_write_into_a_file()
     {

@@ -15,6 +15,7 @@ namespace Gossip.Kubernetes.Tests.Security;
 /// A real browser with a page of another site open, against the API without users, which has nothing else to keep it out. The page
 /// tries all that a page may send, and a name of its owner that leads to this machine (DNS rebinding).
 /// </summary>
+[SystemTest]
 public sealed class BrowserTests
 {
     const string Pod = """

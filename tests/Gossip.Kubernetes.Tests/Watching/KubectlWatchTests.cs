@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.Kubernetes.Tests.Watching;
 
 /// <summary>The verbs of the real kubectl that follow objects.</summary>
+[SystemTest]
 public class KubectlWatchTests
 {
     const string Web = """

@@ -6,6 +6,7 @@ using Gossip.Networking.Rules;
 namespace Gossip.Networking.Tests.Rules;
 
 /// <summary>What the real nft makes of our scripts, in a network namespace that lives as long as the shell.</summary>
+[SystemTest]
 public class KernelTests
 {
     static string? Obstacle { get; } = Environment.UserName != "root" ? "network namespaces need root"

@@ -132,6 +132,7 @@ public sealed class TemporaryFolderTests : IDisposable
         Assert.True(Directory.Exists(Path.Combine(elsewhere, "0001")));
     }
 
+    [SystemTest]
     [Fact]
     [UnsupportedOSPlatform("windows")]
     public void A_folder_of_another_user_is_refused_also_by_root()
