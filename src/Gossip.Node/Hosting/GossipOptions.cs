@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -106,6 +107,24 @@ public sealed class GossipOptions
     public IList<Func<RuntimeFacts, IPodRuntime?>> Runtimes { get; } = [];
 
     /// <summary>
+    /// Runs process pods, like adding <c>ProcessRuntime.OnThisMachine()</c> to <see cref="Runtimes"/>. Needs the package
+    /// Gossip.Runtimes.Processes. Off by default.
+    /// </summary>
+    public bool RunProcesses { get; set; }
+
+    /// <summary>
+    /// Runs pods on the Docker Engine at this address, like adding <c>DockerRuntime.At(address)</c> to <see cref="Runtimes"/>. Needs the
+    /// package Gossip.Runtimes.Docker.
+    /// </summary>
+    public Uri? Docker { get; set; }
+
+    /// <summary>
+    /// Runs pods on Podman at this address, like adding <c>DockerRuntime.AtPodman(address)</c> to <see cref="Runtimes"/>. Needs the
+    /// package Gossip.Runtimes.Docker.
+    /// </summary>
+    public Uri? Podman { get; set; }
+
+    /// <summary>
     /// What makes services and their names reachable from this machine's pods; null for nothing. The package Gossip.Networking has one:
     /// <c>options.Network = MachineNetwork.OnThisMachine()</c>.
     /// </summary>
@@ -158,6 +177,13 @@ public sealed class GossipOptions
         return this;
     }
 
+    /// <summary>Keeps <paramref name="copies"/> replicas of a delegate running that needs no <see cref="WorkloadContext"/>.</summary>
+    /// <param name="name">A DNS label.</param>
+    /// <param name="work">Runs until its token is cancelled. If it returns or throws, it is restarted after a growing delay.</param>
+    [OverloadResolutionPriority(-1)] // A method group that fits both overloads keeps binding to the one with a context.
+    public GossipOptions AddWorkload(string name, int copies, Func<CancellationToken, Task> work) =>
+        AddWorkload(name, copies, (_, stop) => work(stop));
+
     /// <summary>
     /// Has the cluster keep <paramref name="copies"/> copies of a class running, as <see cref="AddWorkload(string, int,
     /// Func{WorkloadContext, CancellationToken, Task}, Action{WorkloadOptions}?)"/> does.
@@ -165,6 +191,7 @@ public sealed class GossipOptions
     /// <param name="name">
     /// A DNS label; null for the class's name in lower case with hyphens: <c>MailSender</c> is <c>mail-sender</c>.
     /// </param>
+    [SuppressMessage("ApiDesign", "RS0027", Justification = "T cannot be inferred, so no call fits both this and another overload.")]
     public GossipOptions AddWorkload<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         string? name = null, int copies = 1, Action<WorkloadOptions>? configure = null)
         where T : class, IWorkload =>

@@ -9,10 +9,11 @@ using Microsoft.Extensions.Options;
 namespace Gossip.Node;
 
 /// <summary>Names every option that cannot be, with what would be right.</summary>
-sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
+public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
 {
     const int MostSeeds = 64;
 
+    /// <inheritdoc/>
     public ValidateOptionsResult Validate(string? name, GossipOptions options)
     {
         var faults = Faults(options).ToList();
@@ -55,6 +56,7 @@ sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
                     + $"kinds are {string.Join(", ", Devices.Kinds)}, "
                     + $"a model has 1 to {Limits.Label} bytes, at most {Devices.InGroupMost} are alike";
         foreach (var fault in options.Scheduling.Faults()) yield return fault;
+        foreach (var error in OptionalRuntimes.Errors(options)) yield return error;
         if (options.LeaveWithin < TimeSpan.Zero || options.LeaveWithin > TimeSpan.FromDays(1))
             yield return $"LeaveWithin: {options.LeaveWithin} is not from 0 to a day";
         if (options.Deployment < 0)

@@ -228,6 +228,7 @@ sealed class RunningNode
     static List<IPodRuntime> Runtimes(GossipOptions options, RuntimeFacts facts, InProcessRuntime? inProcess)
     {
         var runtimes = options.Runtimes.Select(create => create(facts)).OfType<IPodRuntime>().ToList();
+        OptionalRuntimes.AddTo(runtimes, options, facts);
         if (inProcess is not null) runtimes.Add(inProcess);
         return runtimes;
     }

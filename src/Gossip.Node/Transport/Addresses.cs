@@ -6,10 +6,12 @@ using Gossip.Core.Primitives;
 namespace Gossip.Node.Transport;
 
 /// <summary><see cref="NodeAddress"/> to and from what sockets speak. IPv4 and its mapped form are one address.</summary>
-static class Addresses
+public static class Addresses
 {
+    /// <summary>The node address of an IP endpoint.</summary>
     public static NodeAddress ToNodeAddress(this IPEndPoint point) => ToNodeAddress(point.Address, (ushort)point.Port);
 
+    /// <summary>The node address of an IP address and a port.</summary>
     public static NodeAddress ToNodeAddress(IPAddress address, ushort port)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -19,8 +21,10 @@ static class Addresses
             : new NodeAddress(BinaryPrimitives.ReadUInt64BigEndian(bytes), BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]), port);
     }
 
+    /// <summary>The IP address and port of a node address.</summary>
     public static IPEndPoint ToEndPoint(this NodeAddress address) => new(address.ToIPAddress(), address.Port);
 
+    /// <summary>The IP address of a node address, without its port.</summary>
     public static IPAddress ToIPAddress(this NodeAddress address)
     {
         Span<byte> bytes = stackalloc byte[16];
