@@ -36,7 +36,7 @@ namespace Gossip.Core;
 sealed class NodeMachine
 {
     const string DamagedWait =
-        "the node has lost a part of what it kept, and first compares the rest with its peers: ask again in a moment, or ask another node";
+        "the node lost part of its data and is syncing with its peers: retry in a moment, or use another node";
 
     readonly Outbox outbox;
     readonly Swim swim;
@@ -92,7 +92,7 @@ sealed class NodeMachine
         room = new OwnRoom(config, Placed, swim);
         if (replicator.IsDamaged) room.Capacity.BeginDamaged(replicator.Damage, replicator.NeedsPeer);
         if (replicator.NeedsPeer && !KnowsOthers(config))
-            Refusal = $"what it kept is damaged ({replicator.Damage}), and it knows of no other node that could have the rest";
+            Refusal = $"its data is damaged ({replicator.Damage}), and it knows no other node to recover from";
         bidder = new Bidder(config, slots, Placed, Typical, room, swim, replicator, outbox, rules);
         var hearsay = new Hearsay(slots, Typical, swim);
         var moves = new MoveReasons();

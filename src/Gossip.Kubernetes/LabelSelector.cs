@@ -19,7 +19,7 @@ static class LabelSelector
             if (ParseOne(part) is not { } term || !IsSound(term))
             {
                 problem =
-                    $"unable to parse requirement: '{part}' is none of key=value, key!=value, key in (a,b), key notin (a,b), key, !key";
+                    $"unable to parse requirement: '{part}' is not one of key=value, key!=value, key in (a,b), key notin (a,b), key, !key";
                 return null;
             }
             terms.Add(term);

@@ -104,7 +104,7 @@ public sealed class LoopbackNetwork : IPodNetwork
     {
         lock (proxies)
             return Task.FromResult<ImmutableArray<NetworkFinding>>(
-                [new NetworkFinding($"{proxies.Count} ports of services, for this machine's own processes", TimeSpan.Zero, "")]);
+                [new NetworkFinding($"{proxies.Count} service ports, reachable from this machine only", TimeSpan.Zero, "")]);
     }
 
     /// <summary>Nothing of it outlives the node.</summary>

@@ -27,7 +27,7 @@ public sealed class MachineNetwork : IPodNetwork
     /// <summary>Between two tries at what failed, and at taking over from another node of this machine.</summary>
     static readonly TimeSpan TryAgain = TimeSpan.FromSeconds(1);
 
-    const string Mended = "that is mended within 30 s";
+    const string Mended = "the node repairs this within 30 s";
 
     static readonly NetworkPlan Nothing = new([], [], [], []);
 
@@ -63,7 +63,7 @@ public sealed class MachineNetwork : IPodNetwork
         terms = new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) { IsolatesPods = true, TunnelKey = encrypted?.Key ?? "" };
         if (conntrack is null)
             note(new NodeNote(NoteLevel.Warning, "ConnectionsNotCut", "conntrack",
-                "it is not installed, so connections to pods that are gone end only when their callers give up"));
+                "it is not installed, so connections to deleted pods hang until the client times out"));
         running = Task.Run(RunAsync);
     }
 
@@ -86,7 +86,8 @@ public sealed class MachineNetwork : IPodNetwork
         WireGuard? tunnel = null;
         if (missing is null && encrypted) (tunnel, missing) = WireGuard.OpenAsync(ip!).GetAwaiter().GetResult(); // its key is on the card
         if (string.IsNullOrEmpty(missing)) return new MachineNetwork(ip!, nft!, tunnel, facts);
-        facts.Note(new NodeNote(NoteLevel.Warning, "NoNetwork", "services", $"{missing}; services have no address and no name here"));
+        facts.Note(new NodeNote(
+            NoteLevel.Warning, "NoNetwork", "services", $"{missing}; service addresses and DNS names do not work on this node"));
         return null;
     };
 
@@ -110,7 +111,7 @@ public sealed class MachineNetwork : IPodNetwork
         var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
         var areSame = ReadRules.Match(json, RuleSet.Of(plan));
         var found = new NetworkFinding(
-            "rules", Stopwatch.GetElapsedTime(began), areSame ? "" : $"are not what the tables say; {Mended}");
+            "rules", Stopwatch.GetElapsedTime(began), areSame ? "" : $"differ from the cluster's state; {Mended}");
         began = Stopwatch.GetTimestamp();
         var closed = firewall = await Firewalls.FindAsync(nft).ConfigureAwait(false);
         if (closed.Length > 0) tried = tried.Add(new NetworkFinding("firewall", Stopwatch.GetElapsedTime(began), closed));
@@ -119,7 +120,7 @@ public sealed class MachineNetwork : IPodNetwork
         [
             .. tried, found, new NetworkFinding(
                 "routes", Stopwatch.GetElapsedTime(began),
-                others.IsEmpty ? "" : $"are not what the tables say for {string.Join(", ", others)}; {Mended}"),
+                others.IsEmpty ? "" : $"differ from the cluster's state for {string.Join(", ", others)}; {Mended}"),
         ];
     }
 
@@ -220,7 +221,8 @@ public sealed class MachineNetwork : IPodNetwork
             var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
             if (!ReadRules.Match(json, rules))
             {
-                note(new NodeNote(NoteLevel.Warning, "RulesMended", "nftables", "somebody changed the table gossip; it is mended"));
+                note(new NodeNote(
+                    NoteLevel.Warning, "RulesMended", "nftables", "another program changed the table gossip; it has been restored"));
                 rules = null;
             }
         }

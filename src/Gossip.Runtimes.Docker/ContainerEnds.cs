@@ -45,7 +45,7 @@ sealed class ContainerEnds(Engine engine, RuntimeNews reports, CancellationToken
         catch (EngineFault gone) when (gone.IsNotFound)
         {
             return new ContainerEnd(
-                ContainerEnd.KilledCode, ContainerEnd.Failed, "somebody else removed the container from the engine", RuntimeNews.Now());
+                ContainerEnd.KilledCode, ContainerEnd.Failed, "another program removed the container from the engine", RuntimeNews.Now());
         }
     }
 

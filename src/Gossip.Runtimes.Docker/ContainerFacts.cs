@@ -18,7 +18,7 @@ sealed record ContainerFacts(
     public static ContainerFacts Of(ContainerInspectResponse found)
     {
         var state = found.State
-            ?? throw new EngineFault(System.Net.HttpStatusCode.InternalServerError, $"the engine does not say what became of {found.ID}");
+            ?? throw new EngineFault(System.Net.HttpStatusCode.InternalServerError, $"the engine does not report the state of {found.ID}");
         return new ContainerFacts(
             found.ID, state.Running, (int)state.ExitCode, state.OOMKilled, state.Error ?? "", Time(state.StartedAt), Time(state.FinishedAt),
             found.Config?.StopSignal is { Length: > 0 } signal ? signal : DefaultStopSignal,
@@ -33,9 +33,9 @@ sealed record ContainerFacts(
         Error.Length > 0
             ? Error
             : IsOomKilled
-            ? "it needed more memory than its limit"
+            ? "it exceeded its memory limit"
             : ExitCode > 128
-            ? FormattableString.Invariant($"ended by signal {ExitCode - 128}")
+            ? FormattableString.Invariant($"terminated by signal {ExitCode - 128}")
             : "",
         FinishedAt);
 

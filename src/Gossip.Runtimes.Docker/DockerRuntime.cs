@@ -104,7 +104,7 @@ public sealed class DockerRuntime : IPodRuntime
         try
         {
             if (launch.Template.AllContainers.FirstOrDefault(container => !PodFolder.IsName(container.Name)) is { } nameless)
-                throw new VolumeError($"'{nameless.Name}' cannot be the name of a container");
+                throw new VolumeError($"'{nameless.Name}' is not a valid container name");
             folder.Write(new PodFile("", launch));
             pods[run] = pod;
             pod.Volumes.Create(files);
@@ -293,7 +293,7 @@ public sealed class DockerRuntime : IPodRuntime
         pod.Ip = ip.Length > 0
             ? ip
             : throw new EngineFault(
-                HttpStatusCode.InternalServerError, "the engine gave the pod no address: has it a default bridge network?");
+                HttpStatusCode.InternalServerError, "the engine gave the pod no address: does it have a default bridge network?");
     }
 
     async Task StartAsync(DockerPod pod, DockerContainer container, CancellationToken cancel)
@@ -343,7 +343,7 @@ public sealed class DockerRuntime : IPodRuntime
         }
         await SignalAsync(pod, container, "SIGKILL", cancel).ConfigureAwait(false);
         await Task.WhenAny(container.Ended, watch.Lost).WaitAsync(cancel).ConfigureAwait(false);
-        if (!container.Ended.IsCompleted) throw new EngineFault(null, "the engine is gone");
+        if (!container.Ended.IsCompleted) throw new EngineFault(null, "the engine is unavailable");
     }
 
     /// <summary>One that cannot be signalled has ended: how, is looked up.</summary>

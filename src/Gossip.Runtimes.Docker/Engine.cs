@@ -173,7 +173,7 @@ sealed class Engine : IDisposable
         DockerApiException refused => new EngineFault(refused.StatusCode, Words(refused)),
         HttpRequestException or IOException or SocketException or TimeoutException or OperationCanceledException or JsonException
             or ObjectDisposedException =>
-            new EngineFault(null, fault is OperationCanceledException ? "the engine does not answer" : fault.GetBaseException().Message),
+            new EngineFault(null, fault is OperationCanceledException ? "the engine does not respond" : fault.GetBaseException().Message),
         _ => null,
     };
 
@@ -186,6 +186,7 @@ sealed class Engine : IDisposable
         catch (Exception plain) when (plain is JsonException or InvalidOperationException)
         {
         }
-        return string.IsNullOrWhiteSpace(refused.ResponseBody) ? $"the engine answered {refused.StatusCode}" : refused.ResponseBody.Trim();
+        return string.IsNullOrWhiteSpace(refused.ResponseBody)
+            ? $"the engine responded with {refused.StatusCode}" : refused.ResponseBody.Trim();
     }
 }

@@ -58,7 +58,7 @@ sealed class EngineWatch(
             pods[file.Launch.Pod] = new DockerPod(file.Launch, Path.GetFileName(folder.Path), folder) { Ip = file.Ip };
             return;
         }
-        reports.Note(NoteLevel.Warning, "PodFolderUnreadable", folder.Path, "removed it, and what runs of it");
+        reports.Note(NoteLevel.Warning, "PodFolderUnreadable", folder.Path, "removed it and its containers");
         folder.Delete(options.Note);
     }
 
@@ -236,7 +236,7 @@ sealed class EngineWatch(
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new EngineFault(null, FormattableString.Invariant($"the engine did not answer within {Patience.TotalSeconds} s"));
+            throw new EngineFault(null, FormattableString.Invariant($"the engine did not respond within {Patience.TotalSeconds} s"));
         }
     }
 

@@ -29,7 +29,7 @@ static class Images
     {
         var image = container.Image;
         if (!ImageName.TryRead(image, out var name) || !IsHost(name.Registry))
-            throw new NotStarted(NotStarted.NoName, $"'{image}' is not the name of an image");
+            throw new NotStarted(NotStarted.NoName, $"'{image}' is not a valid image name");
         if (container.PullPolicy != PullPolicy.Always)
         {
             if (await engine.FindImageAsync(image, cancel).ConfigureAwait(false) is { } present)
@@ -45,7 +45,8 @@ static class Images
         await PullAsync(engine, name, credentials, cancel).ConfigureAwait(false);
         progress("Pulled", $"Successfully pulled image \"{image}\"");
         return await engine.FindImageAsync(image, cancel).ConfigureAwait(false)
-            ?? throw new NotStarted(NotStarted.PullFailed, $"the engine said it pulled \"{image}\" but has it not");
+            ?? throw new NotStarted(
+                NotStarted.PullFailed, $"the engine reported a successful pull of \"{image}\" but does not have the image");
     }
 
     /// <summary>

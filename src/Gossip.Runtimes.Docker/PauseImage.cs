@@ -55,7 +55,7 @@ static class PauseImage
             "amd64" or "x86_64" => "pause-amd64",
             "arm64" or "aarch64" => "pause-arm64",
             _ => throw new EngineFault(HttpStatusCode.NotImplemented,
-                $"no pause program for the engine's architecture '{architecture}': only amd64 and arm64 are known"),
+                $"no pause program for the engine's architecture '{architecture}': only amd64 and arm64 are supported"),
         };
         using var resource = typeof(PauseImage).Assembly.GetManifestResourceStream(name)
             ?? throw new InvalidOperationException($"{name} is not embedded");

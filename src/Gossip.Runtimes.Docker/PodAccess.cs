@@ -43,7 +43,7 @@ sealed class PodAccess(ConcurrentDictionary<PodRun, DockerPod> pods, ContainerAc
         AnswerAsync(() => access.CopyOutAsync(Find(pod, container).Id, path, tar, cancel));
 
     DockerPod FindPod(PodRun pod) =>
-        pods.TryGetValue(pod, out var found) ? found : throw new PodAccessException("the pod is not on this node (any more)");
+        pods.TryGetValue(pod, out var found) ? found : throw new PodAccessException("the pod is not on this node");
 
     DockerContainer Find(PodRun pod, string container) => FindPod(pod).Find(container) ?? throw new PodAccessException(
         FindPod(pod).Launch.Template.Find(container) is null
@@ -52,13 +52,13 @@ sealed class PodAccess(ConcurrentDictionary<PodRun, DockerPod> pods, ContainerAc
 
     DockerContainer FindRunning(PodRun pod, string container) => Find(pod, container) is { End: null } running
         ? running
-        : throw new PodAccessException($"container '{container}' does not run; what it said is in its log");
+        : throw new PodAccessException($"container '{container}' is not running; its output is in its log");
 
     DockerContainer FindPrevious(PodRun pod, string container)
     {
         var now = Find(pod, container);
         return FindPod(pod).Previous(now.Name)
-            ?? throw new PodAccessException($"container '{container}' has run once only: there is no earlier log");
+            ?? throw new PodAccessException($"container '{container}' has not restarted: there is no previous log");
     }
 
     static async Task AnswerAsync(Func<Task> action)

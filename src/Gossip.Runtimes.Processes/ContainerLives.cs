@@ -31,7 +31,7 @@ sealed class ContainerLives(ProcessContext context)
             if (spec.Command.IsDefaultOrEmpty)
             {
                 throw new StartError(StartError.Invalid, $"container '{container}' names an image but no command, and the process runtime "
-                    + "runs programs of the node itself: give it a `command`, or take `runtimeClassName: process` out for a node with a "
+                    + "runs programs of the node itself: give it a `command`, or remove `runtimeClassName: process` to use a node with a "
                     + "container engine");
             }
             pod.Put(await StartInTurnAsync(pod, PodVolumes.Expand(spec, asked), asked).ConfigureAwait(false));
@@ -134,7 +134,8 @@ sealed class ContainerLives(ProcessContext context)
         foreach (var container in running)
         {
             if (!await container.KillAsync(context.Watcher).ConfigureAwait(false))
-                context.Reports.Note(NoteLevel.Warning, "ContainerNotKillable", pod.Launch.Name, $"'{container.Name}' hangs in the kernel");
+                context.Reports.Note(
+                    NoteLevel.Warning, "ContainerNotKillable", pod.Launch.Name, $"'{container.Name}' is stuck in the kernel");
         }
         await ends.WaitAsync(cancel).ConfigureAwait(false);
     }
@@ -153,7 +154,7 @@ sealed class ContainerLives(ProcessContext context)
     /// <summary>What there is to say of its end: it has the first word.</summary>
     public static string MessageOf(ContainerProcess container) =>
         container.LastWords is { Length: > 0 } said ? said
-        : container.Exit is { Code: > 128 and var code } ? FormattableString.Invariant($"ended by signal {code - 128}")
+        : container.Exit is { Code: > 128 and var code } ? FormattableString.Invariant($"terminated by signal {code - 128}")
         : "";
 
     /// <summary>Why it ended, in the word of Kubernetes.</summary>

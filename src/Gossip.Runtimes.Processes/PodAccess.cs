@@ -26,7 +26,7 @@ sealed class PodAccess(ProcessContext context)
         var (path, times) = query.Previous ? (folder.PreviousLogPath, folder.PreviousTimesPath) : (folder.LogPath, folder.TimesPath);
         if (!File.Exists(path))
             throw new PodAccessException(query.Previous
-                ? $"container '{container}' of pod '{pod.Launch.Name}' has no earlier attempt"
+                ? $"container '{container}' of pod '{pod.Launch.Name}' has no previous instance"
                 : $"container '{container}' of pod '{pod.Launch.Name}' has not started yet");
         var live = query.Previous ? null : pod.Find(container)?.Log;
         await new LogReader(path, times, live, query, output).CopyAsync(cancel).ConfigureAwait(false);
@@ -144,7 +144,7 @@ sealed class PodAccess(ProcessContext context)
     }
 
     ProcessPod PodOf(PodRun run) =>
-        context.Pods.TryGetValue(run, out var pod) ? pod : throw new PodAccessException("the pod is not on this node (any more)");
+        context.Pods.TryGetValue(run, out var pod) ? pod : throw new PodAccessException("the pod is not on this node");
 
     static void CheckContainer(ProcessPod pod, string container)
     {
@@ -162,5 +162,5 @@ sealed class PodAccess(ProcessContext context)
     }
 
     static PodAccessException DoesNotRun(ProcessPod pod, string container) =>
-        new($"container '{container}' of pod '{pod.Launch.Name}' does not run");
+        new($"container '{container}' of pod '{pod.Launch.Name}' is not running");
 }

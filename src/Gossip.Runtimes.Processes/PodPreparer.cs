@@ -30,9 +30,9 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover)
         try
         {
             if (launch.Template.AllContainers.FirstOrDefault(container => !PodFolder.IsName(container.Name)) is { } nameless)
-                throw new PrepareError("InvalidSpec", $"'{nameless.Name}' cannot be the name of a container");
+                throw new PrepareError("InvalidSpec", $"'{nameless.Name}' is not a valid container name");
             if (!context.Isolates && launch.Template.Sysctls is [{ Key: var setting }, ..])
-                throw new PrepareError("SysctlForbidden", $"this node does not isolate pods, and {setting} would be the whole machine's");
+                throw new PrepareError("SysctlForbidden", $"this node does not isolate pods, and {setting} would affect the whole machine");
             var pod = await PrepareAsync(launch, folder).ConfigureAwait(false);
             try
             {

@@ -11,7 +11,7 @@ sealed class PodRemover(ProcessContext context)
     /// <summary>A folder that tells of no pod (cut while it was written, damaged): nothing may run from it.</summary>
     public async Task ClearAsync(PodFolder folder)
     {
-        context.Reports.Note(NoteLevel.Warning, "PodFolderUnreadable", folder.Path, "ended what ran from it and removed it");
+        context.Reports.Note(NoteLevel.Warning, "PodFolderUnreadable", folder.Path, "stopped its processes and removed it");
         await Family.KillAllAsync(context.Watcher, folder.Path).ConfigureAwait(false);
         await EndGroupAsync(Path.GetFileName(folder.Path)).ConfigureAwait(false);
         folder.Delete(context.Options.Note);
@@ -56,7 +56,7 @@ sealed class PodRemover(ProcessContext context)
     {
         if (context.Groups?.Group(pod) is not { } group) return;
         if (!await group.KillAsync().ConfigureAwait(false))
-            context.Reports.Note(NoteLevel.Warning, "ContainerNotKillable", pod, "it hangs in the kernel");
+            context.Reports.Note(NoteLevel.Warning, "ContainerNotKillable", pod, "it is stuck in the kernel");
         else if (!group.Remove())
             context.Reports.Note(NoteLevel.Warning, "ControlGroupRemains", pod, "it could not be removed");
     }

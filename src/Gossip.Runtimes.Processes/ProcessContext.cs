@@ -23,7 +23,7 @@ sealed class ProcessContext : IDisposable
         Hidden = [.. options.Hidden.IsDefault ? [] : options.Hidden, Root, .. OperatingSystem.IsLinux() ? Credentials.Paths() : []];
         Groups = IsolationTools.FindGroups(Root);
         var missing = options.Isolation == ProcessIsolation.None ? "" : IsolationTools.Obstacle(Root);
-        if (Hidden.Select(VolumeCalls.RealPath).Contains("/")) missing ??= "isolating pods needs a data folder other than /";
+        if (Hidden.Select(VolumeCalls.RealPath).Contains("/")) missing ??= "isolating pods needs a data directory other than /";
         Isolates = missing is null;
         if (options.Isolation == ProcessIsolation.Namespaces && !Isolates) throw new PlatformNotSupportedException(missing);
         if (missing is { Length: > 0 })

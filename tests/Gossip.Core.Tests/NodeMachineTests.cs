@@ -33,7 +33,7 @@ public class NodeMachineTests
         var node = Start(Empty);
         Give(node, NodeInput.DiskReported(new DiskReport(DiskState.Failing, "fsync failed")));
         Give(node, NodeInput.DiskReported(new DiskReport(DiskState.Healthy, "")));
-        Assert.EndsWith("fsync failed; ask another node", RefusalOfWrite(node).Message, StringComparison.Ordinal);
+        Assert.EndsWith("fsync failed; try another node", RefusalOfWrite(node).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class AbandonedNodesTests : IAsyncLifetime
         Assert.Equal([stays], Pods());
         Assert.Equal(2, Folders().Length);
         await LocalCluster.UntilAsync("its log says so", () => // which is another pipe than that of the line "ready"
-            Task.FromResult(successor.Said().Contains("AbandonedNodeEnded node-1: it was killed; ended its 3 pods")));
+            Task.FromResult(successor.Said().Contains("AbandonedNodeEnded node-1: it was killed; stopped its 3 pods")));
 
         await successor.StopAsync();
         await living.StopAsync();

@@ -61,7 +61,7 @@ public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFix
         var fourth = (await PodsAsync("app=zones")).Single(pod => NodeOf(pod) is null)["metadata"]!["name"]!.GetValue<string>();
         // The reason above comes from a node's own tables. The refusals come later, with the summary of the auction's first round.
         await LocalCluster.UntilAsync("the round is known", async () =>
-            (await cluster.Nodes[3].GetAsync($"gossip/v1/why/default/{fourth}")).ToJsonString().Contains("called by"));
+            (await cluster.Nodes[3].GetAsync($"gossip/v1/why/default/{fourth}")).ToJsonString().Contains(", run by "));
         var why = await GossipProgram.RunAsync("why", fourth, "--server", Server);
         Assert.True(why.Output.Contains("topology.kubernetes.io/zone", StringComparison.Ordinal), why.Output);
         Assert.Equal(3, PodRecords.Count(cluster.Nodes));

@@ -40,7 +40,7 @@ public sealed class LeaderElectionTests
         Assert.NotNull(answer.Headers.RetryAfter);
         var says = await answer.Content.ReadAsStringAsync();
         foreach (var silent in (string[])["node-1", node.Name])
-            Assert.True(says.Contains($"{silent} does not answer", StringComparison.Ordinal), says);
+            Assert.True(says.Contains($"{silent} does not respond", StringComparison.Ordinal), says);
     }
 
     static async Task<string> HolderAsync(NodeProcess node) =>

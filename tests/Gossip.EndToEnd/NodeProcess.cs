@@ -101,7 +101,7 @@ public sealed class NodeProcess : IAsyncDisposable
     {
         using (var kill = Process.Start("kill", ["-TERM", ProcessId.ToString(CultureInfo.InvariantCulture)])) await kill.WaitForExitAsync();
         await process.WaitForExitAsync().WaitAsync(Patience);
-        Assert.True(process.ExitCode == 0, $"{Name} ended with {process.ExitCode}:\n{Said()}");
+        Assert.True(process.ExitCode == 0, $"{Name} exited with code {process.ExitCode}:\n{Said()}");
     }
 
     /// <summary>Waits until it ends by itself; its exit code.</summary>

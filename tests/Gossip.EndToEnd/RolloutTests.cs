@@ -115,7 +115,7 @@ public sealed class RolloutTests
         await kubectl.OkAsync("apply -f -", Manifest("three", deadline: 8)
             .Replace("[python3,", "[sh, -c, 'echo no database; exit 1',", StringComparison.Ordinal));
         await LocalCluster.UntilAsync("an event tells the log of what crashed", async () =>
-            Regex.IsMatch((await cluster[0].GetAsync("api/v1/events")).ToJsonString(), "Went back to [^\"]*no database"));
+            Regex.IsMatch((await cluster[0].GetAsync("api/v1/events")).ToJsonString(), "Rolled back to [^\"]*no database"));
     }
 
     /// <summary>A node that has not heard of a change says that the rollout is complete.</summary>

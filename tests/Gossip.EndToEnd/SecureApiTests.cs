@@ -114,7 +114,7 @@ public sealed class SecureApiTests : IAsyncDisposable
         nodes.Add(NodeProcess.Launch(slept));
         await nodes[^1].UntilReadyAsync();
         await LocalCluster.UntilAsync("it is told why", () => Task.FromResult(
-            nodes.Any(node => node.Said().Contains("its Keyring is another", StringComparison.Ordinal))));
+            nodes.Any(node => node.Said().Contains("it has a different Keyring", StringComparison.Ordinal))));
         await UntilAliveAsync(2);
 
         // With the new key before its own it is let in, and opens what was written under the old ones.

@@ -100,7 +100,7 @@ public sealed class ProcessRuntimeTests : ProcessRuntimeContract
     {
         var (end, log) = await RunToEndAsync(Shell("main", "echo before; kill -KILL $$"));
 
-        Assert.Equal((137, "ended by signal 9"), (end.ExitCode, end.Message));
+        Assert.Equal((137, "terminated by signal 9"), (end.ExitCode, end.Message));
         Assert.Equal("before\n", log);
     }
 

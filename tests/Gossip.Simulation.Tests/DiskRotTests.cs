@@ -109,7 +109,7 @@ public class DiskRotTests
         var node = cluster.World.Nodes[1];
         var self = node.Machine!.View(node.Now).Nodes.Single(seen => seen.Member.Id == node.Id).Member;
         Assert.False(node.Machine.HasSynced);
-        Assert.Contains("waits for a node that has the rest", self.Capacity.Unready, StringComparison.Ordinal);
+        Assert.Contains("waiting to recover from another node", self.Capacity.Unready, StringComparison.Ordinal);
         Assert.Contains("the snapshot is missing", self.Capacity.StoreDamage, StringComparison.Ordinal);
         cluster.Heal().ExpectRest();
         Assert.True(node.Machine.HasSynced);

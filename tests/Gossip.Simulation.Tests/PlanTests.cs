@@ -33,7 +33,7 @@ public sealed class PlanTests
     {
         Fill(View.Nodes[full].Member.Name);
         var misfit = Assert.Single(Apply("DaemonSet", Template()).Misfits);
-        Assert.Matches("^0 of 3 nodes: 1 lacks cpu .*; 2 are not the node of this daemon$", misfit.Because);
+        Assert.Matches("^0 of 3 nodes: 1 lacks cpu .*; 2 are not this DaemonSet pod's node$", misfit.Because);
     }
 
     [Fact]

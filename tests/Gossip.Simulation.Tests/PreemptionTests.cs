@@ -52,7 +52,7 @@ public class PreemptionTests
             Assert.Contains(Why.Explain(waiting, view).Remarks, remark => remark.StartsWith("evicted at ", StringComparison.Ordinal));
             var winner = view.Pods.First(
                 pod => pod.Owner.Name == "urgent" && pod.Standing!.Birth.Winner.Contains("evicting", StringComparison.Ordinal));
-            Assert.Contains("fitted nowhere, won with ", Why.Explain(winner, view).Headline, StringComparison.Ordinal);
+            Assert.Contains("needed preemption, won with ", Why.Explain(winner, view).Headline, StringComparison.Ordinal);
             Assert.Contains("; evicts ", Why.Explain(winner, view).Headline, StringComparison.Ordinal);
         }
     }

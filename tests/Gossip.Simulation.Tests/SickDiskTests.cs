@@ -70,7 +70,7 @@ public class SickDiskTests
         Assert.Equal(DiskState.Full, DiskOf(cluster, node: 1, seenBy: 0));
         var refused = Assert.IsType<Refused>(Assert.Single(Ask(cluster, 1, Create("late"))));
         Assert.Equal(RefusedBecause.Unavailable, refused.Because);
-        Assert.Equal("the disk is full: free some space; ask another node", refused.Message);
+        Assert.Equal("the disk is full: free some space; try another node", refused.Message);
         var deleted = Ask(cluster, 1, new DeleteObject(new ObjectName("ConfigMap", "default", "before"), null));
         cluster.For(60.Seconds());
         Assert.IsType<Deleted>(Assert.Single(deleted));

@@ -47,9 +47,9 @@ sealed class DiskHealth
     {
         DiskState.Healthy => "",
         DiskState.Slow => string.Create(CultureInfo.InvariantCulture, $"the disk is slow: a write took {slowest.TotalSeconds:0.0} s")
-            + (isHanging ? " and is not done" : ""),
+            + (isHanging ? " and is still running" : ""),
         DiskState.Full => "the disk is full: free some space",
-        _ => $"the disk fails: {told.Why}",
+        _ => $"the disk is failing: {told.Why}",
     };
 
     public void Take(DiskReport report)

@@ -48,7 +48,7 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
         else SickSince ??= turn.Monotonic;
         capacity.NoteDisk(shown, Why, turn.Now);
         turn.Note(shown == DiskState.Healthy
-            ? new NodeNote(NoteLevel.Information, "DiskHealthy", node, "the disk is well again")
+            ? new NodeNote(NoteLevel.Information, "DiskHealthy", node, "the disk is healthy again")
             : new NodeNote(NoteLevel.Warning, $"Disk{shown}", node, Why));
     }
 
@@ -57,6 +57,6 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
     {
         if (question is Look || health.State == DiskState.Healthy || health.State == DiskState.Slow && !health.IsHanging) return null;
         if (health.State == DiskState.Full && question is DeleteObject or EvictPod or FindReclaimable) return null;
-        return $"{health.Why}; ask another node";
+        return $"{health.Why}; try another node";
     }
 }

@@ -59,16 +59,16 @@ sealed class BudgetKeeper(
         if (slots.Find(run.Pod) is not { } slot)
             return tables.Covers(run.Pod.Workload)
                 ? (EvictionVerdict.Granted, "")
-                : (EvictionVerdict.NotYet, "the keeper of its budget has not heard of it yet");
+                : (EvictionVerdict.NotYet, "the node that tracks its disruption budget has not seen it yet");
         if (PodJudge.IsOver(slot, run.Epoch)) return (EvictionVerdict.Granted, "");
         if (slot.GreatestEpoch < run.Epoch || runs && PodJudge.First(slot, members)?.Status.Phase is not PodPhase.Running)
-            return (EvictionVerdict.NotYet, "the keeper of its budget has not heard yet that it runs");
+            return (EvictionVerdict.NotYet, "the node that tracks its disruption budget has not seen it running yet");
         var doubtful = BudgetBook.Of(slot) is [var guard] ? Doubtful(guard, slot, now.Monotonic) : 0;
         var judged = budgets.Judge(slot, doubtful);
         if (judged.Answer == DisruptionAnswer.Ambiguous) return (EvictionVerdict.Ambiguous, judged.Why);
         if (judged.Budget is not { } budget) return (EvictionVerdict.Granted, "");
         if (!keepership.Keeps(budget.Uid, now.Monotonic))
-            return (EvictionVerdict.NotYet, $"the disruption budget {budget.Name.Name} has changed its keeper a moment ago");
+            return (EvictionVerdict.NotYet, $"the disruption budget {budget.Name.Name} has just moved to another node");
         if (!judged.IsAllowed) return (EvictionVerdict.Forbidden, judged.Why);
         if (judged.Counts) takes = budget;
         return (EvictionVerdict.Granted, "");

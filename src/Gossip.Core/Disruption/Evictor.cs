@@ -30,7 +30,7 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
         public required bool DryRun { get; init; }
         public required EvictionDone Done { get; init; }
         public required Inquiry Inquiry { get; init; }
-        public string Why { get; set; } = "the keeper of its disruption budget does not answer";
+        public string Why { get; set; } = "the node that tracks its disruption budget does not respond";
     }
 
     readonly Dictionary<ulong, Case> open = []; // looked up only

@@ -53,9 +53,9 @@ static class AffinityCircle
         {
             var isClosed = path.Contains(next);
             path.Add(next);
-            if (isClosed) return $"required pod affinities go in a circle, and none of these can be the first: {Words()}";
+            if (isClosed) return $"required pod affinities form a cycle, so none of these can start first: {Words()}";
         }
-        return $"required pod affinity speaks of pods that nobody wants: {Words()} waits for pods {met[path[^1]].Rules!.Affinity[0]}";
+        return $"required pod affinity selects pods that no workload creates: {Words()} waits for pods {met[path[^1]].Rules!.Affinity[0]}";
 
         string Words() => string.Join(" waits for ", path.Select(at => $"{met[at].Workload.Namespace}/{met[at].Name}"));
     }

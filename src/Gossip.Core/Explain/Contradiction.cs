@@ -15,13 +15,13 @@ static class Contradiction
     /// <summary>In words; null when some node could fulfil all.</summary>
     public static string? Of(PodTemplate pod)
     {
-        if (OfNodes(pod) is { } nodes) return $"no node can ever fulfil {nodes}";
+        if (OfNodes(pod) is { } nodes) return $"no node can ever satisfy {nodes}";
         foreach (var wanted in pod.PodAffinity.Required)
             foreach (var shunned in pod.PodAffinity.RequiredAnti)
                 if (wanted.TopologyKey == shunned.TopologyKey && IsSame(wanted.Pods, shunned.Pods)
                     && wanted.Pods.Selector?.Matches(pod.Labels) == false)
-                    return $"podAffinity wants pods {wanted.Pods} and podAntiAffinity refuses them in the same {wanted.TopologyKey}: "
-                        + "both can never hold";
+                    return $"podAffinity requires pods {wanted.Pods} and podAntiAffinity forbids them in the same {wanted.TopologyKey}: "
+                        + "the two rules contradict each other";
         return null;
     }
 
@@ -53,7 +53,7 @@ static class Contradiction
         }
         var others = pod.NodeAffinity.Required.Length - 1;
         return first is null ? "a required node affinity without terms" : others <= 0 ? first
-            : string.Create(CultureInfo.InvariantCulture, $"{first} together; nor can the other {others} terms be fulfilled");
+            : string.Create(CultureInfo.InvariantCulture, $"{first} together; nor can the other {others} terms be satisfied");
     }
 
     /// <summary>Two demands where two are enough, as they mostly are; else all on one label.</summary>

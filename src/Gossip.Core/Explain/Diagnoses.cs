@@ -73,7 +73,8 @@ sealed class Diagnoses(ClusterView view)
         if (board.Nodes.Length - possible.Length is > 0 and var others)
         {
             var isDaemon = ObjectKinds.WorkloadOf(slot.Workload) is { IsOnEveryNode: true };
-            groups = groups.Add(new RefusalGroup(isDaemon ? "are not the node of this daemon" : "do not have its volumes", others, "", ""));
+            groups = groups.Add(
+                new RefusalGroup(isDaemon ? "are not this DaemonSet pod's node" : "do not have its volumes", others, "", ""));
         }
         var hopeless = Contradiction.Of(slot.Template) ?? AffinityCircle.Of(slot, board.Slots) ?? "";
         return new Found(new Diagnosis(board.Nodes.Length, fitting.Count, groups, hopeless), fitting);
@@ -85,7 +86,7 @@ sealed class Diagnoses(ClusterView view)
         var refused = round.Answers.Where(answer => !answer.IsBid && found.Fitting.Contains(answer.Node))
             .GroupBy(answer => PendingReason.Short(answer.Why), StringComparer.Ordinal)
             .OrderByDescending(group => group.Count()).ThenBy(group => group.Key, StringComparer.Ordinal)
-            .Select(group => new RefusalGroup($"refused when asked: {group.Key}", group.Count(), "", "")).ToArray();
+            .Select(group => new RefusalGroup($"rejected it in the auction: {group.Key}", group.Count(), "", "")).ToArray();
         return refused.Length == 0 ? found.Diagnosis : found.Diagnosis with
         {
             Fit = found.Diagnosis.Fit - refused.Sum(group => group.Nodes),

@@ -20,7 +20,7 @@ sealed record RefusalGroup(string Cause, int Nodes, string Nearest, string Near)
     {
         var end = cause.IndexOf(' ', StringComparison.Ordinal);
         var verb = end < 0 ? cause : cause[..end];
-        var one = verb switch { "are" => "is", "have" => "has", "lack" => "lacks", "refuse" => "refuses", "do" => "does", _ => verb };
+        var one = verb switch { "are" => "is", "have" => "has", "lack" => "lacks", "do" => "does", _ => verb };
         return (end < 0 ? one : one + cause[end..]).Replace(" their ", " its ", StringComparison.Ordinal);
     }
 }
@@ -41,7 +41,7 @@ sealed record Diagnosis(int Nodes, int Fit, ImmutableArray<RefusalGroup> Refusal
 
     string Text(string head, string between, string end)
     {
-        var refusals = Nodes == 0 ? "none is live" : string.Join(between, Refusals);
+        var refusals = Nodes == 0 ? "no node is alive" : string.Join(between, Refusals);
         var hopeless = Hopeless.Length == 0 ? "" : $"{(end.Length == 0 ? ";" : "")} {Hopeless}";
         return $"{head}{(refusals.Length == 0 ? "" : ": ")}{refusals}{end}{hopeless}";
     }

@@ -116,7 +116,7 @@ static class Placing
                     board,
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"gang {gang.Key.Name} starts with {min} pods or not at all, and {have} would have a place"));
+                        $"gang {gang.Key.Name} starts with {min} pods or not at all, and {have} would fit"));
         }
         return any;
     }
@@ -168,7 +168,7 @@ static class Placing
             [
                 .. Change.Leave.Select(leaving => new LeavingPod(leaving.Pod.Name, leaving.Pod.NodeName, leaving.Because)),
                 .. Change.Stay.Where(pod => board.Evicted.Contains(pod.Id))
-                    .Select(pod => new LeavingPod(pod.Name, pod.NodeName, "makes room for a greater priority")),
+                    .Select(pod => new LeavingPod(pod.Name, pod.NodeName, "is preempted by a pod of higher priority")),
             ],
             [.. Misfits(board)]);
 
@@ -182,7 +182,7 @@ static class Placing
             if (beyond > 0)
                 yield return new Misfit(
                     Change.Come[^beyond].Name, beyond,
-                    string.Create(CultureInfo.InvariantCulture, $"not looked at: a plan places {PodsMost} pods at most"), null);
+                    string.Create(CultureInfo.InvariantCulture, $"not planned: a plan places {PodsMost} pods at most"), null);
         }
     }
 

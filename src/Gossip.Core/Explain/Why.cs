@@ -30,7 +30,7 @@ sealed record WhyReport(
             text.Append(
                 CultureInfo.InvariantCulture,
                 $"\n  {(answer.Won ? '*' : ' ')} {answer.Node.PadRight(width)}  "
-                + $"{(answer.Score < 0 ? "refused" : $"bid {answer.Score}")}{(answer.Why.Length == 0 ? "" : $": {answer.Why}")}");
+                + $"{(answer.Score < 0 ? "rejected" : $"bid {answer.Score}")}{(answer.Why.Length == 0 ? "" : $": {answer.Why}")}");
         foreach (var remark in Remarks) text.Append("\n  ").Append(remark);
         return text.ToString();
     }
@@ -67,7 +67,7 @@ static class Why
             return pod.Phase == PodPhase.Pending
                 ? $"pending: {Pending(pod, diagnosis)}"
                 : pod.Phase == PodPhase.Succeeded
-                ? "has run to its end"
+                ? "has completed"
                 : "has failed";
         var won = standing.Birth.Winner.Length == 0 ? "" : $": {standing.Birth.Winner}";
         var headline =
@@ -83,10 +83,10 @@ static class Why
             else if (next is null || answer.Score > next.Value.Score) next = answer;
         if (mine is not { } bid) return headline;
         if (bid.Evicts is { } cost) return AtOthersCost(headline, cost, bid.Node, answers, nameOf);
-        if (next is not { } second) return $"{headline}; nobody else bid";
+        if (next is not { } second) return $"{headline}; no other node bid";
         return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {second.Score}"
-            : bid.Score == second.Score ? $"{headline}; {nameOf(second.Node)} bid as much, and the hash of pod, run and node decided"
-            : $"{headline}; {nameOf(second.Node)} bid {second.Score}, and had let it go when it was awarded";
+            : bid.Score == second.Score ? $"{headline}; {nameOf(second.Node)} bid the same, and a hash broke the tie"
+            : $"{headline}; {nameOf(second.Node)} bid {second.Score}, but its bid had expired by the award";
     }
 
     /// <summary>Of bids that evict what they cost decides, and the score only among equals.</summary>
@@ -96,7 +96,7 @@ static class Why
         foreach (var answer in answers) // in the order of bids
             if (answer.IsBid && answer.Node != node)
                 return $"{headline}; {cost}, and next was {nameOf(answer.Node)}: {answer.Evicts?.ToString() ?? answer.Why}";
-        return $"{headline}; {cost}, and nobody else bid";
+        return $"{headline}; {cost}, and no other node bid";
     }
 
     /// <summary>The last time that it had to go for another, as this node saw it.</summary>
@@ -124,15 +124,15 @@ static class Why
             var head = round.Head;
             yield return string.Create(
                 CultureInfo.InvariantCulture,
-                $"round {head.Round} of run {head.Run.Epoch}, called by {nameOf(head.Auctioneer)}: asked {head.Asked}, {head.Bids} bid, "
-                + $"{round.Answers.Length} answers shown");
+                $"round {head.Round} of run {head.Run.Epoch}, run by {nameOf(head.Auctioneer)}: asked {head.Asked}, {head.Bids} bid, "
+                + $"{round.Answers.Length} responses shown");
             if (pod.Standing is { } standing && head.Run.Epoch != standing.Run.Epoch)
                 yield return "that round was for another run; the round of this one is not known here";
         }
-        if (pod.Deleting) yield return "its workload does not want it any more";
+        if (pod.Deleting) yield return "it is being deleted";
         foreach (var admission in pod.Admissions)
             if (admission.Uid != pod.Standing?.Uid)
-                yield return $"also admitted by {nameOf(admission.Node)}, "
+                yield return $"also placed on {nameOf(admission.Node)}, "
                     + $"run {admission.Run.Epoch}{(admission.Status.Draining ? ", draining" : "")}";
     }
 }

@@ -14,6 +14,6 @@ sealed class CronJobKind : ObjectKind
         if (terms is null) return problem;
         return terms.JobFields() is { } fields && WorkloadSpec.ReadTemplate(JobKind.Kind, fields) is { Template: not null }
             ? null
-            : new TemplateProblem("spec.jobTemplate.spec.template", "is missing, or no pod can be made of it");
+            : new TemplateProblem("spec.jobTemplate.spec.template", "is missing, or is not a valid pod template");
     }
 }

@@ -33,7 +33,7 @@ sealed record CronTerms(
         var zone = TimeZoneInfo.Utc;
         if (Text(json(ZoneField)) is { Length: > 0 } name && !TimeZoneInfo.TryFindSystemTimeZoneById(name, out zone!))
         {
-            problem = new TemplateProblem(ZoneField, $"\"{name}\" is no time zone that this node knows: write one like Europe/Berlin");
+            problem = new TemplateProblem(ZoneField, $"\"{name}\" is not a time zone known to this node: use a name like Europe/Berlin");
             return null;
         }
         var within = WorkloadSpec.ReadNumber(json("spec.startingDeadlineSeconds"), -1);

@@ -36,7 +36,7 @@ sealed class StatefulSetKind : ReplicatedKind
 
     protected override TemplateProblem? CountProblem(Func<string, ReadOnlyMemory<byte>> json) =>
         FirstOf(json) is < 0 or > WorkloadSpec.ReplicasMax
-            ? new TemplateProblem(OrdinalsField, $"starts beyond 0 to {WorkloadSpec.ReplicasMax}")
+            ? new TemplateProblem(OrdinalsField, $"must start from 0 to {WorkloadSpec.ReplicasMax}")
             : base.CountProblem(json);
 
     /// <summary>The ordinal of its first pod.</summary>

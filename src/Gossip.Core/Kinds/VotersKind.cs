@@ -22,7 +22,7 @@ sealed class VotersKind : ObjectKind
     public override TemplateProblem? Validate(ObjectName name, Func<string, ReadOnlyMemory<byte>> json) =>
         name == Name && TryReadNames(json(Fields.Voters)) is not null
             ? null
-            : new TemplateProblem(Fields.Voters, $"is not from 1 to {Most} names of nodes, each once, of the object {Name}");
+            : new TemplateProblem(Fields.Voters, $"must list 1 to {Most} distinct node names, in the object {Name}");
 
     /// <summary>Names as a JSON array; null when it is anything else.</summary>
     public static ImmutableArray<string>? TryReadNames(ReadOnlyMemory<byte> json)

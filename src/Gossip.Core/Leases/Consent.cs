@@ -66,18 +66,18 @@ sealed class Consent(
 
     string Objection(in VoteAsk ask, Instant now)
     {
-        if (voters.List is not { } list || !list.Has(members.Self)) return "is no voter, as far as it knows";
-        if (!hasSynced) return "has restarted, and not compared its tables yet";
+        if (voters.List is not { } list || !list.Has(members.Self)) return "does not know that it is a voter";
+        if (!hasSynced) return "has restarted and is still syncing";
         if (list.Version + 1 != ask.Version)
-            return string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the list, and {ask.Version} is asked for");
-        if (!registers.IsSettled(list)) return "has not taken over yet what was decided before it became a voter";
+            return string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voter list, not {ask.Version}");
+        if (!registers.IsSettled(list)) return "is a new voter and is still catching up";
         // Grants that were counted by the list before the present one must be over before there is a next one: their majority
         // need not meet that one's.
         if (list.Version > 1 && now < seenAt + config.Timings.LeaseTerm)
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"waits {(seenAt + config.Timings.LeaseTerm - now).TotalSeconds:0.#} s more since the last change");
-        if (!ask.Names.IsEmpty && !VoterList.IsOneStep(list.Names, ask.Names)) return "consents to one name at a time";
+                $"waits {(seenAt + config.Timings.LeaseTerm - now).TotalSeconds:0.#} s more after the last change");
+        if (!ask.Names.IsEmpty && !VoterList.IsOneStep(list.Names, ask.Names)) return "accepts only one added or removed voter at a time";
         if (!isRead && tables.Find(list.Row)?[Field] is { IsNull: false } cell) state = Read(cell.Value) ?? state;
         isRead = true;
         if (state.Version != ask.Version) state = new State(ask.Version, default, default, []);

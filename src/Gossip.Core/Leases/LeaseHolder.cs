@@ -99,8 +99,8 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
     public string Describe(Lease lease, Now now) => voters.List is not { } list
         ? PendingReason.LacksVoters
         : string.Create(CultureInfo.InvariantCulture,
-        $"{lease.GrantsOf(list, now.Monotonic - term)} of {list.Names.Length} voters have granted it, "
-        + $"{list.Majority} must{(lease.Why.Length > 0 ? $"; {lease.Why}" : "")}");
+        $"{lease.GrantsOf(list, now.Monotonic - term)} of {list.Names.Length} voters granted the lease, "
+        + $"{list.Majority} needed{(lease.Why.Length > 0 ? $"; {lease.Why}" : "")}");
 
     void Ask(Lease lease, ulong place, VoterList list, Turn turn)
     {

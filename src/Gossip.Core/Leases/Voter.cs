@@ -51,16 +51,16 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
 
     (LeaseVerdict Verdict, string Why) Judge(in LeaseAsk ask, NodeId sender, Instant now)
     {
-        if (voters.List is not { } list || !list.Has(members.Self)) return (LeaseVerdict.OtherList, "is no voter, as far as it knows");
+        if (voters.List is not { } list || !list.Has(members.Self)) return (LeaseVerdict.OtherList, "does not know that it is a voter");
         if (list.Version != ask.List)
             return (
                 LeaseVerdict.OtherList,
-                string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voters' list, not {ask.List}"));
+                string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voter list, not {ask.List}"));
         if (now < silentUntil)
             return (
                 LeaseVerdict.Silent,
                 string.Create(
-                    CultureInfo.InvariantCulture, $"has restarted, and grants nothing for {(silentUntil - now).TotalSeconds:0.#} s"));
+                    CultureInfo.InvariantCulture, $"has restarted, and grants no lease for {(silentUntil - now).TotalSeconds:0.#} s"));
         foreach (var pod in (ReadOnlySpan<PodId>)[ask.Run.Pod, places.GetValueOrDefault(ask.Place, ask.Run.Pod)])
             if (grants.TryGetValue(pod, out var held) && now < held.Until && !IsOf(held, ask.Run, sender))
                 return (
@@ -70,7 +70,7 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
                         $"has granted it to {members.Find(held.Holder)?.Name ?? held.Holder.ToString()}, run {held.Run.Epoch}, "
                         + $"for {(held.Until - now).TotalSeconds:0.#} s"));
         if (grants.Count >= GrantsMost && !grants.ContainsKey(ask.Run.Pod) && !MakeRoom(now))
-            return (LeaseVerdict.Held, "has granted too many");
+            return (LeaseVerdict.Held, "has reached its limit of leases");
         return (LeaseVerdict.Granted, "");
     }
 

@@ -46,7 +46,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
         public Ballot Accepted { get; set; }
         public ImmutableArray<string> AcceptedNames { get; set; } = [];
         public ulong RoundMost { get; set; }
-        public string Why { get; set; } = "they do not answer";
+        public string Why { get; set; } = "they do not respond";
         public bool IsDecided { get; set; }
     }
 
@@ -70,7 +70,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
     {
         if (open is not null)
         {
-            Reply(id, new Refused(RefusedBecause.Unavailable, "this node is changing the voters already: try again"), turn);
+            Reply(id, new Refused(RefusedBecause.Unavailable, "this node is already changing the voters: try again"), turn);
             return true;
         }
         foreach (var name in added)
@@ -101,7 +101,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
         if (wanted.AsSpan().SequenceEqual(list.Names.AsSpan())) Reply(id, new VotersAre(list.Version, list.Names), turn);
         else if (wanted.IsEmpty || wanted.Length > VotersKind.Most || !VoterList.IsOneStep(list.Names, wanted))
             Reply(id, new Refused(
-                RefusedBecause.Invalid, $"one name at a time is added or removed, from 1 to {VotersKind.Most} stay"), turn);
+                RefusedBecause.Invalid, $"add or remove one voter at a time, and keep 1 to {VotersKind.Most}"), turn);
         else
         {
             var inquiry = new Inquiry(members, outbox, TryAgain, TriesMost);
@@ -116,7 +116,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
         if (open.Inquiry.IsGivenUp)
         {
             End(new Refused(RefusedBecause.Unavailable, string.Create(CultureInfo.InvariantCulture,
-                $"{open.Consents.Count} of {open.Old.Names.Length} voters consent, {open.Old.Majority} must: {open.Why}")), turn);
+                $"{open.Consents.Count} of {open.Old.Names.Length} voters agree, {open.Old.Majority} needed: {open.Why}")), turn);
             return;
         }
         if (open.RoundMost > open.Ballot.Round)
@@ -177,7 +177,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
         decided.IsDecided = true;
         if (voters.List is not { } list || list.Row != decided.Old.Row)
         {
-            End(new Refused(RefusedBecause.Conflict, "another voters' list was there first"), turn);
+            End(new Refused(RefusedBecause.Conflict, "another voter list was created first"), turn);
             return;
         }
         var version = decided.Old.Version + 1;

@@ -164,7 +164,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
             }
             if (record.State != MemberState.Alive)
             {
-                turn.Note(new NodeNote(NoteLevel.Information, "Refuted", own.Name, $"was called {record.State}"));
+                turn.Note(new NodeNote(NoteLevel.Information, "Refuted", own.Name, $"was reported as {record.State}"));
                 Restate(own with { Incarnation = own.Incarnation with { Refutation = own.Incarnation.Refutation + 1 } }, turn.Now);
                 return;
             }
@@ -181,7 +181,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         namesakeAgain = turn.Monotonic + NamesakeEvery;
         turn.Note(
             new NodeNote(
-                NoteLevel.Warning, "SameName", Own.Name, $"another node goes by this name at {at}: give one of the two another Name"));
+                NoteLevel.Warning, "SameName", Own.Name, $"another node at {at} has the same name: rename one of them (Name, --name)"));
     }
 
     /// <summary>Others remember a later life of this node (its disk and clock did not): it lives in the next.</summary>

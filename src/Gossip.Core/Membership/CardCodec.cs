@@ -80,7 +80,7 @@ static class CardCodec
         var tunnelKey = "";
         if (fields > CardFields)
         {
-            if (reader.ReadBytes() is not { Length: TunnelKeyBytes } bytes) throw Codec.Bad("card.tunnelKey", "has not 32 bytes");
+            if (reader.ReadBytes() is not { Length: TunnelKeyBytes } bytes) throw Codec.Bad("card.tunnelKey", "is not 32 bytes long");
             tunnelKey = Convert.ToBase64String(bytes.ToArray());
             Codec.SkipRest(ref reader, fields - CardFields - 1);
         }

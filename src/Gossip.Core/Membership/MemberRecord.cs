@@ -82,7 +82,7 @@ readonly record struct MemberRecord(
         var head = ReadFront(ref reader, out var fields);
         var age = TimeSpan.FromSeconds(Math.Min(reader.ReadUInt64(), 1UL << 32)); // 136 years say enough
         var card = CardCodec.Read(ref reader);
-        if (card.Id != head.Id) throw Codec.Bad("member.id", "is not that of its name");
+        if (card.Id != head.Id) throw Codec.Bad("member.id", "does not match its name");
         var capacity = CapacityNews.ReadFields(ref reader);
         var hasRelease = fields > Fields && reader.NextMessagePackType == MessagePackType.String;
         var release = hasRelease ? Codec.ReadText(ref reader, Releases.MaxLength, "member.release") : "";

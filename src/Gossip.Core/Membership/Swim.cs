@@ -310,10 +310,10 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     {
         Announce(OwnCapacity);
         turn.Note(clock.Ahead == TimeSpan.Zero
-            ? new NodeNote(NoteLevel.Information, "ClockRight", config.Card.Name, "the machine's clock is as those of others again")
+            ? new NodeNote(NoteLevel.Information, "ClockRight", config.Card.Name, "the machine's clock agrees with the other nodes again")
             : new NodeNote(NoteLevel.Warning, "ClockOff", config.Card.Name,
-                $"the machine's clock is {Capacity.Tell(clock.Ahead)} those of most others: set it, as by NTP; "
-                + "else its writes may win over later ones"));
+                $"the machine's clock is {Capacity.Tell(clock.Ahead)} most other nodes: correct it, for example with NTP; "
+                + "otherwise its writes may override later ones"));
     }
 
     /// <summary>Rides along with every probe and its answer: what a lost rumour of capacity left wrong is set right.</summary>

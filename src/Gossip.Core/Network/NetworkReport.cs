@@ -46,7 +46,7 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
                     !IsSuspected(one) ? "ready" : isAnySure ? "its node is suspected, and others are ready" : "its node is suspected")),
                 .. (endpoints?.NotReady ?? []).Select(one => new EndpointReport(one.PodName, one.NodeName, one.Ip, false, "not ready")),
                 .. (endpoints is null ? given : []).Select(one => new EndpointReport(
-                    "", one.NodeName, one.Address.ToString(), one.IsReady, one.IsReady ? "written by hand" : "written by hand, not ready")),
+                    "", one.NodeName, one.Address.ToString(), one.IsReady, one.IsReady ? "set manually" : "set manually, not ready")),
             ]);
     }
 

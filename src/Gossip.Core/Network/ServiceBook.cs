@@ -87,9 +87,9 @@ sealed class ServiceBook : ITableObserver
         if (spec is { HasAddress: true, Address: { } address })
         {
             if (!AddressPlan.Services.Contains(address))
-                return Invalid(ServiceSpec.AddressField, $"{address} is not in {AddressPlan.Services}, where services have theirs");
+                return Invalid(ServiceSpec.AddressField, $"{address} is not in {AddressPlan.Services}, the range for services");
             if (address == AddressPlan.Resolver || address == AddressPlan.Api || address == AddressPlan.Services.First)
-                return Invalid(ServiceSpec.AddressField, $"{address} is the cluster's own");
+                return Invalid(ServiceSpec.AddressField, $"{address} is reserved for the cluster");
             if (!addresses.IsFreeFor(address, name))
                 return Invalid(ServiceSpec.AddressField, $"{address} belongs to {addresses.HolderOf(address)}: leave the field out");
         }
@@ -98,7 +98,7 @@ sealed class ServiceBook : ITableObserver
         {
             if (port - AddressPlan.FirstNodePort is < 0 or >= AddressPlan.NodePorts)
                 return Invalid(ServiceSpec.PortsField, string.Create(CultureInfo.InvariantCulture,
-                    $"nodePort {port} is not from {AddressPlan.FirstNodePort} to {AddressPlan.FirstNodePort + AddressPlan.NodePorts - 1}"));
+                    $"nodePort {port} is not in {AddressPlan.FirstNodePort}-{AddressPlan.FirstNodePort + AddressPlan.NodePorts - 1}"));
             if (!ports.IsFreeFor(port, name))
                 return Invalid(ServiceSpec.PortsField, string.Create(CultureInfo.InvariantCulture,
                     $"nodePort {port} belongs to {ports.HolderOf(port)}: leave it out"));

@@ -34,7 +34,7 @@ static class Quantity
         }
         if (scaled > Resources.Greatest)
         {
-            problem = $"\"{text}\" is absurdly large";
+            problem = $"\"{text}\" is too large";
             return false;
         }
         value = (long)scaled;

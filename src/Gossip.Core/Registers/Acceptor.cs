@@ -47,12 +47,12 @@ sealed class Acceptor(RegisterBook book, VoterBook voters, IMemberList members, 
 
     string Objection(in RegisterAsk ask)
     {
-        if (voters.List is not { } list || !list.Has(members.Self)) return "is no voter, as far as it knows";
+        if (voters.List is not { } list || !list.Has(members.Self)) return "does not know that it is a voter";
         if (list.Version != ask.List)
-            return string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voters' list, not {ask.List}");
-        if (!book.IsSettled(list)) return "has not taken over yet what was decided before it became a voter";
+            return string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voter list, not {ask.List}");
+        if (!book.IsSettled(list)) return "is a new voter and is still catching up";
         return book.IsFull && ask.Step == RegisterStep.Promise && !book.All.ContainsKey(ask.Name)
-            ? string.Create(CultureInfo.InvariantCulture, $"has {RegisterBook.Most} objects of that sort already: delete some")
+            ? string.Create(CultureInfo.InvariantCulture, $"has {RegisterBook.Most} strongly consistent objects already: delete some")
             : "";
     }
 }

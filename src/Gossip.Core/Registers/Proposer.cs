@@ -75,7 +75,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         }
         else if (waiting.Count < QueueMost) waiting.Enqueue(asked);
         else if (id is { } refused)
-            turn.Reply(refused, new Refused(RefusedBecause.Unavailable, $"{QueueMost} requests wait for {name} already"));
+            turn.Reply(refused, new Refused(RefusedBecause.Unavailable, $"{QueueMost} requests are already waiting for {name}"));
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)
@@ -102,7 +102,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
             return;
         }
         asked.GreatestRound = Math.Max(asked.GreatestRound, reply.Promised.Number);
-        asked.Objections[sender] = reply.Why.Length > 0 ? reply.Why : "heeds another who writes at the same moment";
+        asked.Objections[sender] = reply.Why.Length > 0 ? reply.Why : "is serving a concurrent write";
         if (asked.Objections.Count <= asked.List.Names.Length - Needed(asked)) return;
         // Two who write at one moment are in each other's way once, and then most likely not again.
         var jitter = StableHash.Mix(members.Self.Value, ++numbers) % 1024 / 1024.0;
@@ -218,7 +218,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
             if (asked.Proposed != 0 && (latest.Version > asked.Proposed || latest.Version == asked.Proposed && latest.Change == 0))
             {
                 End(asked, new Refused(RefusedBecause.Unavailable,
-                    $"others write {asked.Name} at the same moment, and whether this came between is not known: read it again"), turn);
+                    $"{asked.Name} was written concurrently, and this write may or may not have been applied: read it again"), turn);
                 return;
             }
             (asked.Next, asked.Outcome) = Decide(asked, latest);
@@ -270,13 +270,13 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
     string Describe(RegisterTry asked)
     {
         if (asked.List is not { } list)
-            return $"{asked.Name} is kept by the voters, and nobody is one yet: name them, 'gossip voters add NODE'";
+            return $"{asked.Name} needs voters, and the cluster has none: run 'gossip voters add NODE'";
         var missing = new List<string>();
         for (var i = 0; i < list.Names.Length; i++)
             if (!asked.Answers.ContainsKey(list.Ids[i]))
-                missing.Add($"{list.Names[i]} {(asked.Objections.TryGetValue(list.Ids[i], out var why) ? why : "does not answer")}");
+                missing.Add($"{list.Names[i]} {(asked.Objections.TryGetValue(list.Ids[i], out var why) ? why : "does not respond")}");
         return string.Create(CultureInfo.InvariantCulture,
-            $"{list.Majority} of the {list.Names.Length} voters must agree about {asked.Name}: {string.Join(", ", missing)}")
-            + (asked.Proposed > 0 ? "; it may have been written all the same" : "");
+            $"{list.Majority} of the {list.Names.Length} voters must agree on {asked.Name}: {string.Join(", ", missing)}")
+            + (asked.Proposed > 0 ? "; the write may still have been applied" : "");
     }
 }

@@ -64,16 +64,18 @@ static class StrongWrites
         if (!ObjectKinds.Of(name).MayBeStrong)
             return new Refused(
                 RefusedBecause.Invalid, $"metadata.annotations: a {name.Kind} works in every partition, so it cannot be strong: "
-                + $"take {Annotation} out", "metadata.annotations");
+                + $"remove {Annotation}", "metadata.annotations");
         if (fields.IsEmpty) return null;
         if (ObjectRules.Check(name, fields) is { } refused) return refused;
         if (ObjectRules.Json(fields, Fields.Finalizers) is { IsEmpty: false } finalizers && !finalizers.Span.SequenceEqual("[]"u8))
             return new Refused(
-                RefusedBecause.Invalid, $"{Fields.Finalizers}: a strong {name.Kind} cannot have any: it is gone once it is deleted",
+                RefusedBecause.Invalid,
+                $"{Fields.Finalizers}: a strong {name.Kind} cannot have finalizers: it is removed as soon as it is deleted",
                 Fields.Finalizers);
         var bytes = fields.Sum(field => field.Weight);
         return bytes > RegisterState.ValueMost - Limit
-            ? new Refused(RefusedBecause.TooLarge, $"{name} takes {bytes} bytes, a strong one at most {RegisterState.ValueMost - Limit}")
+            ? new Refused(
+                RefusedBecause.TooLarge, $"{name} takes {bytes} bytes; the limit for a strong object is {RegisterState.ValueMost - Limit}")
             : null;
     }
 

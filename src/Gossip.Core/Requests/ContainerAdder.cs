@@ -28,7 +28,7 @@ sealed class ContainerAdder(SlotTable slots, ITables tables, IRowWriter writer) 
         }
         if (slots.Standing(slot, turn.Monotonic) is not { Status.HasEnded: false } standing || standing.Run.Uid != add.Uid)
         {
-            turn.Reply(id, new Refused(RefusedBecause.Conflict, $"{add.Name} does not run (any more): look at it again"));
+            turn.Reply(id, new Refused(RefusedBecause.Conflict, $"{add.Name} is not running: check its status"));
             return;
         }
         var run = standing.Run.Epoch;
@@ -64,7 +64,7 @@ sealed class ContainerAdder(SlotTable slots, ITables tables, IRowWriter writer) 
         if (template.Find(added.Name) is not null)
             return new TemplateProblem("spec.ephemeralContainers.name", $"the pod has a container \"{added.Name}\" already");
         if (template.EphemeralContainers.Length == Most)
-            return new TemplateProblem("spec.ephemeralContainers", $"are {Most} already in this run of the pod: delete it for a fresh one");
+            return new TemplateProblem("spec.ephemeralContainers", $"has reached the limit of {Most}: delete the pod to get a new one");
         template = template.With(added);
         return null;
     }

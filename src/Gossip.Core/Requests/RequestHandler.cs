@@ -39,7 +39,7 @@ sealed class RequestHandler(
         var name = NameOf(request);
         if (!busy.TryGetValue(name, out var waiting)) Begin(id, request, turn);
         else if (waiting.Count < QueueMax) waiting.Enqueue((id, request));
-        else turn.Reply(id, new Refused(RefusedBecause.Unavailable, $"{QueueMax} writes wait for {name} already"));
+        else turn.Reply(id, new Refused(RefusedBecause.Unavailable, $"{QueueMax} writes are already waiting for {name}"));
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ sealed class RequestHandler(
         if (slots.Objects.Find(create.Name) is not null) return new Refused(RefusedBecause.AlreadyExists, $"{create.Name} already exists");
         if (SecondDefault(create.Name, create.Fields) is { } second) return second;
         if (create.Parent != Uid.None && tables.Find(create.Parent) is null)
-            return new Refused(RefusedBecause.NotFound, $"the namespace {create.Name.Namespace} was deleted meanwhile");
+            return new Refused(RefusedBecause.NotFound, $"the namespace {create.Name.Namespace} has been deleted");
         if (services.Complete(create.Name, create.Fields, null, out var fields) is { } taken) return taken;
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
@@ -118,7 +118,7 @@ sealed class RequestHandler(
         foreach (var fixedField in kind.FixedFields)
             if (!held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(replace.Fields, fixedField).Span))
                 return new Refused(
-                    RefusedBecause.Invalid, $"{fixedField}: cannot be changed: delete the object and create it anew", fixedField);
+                    RefusedBecause.Invalid, $"{fixedField}: cannot be changed: delete the object and create it again", fixedField);
         if (services.Complete(replace.Name, replace.Fields, held, out var fields) is { } taken) return taken;
         var cells = Differences(held, fields);
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
@@ -205,7 +205,7 @@ sealed class RequestHandler(
     WriteDone Finish(RequestId id, ObjectName name) => (row, _) => finished.Add(new Finished(id, name, row));
 
     static Refused Guarded(ObjectName name) =>
-        new(RefusedBecause.Invalid, $"{name} changes only with the voters' consent: gossip voters add|remove NODE");
+        new(RefusedBecause.Invalid, $"{name} can only be changed with: gossip voters add|remove NODE");
 
     static Refused Changed(ObjectName name, ulong since) =>
         new(RefusedBecause.Conflict, $"{name} has changed since version {since}: read it again");

@@ -35,7 +35,7 @@ sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, 
         if (candidate.State != AnswerState.Silent) return;
         if (bid.Score > context.Hearsay.Placement.GreatestScore)
         {
-            var why = string.Create(CultureInfo.InvariantCulture, $"bid {bid.Score}, and {Scoring.Greatest} is the most");
+            var why = string.Create(CultureInfo.InvariantCulture, $"bid {bid.Score}, but the maximum is {Scoring.Greatest}");
             candidate.Refuse(why, context.Timings.GossipInterval); // or it has heard of pods with devices before this node
             context.Outbox.Send(from, new Release(bid.Auction, bid.Run), turn);
         }

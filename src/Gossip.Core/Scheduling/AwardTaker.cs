@@ -30,7 +30,7 @@ sealed class AwardTaker(
         if (books.BidFor(award.Asked.Pod) is not { } bid || bid.Run != award.Asked || bid.Auction != auction || bid.Auctioneer != sender
             || !run.Pod.IsLike(bid.Run.Pod))
         {
-            outbox.Send(from, new Verdict(auction, run, false, "the bid is over"), turn);
+            outbox.Send(from, new Verdict(auction, run, false, "the bid has expired"), turn);
             return;
         }
         books.Remove(bid.Run);

@@ -178,7 +178,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
             SetDeadline(auction, left < pause ? left : pause, turn);
             return;
         }
-        auction.Awarded!.Refuse("did not answer its award", AuctionQueue.TickLeast);
+        auction.Awarded!.Refuse("did not respond to the award", AuctionQueue.TickLeast);
         context.Distrust.Failed(auction.Awarded.Node, turn.Now);
         EndEmpty(auction, turn);
     }

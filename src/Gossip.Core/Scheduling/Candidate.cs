@@ -26,7 +26,7 @@ sealed class Candidate(NodeId node, NodeAddress address, int expected = 0)
     public ScoreParts Parts { get; private set; }
 
     /// <summary>Why it refused; of a bid what its host app says.</summary>
-    public string Why { get; private set; } = "no answer";
+    public string Why { get; private set; } = "no response";
 
     /// <summary>What it refused for passes by itself after so long; zero when it does not.</summary>
     public TimeSpan AskAgain { get; private set; }

@@ -149,7 +149,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
                 member, isRanked ? rules.Score(template, facts) : 0, spreadsFirst ? SpreadCount.Of(facts.Around.Rules, facts) : 0));
     }
 
-    const string VolumesAreThere = "is gone, and has the pod's volumes: it waits for that node, or for its claims to be made anew";
+    const string VolumesAreThere = "is down and holds the pod's volumes: bring that node back, or recreate the claims";
 
     /// <summary>It is asked whatever is heard of it: there is no other.</summary>
     bool ChooseHome(NodeId home, List<Candidate> chosen, List<NodeRefusal> passedOver)

@@ -39,7 +39,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     public void BeginDamaged(string damage, bool waits)
     {
         StoreDamage = damage;
-        if (waits) unready = "its data is damaged: it waits for a node that has the rest";
+        if (waits) unready = "its data is damaged: waiting to recover from another node";
     }
 
     /// <param name="why">Why it keeps to the pods that it has; empty when it bids.</param>
@@ -69,7 +69,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     {
         if (!pressure.Take(used)) return;
         turn.Note(pressure.Now == Pressures.None
-            ? new NodeNote(NoteLevel.Information, "PressureOver", node, "the machine is short of nothing any more")
+            ? new NodeNote(NoteLevel.Information, "PressureOver", node, "the machine is no longer under resource pressure")
             : new NodeNote(NoteLevel.Warning, "UnderPressure", node, pressure.Why));
         Announce(turn.Now);
     }

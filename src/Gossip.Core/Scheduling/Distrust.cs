@@ -55,7 +55,7 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
         var hasMoved = capacity.Boot != record.Boot || capacity.Version != record.Version;
         // The capacity of a node that nobody asks may never move. An honest one whose disk hung must get another chance.
         if (record.Until + (hasMoved ? TimeSpan.Zero : 3 * timings.RoundBackoffMost) <= now.Monotonic) return null;
-        var until = hasMoved ? "for a while" : "until its capacity moves";
-        return string.Create(CultureInfo.InvariantCulture, $"its word came to nothing {record.Failures} times in a row: not asked {until}");
+        var until = hasMoved ? "for a while" : "until its capacity changes";
+        return string.Create(CultureInfo.InvariantCulture, $"{record.Failures} of its bids failed in a row: left out of auctions {until}");
     }
 }

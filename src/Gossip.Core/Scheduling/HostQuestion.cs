@@ -19,5 +19,5 @@ sealed record HostQuestion(ulong Number, PodTemplate Pod, NodeFacts Node) : Host
 sealed record HostAnswer(ulong Number, string? Refusal, int Score, string Why, string Fault)
 {
     /// <summary>Too many questions wait: this one is not asked.</summary>
-    internal static readonly HostAnswer Behind = new(0, "its host app's rules are behind", 0, "", "");
+    internal static readonly HostAnswer Behind = new(0, "its host app's scheduling rules are too slow", 0, "", "");
 }

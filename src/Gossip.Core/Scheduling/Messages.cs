@@ -73,7 +73,7 @@ readonly record struct Bid(ulong Auction, PodRun Run, int Score, string HostSays
         }
         var (violations, greatest, sum, victims) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64(), reader.ReadInt32());
         var cost = new PreemptionCost(violations, greatest, sum, victims, new Stamp(reader.ReadUInt64()));
-        if (cost.Violations < 0 || cost.Victims < cost.Violations || cost.Sum < 0) throw Codec.Bad("bid.evicts", "counts less than none");
+        if (cost.Violations < 0 || cost.Victims < cost.Violations || cost.Sum < 0) throw Codec.Bad("bid.evicts", "is negative");
         Codec.SkipRest(ref reader, fields - EvictingFields);
         return new Bid(auction, run, score, host, cost, parts);
     }

@@ -21,9 +21,9 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
     public Objection To(PodRun run, NodeId auctioneer, Claim? held, Now now)
     {
         var soon = config.Timings.GossipInterval;
-        if (room.Capacity.Unready.Length > 0) return new($"node is unready: {room.Capacity.Unready}", soon);
+        if (room.Capacity.Unready.Length > 0) return new($"node is not ready: {room.Capacity.Unready}", soon);
         if (slots.Find(run.Pod) is not { } slot) return new(NotHeard, soon);
-        if (!slot.IsDesired || slot.Succeeded) return new("is not wanted any more", TimeSpan.Zero);
+        if (!slot.IsDesired || slot.Succeeded) return new("is being deleted", TimeSpan.Zero);
         if (slot.IsGated) return new("is held by its scheduling gates", TimeSpan.Zero);
         if (slots.LacksClass(slot)) return new(PendingReason.LacksClass(slot.Template), soon);
         if (slot.LacksVoters) return new(PendingReason.LacksVoters, soon);
@@ -32,7 +32,7 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
             return new(string.Create(CultureInfo.InvariantCulture, $"stale: asked for epoch {run.Epoch}, {slot.NextEpoch} is next"), soon);
         if (slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
             return new($"{owner.Name} has it", soon);
-        if (room.Has(run)) return new("runs it already", soon);
+        if (room.Has(run)) return new("already runs it", soon);
         if (room.HeldBackFor(run.Pod, now.Monotonic) is { } time) return new("it was evicted from here a moment ago", time);
         return held is null || held.Auctioneer == auctioneer ? default : ToSecondCaller(run, auctioneer, held, slot.Point, now);
     }

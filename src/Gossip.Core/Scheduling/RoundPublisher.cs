@@ -63,7 +63,7 @@ sealed class RoundPublisher(NodeId self, SlotTable slots, IRowWriter writer)
         if (placed is not null && !best.Contains(placed)) best[^1] = placed; // of a round that had given it up others may have bid more
         foreach (var candidate in best)
         {
-            var why = Round.StoodFor(auction, candidate) ? candidate.Why : "answered its award late";
+            var why = Round.StoodFor(auction, candidate) ? candidate.Why : "responded to the award too late";
             answers.Add(new RoundAnswer(candidate.Node, candidate.Score, why) { Parts = candidate.Parts, Evicts = candidate.Evicts });
         }
         foreach (var candidate in round.Asked)

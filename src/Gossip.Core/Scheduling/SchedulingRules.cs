@@ -64,7 +64,7 @@ sealed class SchedulingRules
         for (var i = 0; i < scores.Length; i++)
             if (string.Equals(scores[i].Score.Name, score, StringComparison.Ordinal))
                 return new SchedulingRules(scores.SetItem(i, (scores[i].Score, Bounded(score, weight))), HostFilters, HostScores);
-        throw new ArgumentException($"there is no score '{score}'; there are {string.Join(", ", scores.Select(one => one.Score.Name))}");
+        throw new ArgumentException($"unknown score '{score}'; use one of {string.Join(", ", scores.Select(one => one.Score.Name))}");
     }
 
     /// <summary>Has the edge ask a host app's filter about each pod that every built-in filter lets pass.</summary>
@@ -114,5 +114,5 @@ sealed class SchedulingRules
     static int Bounded(string score, int weight) => weight is >= 0 and <= WeightMost
         ? weight
         : throw new ArgumentException(
-            string.Create(CultureInfo.InvariantCulture, $"score {score} cannot weigh {weight}, but 0 (off) to {WeightMost}"));
+            string.Create(CultureInfo.InvariantCulture, $"score {score}: weight {weight} must be from 0 (off) to {WeightMost}"));
 }

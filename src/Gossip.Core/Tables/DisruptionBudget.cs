@@ -31,7 +31,7 @@ sealed record DisruptionBudget(Selector? Selector, Share? MinAvailable, Share? M
         {
             if (json(field) is not { IsEmpty: false } value) return null;
             if (Share.TryRead(value.Span) is { } share) return share;
-            problem = $"{field} is neither a number from 0 nor a percentage";
+            problem = $"{field} must be a non-negative number or a percentage";
             return null;
         }
     }

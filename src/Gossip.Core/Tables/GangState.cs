@@ -56,5 +56,5 @@ readonly record struct GangState(string Name, int Min, int LeastMin, int Members
         : null;
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
-        $"gang {Name}: {Admitted} of {Members} pods admitted, {(Stands ? "it stands" : $"needs {Min} together")}");
+        $"gang {Name}: {Admitted} of {Members} pods placed, {(Stands ? "complete" : $"needs {Min} together")}");
 }

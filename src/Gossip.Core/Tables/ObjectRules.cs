@@ -27,8 +27,8 @@ static class ObjectRules
             if (IsReserved(field.Path)) return Invalid(field.Path, "is not a field of an object");
             if (field.Path.Length > RowCodec.FieldMost)
                 return Invalid($"{field.Path[..Limits.Label]}…",
-                    $"has a name of {field.Path.Length} letters, at most {RowCodec.FieldMost}");
-            if (!paths.Add(field.Path)) return Invalid(field.Path, "is there twice");
+                    $"has a name of {field.Path.Length} characters, at most {RowCodec.FieldMost}");
+            if (!paths.Add(field.Path)) return Invalid(field.Path, "appears twice");
             bytes += field.Weight;
         }
         if (bytes > Limits.ObjectBytes)

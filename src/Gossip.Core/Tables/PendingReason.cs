@@ -16,13 +16,13 @@ static class PendingReason
 
     public static string LacksClass(PodTemplate pod) => $"there is no PriorityClass \"{pod.PriorityClassName}\"";
 
-    public const string LacksVoters = "is a singleton, and no voters are named: say `gossip voters add NODE NODE NODE`";
+    public const string LacksVoters = "is a singleton, and the cluster has no voters: run `gossip voters add NODE NODE NODE`";
 
     public static string Of(Slot slot, Func<NodeId, string> nodeName)
     {
         if (slot.IsGated) return Gated + string.Join(", ", slot.Template.SchedulingGates);
         if (slot.Summary is not { } round || round.Head is var head && head.Run.Epoch < slot.NextEpoch) return NoAuction;
-        if (head.Winner != NodeId.None) return $"awarded to {nodeName(head.Winner)}, which has not admitted it yet";
+        if (head.Winner != NodeId.None) return $"awarded to {nodeName(head.Winner)}, which has not accepted it yet";
         return Of(round);
     }
 
@@ -42,18 +42,18 @@ static class PendingReason
     public static string Of(RoundSummary round)
     {
         var next = OfNext(round);
-        return round.Gang is { Length: > 0 } gang ? $"{gang}; of the next, {next}" : next;
+        return round.Gang is { Length: > 0 } gang ? $"{gang}; for the next pod, {next}" : next;
     }
 
     static string OfNext(RoundSummary round)
     {
         var answers = round.Answers;
         var asked = Math.Max(round.Asked, answers.Length); // who cannot have it is not asked
-        if (asked == 0) return "no node to ask";
+        if (asked == 0) return "no candidate node";
         var bids = answers.Count(answer => answer.IsBid);
         var groups = Refusals(answers);
         var silent = asked - answers.Length;
-        if (silent > 0 && answers.Length < RoundSummary.AnswersMax) groups.Add((silent, "no answer"));
+        if (silent > 0 && answers.Length < RoundSummary.AnswersMax) groups.Add((silent, "no response"));
         var text = string.Join(", ", groups.Select(group => string.Create(CultureInfo.InvariantCulture, $"{group.Why} ({group.Count})")));
         return string.Create(CultureInfo.InvariantCulture, $"{bids}/{asked} nodes fit{(text.Length == 0 ? "" : ": ")}{text}");
     }

@@ -30,7 +30,7 @@ public sealed record PreemptionCost(int Violations, int Greatest, long Sum, int 
     }
 
     /// <summary>For people.</summary>
-    public override string ToString() => Victims == 0 ? "waits for pods that end" : string.Create(CultureInfo.InvariantCulture,
+    public override string ToString() => Victims == 0 ? "waits for terminating pods" : string.Create(CultureInfo.InvariantCulture,
         $"evicts {Victims} {(Victims == 1 ? "pod" : "pods")} of priority "
         + $"{Greatest}{(Victims == 1 ? "" : " at most")}{(Violations == 0 ? "" : $", {Violations} against a budget")}");
 }

@@ -23,5 +23,6 @@ public readonly record struct Victory(int Score, int Others, bool FitNowhere = f
 
     /// <summary>For people.</summary>
     public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{(FitNowhere ? "fitted nowhere, " : "")}won with {Score} over {Others} other bids");
+        string.Create(
+            CultureInfo.InvariantCulture, $"{(FitNowhere ? "needed preemption, " : "")}won with {Score} over {Others} other bids");
 }

@@ -29,10 +29,10 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
             foreach (var name in (ReadOnlySpan<string>)["startupProbe", "livenessProbe", "readinessProbe", "lifecycle"])
                 faults.RefuseIf(
                     JsonTexts.Member(item, name, JsonValueKind.Object) is not null, $"{path}.{name}",
-                    "is not for init containers, but with restartPolicy: Always");
+                    "is only allowed for init containers with restartPolicy: Always");
         faults.RefuseIf(
             JsonTexts.Member(item, "volumeDevices", JsonValueKind.Array) is { } devices && devices.GetArrayLength() > 0,
-            $"{path}.volumeDevices", "are not there in this version");
+            $"{path}.volumeDevices", "are not supported");
         return new ContainerSpec(
             faults.Name(item, "name", path, Wire.Limits.Label),
             JsonTexts.Text(item, "image") ?? "",
@@ -100,7 +100,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
         var signal = JsonTexts.Text(JsonTexts.Member(item, "lifecycle", JsonValueKind.Object) ?? default, "stopSignal") ?? "";
         faults.RefuseIf(
             signal.Length > 0 && !StopSignals.Contains(signal), $"{path}.lifecycle.stopSignal",
-            $"\"{signal}\" is none of {string.Join(", ", StopSignals)}");
+            $"\"{signal}\" is not one of {string.Join(", ", StopSignals)}");
         return signal;
     }
 
@@ -153,7 +153,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
             faults.RefuseIf(number == 0, $"{field}.containerPort", "is missing");
             faults.RefuseIf(
                 onHost && onHostAt != 0 && onHostAt != number, $"{field}.hostPort",
-                "must be the containerPort: the pod has the host's network");
+                "must be the containerPort: the pod uses the host network");
             faults.Once(names, name, $"{field}.name");
             read.Add(new ContainerPort(name, number, onHostAt == 0 && onHost ? number : onHostAt, ReadProtocol(item, field)));
         }
@@ -192,7 +192,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
             if (!at.StartsWith('/') || at.AsSpan().ContainsAny(':', '\0') || VolumeReader.HasParent(at))
                 faults.Refuse($"{field}.mountPath", $"\"{at}\" is not an absolute path without ':' and \"..\"");
             var whole = "/" + string.Join('/', at.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(part => part != "."));
-            faults.RefuseIf(whole == "/" && at.StartsWith('/'), $"{field}.mountPath", "is the root: the image has that");
+            faults.RefuseIf(whole == "/" && at.StartsWith('/'), $"{field}.mountPath", "must not be the root directory");
             if (!taken.TryAdd(whole, volume))
                 faults.Refuse($"{field}.mountPath", $"\"{whole}\" is where \"{taken[whole]}\" is mounted already");
             var part = JsonTexts.Text(item, "subPath") ?? "";
@@ -202,7 +202,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
             var expression = JsonTexts.Text(item, "subPathExpr") ?? "";
             faults.RefuseIf(
                 expression.Length > 0 && (part.Length > 0 || expression.StartsWith('/') || VolumeReader.HasParent(expression)),
-                $"{field}.subPathExpr", "must be a relative path without \"..\", and there is no subPath then");
+                $"{field}.subPathExpr", "must be a relative path without \"..\", and cannot be combined with subPath");
             read.Add(new VolumeMount(volume, whole, part.Length > 0 ? part : expression, JsonTexts.IsTrue(item, "readOnly"))
             {
                 IsExpanded = expression.Length > 0, Propagation = ReadPropagation(item, field),

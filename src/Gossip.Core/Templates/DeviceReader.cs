@@ -26,9 +26,9 @@ sealed class DeviceReader(TemplateFaults faults, Labels annotations)
             {
                 Extended = requests.Extended.RemoveAll(amount => amount.Name == Prefix + kind || amount.Name == Prefix + kind + Share),
             };
-            if (read is not null) Refuse(kind, "", $"a pod has devices of one kind, and this one asks for {read.Kind} as well");
+            if (read is not null) Refuse(kind, "", $"a pod can request only one kind of device, and this one also requests {read.Kind}");
             else if (whole > 0 && milli > 0)
-                Refuse(kind, Share, $"a pod has whole devices or a share of one: leave out {Prefix}{kind}, or this");
+                Refuse(kind, Share, $"request whole devices or a share of one, not both: remove {Prefix}{kind} or this");
             else if (whole > Devices.InGroupMost)
                 Refuse(kind, "", string.Create(CultureInfo.InvariantCulture, $"is {whole}: a node has at most {Devices.InGroupMost}"));
             else if (milli > DeviceRequest.Whole)
@@ -36,7 +36,7 @@ sealed class DeviceReader(TemplateFaults faults, Labels annotations)
                     kind, Share,
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"is {milli}: a share is of one device, at most {DeviceRequest.Whole}; ask for whole ones with {Prefix}{kind}"));
+                        $"is {milli}: a share of one device is at most {DeviceRequest.Whole}; request whole devices with {Prefix}{kind}"));
             else read = new DeviceRequest(kind, Math.Max(1, (int)whole), milli == 0 ? DeviceRequest.Whole : (int)milli, ReadModels(kind));
         }
         return read;

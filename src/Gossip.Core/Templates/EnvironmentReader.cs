@@ -17,7 +17,7 @@ sealed class EnvironmentReader(TemplateFaults faults, JsonElement spec)
         foreach (var (item, field) in faults.Items(container, "env", path, VariablesMax))
         {
             var name = JsonTexts.Text(item, "name") ?? "";
-            faults.RefuseIf(!IsName(name), $"{field}.name", $"\"{name}\" is not a name of a variable");
+            faults.RefuseIf(!IsName(name), $"{field}.name", $"\"{name}\" is not a valid variable name");
             read.Add(ReadOne(item, name, field));
         }
         return read.DrainToImmutable();
@@ -32,12 +32,12 @@ sealed class EnvironmentReader(TemplateFaults faults, JsonElement spec)
             var secret = JsonTexts.Member(item, "secretRef", JsonValueKind.Object);
             if ((config is null) == (secret is null))
             {
-                faults.Refuse(field, "names not one of configMapRef and secretRef");
+                faults.Refuse(field, "must have exactly one of configMapRef and secretRef");
                 continue;
             }
             var prefix = JsonTexts.Text(item, "prefix") ?? "";
             faults.RefuseIf(
-                prefix.Length > 0 && !IsName(prefix), $"{field}.prefix", $"\"{prefix}\" is not the beginning of a name of a variable");
+                prefix.Length > 0 && !IsName(prefix), $"{field}.prefix", $"\"{prefix}\" is not a valid prefix for variable names");
             read.Add(
                 new EnvironmentSource(
                     Reference(config ?? secret!.Value, secret is not null, $"{field}.{(secret is null ? "configMapRef" : "secretRef")}"),
@@ -53,11 +53,12 @@ sealed class EnvironmentReader(TemplateFaults faults, JsonElement spec)
         if (JsonTexts.Member(item, "valueFrom", JsonValueKind.Object) is not { } source)
             return new EnvironmentVariable(name, hasValue ? JsonTexts.Scalar(item.GetProperty("value")) : "", null);
         path = $"{path}.valueFrom";
-        faults.RefuseIf(hasValue && JsonTexts.Text(item, "value") is not "", path, "is there beside a value: give one");
+        faults.RefuseIf(hasValue && JsonTexts.Text(item, "value") is not "", path, "cannot be combined with value: set only one");
         if (JsonTexts.Member(source, "fieldRef", JsonValueKind.Object) is { } reference)
         {
             var field = JsonTexts.Text(reference, "fieldPath") ?? "";
-            faults.RefuseIf(!PodFields.InVariables(field), $"{path}.fieldRef.fieldPath", $"\"{field}\" is not a field for variables");
+            faults.RefuseIf(
+                !PodFields.InVariables(field), $"{path}.fieldRef.fieldPath", $"\"{field}\" is not supported in environment variables");
             return field == "spec.serviceAccountName" // the only one that the template itself knows
                 ? new EnvironmentVariable(
                     name, JsonTexts.Text(spec, "serviceAccountName") is { Length: > 0 } account ? account : "default", null)
@@ -78,7 +79,7 @@ sealed class EnvironmentReader(TemplateFaults faults, JsonElement spec)
                     Reference(key, isSecret, $"{path}.{kind}"), faults.Name(key, "key", $"{path}.{kind}", Wire.Limits.Name)),
             };
         }
-        faults.Refuse(path, "names none of fieldRef, resourceFieldRef, configMapKeyRef and secretKeyRef");
+        faults.Refuse(path, "must have one of fieldRef, resourceFieldRef, configMapKeyRef and secretKeyRef");
         return new EnvironmentVariable(name, "", null);
     }
 

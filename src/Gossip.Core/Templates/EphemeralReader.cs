@@ -32,7 +32,7 @@ static class EphemeralReader
             foreach (var (item, _) in faults.Items(spec, "ephemeralContainers", "spec", 1))
             {
                 foreach (var field in NotForThese)
-                    faults.RefuseIf(IsSet(item, field), $"{Path}.{field}", "is not for ephemeral containers");
+                    faults.RefuseIf(IsSet(item, field), $"{Path}.{field}", "is not allowed for ephemeral containers");
                 read = reader.Read(item, Path, isInit: false) with
                 {
                     Role = ContainerRole.Ephemeral,
@@ -43,7 +43,7 @@ static class EphemeralReader
         }
         catch (Exception broken) when (JsonTexts.IsBroken(broken))
         {
-            faults.Refuse(Path, $"is not readable JSON: {broken.Message}");
+            faults.Refuse(Path, $"is not valid JSON: {broken.Message}");
         }
         if (read is null) faults.Refuse(Path, "is missing");
         else Check(read, pod, faults);
@@ -56,8 +56,8 @@ static class EphemeralReader
         faults.RefuseIf(!NameGrammar.IsDnsLabel(added.Name), $"{Path}.name", $"\"{added.Name}\" is not a DNS label");
         faults.RefuseIf(
             added.Target.Length > 0 && pod.Find(added.Target) is null, $"{Path}.targetContainerName",
-            $"\"{added.Target}\" is no container of the pod");
-        faults.RefuseIf(pod.RuntimeClass == RuntimeNames.InProcess, Path, "cannot be in a pod that is code of its host app");
+            $"\"{added.Target}\" is not a container of the pod");
+        faults.RefuseIf(pod.RuntimeClass == RuntimeNames.InProcess, Path, "cannot be added to an in-process pod");
         foreach (var mount in added.Mounts)
             faults.RefuseIf(
                 !pod.Volumes.Any(volume => volume.Name == mount.Volume), $"{Path}.volumeMounts",

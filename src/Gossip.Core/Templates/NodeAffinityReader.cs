@@ -31,7 +31,7 @@ sealed class NodeAffinityReader(TemplateFaults faults)
     {
         const string Terms = "nodeSelectorTerms";
         ImmutableArray<NodeTerm> read = [.. faults.Items(selector, Terms, path, Most).Select(item => ReadTerm(item.Item, item.Field))];
-        faults.RefuseIf(read.IsEmpty, $"{path}.{Terms}", "is missing: at least one term must say which nodes will do");
+        faults.RefuseIf(read.IsEmpty, $"{path}.{Terms}", "is missing: at least one term is required");
         return read;
     }
 
@@ -70,7 +70,7 @@ sealed class NodeAffinityReader(TemplateFaults faults)
             faults.RefuseIf(key.Length == 0, $"{field}.key", "is missing");
             faults.RefuseIf(
                 isField && key is not ("" or "metadata.name"), $"{field}.key",
-                $"\"{key}\" is no field of a node to select by: metadata.name is");
+                $"\"{key}\" is not a supported node field: use metadata.name");
             var named = JsonTexts.Text(item, "operator") ?? "";
             if (!Enum.GetNames<NodeOperator>().Contains(named, StringComparer.Ordinal))
             {
@@ -80,7 +80,7 @@ sealed class NodeAffinityReader(TemplateFaults faults)
             var known = Enum.Parse<NodeOperator>(named);
             faults.RefuseIf(
                 isField && known is not (NodeOperator.In or NodeOperator.NotIn), $"{field}.operator",
-                "is neither In nor NotIn, which fields are selected by");
+                "must be In or NotIn for matchFields");
             var values = JsonTexts.Texts(item, "values");
             if (Objection(known, values) is { } objection) faults.Refuse($"{field}.values", objection);
             read.Add(new NodeRequirement(key, known, values));
@@ -91,9 +91,9 @@ sealed class NodeAffinityReader(TemplateFaults faults)
     static string? Objection(NodeOperator named, ImmutableArray<string> values) => named switch
     {
         NodeOperator.In or NodeOperator.NotIn => values.IsEmpty ? "is empty: name at least one value" : null,
-        NodeOperator.Exists or NodeOperator.DoesNotExist => values.IsEmpty ? null : $"is not empty: {named} takes none",
+        NodeOperator.Exists or NodeOperator.DoesNotExist => values.IsEmpty ? null : $"must be empty for the operator {named}",
         _ => values is [var one] && long.TryParse(one, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
             ? null
-            : "is not one whole number",
+            : "must be exactly one whole number",
     };
 }

@@ -37,7 +37,7 @@ sealed class NamesReader(TemplateFaults faults)
 {
     // Kubernetes' own bounds: resolvers read no more.
     const int NameserversMost = 3, SearchesMost = 32, OptionsMost = 32;
-    const string Missing = "is missing: with dnsPolicy None it names whom to ask";
+    const string Missing = "is missing: dnsPolicy None needs at least one name server";
     const int AliasesMost = 256, NamesMost = 64;
 
     /// <param name="root">The whole template's JSON.</param>

@@ -26,9 +26,9 @@ static class PodFields
     {
         var resource = JsonTexts.Text(of, "resource") ?? "";
         faults.RefuseIf(
-            !IsResource(resource), $"{path}.resource", $"\"{resource}\" is not one of limits and requests: limits.cpu, requests.memory …");
+            !IsResource(resource), $"{path}.resource", $"\"{resource}\" is not a limit or request such as limits.cpu, requests.memory …");
         var container = JsonTexts.Text(of, "containerName") ?? "";
-        faults.RefuseIf(isFile && container.Length == 0, $"{path}.containerName", "is missing: a file belongs to no container");
+        faults.RefuseIf(isFile && container.Length == 0, $"{path}.containerName", "is missing: a volume must name the container");
         var divisor = 0L;
         if (of.TryGetProperty("divisor", out var given) && given.ValueKind is JsonValueKind.String or JsonValueKind.Number
             && !Quantity.TryReadMilli(JsonTexts.Scalar(given), out divisor, out var why)) faults.Refuse($"{path}.divisor", why);

@@ -24,7 +24,7 @@ sealed class PodSetReader(TemplateFaults faults, Labels labels)
             Terms = [.. selector.Terms, .. keys, .. others],
         };
         var namespaces = JsonTexts.Texts(term, "namespaces");
-        faults.RefuseIf(namespaces.Length > Most, $"{field}.namespaces", $"are {namespaces.Length}, at most {Most}");
+        faults.RefuseIf(namespaces.Length > Most, $"{field}.namespaces", $"has {namespaces.Length} items, at most {Most}");
         var all = false;
         Selector? byLabels = null;
         if (JsonTexts.Member(term, "namespaceSelector", JsonValueKind.Object) is { } chosen)
@@ -60,8 +60,8 @@ sealed class PodSetReader(TemplateFaults faults, Labels labels)
     ImmutableArray<SelectorTerm> ReadKeys(JsonElement term, string name, SelectorOperator than, Selector? selector, string field)
     {
         var keys = JsonTexts.Texts(term, name);
-        faults.RefuseIf(keys.Length > Most, $"{field}.{name}", $"are {keys.Length}, at most {Most}");
-        faults.RefuseIf(keys.Length > 0 && selector is null, $"{field}.{name}", "needs a labelSelector beside it");
+        faults.RefuseIf(keys.Length > Most, $"{field}.{name}", $"has {keys.Length} items, at most {Most}");
+        faults.RefuseIf(keys.Length > 0 && selector is null, $"{field}.{name}", "requires a labelSelector");
         return [.. keys.Where(key => labels[key] is not null).Select(key => new SelectorTerm(key, than, [labels[key]!]))];
     }
 }

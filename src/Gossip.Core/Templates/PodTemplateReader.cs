@@ -55,7 +55,7 @@ public sealed class PodTemplateReader
         }
         catch (Exception broken) when (JsonTexts.IsBroken(broken))
         {
-            problems = [new TemplateProblem("", $"is not readable JSON: {broken.Message}")];
+            problems = [new TemplateProblem("", $"is not valid JSON: {broken.Message}")];
             return null;
         }
         problems = reader.faults.Found;
@@ -83,10 +83,10 @@ public sealed class PodTemplateReader
         TemplateRules.Check(init, main, volumes, faults);
         faults.RefuseIf(
             runtime == RuntimeNames.InProcess && volumes.Length > 0, "spec.volumes",
-            "a delegate of a host app has none: runtimeClassName in-process shares its app's files");
+            "are not supported with runtimeClassName in-process: the pod shares its app's files");
         var requests = ResourceReader.OfPod(init, main, new ResourceReader(faults).ReadOverhead(spec));
         requests = WithBandwidth(requests, gossips.ReadBandwidth());
-        faults.RefuseIf(!ResourceReader.Fits(requests), "spec.containers", "ask for absurdly much together");
+        faults.RefuseIf(!ResourceReader.Fits(requests), "spec.containers", "request too many resources in total");
         var labels = JsonTexts.Labels(metadata, "labels");
         var sets = new PodSetReader(faults, labels);
         var device = new DeviceReader(faults, annotations).Take(ref requests);

@@ -35,7 +35,7 @@ sealed record PriorityClass(string Name, int Value, bool IsDefault, bool MayPree
         problem = default;
         if (name.StartsWith(ReservedPrefix, StringComparison.Ordinal))
             return Refuse(
-                out problem, "metadata.name", $"\"{name}\" begins with {ReservedPrefix}, which is kept for the system's own classes");
+                out problem, "metadata.name", $"\"{name}\" begins with {ReservedPrefix}, which is reserved for system classes");
         var value = Encoding.UTF8.GetString(json("value").Span);
         if (value.Length == 0) return Refuse(out problem, "value", "is missing");
         if (!int.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) || number > Greatest)

@@ -25,9 +25,10 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
         var successes = Count(probe, "successThreshold", field, 1);
         var grace = faults.Number(probe, "terminationGracePeriodSeconds", field, 1, SecondsMax);
         var isReadiness = name == "readinessProbe";
-        faults.RefuseIf(!isReadiness && successes != 1, $"{field}.successThreshold", "must be 1: only readiness may ask for more");
+        faults.RefuseIf(!isReadiness && successes != 1, $"{field}.successThreshold", "must be 1: only readiness probes allow more");
         faults.RefuseIf(
-            isReadiness && grace is not null, $"{field}.terminationGracePeriodSeconds", "must not be set: failed readiness ends nothing");
+            isReadiness && grace is not null, $"{field}.terminationGracePeriodSeconds",
+            "must not be set: a failed readiness probe stops no container");
         return action is null ? null : new Probe(
             action,
             Seconds(probe, "initialDelaySeconds", field, 0),
@@ -66,7 +67,7 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
             };
         }
         var choice = use == Use.Probe ? "exec, httpGet, tcpSocket or grpc" : "exec, httpGet, tcpSocket or sleep";
-        faults.RefuseIf(kinds != 1, path, kinds == 0 ? $"does nothing: give it {choice}" : $"does {kinds} things: give it one of {choice}");
+        faults.RefuseIf(kinds != 1, path, kinds == 0 ? $"has no handler: set {choice}" : $"has {kinds} handlers: set only one of {choice}");
         return action;
     }
 
@@ -82,7 +83,7 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
         var scheme = JsonTexts.Text(of, "scheme");
         faults.RefuseIf(scheme is not (null or "" or "HTTP" or "HTTPS"), $"{path}.scheme", $"\"{scheme}\" is neither HTTP nor HTTPS");
         var target = JsonTexts.Text(of, "path") is { Length: > 0 } asked ? asked : "/";
-        faults.RefuseIf(target.AsSpan().ContainsAny(LineEnds), $"{path}.path", "holds white space or a control character");
+        faults.RefuseIf(target.AsSpan().ContainsAny(LineEnds), $"{path}.path", "contains white space or a control character");
         var headers = ImmutableArray.CreateBuilder<HttpHeader>();
         foreach (var (item, field) in faults.Items(of, "httpHeaders", path, HeadersMax))
         {

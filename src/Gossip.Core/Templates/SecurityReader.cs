@@ -27,7 +27,7 @@ sealed class SecurityReader
         foreach (var (item, field) in faults.Items(pod, "supplementalGroups", path, GroupsMax))
             if (item.ValueKind == JsonValueKind.Number && item.TryGetInt64(out var group) && group is >= 0 and <= int.MaxValue)
                 groups.Add(group);
-            else faults.Refuse(field, "is not the id of a group");
+            else faults.Refuse(field, "is not a valid group id");
         if (FsGroup is { } owner && !groups.Contains(owner)) groups.Add(owner); // so that every container may write what it owns
         Sysctls = ReadSysctls(pod, path, [
             .. JsonTexts.IsTrue(spec, "hostNetwork") ? [] : OfNetwork, .. JsonTexts.IsTrue(spec, "hostIPC") ? [] : OfIpc]);
@@ -66,7 +66,7 @@ sealed class SecurityReader
         faults.RefuseIf(
             settings.NoNewPrivileges && (settings.Privileged || settings.AddCapabilities.Contains("SYS_ADMIN")),
             $"{path}.allowPrivilegeEscalation",
-            "cannot be false for a container that is privileged or may SYS_ADMIN");
+            "cannot be false for a container that is privileged or has SYS_ADMIN");
         return settings;
     }
 
@@ -80,8 +80,9 @@ sealed class SecurityReader
             faults.RefuseIf(
                 !own.Any(mine => name.StartsWith(mine, StringComparison.Ordinal)) || name.Contains("..", StringComparison.Ordinal)
                     || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'),
-                $"{field}.name", $"\"{name}\" is no setting that a pod has for itself");
-            faults.RefuseIf(value.Length == 0 || value.AsSpan().ContainsAny('\n', '\0'), $"{field}.value", "is missing, or no single line");
+                $"{field}.name", $"\"{name}\" is not a namespaced sysctl");
+            faults.RefuseIf(
+                value.Length == 0 || value.AsSpan().ContainsAny('\n', '\0'), $"{field}.value", "is missing, or has more than one line");
             faults.Once(names, name, $"{field}.name");
             read.Add(KeyValuePair.Create(name, value));
         }

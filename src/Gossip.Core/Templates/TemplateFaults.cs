@@ -42,7 +42,7 @@ sealed class TemplateFaults
         var field = $"{parent}.{name}";
         if (items.GetArrayLength() > most)
         {
-            Refuse(field, $"are {items.GetArrayLength()}, at most {most}");
+            Refuse(field, $"has {items.GetArrayLength()} items, at most {most}");
             yield break;
         }
         var at = 0;
@@ -69,6 +69,6 @@ sealed class TemplateFaults
     /// <summary>Refuses what is there a second time.</summary>
     public void Once(HashSet<string> seen, string text, string field)
     {
-        if (text.Length > 0 && !seen.Add(text)) Refuse(field, $"\"{text}\" is there twice");
+        if (text.Length > 0 && !seen.Add(text)) Refuse(field, $"\"{text}\" appears twice");
     }
 }

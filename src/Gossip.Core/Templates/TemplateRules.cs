@@ -12,7 +12,7 @@ static class TemplateRules
     {
         faults.RefuseIf(
             init.Length + main.Length > ContainersMax, "spec.containers",
-            $"are {init.Length + main.Length} with the init containers, at most {ContainersMax}");
+            $"has {init.Length + main.Length} items with the init containers, at most {ContainersMax}");
         var names = new HashSet<string>(StringComparer.Ordinal);
         var declared = volumes.Select(volume => volume.Name).ToHashSet(StringComparer.Ordinal);
         var containers = init.Concat(main).Select(container => container.Name).ToHashSet(StringComparer.Ordinal);
@@ -30,7 +30,7 @@ static class TemplateRules
                     if (variable.Resource is { Container.Length: > 0 } amount && !containers.Contains(amount.Container))
                         faults.Refuse(
                             $"{field}[{i}].env",
-                            $"{variable.Name} asks for an amount of \"{amount.Container}\", which is no container of the pod");
+                            $"{variable.Name} refers to the resources of \"{amount.Container}\", which is not a container of the pod");
             }
         for (var i = 0; i < volumes.Length; i++)
             if (volumes[i] is FilesVolume files)
@@ -38,7 +38,8 @@ static class TemplateRules
                     if (source is FieldSource { Resource: { } amount } && amount.Container.Length > 0
                         && !containers.Contains(amount.Container))
                         faults.Refuse(
-                            $"spec.volumes[{i}]", $"asks for an amount of \"{amount.Container}\", which is no container of the pod");
+                            $"spec.volumes[{i}]",
+                            $"refers to the resources of \"{amount.Container}\", which is not a container of the pod");
     }
 
     static string Names(ImmutableArray<Volume> volumes) => volumes.IsEmpty

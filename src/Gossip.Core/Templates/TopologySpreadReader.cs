@@ -19,11 +19,11 @@ sealed class TopologySpreadReader(TemplateFaults faults, PodSetReader sets)
                 $"\"{otherwise}\" is neither DoNotSchedule nor ScheduleAnyway");
             var isHard = otherwise == "DoNotSchedule";
             var skew = faults.Number(item, "maxSkew", field, 1, int.MaxValue);
-            faults.RefuseIf(skew is null, $"{field}.maxSkew", "is missing: a number from 1");
+            faults.RefuseIf(skew is null, $"{field}.maxSkew", "is missing: set it to 1 or more");
             var least = faults.Number(item, "minDomains", field, 1, int.MaxValue);
-            faults.RefuseIf(least is not null && !isHard, $"{field}.minDomains", "goes with whenUnsatisfiable: DoNotSchedule only");
+            faults.RefuseIf(least is not null && !isHard, $"{field}.minDomains", "requires whenUnsatisfiable: DoNotSchedule");
             foreach (var other in read)
-                faults.RefuseIf(other.TopologyKey == key && other.IsHard == isHard, field, $"says {otherwise} for {key} a second time");
+                faults.RefuseIf(other.TopologyKey == key && other.IsHard == isHard, field, $"repeats {otherwise} for {key}");
             read.Add(new TopologySpread((int)(skew ?? 1), key, isHard, sets.Read(item, field), (int)(least ?? 1),
                 Honors(item, "nodeAffinityPolicy", field, true), Honors(item, "nodeTaintsPolicy", field, false)));
         }

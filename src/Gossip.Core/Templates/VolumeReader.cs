@@ -58,10 +58,10 @@ sealed class VolumeReader(TemplateFaults faults)
                 or "persistentVolumeClaim"))
                 faults.Refuse(
                     field,
-                    "is no kind of volume here: there are emptyDir, hostPath, nfs, persistentVolumeClaim, configMap, secret, downwardAPI "
-                    + "and projected");
+                    "is not a supported volume type: use emptyDir, hostPath, nfs, persistentVolumeClaim, configMap, secret, downwardAPI "
+                    + "or projected");
         }
-        faults.RefuseIf(kinds > 1, path, $"has {kinds} kinds: give it one");
+        faults.RefuseIf(kinds > 1, path, $"has {kinds} volume types: set only one");
         return read;
     }
 
@@ -96,7 +96,7 @@ sealed class VolumeReader(TemplateFaults faults)
             $"\"{server}\" is not the name or address of a server");
         faults.RefuseIf(!at.StartsWith('/') || at.Contains('\0'), $"{path}.path", $"\"{at}\" is not an absolute path");
         faults.RefuseIf(
-            options.Any(option => option.AsSpan().ContainsAny(" \n\0")), "spec.mountOptions", "hold a blank, which no option has");
+            options.Any(option => option.AsSpan().ContainsAny(" \n\0")), "spec.mountOptions", "must not contain white space");
         return new NfsVolume(name, server, at) { Options = options, ReadOnly = JsonTexts.IsTrue(of, "readOnly") };
     }
 
@@ -105,7 +105,8 @@ sealed class VolumeReader(TemplateFaults faults)
         var (at, type) = (JsonTexts.Text(of, "path") ?? "", JsonTexts.Text(of, "type") ?? "");
         faults.RefuseIf(
             !at.StartsWith('/') || HasParent(at) || at.Contains('\0'), $"{path}.path", $"\"{at}\" is not an absolute path without \"..\"");
-        faults.RefuseIf(!HostPathTypes.Contains(type), $"{path}.type", $"\"{type}\" is none of {string.Join(", ", HostPathTypes.Skip(1))}");
+        faults.RefuseIf(
+            !HostPathTypes.Contains(type), $"{path}.type", $"\"{type}\" is not one of {string.Join(", ", HostPathTypes.Skip(1))}");
         return new HostPathVolume(name, at, type);
     }
 
@@ -133,11 +134,12 @@ sealed class VolumeReader(TemplateFaults faults)
             if (JsonTexts.Member(item, "fieldRef", JsonValueKind.Object) is { } reference)
             {
                 fieldPath = JsonTexts.Text(reference, "fieldPath") ?? "";
-                faults.RefuseIf(!PodFields.InFiles(fieldPath), $"{field}.fieldRef.fieldPath", $"\"{fieldPath}\" is not a field for files");
+                faults.RefuseIf(!PodFields.InFiles(fieldPath), $"{field}.fieldRef.fieldPath",
+                    $"\"{fieldPath}\" is not supported in downwardAPI volumes");
             }
             else if (JsonTexts.Member(item, "resourceFieldRef", JsonValueKind.Object) is { } amount)
                 resource = PodFields.ReadResource(amount, $"{field}.resourceFieldRef", faults, isFile: true);
-            else faults.Refuse(field, "names neither fieldRef nor resourceFieldRef");
+            else faults.Refuse(field, "must have fieldRef or resourceFieldRef");
             fields.Add(new FieldSource(FilePath(item, field), Mode(item, "mode", field), fieldPath, resource));
         }
         Distinct(fields.Select(source => ((FieldSource)source).Path), $"{path}.items");
@@ -157,7 +159,7 @@ sealed class VolumeReader(TemplateFaults faults)
                 if (member.Name is "configMap" or "secret") sources.Add(ReadConfig(member.Value, member.Name == "secret", "name", at));
                 else if (member.Name == "downwardAPI") sources.AddRange(ReadFields(member.Value, at));
                 else if (member.Name == "serviceAccountToken") sources.Add(ReadToken(member.Value, at));
-                else faults.Refuse(at, "is no kind of source here: there are configMap, secret, downwardAPI and serviceAccountToken");
+                else faults.Refuse(at, "is not a supported source: use configMap, secret, downwardAPI or serviceAccountToken");
             }
         }
         Distinct(

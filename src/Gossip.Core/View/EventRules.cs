@@ -21,21 +21,22 @@ static class EventRules
             events.Note(about, uid, true, "StoreDamaged", damage, at);
         if (change.After is { Capacity.Disk: var disk } && disk != (change.Before?.Capacity.Disk ?? DiskState.Healthy))
             events.Note(about, uid, disk != DiskState.Healthy, $"Disk{disk}",
-                disk == DiskState.Healthy ? "the disk is well again" : change.After.Capacity.Unready, at);
+                disk == DiskState.Healthy ? "the disk is healthy again" : change.After.Capacity.Unready, at);
         if (change.After is { Capacity.Pressures: var pressures } && pressures != (change.Before?.Capacity.Pressures ?? Pressures.None))
             events.Note(about, uid, pressures != Pressures.None, pressures != Pressures.None ? "UnderPressure" : "PressureOver",
-                pressures != Pressures.None ? change.After.Capacity.Unready : "the machine is short of nothing any more", at);
+                pressures != Pressures.None ? change.After.Capacity.Unready : "the machine is no longer under resource pressure", at);
         if (change.After is { Capacity.ClockAhead: var ahead } && ahead != (change.Before?.Capacity.ClockAhead ?? TimeSpan.Zero))
             events.Note(about, uid, ahead != TimeSpan.Zero, ahead != TimeSpan.Zero ? "ClockOff" : "ClockRight",
-                ahead != TimeSpan.Zero ? $"the clock is {Capacity.Tell(ahead)} those of most others" : "the clock is right again", at);
+                ahead != TimeSpan.Zero ? $"the clock is {Capacity.Tell(ahead)} most other nodes" : "the clock is correct again", at);
         if (change.Before?.State == change.After?.State) return;
         switch (change.After?.State)
         {
             case MemberState.Alive: events.Note(about, uid, false, "NodeReady", $"{member.Name} is alive", at); break;
-            case MemberState.Suspect: events.Note(about, uid, true, "NodeSuspect", $"{member.Name} does not answer", at); break;
+            case MemberState.Suspect: events.Note(about, uid, true, "NodeSuspect", $"{member.Name} does not respond", at); break;
             case MemberState.Dead: events.Note(about, uid, true, "NodeNotReady", $"{member.Name} is dead", at); break;
             case MemberState.Away:
-                events.Note(about, uid, false, "NodeNotReady", $"{member.Name} is away: its process was stopped, its pods run on", at);
+                events.Note(
+                    about, uid, false, "NodeNotReady", $"{member.Name} is away: its process was stopped, its pods keep running", at);
                 break;
             case MemberState.Left: events.Note(about, uid, false, "NodeNotReady", $"{member.Name} left", at); break;
         }
@@ -52,7 +53,7 @@ static class EventRules
                 if (changed.NameConflict)
                     events.Note(
                         changed.Name, changed.Uid.ToString(), true, "NameConflict",
-                        "another object of this name was made elsewhere and counts instead", at);
+                        "another node created an object with this name, which takes precedence", at);
                 if (change.Before is null) NoteWhatCameBefore(changed, slots, nodeName, events, at);
                 break;
             case RowKind.Slot:
@@ -100,14 +101,15 @@ static class EventRules
                 new WallTime(admission.AdmittedAt.UnixMilliseconds));
         if (after is null)
         {
-            events.Note(about, uid, false, "Killing", $"Gone from {node}", at);
+            events.Note(about, uid, false, "Killing", $"Removed from {node}", at);
             return;
         }
         if (after.Status.Draining && before is not { Status.Draining: true })
         {
             var tells = after.Status.Reason
                 is PodReasons.TopologyConflict or PodReasons.TaintedOut or PodReasons.Preempted or PodReasons.OutgrewNode;
-            events.Note(about, uid, false, "Killing", $"Draining on {node}: {(tells ? after.Status.Message : "an earlier copy runs")}", at);
+            events.Note(
+                about, uid, false, "Killing", $"Draining on {node}: {(tells ? after.Status.Message : "an older replica is running")}", at);
         }
         new PodEvents((warning, reason, message, times) => events.Note(about, uid, warning, reason, message, at, times))
             .Compare(before?.Status, after.Status);

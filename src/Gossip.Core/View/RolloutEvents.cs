@@ -29,11 +29,12 @@ static class RolloutEvents
         }
         if (now.Failed != 0 && now.Failed == now.Target && before?.Failed != now.Failed)
             events.Note(
-                workload.Name, uid, true, "ProgressDeadlineExceeded", $"{NameOf(workload, now.Failed)} does not get on: {now.Failure}", at);
+                workload.Name, uid, true, "ProgressDeadlineExceeded", $"{NameOf(workload, now.Failed)} is not progressing: {now.Failure}",
+                at);
         if (now.Failed != 0 && now.Failed != now.Target && before?.Target == now.Failed)
             events.Note(
                 workload.Name, uid, true, "DeploymentRollback",
-                $"Went back to {NameOf(workload, now.Target)}, for {NameOf(workload, now.Failed)} failed: {now.Failure}", at);
+                $"Rolled back to {NameOf(workload, now.Target)} because {NameOf(workload, now.Failed)} failed: {now.Failure}", at);
     }
 
     static string NameOf(CatalogObject workload, ulong template) =>

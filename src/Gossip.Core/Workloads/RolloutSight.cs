@@ -80,7 +80,7 @@ sealed record RolloutSight(
         foreach (var container in standing.Status.Containers)
             if (!container.Ready && (container.Message.Length > 0 || container.Reason.Length > 0 || container.Last is not null))
                 return $"{slot.Name}, container {container.Name}: {Both(container.Reason, container.Message)}"
-                    + (container.Last is { Message: { Length: > 0 } words } ? $"; its last words: {words}" : "");
+                    + (container.Last is { Message: { Length: > 0 } words } ? $"; its termination message: {words}" : "");
         foreach (var note in standing.Status.Notes.Reverse()) return $"{slot.Name}: {Both(note.Reason, note.Message)}";
         return $"{slot.Name} is not ready";
     }

@@ -43,7 +43,7 @@ sealed class ClusterAccess
     public Histories Histories { get; }
 
     /// <exception cref="NodeAway">The node lets nobody look.</exception>
-    public PodAccess Pods => pods?.Invoke() ?? throw new NodeAway("this node does not let anybody look into its pods, or is starting");
+    public PodAccess Pods => pods?.Invoke() ?? throw new NodeAway("pod access is not available on this node, or the node is starting");
 
     public Task<Reply> AskAsync(Request request, CancellationToken ct) => ask(request, ct);
 
@@ -52,7 +52,7 @@ sealed class ClusterAccess
     public async Task<ClusterIndex> LookAsync(CancellationToken ct)
     {
         var reply = await ask(Look.Around, ct);
-        if (reply is not Seen seen) throw new NodeAway(reply is Refused refused ? refused.Message : "the node does not answer");
+        if (reply is not Seen seen) throw new NodeAway(reply is Refused refused ? refused.Message : "the node does not respond");
         return IndexOf(seen.View);
     }
 
@@ -126,7 +126,7 @@ sealed class ClusterAccess
             case Refused refused:
                 throw new NodeAway(refused.Message) { RetryAfter = Statuses.SoonAgain };
             default:
-                throw new NodeAway("the node answers something else");
+                throw new NodeAway("unexpected response from the node");
         }
     }
 

@@ -51,7 +51,7 @@ sealed class Deleter(ClusterAccess node)
         if (options.Orphans && kind.HasDerived)
             return Statuses.InvalidOptions(
                 "DeleteOptions", "propagationPolicy",
-                $"pods derive from their {kind.Kind} and cannot be without it: delete it with them (--cascade=background), or keep it");
+                $"pods cannot be orphaned from their {kind.Kind}: delete them with it (--cascade=background), or keep it");
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
         if (options.Orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
         if (options.IsForeground && !kind.HasDerived && await DeleteDependentsAsync(uid, cluster, ct) is { } late) return late;

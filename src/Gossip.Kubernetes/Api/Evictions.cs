@@ -38,7 +38,7 @@ static class Evictions
         if (pod.Phase is PodPhase.Succeeded or PodPhase.Failed) return await DeleteAsync(call, options);
         var warnings = options.Grace is null
             ? (string[])[]
-            : ["evicted pods end within their own terminationGracePeriodSeconds: the one given is not kept"];
+            : ["evicted pods use their own terminationGracePeriodSeconds: the given grace period is ignored"];
         return await node.AskAsync(new EvictPod(path.Kind.Name(path.Namespace, path.Name), options.Uid, options.DryRun), ct) switch
         {
             Evicted { Run: { } run } when !options.DryRun => await AwaitEndAsync(pod, run, node, ct) with { Warnings = warnings },

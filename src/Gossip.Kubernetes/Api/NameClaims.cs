@@ -11,7 +11,7 @@ namespace Gossip.Kubernetes.Api;
 /// </summary>
 static class NameClaims
 {
-    public const string Unclaimed = "too few voters answer: somebody may create an object of this name at another node as well";
+    public const string Unclaimed = "too few voters respond: an object with this name could also be created on another node";
 
     /// <summary>Many times what gossip takes.</summary>
     static readonly TimeSpan Held = TimeSpan.FromSeconds(30);

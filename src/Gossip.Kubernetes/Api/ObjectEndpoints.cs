@@ -41,7 +41,7 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
         if (path.Kind.Subresources.FirstOrDefault(known => known.Name == path.Subresource) is not { } subresource)
             return path.Subresource == ManifestMapper.Status && path.Kind.Model.GetProperty("Status") is not null
                 ? await StatusWrites.AnswerComputedAsync(call)
-                : Statuses.NotFoundPath($"{path.Kind.Plural}/{path.Subresource} comes with a later version");
+                : Statuses.NotFoundPath($"{path.Kind.Plural}/{path.Subresource} is not supported");
         if (!subresource.Methods.Contains(call.Request.Method))
             return Statuses.NotAllowed($"{call.Request.Method} is not allowed on {path.Kind.Plural}/{path.Subresource}");
         return await subresource.AnswerAsync(call);

@@ -36,11 +36,11 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
         (null, Statuses.InvalidOptions("ListOptions", "resourceVersionMatch", why));
 
     public static ApiAnswer NoVersion(string text) =>
-        Statuses.BadRequest($"resourceVersion is '{text}': must be one that a list or an object had, or 0, or nothing");
+        Statuses.BadRequest($"resourceVersion is '{text}': must be a version from a list or an object, 0, or empty");
 
     /// <summary>Versions are of one node and of its present start: see docs/api.md.</summary>
     public static ApiAnswer Foreign(string version) =>
-        Statuses.Expired($"too old resource version: {version} is of another node, kind or start of this node: list again");
+        Statuses.Expired($"too old resource version: {version} is from another node or kind, or from before a restart: list again");
 
     public static ApiAnswer TooOld(string version) => Statuses.Expired($"too old resource version: {version}: list again");
 
@@ -53,10 +53,10 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
             return (null, Statuses.BadRequest("specifying resource version is not allowed when using continue"));
         var parts = token.Split('-');
         if (parts.Length != 2 || !life.TryRead(parts[0], out var version) || Count(parts[1]) is not { } from || from == 0)
-            return (null, Statuses.BadRequest("continue key is not valid: send the one that the list before had"));
+            return (null, Statuses.BadRequest("continue key is not valid: use the one from the previous page"));
         return version is > 0
             ? (new ReadOptions(version.Value, true, limit, from), null)
-            : (null, Statuses.Expired("the provided continue parameter is of another node, or of an earlier start of this node: "
+            : (null, Statuses.Expired("the provided continue parameter is from another node, or from before a restart: "
                 + "start a new list without the continue parameter"));
     }
 

@@ -18,7 +18,7 @@ static class StatusWrites
     /// <summary>Of the other kinds: it can be read at the same path.</summary>
     public static async Task<ApiAnswer?> AnswerComputedAsync(ApiCall call) => call.Request.Method == "GET"
         ? await Reads.AnswerAsync(call)
-        : Statuses.NotAllowed($"the status of {call.Path.Kind.Plural} follows from what runs, and is not written");
+        : Statuses.NotAllowed($"the status of {call.Path.Kind.Plural} is computed and cannot be written");
 
     static async Task<ApiAnswer?> AnswerAsync(ApiCall call) => call.Request.Method switch
     {

@@ -34,7 +34,7 @@ static class VotersEndpoint
             }),
             Refused { Because: RefusedBecause.Unavailable } refused => Statuses.Unavailable(refused.Message),
             Refused refused => Statuses.BadRequest(refused.Message),
-            _ => Statuses.InternalError("the node answers something else"),
+            _ => Statuses.InternalError("unexpected response from the node"),
         };
     }
 

@@ -95,7 +95,7 @@ sealed class Writer(ClusterAccess node)
         if (!kind.IsStrong && !submission.OfStatus && held is not null
             && StrongWrites.Asks(held.Fields) != StrongWrites.Asks(submission.Manifest.Fields))
             return Statuses.InvalidOptions(kind.Kind, "metadata.annotations",
-                $"{StrongWrites.Annotation} cannot be changed: delete the object and create it anew");
+                $"{StrongWrites.Annotation} cannot be changed: delete the object and create it again");
         (submission, var refused) = Bound(submission, wanted, present, cluster);
         if (refused is not null) return refused;
         submission = submission with { Warnings = [.. submission.Warnings, .. kind.ChangeWarnings(present, wanted)] };

@@ -107,7 +107,7 @@ static class NamespaceBounds
         ResourceUse.AmountsOf(container, part).FirstOrDefault(amount => amount.Key == name).Value is { } value ? JsonQuantity.Milli(value)
             : null;
 
-    static string Said(long? milli) => milli is { } amount ? ResourceUse.Write(amount) : "not said";
+    static string Said(long? milli) => milli is { } amount ? ResourceUse.Write(amount) : "not set";
 
     static bool Default(JsonObject container, string part, string name, JsonNode? amount)
     {

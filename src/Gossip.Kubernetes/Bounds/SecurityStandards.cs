@@ -61,7 +61,7 @@ static class SecurityStandards
         if (shared.Length > 0) yield return $"host namespaces ({string.Join(", ", shared.Select(field => $"{field}=true"))})";
         yield return Said("privileged", containers, one => IsTrue(one["privileged"]), "must not set securityContext.privileged=true");
         yield return Said("non-default capabilities", containers, one => !one.Lists("add").All(Capabilities.Contains),
-            $"must not add other capabilities than {string.Join(", ", Capabilities)}");
+            $"must not add capabilities other than {string.Join(", ", Capabilities)}");
         foreach (var volume in (spec["volumes"] as JsonArray ?? []).OfType<JsonObject>())
             if (volume.ContainsKey("hostPath")) yield return $"hostPath volumes (volume \"{volume["name"].AsText()}\")";
         yield return Said("hostPort", containers, one => (one.Of["ports"] as JsonArray ?? [])

@@ -14,7 +14,7 @@ sealed class DefinitionRule : ManifestRule
     {
         if (manifest.Spec is not { } spec)
         {
-            findings.Fault("spec", manifest.Root, FaultReason.Missing, "is missing: say group, names, scope and versions");
+            findings.Fault("spec", manifest.Root, FaultReason.Missing, "is missing: set group, names, scope and versions");
             return;
         }
         var (group, plural) = (spec["group"].AsText(), spec.Below("names", "plural").AsText());
@@ -27,10 +27,10 @@ sealed class DefinitionRule : ManifestRule
                 $"must be spec.names.plural+\".\"+spec.group: {plural}.{group}");
         if (!group.Contains('.', StringComparison.Ordinal) || ServedKinds.All.Any(known => known.Group == group))
             findings.Fault("spec.group", spec["group"], FaultReason.Forbidden,
-                $"'{group}' is a group of this server: use one below a domain of yours");
+                $"'{group}' is a built-in group: use one in your own domain");
         if (spec.Below("conversion", "strategy").AsText() is not ("" or "None"))
             findings.Fault("spec.conversion.strategy", spec["conversion"], FaultReason.Unsupported,
-                "only None is served: versions differ by name alone");
+                "only None is supported: versions can differ only in name");
         CheckVersions(spec, findings);
     }
 
@@ -47,7 +47,7 @@ sealed class DefinitionRule : ManifestRule
                 findings.Fault($"spec.versions[{i}].schema.openAPIV3Schema", versions[i], FaultReason.Missing, "schemas are required");
             else if (schema.ToJsonString().Contains("x-kubernetes-validations", StringComparison.Ordinal))
                 findings.Warn($"spec.versions[{i}].schema", schema, FaultReason.Unsupported,
-                    "has rules in CEL, which are not checked here");
+                    "has CEL rules, which are not enforced");
         }
     }
 }

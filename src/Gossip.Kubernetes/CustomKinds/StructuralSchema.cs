@@ -64,7 +64,7 @@ static class StructuralSchema
             yield break;
         }
         if (schema["enum"] is JsonArray allowed && !allowed.Any(one => JsonNode.DeepEquals(one, value)))
-            yield return (path, $"{Short(value)} is none of {string.Join(", ", allowed.Select(one => one?.ToJsonString() ?? "null"))}");
+            yield return (path, $"{Short(value)} is not one of {string.Join(", ", allowed.Select(one => one?.ToJsonString() ?? "null"))}");
         foreach (var problem in CheckBounds(value, schema)) yield return (path, problem);
         foreach (var (field, message) in CheckParts(value, schema, path)) yield return (field, message);
         foreach (var problem in CheckChoices(value, schema)) yield return (path, problem);
@@ -99,7 +99,7 @@ static class StructuralSchema
             _ => (value.GetValueKind() == JsonValueKind.String ? value.AsText().EnumerateRunes().Count() : 0, "Length"),
         };
         if (schema[$"min{what}"].AsInteger() is { } few && count < few) yield return $"has {count}, at least {few} are needed";
-        if (schema[$"max{what}"].AsInteger() is { } many && count > many) yield return $"has {count}, at most {many} are taken";
+        if (schema[$"max{what}"].AsInteger() is { } many && count > many) yield return $"has {count}, at most {many} are allowed";
         if (value.GetValueKind() == JsonValueKind.String && schema["pattern"].AsText() is { Length: > 0 } pattern
             && !Matches(value.AsText(), pattern))
             yield return $"{Short(value)} does not match '{pattern}'";
@@ -108,10 +108,12 @@ static class StructuralSchema
     static IEnumerable<string> CheckChoices(JsonNode value, JsonObject schema)
     {
         int Fitting(string choice) => (schema[choice] as JsonArray ?? []).OfType<JsonObject>().Count(one => !Check(value, one).Any());
-        if (schema["allOf"] is JsonArray all && Fitting("allOf") < all.Count) yield return "does not fit all of allOf";
-        if (schema["anyOf"] is JsonArray && !IsTrue(schema[IntOrString]) && Fitting("anyOf") == 0) yield return "fits none of anyOf";
-        if (schema["oneOf"] is JsonArray && Fitting("oneOf") is var fitting and not 1) yield return $"fits {fitting} of oneOf, not one";
-        if (schema["not"] is JsonObject other && !Check(value, other).Any()) yield return "fits what it must not be";
+        if (schema["allOf"] is JsonArray all && Fitting("allOf") < all.Count) yield return "does not match every schema in allOf";
+        if (schema["anyOf"] is JsonArray && !IsTrue(schema[IntOrString]) && Fitting("anyOf") == 0)
+            yield return "matches no schema in anyOf";
+        if (schema["oneOf"] is JsonArray && Fitting("oneOf") is var fitting and not 1)
+            yield return $"matches {fitting} schemas in oneOf, not exactly one";
+        if (schema["not"] is JsonObject other && !Check(value, other).Any()) yield return "matches the schema in not";
     }
 
     static bool IsOfType(JsonNode value, JsonObject schema)

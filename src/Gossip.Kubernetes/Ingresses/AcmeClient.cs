@@ -71,7 +71,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account)
             var body = await answer.Content.ReadAsStringAsync(ct);
             if (answer.IsSuccessStatusCode) return (body, answer.Headers.Location?.ToString() ?? "");
             if (tries == NonceTries || !body.Contains("urn:ietf:params:acme:error:badNonce", StringComparison.Ordinal))
-                throw new HttpRequestException($"{url} answers {(int)answer.StatusCode}: {body}");
+                throw new HttpRequestException($"{url} responded with {(int)answer.StatusCode}: {body}");
         }
     }
 

@@ -89,11 +89,11 @@ sealed class CertificateOrders(Uri directory, Func<Request, CancellationToken, T
     async Task<string?> OrderAsync(ObjectName secret, string[] hosts, ObjectView? held, CancellationToken ct)
     {
         if (held is not null && ManifestMapper.ToJson(held).Below("metadata", "annotations", Mark) is null)
-            return "somebody else wrote this Secret: delete it, or name another in the Ingress";
+            return "this Secret was not created by Gossip: delete it, or name another in the Ingress";
         using ECDsa account = ECDsa.Create(ECCurve.NamedCurves.nistP256), key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var fresh = new JsonObject { ["key"] = account.ExportPkcs8PrivateKeyPem(), ["thumbprint"] = AcmeClient.ThumbprintOf(account) };
         await ask(StrongObjects.Create(Account, fresh), ct); // refused when there is one
-        if (await ask(new ReadObject(Account), ct) is not ObjectStored { Object: var stored }) return "too few voters answer";
+        if (await ask(new ReadObject(Account), ct) is not ObjectStored { Object: var stored }) return "too few voters respond";
         account.ImportFromPem(ManifestMapper.ToJson(stored)["key"].AsText());
         await Task.Delay(Pause, ct);
 

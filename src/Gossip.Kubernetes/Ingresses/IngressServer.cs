@@ -124,7 +124,7 @@ sealed class IngressServer : IAsyncDisposable
         }
         if (known.Sites.Find(request.Host.Host, request.Path.Value ?? "/") is not { } site)
         {
-            await SayAsync(context, StatusCodes.Status404NotFound, "no Ingress leads this host and path anywhere");
+            await SayAsync(context, StatusCodes.Status404NotFound, "no Ingress rule matches this host and path");
             return;
         }
         var first = Random.Shared.Next(Math.Max(1, site.Pods.Length));

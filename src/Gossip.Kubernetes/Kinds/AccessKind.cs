@@ -20,7 +20,7 @@ abstract class AccessKind : ServedKind
     public override IEnumerable<Entry> List(ClusterIndex cluster) => DefaultRoles.Of(Kind).Select(Default).Concat(base.List(cluster));
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"{Singular} {name} is the same in every cluster: make one of another name";
+        $"{Singular} {name} is built in and cannot be changed: create one with another name";
 
     Entry Default(JsonObject document)
     {
@@ -55,7 +55,7 @@ abstract class BindingKind : AccessKind
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {
         if (!JsonNode.DeepEquals(present["roleRef"], wanted["roleRef"]))
-            yield return new ForbiddenChange("roleRef", FaultReason.Invalid, "cannot change: delete the binding and create it anew");
+            yield return new ForbiddenChange("roleRef", FaultReason.Invalid, "cannot change: delete the binding and create it again");
     }
 
     static string Subjects(JsonObject binding, string kind) => string.Join(", ",

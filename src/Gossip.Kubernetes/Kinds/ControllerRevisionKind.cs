@@ -37,7 +37,7 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
         });
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"controllerrevision {name} is a template that its workload keeps: go back to it with `kubectl rollout undo`";
+        $"controllerrevision {name} is managed by its workload: roll back to it with `kubectl rollout undo`";
 
     JsonObject Show(WorkloadKind kind, ObjectView workload, RevisionView revision)
     {

@@ -36,7 +36,7 @@ sealed class DaemonSetKind : WorkloadKind
     ];
 
     public override IEnumerable<string> Outlook(Manifest manifest, ClusterView? view, IEnumerable<Manifest> all) =>
-        ["a pod on each node that its rules admit, also on nodes that come later"];
+        ["one pod on each matching node, including nodes that join later"];
 
     protected override bool IsRolledOut => true;
 

@@ -78,7 +78,7 @@ sealed class DeploymentKind : WorkloadKind
                 $"{available} of {wanted} pods are available", held),
             Progress(
                 held, hash, updated == wanted && pods.Length == updated && isAvailable,
-                $"{updated} of {wanted} pods are of the present template"));
+                $"{updated} of {wanted} pods are up to date"));
     }
 
     /// <summary>In Kubernetes' words, for <c>kubectl rollout status</c> looks for some of them.</summary>
@@ -86,11 +86,11 @@ sealed class DeploymentKind : WorkloadKind
     {
         var rollout = held.Rollout;
         if (rollout is { Failed: not 0 } && rollout.Failed == template)
-            return Condition("Progressing", false, "ProgressDeadlineExceeded", $"the rollout does not get on: {rollout.Failure}", held);
+            return Condition("Progressing", false, "ProgressDeadlineExceeded", $"the rollout is not progressing: {rollout.Failure}", held);
         if (held["spec.paused"]?.Span.SequenceEqual("true"u8) == true)
             return Condition("Progressing", null, "DeploymentPaused", "the rollout is paused", held);
         if (rollout is { Failed: not 0 })
-            message = $"{message}; template {Revisions.HashOf(rollout.Failed)} failed and was turned back: {rollout.Failure}";
+            message = $"{message}; template {Revisions.HashOf(rollout.Failed)} failed and was rolled back: {rollout.Failure}";
         return Condition("Progressing", true, isDone ? "NewReplicaSetAvailable" : "ReplicaSetUpdated", message, held);
     }
 

@@ -34,7 +34,7 @@ sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
         .SelectMany(endpoints => Slices(endpoints, cluster)).Concat(base.List(cluster));
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"endpointslice {name} follows the pods of its service: change its selector";
+        $"endpointslice {name} is computed from its service: change the service's selector";
 
     /// <summary>Pods that resolve a port's name alike share a slice; mostly there is one.</summary>
     IEnumerable<Entry> Slices(EndpointsView endpoints, ClusterIndex cluster)

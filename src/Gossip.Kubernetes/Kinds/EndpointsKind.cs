@@ -39,7 +39,7 @@ sealed class EndpointsKind : ServedKind
     }
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"endpoints {name} follow the pods of the service {name}: change its selector";
+        $"endpoints {name} are computed from the service {name}: change its selector";
 
     ObjectName NameOf(EndpointsView endpoints) => Name(endpoints.Service.Namespace, endpoints.Service.Name);
 

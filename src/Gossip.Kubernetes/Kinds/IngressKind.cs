@@ -16,7 +16,7 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     public static readonly IngressKind Instance = new();
 
     public override string CaveatIn(ClusterView cluster) =>
-        Entrances(cluster).Any() ? "" : "no node answers for Ingresses: start one with --ingress 0.0.0.0:80";
+        Entrances(cluster).Any() ? "" : "no node serves Ingresses: start one with --ingress 0.0.0.0:80";
 
     public override IReadOnlyList<Column> Columns { get; } =
     [

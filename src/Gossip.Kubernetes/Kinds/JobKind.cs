@@ -54,7 +54,7 @@ sealed class JobKind : WorkloadKind
     {
         if (!JsonNode.DeepEquals(present.Below("spec", "template"), wanted.Below("spec", "template")))
             yield return new ForbiddenChange(
-                "spec.template", FaultReason.Invalid, "field is immutable: delete the Job and create it anew");
+                "spec.template", FaultReason.Invalid, "field is immutable: delete the Job and create it again");
     }
 
     public override void Label(JsonObject metadata, PodView pod)

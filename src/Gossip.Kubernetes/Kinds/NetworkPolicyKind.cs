@@ -26,8 +26,8 @@ sealed class NetworkPolicyKind() : StoredKind(typeof(V1NetworkPolicy), "netpol")
         ];
         if (open.Length == 0) return "";
         var more = open.Length > NodesNamed ? $" and {open.Length - NodesNamed} more" : "";
-        return $"no policy acts on pods of {string.Join(", ", open.Take(NodesNamed))}{more}: "
-            + "they can be reached by all. Nodes that run as root with --network kernel isolate theirs";
+        return $"policies are not enforced for pods on {string.Join(", ", open.Take(NodesNamed))}{more}: "
+            + "any client can reach them. Enforcement needs nodes that run as root with --network kernel";
     }
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new NetworkPolicyRule()];

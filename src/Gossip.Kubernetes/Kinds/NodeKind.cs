@@ -35,7 +35,7 @@ sealed class NodeKind : ServedKind
     public override bool TakesSettings => true;
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"node {name} is a member by being there: stop it, and it leaves";
+        $"node {name} cannot be created or deleted through the API: start or stop the node itself";
 
     public override IReadOnlyList<Column> Columns { get; } =
     [
@@ -96,7 +96,7 @@ sealed class NodeKind : ServedKind
         var root = base.Show(held, cluster);
         root["status"] = new JsonObject
         {
-            ["conditions"] = new JsonArray(NodeConditions.Ready("Unknown", "NodeStatusNeverUpdated", "no such member has been heard of")),
+            ["conditions"] = new JsonArray(NodeConditions.Ready("Unknown", "NodeStatusNeverUpdated", "no node with this name has joined")),
         };
         return root;
     }

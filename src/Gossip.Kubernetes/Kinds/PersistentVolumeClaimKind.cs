@@ -46,7 +46,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
 
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted) =>
         NodeOf(present).Length > 0 && SizeOf(wanted) > SizeOf(present)
-            ? ["the volume grows when a pod starts with it while no other has it: restart its pods"]
+            ? ["the volume is resized when it is next mounted: restart its pods"]
             : [];
 
     /// <summary>Two annotations say where its files are. A document that leaves them out or changes them must not lose the files.</summary>
@@ -103,11 +103,11 @@ sealed class PersistentVolumeClaimKind : ServedKind
     static (string Reason, string Why)? Trouble(ObjectView held, string node, string phase, ClusterIndex cluster)
     {
         if (phase == "Lost")
-            return ("VolumeLost", $"PersistentVolume {held.Volume} is gone, or another claim has it: delete this claim and make it anew");
+            return ("VolumeLost", $"PersistentVolume {held.Volume} is gone, or bound to another claim: delete and recreate this claim");
         if (node.Length > 0)
             return cluster.View.Nodes.Any(one => one.Member.Name == node && one.Member.IsLive) ? null : (
                 "NodeLost", $"its files are on node {node}, which is gone: its pods wait for that node. To start without the files, delete "
-                + "this claim and make it anew");
+                + "and recreate this claim");
         if (phase != "Pending") return null;
         var volumes = cluster.ObjectsOf(PersistentVolumeKind.Instance.Kind).Select(one => VolumeSpec.Read(
             one.Uid, one.Name.Name, path => one[path] ?? default, new TemplateFaults())).ToArray();
@@ -116,7 +116,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
             && Core.Kinds.StorageClassKind.MakesNone(path => its[path] ?? default);
         return VolumeChoice.IsFor(held.Name, terms, volumes, isMadeByNobody)
             ? ("FailedBinding", VolumeChoice.WhyNone(held.Name, terms, volumes))
-            : ("WaitForFirstConsumer", "the node that first runs a pod with it makes it");
+            : ("WaitForFirstConsumer", "the volume is created on the node that first runs a pod with this claim");
     }
 
     static string NodeOf(JsonObject claim) => claim.Below("metadata", "annotations", ClaimBinding.NodeAnnotation).AsText();

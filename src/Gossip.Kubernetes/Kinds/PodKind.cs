@@ -111,7 +111,7 @@ sealed class PodKind : ServedKind
     public override string WhyNotWritten(string name, JsonObject shown)
     {
         var owner = (shown.Below("metadata", "ownerReferences") as JsonArray)?.FirstOrDefault();
-        return $"pod {name} derives from {owner.Below("kind").AsText()} {owner.Below("name").AsText()}: change its template";
+        return $"pod {name} is managed by {owner.Below("kind").AsText()} {owner.Below("name").AsText()}: change its template";
     }
 
     /// <summary>

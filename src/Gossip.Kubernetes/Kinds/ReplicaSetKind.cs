@@ -37,7 +37,7 @@ sealed class ReplicaSetKind : WorkloadKind
         });
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"replicaset {name} is a revision of a Deployment, which says what its pods are: change or scale that, or go back to this revision "
+        $"replicaset {name} is a revision of a Deployment, which manages its pods: change or scale that, or roll back to this revision "
         + "with `kubectl rollout undo`";
 
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster) =>

@@ -163,7 +163,7 @@ abstract class ServedKind
     public virtual bool DeletesDerived => false;
 
     /// <summary>Why what is shown without an object of its own is not written.</summary>
-    public virtual string WhyNotWritten(string name, JsonObject shown) => $"{Singular} {name} is not written by users";
+    public virtual string WhyNotWritten(string name, JsonObject shown) => $"{Singular} {name} is read-only";
 
     /// <summary>Others derive from it, and cannot be without it: no deletion leaves them.</summary>
     public virtual bool HasDerived => false;

@@ -13,7 +13,7 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
     public static readonly StorageClassKind Instance = new();
 
     public override string Caveat =>
-        "a claim gets a PersistentVolume of its class, or where there is none a folder of the node that first runs a pod with it";
+        "a claim gets a PersistentVolume of its class, or where there is none a directory on the node that first runs a pod with it";
 
     public override IReadOnlyList<Column> Columns { get; } =
     [

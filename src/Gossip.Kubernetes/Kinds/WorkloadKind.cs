@@ -65,7 +65,7 @@ abstract class WorkloadKind : ServedKind
     {
         if (NeedsSelector && !JsonNode.DeepEquals(present.Below("spec", "selector"), wanted.Below("spec", "selector")))
             yield return new ForbiddenChange(
-                "spec.selector", FaultReason.Invalid, "field is immutable: delete the object and create it anew");
+                "spec.selector", FaultReason.Invalid, "field is immutable: delete the object and create it again");
     }
 
     /// <summary>A change of its template reaches its pods step by step.</summary>

@@ -37,7 +37,7 @@ ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> posi
         }
         catch (InvalidOperationException)
         {
-            throw new BadText(Here(), "has a text with half a surrogate pair, or one that is not UTF-8");
+            throw new BadText(Here(), "has a string with an unpaired surrogate or invalid UTF-8");
         }
     }
 

@@ -41,7 +41,8 @@ static class ManifestFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return Unreadable(path, e is FileNotFoundException or DirectoryNotFoundException ? "is not there: check the path" : e.Message);
+            return Unreadable(path, e is FileNotFoundException or DirectoryNotFoundException
+                ? "does not exist: check the path" : e.Message);
         }
     }
 
@@ -52,7 +53,7 @@ static class ManifestFiles
         var chunk = new byte[64 << 10];
         while (bytes.Length <= ManifestLimits.InputBytes && stream.Read(chunk) is > 0 and var read) bytes.Write(chunk.AsSpan(0, read));
         var set = ManifestReader.Read(source, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
-        return set.Manifests.IsEmpty && set.Faults.IsEmpty ? Unreadable(source, "holds no object") : set;
+        return set.Manifests.IsEmpty && set.Faults.IsEmpty ? Unreadable(source, "contains no object") : set;
     }
 
     static ManifestSet Unreadable(string source, string message) =>

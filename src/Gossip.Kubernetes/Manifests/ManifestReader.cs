@@ -81,7 +81,7 @@ static class ManifestReader
         public void Twice(Position at, string key)
         {
             if (warnings.Count < WarningsMost)
-                warnings.Add(new ManifestFault(source, number, at, "", key, FaultReason.Duplicate, "appears twice: the last one counts"));
+                warnings.Add(new ManifestFault(source, number, at, "", key, FaultReason.Duplicate, "appears twice: the last one is used"));
         }
 
         public void Add(JsonNode? document, Position at)

@@ -42,7 +42,7 @@ static class ManifestValidator
             {
                 var first = seen[name];
                 findings.Fault("metadata.name", manifest.Metadata?["name"], FaultReason.Duplicate,
-                    $"{name} is already in {first.Source}, document {first.Document}: rename one, or take it out");
+                    $"{name} is already in {first.Source}, document {first.Document}: rename or remove one");
             }
             faults.AddRange(findings.Faults);
             warnings.AddRange(findings.Warnings);
@@ -58,9 +58,9 @@ static class ManifestValidator
     static ServedKind? FindKind(Manifest manifest, Findings findings)
     {
         var root = manifest.Root;
-        if (manifest.Kind.Length == 0) findings.Fault("kind", root, FaultReason.Missing, "is missing: say what it is, such as Deployment");
+        if (manifest.Kind.Length == 0) findings.Fault("kind", root, FaultReason.Missing, "is missing: set a kind such as Deployment");
         if (manifest.ApiVersion.Length == 0)
-            findings.Fault("apiVersion", root, FaultReason.Missing, "is missing: say which version, such as v1 or apps/v1");
+            findings.Fault("apiVersion", root, FaultReason.Missing, "is missing: set a version such as v1 or apps/v1");
         if (findings.Faults.Count > 0) return null;
         var kind = ServedKinds.Find(manifest.ApiVersion, manifest.Kind);
         if (kind is not null) return kind;
@@ -71,7 +71,7 @@ static class ManifestValidator
         else
             findings.Fault("kind", root["kind"], FaultReason.UnknownKind,
                 $"'{manifest.Kind}' ({manifest.ApiVersion}) is not served: "
-                + $"this version knows {string.Join(", ", ServedKinds.All.Select(known => known.Kind))}");
+                + $"the supported kinds are {string.Join(", ", ServedKinds.All.Select(known => known.Kind))}");
         return null;
     }
 }

@@ -23,7 +23,7 @@ static class YamlScalar
             case "false" or "False" or "FALSE" or "no" or "No" or "NO" or "n" or "N" or "off" or "Off" or "OFF":
                 return JsonValue.Create(false);
             case ".nan" or ".NaN" or ".NAN" or ".inf" or ".Inf" or ".INF" or "+.inf" or "+.Inf" or "+.INF" or "-.inf" or "-.Inf" or "-.INF":
-                problem = $"{text} is a number that JSON cannot write: quote it if text is meant";
+                problem = $"{text} is not a valid JSON number: quote it to make it a string";
                 return null;
         }
         if (text[0] is not ((>= '0' and <= '9') or '-' or '+' or '.')) return JsonValue.Create(text);

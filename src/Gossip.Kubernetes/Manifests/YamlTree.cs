@@ -146,7 +146,7 @@ sealed class YamlTree
         if (tag is "!" or "tag:yaml.org,2002:str") return JsonValue.Create(scalar.Value);
         if (tag.Length > 0
             && tag is not ("tag:yaml.org,2002:int" or "tag:yaml.org,2002:float" or "tag:yaml.org,2002:bool" or "tag:yaml.org,2002:null"))
-            throw Bad($"the tag {tag} means nothing here: leave it out");
+            throw Bad($"the tag {tag} is not supported: remove it");
         if (tag.Length == 0 && scalar.Style != ScalarStyle.Plain) return JsonValue.Create(scalar.Value);
         return YamlScalar.Resolve(scalar.Value, out var problem) is var value && problem is null ? value : throw Bad(problem);
     }
@@ -155,7 +155,8 @@ sealed class YamlTree
     {
         nodes += more;
         if (nodes > ManifestLimits.Nodes)
-            throw Bad(string.Create(CultureInfo.InvariantCulture, $"has more than {ManifestLimits.Nodes} values, its aliases spelled out"));
+            throw Bad(
+                string.Create(CultureInfo.InvariantCulture, $"has more than {ManifestLimits.Nodes} values after its aliases are expanded"));
     }
 
     BadText Bad(string message) => new(Here(), message);

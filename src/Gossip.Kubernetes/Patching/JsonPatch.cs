@@ -54,7 +54,7 @@ static class JsonPatch
             case "move":
                 var from = Pointer(operation, "from");
                 if (path.Length > from.Length && path.AsSpan(0, from.Length).SequenceEqual(from))
-                    throw new BadPatch("nothing moves into itself", isMalformed: false);
+                    throw new BadPatch("a value cannot be moved into itself", isMalformed: false);
                 return path.SequenceEqual(from) ? root : Put(root, path, Take(root, from));
             case "copy":
                 var source = JsonPointer.Find(root, Pointer(operation, "from"));
@@ -66,7 +66,7 @@ static class JsonPatch
                 return Put(root, path, copy);
             case "test":
                 if (!JsonNode.DeepEquals(JsonPointer.Find(root, path), Value(operation)))
-                    throw new BadPatch("the value is another", isMalformed: false);
+                    throw new BadPatch("the value differs", isMalformed: false);
                 return root;
             default: throw new BadPatch("op must be add, remove, replace, move, copy or test", isMalformed: true);
         }
@@ -80,7 +80,7 @@ static class JsonPatch
         {
             if (at.Node is not (JsonObject or JsonArray)) continue;
             if (at.Depth > ManifestLimits.Depth)
-                throw new BadPatch($"what the patch makes is deeper than {ManifestLimits.Depth} levels", isMalformed: false);
+                throw new BadPatch($"the patched object is deeper than {ManifestLimits.Depth} levels", isMalformed: false);
             if (at.Node is JsonArray items) foreach (var item in items) left.Push((item, at.Depth + 1));
             else foreach (var (_, value) in (JsonObject)at.Node) left.Push((value, at.Depth + 1));
         }
@@ -94,7 +94,7 @@ static class JsonPatch
     }
 
     static JsonNode? Take(JsonNode? root, string[] path) =>
-        path.Length > 0 ? JsonPointer.Remove(root!, path) : throw new BadPatch("the whole object cannot be taken out", isMalformed: false);
+        path.Length > 0 ? JsonPointer.Remove(root!, path) : throw new BadPatch("the whole object cannot be removed", isMalformed: false);
 
     static string[] Pointer(JsonObject operation, string field) =>
         operation[field] is JsonValue value && value.TryGetValue<string>(out var text)

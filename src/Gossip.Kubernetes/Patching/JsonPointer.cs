@@ -56,9 +56,10 @@ static class JsonPointer
     {
         var isNumber = int.TryParse(step, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
             && (step.Length == 1 || step[0] != '0');
-        if (!isNumber || index > most) throw new BadPatch($"\"{step}\" is no place in a list of {items.Count} items", isMalformed: false);
+        if (!isNumber || index > most)
+            throw new BadPatch($"\"{step}\" is not an index in a list of {items.Count} items", isMalformed: false);
         return index;
     }
 
-    static BadPatch Missing(string step) => new($"there is no \"{step}\" where the path asks for it", isMalformed: false);
+    static BadPatch Missing(string step) => new($"\"{step}\" does not exist at this path", isMalformed: false);
 }

@@ -30,20 +30,20 @@ static class PodOutlook
             yield break;
         }
         var nodes = view.Nodes.Where(node => node.Member.IsLive).ToArray();
-        if (nodes.Length == 0) yield return "no node is live: pods will be pending";
+        if (nodes.Length == 0) yield return "no node is alive: pods will be pending";
         if (Narrow(ref nodes, node => node.Member.Card.Runtimes.Contains(runtime)) is false)
             yield return $"needs runtime '{runtime}', which no node has: pods will be pending";
         var selector = Labels.Of(pod["nodeSelector"].AsTexts());
         if (selector.Count > 0 && Narrow(ref nodes, node => node.Labels.Contains(selector)) is false)
-            yield return $"needs a node with {selector}, and none that could run it has that: pods will be pending";
+            yield return $"needs a node with {selector}, and no eligible node has that: pods will be pending";
         if (pod["nodeName"].AsText() is { Length: > 0 } name && Narrow(ref nodes, node => node.Member.Name == name) is false)
             yield return $"needs the node '{name}', which could not run it: pods will be pending";
         bool IsBig(Resources whole) => cpu <= whole.Cpu.Value && memory <= whole.Memory.Value;
         if (Narrow(ref nodes, node => IsBig(node.Member.Card.Allocatable)) is false)
-            yield return $"no node that could run it is as big as that: pods will be pending";
+            yield return $"no eligible node is large enough: pods will be pending";
         if (pod["priorityClassName"].AsText() is { Length: > 0 } priority && !PriorityClassKind.IsThere(priority, view)
             && !all.Any(other => other.Kind == PriorityClassKind.Instance.Kind && other.Name == priority))
-            yield return $"names the PriorityClass '{priority}', which is not there yet: pods will be pending until it is";
+            yield return $"names the PriorityClass '{priority}', which does not exist: pods will be pending until it does";
         if (Narrow(ref nodes, node => !node.Unschedulable) is false)
             yield return "every node that could run it is cordoned: pods will be pending";
     }
@@ -67,7 +67,7 @@ static class PodOutlook
 
     static string Size(long milliCpu, long memory)
     {
-        var cpu = milliCpu == 0 ? "no cpu asked" : milliCpu % 1000 == 0 ? $"{milliCpu / 1000} cpu" : $"{milliCpu}m cpu";
+        var cpu = milliCpu == 0 ? "no cpu requested" : milliCpu % 1000 == 0 ? $"{milliCpu / 1000} cpu" : $"{milliCpu}m cpu";
         return memory == 0 ? cpu : $"{cpu}, {Amounts.OfBytes(memory)}";
     }
 }

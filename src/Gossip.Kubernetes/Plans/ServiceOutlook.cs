@@ -17,6 +17,6 @@ static class ServiceOutlook
         var coming = all.Where(IsSelected)
             .Select(other => $"{other.Kind} {other.Name}").ToArray();
         var sources = coming.Length > 0 ? $", those of {string.Join(", ", coming)}" : pods > 0 ? $", {pods} now" : ": none yet";
-        yield return $"stands for the pods with {selector}{sources}";
+        yield return $"selects the pods with {selector}{sources}";
     }
 }

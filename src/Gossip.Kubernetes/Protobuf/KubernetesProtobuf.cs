@@ -22,15 +22,15 @@ static class KubernetesProtobuf
     /// <exception cref="BadProtobuf">It is none, of a kind that is not known here, or has a field that is newer than what is.</exception>
     public static JsonObject Read(ReadOnlyMemory<byte> body)
     {
-        if (!body.Span.StartsWith(Magic)) throw new BadProtobuf("the body does not begin as Kubernetes' protobuf does");
+        if (!body.Span.StartsWith(Magic)) throw new BadProtobuf("the body lacks the Kubernetes protobuf prefix");
         try
         {
             var envelope = MessageReader.Read(ByteString.CopyFrom(body.Span[Magic.Length..]), Messages.Value[Envelope]);
             var (version, kind) = (envelope["apiVersion"].AsText(), envelope["kind"].AsText());
-            if (envelope["contentEncoding"] is not null) throw new BadProtobuf("an encoding inside of the body is not read here");
+            if (envelope["contentEncoding"] is not null) throw new BadProtobuf("contentEncoding is not supported");
             var raw = ByteString.FromBase64(envelope["raw"].AsText());
             if (Find(version, kind) is not { } message)
-                throw new BadProtobuf($"{kind} ({version}) is not read as protobuf here: send JSON");
+                throw new BadProtobuf($"{kind} ({version}) is not supported as protobuf: send JSON");
             var root = new JsonObject { ["apiVersion"] = version, ["kind"] = kind };
             foreach (var (name, value) in MessageReader.Read(raw, message)) root[name] = value?.DeepClone();
             return root;

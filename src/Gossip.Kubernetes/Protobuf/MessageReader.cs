@@ -33,7 +33,7 @@ static class MessageReader
                 continue;
             }
             if (WireFormat.GetTagWireType(tag) != WireTypeOf(field))
-                throw new BadProtobuf($"{type.Name}.{field.Name} is not written as its type is");
+                throw new BadProtobuf($"{type.Name}.{field.Name} has the wrong wire type");
             if (field.IsMap) ReadPair(into[field.Name] as JsonObject ?? Put(into, field.Name, new JsonObject()), input.ReadBytes(),
                 field.MessageType, depth);
             else if (field.JsonName == Embedded) ReadInto(into, input.ReadBytes(), field.MessageType, depth + 1);
@@ -54,7 +54,7 @@ static class MessageReader
         };
         if (!isEmpty)
             throw new BadProtobuf(
-                $"field {WireFormat.GetTagFieldNumber(tag)} of {type.Name} is newer than what is read as protobuf here: "
+                $"field {WireFormat.GetTagFieldNumber(tag)} of {type.Name} is too new to be read as protobuf: "
                 + "write the object into a file, and use kubectl create -f");
     }
 
@@ -74,7 +74,7 @@ static class MessageReader
         FieldType.Double => input.ReadDouble(),
         FieldType.Bytes => Convert.ToBase64String(input.ReadBytes().Span),
         FieldType.Message => ReadMessage(input.ReadBytes(), field.MessageType, depth),
-        var other => throw new BadProtobuf($"{field.FullName} is of a type that is not read here: {other}"),
+        var other => throw new BadProtobuf($"{field.FullName} has an unsupported type: {other}"),
     };
 
     /// <summary>Some messages are not objects in JSON.</summary>

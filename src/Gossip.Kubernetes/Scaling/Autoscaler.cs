@@ -61,7 +61,7 @@ sealed class Autoscaler(ClusterAccess node)
         var now = node.Clock.GetUtcNow();
         if (target is null)
         {
-            ScalingStatus.Say(status, "AbleToScale", false, "FailedGetScale", "there is no such workload that can be scaled", now);
+            ScalingStatus.Say(status, "AbleToScale", false, "FailedGetScale", "the target does not exist or cannot be scaled", now);
             await WriteAsync(scaler, status, ct);
             return;
         }

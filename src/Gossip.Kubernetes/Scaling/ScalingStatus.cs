@@ -32,10 +32,10 @@ static class ScalingStatus
         else if (measures.FirstOrDefault(one => one.Measure is null).Metric is { } unknown)
             Say(
                 status, "ScalingActive", false, "FailedGetResourceMetric",
-                $"the use of {unknown.Resource} is not known" + (unknown.Utilization is null ? "" : ", or its pods request none"), now);
+                $"the usage of {unknown.Resource} is unknown" + (unknown.Utilization is null ? "" : ", or its pods request none"), now);
         else if (measures.Count == 0)
             Say(status, "ScalingActive", false, "InvalidMetricSourceType", "only cpu and memory are measured", now);
-        else Say(status, "ScalingActive", true, "ValidMetricFound", "the pods' use is known", now);
+        else Say(status, "ScalingActive", true, "ValidMetricFound", "pod metrics are available", now);
     }
 
     static JsonObject Show(ScalingMetric metric, ScalingMeasure measure)

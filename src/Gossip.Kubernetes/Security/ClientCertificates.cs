@@ -44,7 +44,7 @@ sealed class ClientCertificates(ApiSecurity security, TimeProvider clock)
             else if (part.GetSingleElementType().Value == Organization) groups.Add(part.GetSingleElementValue() ?? "");
         }
         return name.Length == 0
-            ? new Checked(by, now, null, "the client's certificate names nobody: its subject has no CN")
+            ? new Checked(by, now, null, "the client's certificate names no user: its subject has no CN")
             : new Checked(by, new DateTimeOffset(shown.NotAfter), Caller.Known(name, groups), "");
     }
 }

@@ -28,16 +28,16 @@ static class ClusterKeys
             return Statuses.BadRequest("the body must be {\"keyring\": \"…\"}");
         if (!Keyring.TryParse(root["keyring"].AsText(), out var next, out var wrong)) return Statuses.BadRequest(wrong);
         if (next.Ids.Intersect(security.Keyring.Ids).FirstOrDefault() is null)
-            return Statuses.BadRequest("the new ring has none of the keys in use: other nodes would not be understood any more");
+            return Statuses.BadRequest("the new keyring has none of the current keys: this node could no longer talk to the others");
         if (security.Change is null)
-            return Statuses.NotAllowed("this node's key is in no file (--key-file), so a new one would be lost at its next start");
+            return Statuses.NotAllowed("this node has no key file (--key-file), so a new one would be lost at its next start");
         try
         {
             security.Change(next);
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            return Statuses.InternalError($"the node could not write the new key down: {unwritable.Message}");
+            return Statuses.InternalError($"the node could not save the new key: {unwritable.Message}");
         }
         return Told(next);
     }

@@ -17,7 +17,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     /// <summary>Of one caller at once: informers of a whole cluster, and half of what there is left to others.</summary>
     const int Requests = 1088;
 
-    const string HowToBeKnown = "say who you are: 'gossip kubeconfig --help' tells how to get a certificate";
+    const string HowToBeKnown = "authentication is required: 'gossip kubeconfig --help' shows how to get a certificate";
 
     readonly Shares shares = new(Requests, lists: 2 * Environment.ProcessorCount);
 
@@ -31,7 +31,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
         if (guard.Refuse(context) is { } refused) return refused;
         var request = context.Request;
         if (IsPublic(request.Path)) return Enter(context, Caller.Anonymous);
-        if (!hasRoom) return TooMany(context, "this node has as many requests as it takes at once");
+        if (!hasRoom) return TooMany(context, "this node has reached its limit of concurrent requests");
         // Whoever routes it might take two slashes for one, and then look at other objects than the door did.
         if (request.Path.Value!.Contains("//", StringComparison.Ordinal)) return Statuses.NotFoundPath(request.Path);
         var (caller, wrong) = identities is null ? (Caller.Unsecured, "") : await identities.IdentifyAsync(context);
@@ -73,7 +73,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     async ValueTask<ApiAnswer?> ShareAsync(HttpContext context, Caller caller) =>
         await shares.TryTakeAsync(context, caller, AccessRequest.Of(context.Request).Verb is "list")
             ? null
-            : TooMany(context, $"User \"{caller.Name}\" has {Requests} requests going at this node: end some, or ask another node");
+            : TooMany(context, $"User \"{caller.Name}\" has {Requests} requests in progress at this node: close some, or use another node");
 
     static ApiAnswer TooMany(HttpContext context, string why)
     {

@@ -19,7 +19,7 @@ static class Firewalls
             var (name, pods) = ($"{chain["family"]} {chain["table"]} {chain["name"]}", AddressPlan.Pods.ToString());
             var (rules, unread) = await nft.RunAsync([$"list chain {name}"]).ConfigureAwait(false);
             if (unread.Length == 0 && !rules.Contains(pods, StringComparison.Ordinal))
-                return $"the firewall's chain '{name}' drops what is forwarded. Let pods through: "
+                return $"the firewall's chain '{name}' drops forwarded packets. Allow pod traffic with: "
                     + $"nft 'insert rule {name} ip saddr {pods} accept; insert rule {name} ip daddr {pods} accept'";
         }
         return "";

@@ -40,11 +40,11 @@ static class NetworkCheck
                 IPAddress.Parse(address.ToString()), TimeSpan.FromMilliseconds(PatienceMilliseconds), cancellationToken: cancel)
                 .ConfigureAwait(false);
             // A pod that is isolated refuses, and so is reached.
-            problem = reply.Status is IPStatus.Success or IPStatus.DestinationProhibited ? "" : $"does not answer: {reply.Status}";
+            problem = reply.Status is IPStatus.Success or IPStatus.DestinationProhibited ? "" : $"does not respond: {reply.Status}";
         }
         catch (PingException unsent)
         {
-            problem = $"cannot be asked: {unsent.InnerException?.Message ?? unsent.Message}";
+            problem = $"cannot be pinged: {unsent.InnerException?.Message ?? unsent.Message}";
         }
         return new NetworkFinding($"{what} {address}", Stopwatch.GetElapsedTime(began), problem);
     }
@@ -67,7 +67,7 @@ static class NetworkCheck
             if (found is not null && found.SequenceEqual(wanted)) continue;
             wrong.Add(new NetworkFinding(
                 $"name {name.Name}.{name.Namespace}", Stopwatch.GetElapsedTime(asked),
-                found is null ? "is not answered" : $"leads to [{string.Join(' ', found)}] and not to [{string.Join(' ', wanted)}]"));
+                found is null ? "does not resolve" : $"resolves to [{string.Join(' ', found)}] instead of [{string.Join(' ', wanted)}]"));
         }
         return [new NetworkFinding($"{tried - wrong.Count} of {tried} names", Stopwatch.GetElapsedTime(began), ""), .. wrong];
     }

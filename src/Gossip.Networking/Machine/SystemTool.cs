@@ -37,7 +37,7 @@ sealed class SystemTool(string path)
             var (said, complained) = (await output.ConfigureAwait(false), (await error.ConfigureAwait(false)).Trim());
             await process.WaitForExitAsync().ConfigureAwait(false);
             if (process.ExitCode == 0) return (said, "");
-            return (said, complained.Length > 0 ? complained : FormattableString.Invariant($"{path} ended with {process.ExitCode}"));
+            return (said, complained.Length > 0 ? complained : FormattableString.Invariant($"{path} exited with code {process.ExitCode}"));
         }
         catch (Exception fault) when (fault is IOException or Win32Exception)
         {

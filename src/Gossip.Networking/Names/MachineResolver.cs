@@ -14,7 +14,7 @@ static class MachineResolver
     /// <returns>What a person has to do instead; empty when it is done.</returns>
     public static async Task<string> LeadHereAsync()
     {
-        var byHand = "programs of this machine find no names of the cluster; have its resolver send cluster.local "
+        var byHand = "programs on this machine cannot resolve cluster names; have its resolver forward cluster.local "
             + $"to {AddressPlan.Resolver} (dnsmasq: server=/cluster.local/{AddressPlan.Resolver})";
         // The resolver of another network namespace would take the number of our device for one of its own.
         if (SystemTool.Find("resolvectl") is not { } tool

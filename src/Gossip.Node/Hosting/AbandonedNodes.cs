@@ -53,15 +53,15 @@ sealed class AbandonedNodes(Func<string, NodeId, IReadOnlyList<IPodRuntime>> run
         }
         catch (Exception fault) // a runtime may be the host app's own, and this is no reason not to start
         {
-            problem = fault is OperationCanceledException ? "it took too long" : fault.Message;
+            problem = fault is OperationCanceledException ? "the cleanup timed out" : fault.Message;
         }
         if (problem.Length == 0 && Directory.EnumerateFiles(folder.Path, "pod.json", DownToPods).FirstOrDefault() is { } left)
-            problem = $"this node cannot end the pod in {Path.GetDirectoryName(left)}";
+            problem = $"this node cannot stop the pod in {Path.GetDirectoryName(left)}";
         if (problem.Length > 0) folder.Dispose();
-        else if (!folder.Remove()) problem = "something in it cannot be removed";
+        else if (!folder.Remove()) problem = "some of its files cannot be removed";
         note(problem.Length == 0
             ? new NodeNote(
-                NoteLevel.Information, "AbandonedNodeEnded", name, $"it was killed; ended its {ended} pods and removed {folder.Path}")
+                NoteLevel.Information, "AbandonedNodeEnded", name, $"it was killed; stopped its {ended} pods and removed {folder.Path}")
             : new NodeNote(NoteLevel.Warning, "AbandonedNodeRemains", name, $"it was killed, and {folder.Path} is still there: {problem}"));
     }
 

@@ -14,7 +14,7 @@ namespace Gossip.Node
 
         public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancel = default)
         {
-            if (!node.IsRunning) return Bad(context, "the node does not run");
+            if (!node.IsRunning) return Bad(context, "the node is not running");
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             patience.CancelAfter(AnswersWithin);
             try
@@ -27,12 +27,12 @@ namespace Gossip.Node
                     ["pods"] = view.Pods.Count(pod => pod.Standing?.Node == view.Self),
                 };
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
-                return node.HasSeeds ? HealthCheckResult.Degraded("alone: no seed answers", data: data)
+                return node.HasSeeds ? HealthCheckResult.Degraded("alone: no seed responds", data: data)
                     : HealthCheckResult.Healthy("alone, without seeds", data);
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                return Bad(context, $"the node has not answered within {AnswersWithin.TotalSeconds} s");
+                return Bad(context, $"the node did not respond within {AnswersWithin.TotalSeconds} s");
             }
             catch (InvalidOperationException stopped)
             {

@@ -134,7 +134,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
 
     RunningNode Running => running ?? throw NotRunning();
 
-    static InvalidOperationException NotRunning() => new("the node does not run");
+    static InvalidOperationException NotRunning() => new("the node is not running");
 
     async Task WatchAsync(RunningNode started)
     {
@@ -155,12 +155,12 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     [LoggerMessage(31, LogLevel.Information, "node {Name} has stopped")]
     partial void Stopped(string name);
 
-    [LoggerMessage(32, LogLevel.Critical, "node {Name} cannot go on: {Reason}")]
+    [LoggerMessage(32, LogLevel.Critical, "node {Name} failed and is stopping: {Reason}")]
     partial void CannotGoOn(string name, string reason, Exception fault);
 
     [LoggerMessage(
         33, LogLevel.Information,
             "only this machine can reach {Address}, since neither Seeds nor BindAddress is set; "
-        + "set BindAddress to 0.0.0.0, and other machines can join")]
+        + "set BindAddress to 0.0.0.0 to let other machines join")]
     partial void Closed(NodeAddress address);
 }

@@ -58,7 +58,8 @@ sealed record Listening(SocketTransport Transport, string Name, NodeAddress? Nei
             {
                 SocketError.AddressAlreadyInUse => new GossipStartException(
                     nameof(GossipOptions.Port),
-                        $"{port} of {address} is taken by another process; set another, or leave it out for any that is free", refused),
+                        $"{port} of {address} is in use by another process; set another port, or leave it unset to use a free one",
+                            refused),
                 SocketError.AccessDenied =>
                     new GossipStartException(
                         nameof(GossipOptions.Port), $"{port} may not be used by this user; set one above 1023", refused),

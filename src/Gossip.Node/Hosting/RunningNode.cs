@@ -77,8 +77,8 @@ sealed class RunningNode
                 Config([.. seeds.SelectMany(seed => seed.Addresses)], own), contents, options.Scheduling.ToRules());
             if (machine.Refusal is { } refusal && seeds.All(seed => seed.Addresses.Length > 0)) // a name may be known in a moment
                 throw new GossipStartException(nameof(GossipOptions.AcceptLoss),
-                    $"{folder.Path}: {refusal}. Name a node that has it (Seeds); or set AcceptLoss, "
-                    + "and what could be read is all there is");
+                    $"{folder.Path}: {refusal}. Add a node that has the data to Seeds, or set AcceptLoss "
+                    + "to continue with what could be read");
             known = [.. machine.KnownAddresses.Reverse()];
             Loop = new NodeLoop(
                 machine, Transport, store, options.CompactAt, command => runtimes!.Perform(command), question => host!.Ask(question),
@@ -124,7 +124,7 @@ sealed class RunningNode
             var asked = seeds.SelectMany(seed => seed.Addresses).Concat(node.known);
             if (await check.FindHolderAsync(asked, cancel).ConfigureAwait(false) is { } holder)
                 throw new GossipStartException(nameof(GossipOptions.Name),
-                    $"another node goes by '{node.Name}' and answers at {holder}; give this one another Name, or stop that one first");
+                    $"a node named '{node.Name}' is already running at {holder}; set another Name, or stop that node first");
         }
         catch
         {
@@ -197,7 +197,7 @@ sealed class RunningNode
     async Task<string> AddressOfAsync(PodRun run, CancellationToken cancel) =>
         (await LookAsync(cancel).ConfigureAwait(false)).Pods.FirstOrDefault(pod => pod.Standing?.Run == run) is { Ip.Length: > 0 } found
             ? found.Ip
-            : throw new PodAccessException("the pod has no address: it does not run yet, or no longer");
+            : throw new PodAccessException("the pod has no address: it is not running");
 
     NodeConfig Config(ImmutableArray<NodeAddress> seeds, IEnumerable<IPodRuntime> own)
     {

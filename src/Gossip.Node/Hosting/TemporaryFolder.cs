@@ -38,7 +38,8 @@ sealed class TemporaryFolder : IDisposable
             for (var attempt = 0; attempt < Attempts; attempt++)
                 if (TryCreate(System.IO.Path.Combine(parent, RandomNumberGenerator.GetHexString(16, lowercase: true)), node) is { } folder)
                     return folder;
-            throw new StoreFault($"no folder in {parent} can be locked: has its file system no locks? Set TMPDIR, or name a data folder");
+            throw new StoreFault(
+                $"cannot lock a directory in {parent}: does its file system support locks? Set TMPDIR, or a data directory");
         }
         catch (Exception fault) when (fault is IOException and not StoreFault or UnauthorizedAccessException)
         {

@@ -42,7 +42,7 @@ static class UserFolder
     }
 
     static StoreFault NotOurs(string path) =>
-        new($"{path} is there and is not this user's own folder: remove it, set TMPDIR to another folder, or name a data folder");
+        new($"{path} exists and is not this user's own directory: remove it, change TMPDIR, or set a data directory");
 
     /// <summary>Asks the kernel, and follows no link. Where there is no statx, only the owner may set the mode, which comes next.</summary>
     static bool IsOurs(string path)

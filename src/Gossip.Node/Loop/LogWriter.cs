@@ -51,7 +51,7 @@ sealed class LogWriter
         if (hasFailed) return; // the node gives up, and what it still says is of no use to a later life
         lock (gate)
         {
-            if (filling.Length > MostUnwritten) throw new IOException("the log does not keep up with what is written: is the disk away?");
+            if (filling.Length > MostUnwritten) throw new IOException("the log cannot keep up with writes: check the disk");
             BinaryPrimitives.WriteInt32LittleEndian(filling.GetSpan(4), record.Length);
             filling.Advance(4);
             filling.Write(record);
@@ -183,7 +183,7 @@ sealed class LogWriter
 
     void LookAtRoom()
     {
-        if (!isFull && !store.HasReserve) BeFull("no room is left but what was set aside");
+        if (!isFull && !store.HasReserve) BeFull("only the reserved space is left");
         if (!isFull || !store.TryReserve()) return;
         isFull = false;
         compactFrom = compactAt;

@@ -336,6 +336,6 @@ sealed class NodeLoop : IArrivals, IPodReports
 
     Refused Stopped() => new(
         RefusedBecause.Unavailable,
-        $"the node has stopped{(fault is StoreFault ? ": its disk keeps nothing any more" : "")}; "
-        + "it is not known whether the write was kept");
+        $"the node has stopped{(fault is StoreFault ? ": it cannot write to its disk" : "")}; "
+        + "the write may or may not have been stored");
 }

@@ -32,14 +32,14 @@ sealed partial class RejectLog(ILogger logger)
     /// <summary>What an operator may have set wrong; null where the network or a stranger is more likely.</summary>
     static string? Hint(Reject why) => why switch
     {
-        Reject.UnknownKey or Reject.Forged => "its Keyring is another, if it is one of ours",
-        Reject.WrongCluster => "its Cluster or Keyring is another, if it is one of ours",
+        Reject.UnknownKey or Reject.Forged => "if it is a Gossip node, it has a different Keyring",
+        Reject.WrongCluster => "if it is a Gossip node, it has a different Cluster or Keyring",
         _ => null,
     };
 
-    [LoggerMessage(1, LogLevel.Warning, "dropped what came from {From}: {Why}")]
+    [LoggerMessage(1, LogLevel.Warning, "dropped a message from {From}: {Why}")]
     partial void Dropped(NodeAddress from, Reject why);
 
-    [LoggerMessage(2, LogLevel.Warning, "dropped what came from {From}: {Why}: {Hint}")]
+    [LoggerMessage(2, LogLevel.Warning, "dropped a message from {From}: {Why}: {Hint}")]
     partial void DroppedFor(NodeAddress from, Reject why, string hint);
 }

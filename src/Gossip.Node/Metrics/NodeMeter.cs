@@ -36,21 +36,21 @@ sealed class NodeMeter : IDisposable
         meter.CreateObservableCounter("gossip.datagrams.sent", () => Volatile.Read(ref datagramsOut), "{datagram}");
         meter.CreateObservableCounter("gossip.frames.received", () => Volatile.Read(ref framesIn), "{frame}");
         meter.CreateObservableCounter("gossip.frames.sent", () => Volatile.Read(ref framesOut), "{frame}");
-        meter.CreateObservableCounter("gossip.bytes.received", () => Volatile.Read(ref bytesIn), "By", "opened payloads");
-        meter.CreateObservableCounter("gossip.bytes.sent", () => Volatile.Read(ref bytesOut), "By", "payloads before sealing");
+        meter.CreateObservableCounter("gossip.bytes.received", () => Volatile.Read(ref bytesIn), "By", "decrypted payloads");
+        meter.CreateObservableCounter("gossip.bytes.sent", () => Volatile.Read(ref bytesOut), "By", "payloads before encryption");
         meter.CreateObservableCounter("gossip.datagrams.overload", () =>
             Volatile.Read(ref overloads), "{datagram}", "dropped because the node was too busy");
-        meter.CreateObservableCounter("gossip.turns", () => Volatile.Read(ref turns), "{turn}", "inputs that the machine handled");
-        meter.CreateObservableGauge("gossip.queue.length", () => QueueLength(), "{input}", "inputs that wait for the machine");
+        meter.CreateObservableCounter("gossip.turns", () => Volatile.Read(ref turns), "{turn}", "inputs that the event loop handled");
+        meter.CreateObservableGauge("gossip.queue.length", () => QueueLength(), "{input}", "inputs waiting for the event loop");
         meter.CreateObservableGauge("gossip.members", () => members, "{member}", "live members");
-        meter.CreateObservableGauge("gossip.pods", () => pods, "{pod}", "pods that this node has admitted");
+        meter.CreateObservableGauge("gossip.pods", () => pods, "{pod}", "pods placed on this node");
         meter.CreateObservableCounter("gossip.rejects", () => reasons.Where(reason => reason != Reject.None)
             .Select(reason => new Measurement<long>(RejectsOf(reason), new KeyValuePair<string, object?>("reason", reason.ToString()))),
-            "{message}", "what was dropped, by reason");
+            "{message}", "dropped messages, by reason");
         workloadStart = meter.CreateHistogram("gossip.workload.start.duration", "s",
-            "from when the node prepared a copy until its code was entered", advice: seconds);
+            "time from preparing a replica until its code starts", advice: seconds);
         auction = meter.CreateHistogram("gossip.auction.duration", "s",
-            "from an open place until somebody had admitted its pod, of auctions that this node called", advice: seconds);
+            "time from pending to placed, for auctions that this node ran", advice: seconds);
     }
 
     public Func<int> QueueLength { private get; set; } = () => 0;

@@ -102,7 +102,7 @@ sealed class InProcessRuntime(WorkloadHost host, string ip) : IPodRuntime
     public void EndGraces() => hurry.CancelAfter(LeastGrace);
 
     public Task ReadLogsAsync(PodRun pod, string container, LogQuery query, Stream output, CancellationToken cancel) =>
-        Task.FromException(NoProcess("has no log of its own: it writes where its host app does"));
+        Task.FromException(NoProcess("has no log of its own: see the host app's log"));
 
     public Task<int> ExecAsync(
         PodRun pod, string container, ImmutableArray<string> command, PodConsole console, CancellationToken cancel) =>
@@ -112,7 +112,7 @@ sealed class InProcessRuntime(WorkloadHost host, string ip) : IPodRuntime
         Task.FromException(NoProcess("has no console"));
 
     public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun pod, CancellationToken cancel) =>
-        Task.FromException<ImmutableArray<ContainerUsage>>(NoProcess("is not accounted for apart from its host app"));
+        Task.FromException<ImmutableArray<ContainerUsage>>(NoProcess("has no resource usage separate from its host app"));
 
     public Task CopyOutAsync(PodRun pod, string container, string path, Stream tar, CancellationToken cancel) =>
         Task.FromException(NoProcess("has no files of its own"));

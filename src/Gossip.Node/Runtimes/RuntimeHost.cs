@@ -79,7 +79,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
         }
         catch (Exception fault)
         {
-            Broken(engines[0].Classes[0], "tell its images", fault);
+            Broken(engines[0].Classes[0], "list its images", fault);
         }
     }
 
@@ -94,7 +94,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
         }
         catch (Exception fault)
         {
-            Broken(runtime.Classes[0], "measure what its pods use", fault);
+            Broken(runtime.Classes[0], "measure its pods' resource usage", fault);
         }
     }
 

@@ -66,7 +66,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         {
             GivenUp(launch.Name, grace.TotalSeconds);
             activity?.SetStatus(ActivityStatusCode.Error, "ignored its token");
-            Tell(Killed, "Error", "it did not end within its grace, and was given up");
+            Tell(Killed, "Error", "it did not stop within its grace period and was abandoned");
         }
     }
 
@@ -131,7 +131,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         public object? GetService(Type serviceType) => null;
     }
 
-    [LoggerMessage(60, LogLevel.Information, "{Pod} begins: run {Run}, restarts {Restarts}")]
+    [LoggerMessage(60, LogLevel.Information, "{Pod} starting: run {Run}, restarts {Restarts}")]
     partial void Begins(string pod, long run, int restarts);
 
     [LoggerMessage(61, LogLevel.Information, "{Pod} has returned")]
@@ -141,6 +141,6 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     partial void Failed(string pod, Exception failure);
 
     [LoggerMessage(
-        63, LogLevel.Error, "{Pod} still runs {Seconds} s after its token was cancelled: it is given up, and ends with this process")]
+        63, LogLevel.Error, "{Pod} still runs {Seconds} s after its token was cancelled: abandoning it until this process exits")]
     partial void GivenUp(string pod, double seconds);
 }

@@ -51,7 +51,7 @@ public sealed class SchedulingOptions
     internal IEnumerable<string> Faults()
     {
         if (HostRuleWithin <= TimeSpan.Zero || HostRuleWithin > TimeSpan.FromMinutes(1))
-            yield return $"Scheduling: HostRuleWithin: {HostRuleWithin} is not above 0 and at most a minute";
+            yield return $"Scheduling: HostRuleWithin: {HostRuleWithin} must be above 0 and at most one minute";
         if (Math.Max(filters.Count, scores.Count) > SchedulingRules.HostRulesMost)
         {
             yield return $"Scheduling: {filters.Count} filters and {scores.Count} scores; at most {SchedulingRules.HostRulesMost} of each";
@@ -59,8 +59,9 @@ public sealed class SchedulingOptions
         }
         var names = SchedulingRules.Default.Weights.Select(one => one.Name).ToHashSet(StringComparer.Ordinal);
         foreach (var name in filters.Select(filter => filter.Name).Concat(scores.Select(one => one.Score.Name)))
-            if (name.Length is 0 or > Limits.Label) yield return $"Scheduling: a rule's name '{name}' has not 1 to {Limits.Label} letters";
-            else if (!names.Add(name)) yield return $"Scheduling: there are two rules '{name}'";
+            if (name.Length is 0 or > Limits.Label)
+                yield return $"Scheduling: a rule's name '{name}' must have 1 to {Limits.Label} characters";
+            else if (!names.Add(name)) yield return $"Scheduling: two rules are named '{name}'";
         string? wrong = null;
         try
         {

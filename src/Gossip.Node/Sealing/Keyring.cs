@@ -63,7 +63,7 @@ public sealed class Keyring
             else
             {
                 var key = new ClusterKey(bytes[..length]);
-                if (keys.Any(other => other.Id == key.Id)) error = $"keyring: key {i + 1} is there twice";
+                if (keys.Any(other => other.Id == key.Id)) error = $"keyring: key {i + 1} appears twice";
                 keys.Add(key);
             }
         }

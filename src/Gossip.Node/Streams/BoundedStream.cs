@@ -9,7 +9,7 @@ sealed class BoundedStream(int most) : OutputStream
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (kept.Length + buffer.Length > most) throw new IOException($"more than {most} bytes came");
+        if (kept.Length + buffer.Length > most) throw new IOException($"received more than {most} bytes");
         kept.Write(buffer.Span);
         return ValueTask.CompletedTask;
     }

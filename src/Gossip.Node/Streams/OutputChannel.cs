@@ -41,7 +41,7 @@ sealed class OutputChannel(Func<ReadOnlyMemory<byte>, ValueTask> send, Cancellat
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new ConnectionLost("the other node is gone");
+            throw new ConnectionLost("the other node disconnected");
         }
     }
 }

@@ -172,11 +172,11 @@ public sealed class PodAccess
         {
             var used = UsageAnswer.Read(answer.ToArray());
             return used.Length == places.Length ? used
-                : throw new PodAccessException($"node {NameOf(view, node)} answered for {used.Length} pods of {places.Length}");
+                : throw new PodAccessException($"node {NameOf(view, node)} reported usage for {used.Length} pods of {places.Length}");
         }
         catch (MessagePackSerializationException bad)
         {
-            throw new PodAccessException($"node {NameOf(view, node)} answered with what cannot be read: {bad.Message}");
+            throw new PodAccessException($"node {NameOf(view, node)} sent an invalid response: {bad.Message}");
         }
     }
 
@@ -186,7 +186,7 @@ public sealed class PodAccess
             ?? throw new PodAccessException($"the pod is on node {id}, which this node does not know");
         return node.Member.IsLive ? node.Member.Address
             : throw new PodAccessException(
-                $"the pod is on node {node.Member.Name}, which is {node.Member.State}: wait for the pod's successor, or for the node");
+                $"the pod is on node {node.Member.Name}, which is {node.Member.State}: wait for the pod's replacement, or for the node");
     }
 
     static string NameOf(ClusterView view, NodeId id) =>
@@ -200,7 +200,7 @@ public sealed class PodAccess
             ?? throw new PodAccessException($"there is no pod {name} in namespace {ns}");
         return pod.Standing is not null ? pod
             : throw new PodAccessException(
-                $"pod {name} does not run yet: {(pod.PendingBecause.Length > 0 ? pod.PendingBecause : "it waits for a node")}");
+                $"pod {name} is not running yet: {(pod.PendingBecause.Length > 0 ? pod.PendingBecause : "it waits for a node")}");
     }
 
     static PodPlace PlaceOf(PodView pod) => new(pod.Standing!.Run, pod.Template.RuntimeClass);

@@ -17,7 +17,7 @@ static class PodConnection
         }
         catch (SocketException refused)
         {
-            throw new PodAccessException($"the pod does not answer at {ip}:{port}: {refused.Message}");
+            throw new PodAccessException($"cannot connect to the pod at {ip}:{port}: {refused.Message}");
         }
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var sending = SendAsync(console.Input!, socket, over.Token);

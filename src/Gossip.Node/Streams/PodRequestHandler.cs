@@ -38,7 +38,7 @@ sealed class PodRequestHandler(
             if (Interlocked.Increment(ref sessions) > SessionsMax)
             {
                 await session.RefuseAsync(
-                    $"the pod's node serves {SessionsMax} others who look into its pods: try again in a while").ConfigureAwait(false);
+                    $"the pod's node has reached its limit of {SessionsMax} log and exec sessions: try again later").ConfigureAwait(false);
                 await session.LingerAsync().ConfigureAwait(false);
                 return Reject.None;
             }
@@ -94,7 +94,7 @@ sealed class PodRequestHandler(
                     NetworkAnswer.Write(await network.CheckAsync(cancel).ConfigureAwait(false)), cancel).ConfigureAwait(false);
                 return 0;
             default:
-                throw new InvariantBroken($"nobody answers {question.GetType().Name}");
+                throw new InvariantBroken($"unsupported request {question.GetType().Name}");
         }
     }
 
@@ -128,7 +128,7 @@ sealed class PodRequestHandler(
         try
         {
             if (question is ForwardQuestion && Interlocked.Increment(ref connections) > ConnectionsMax)
-                throw new PodAccessException($"the pod's node relays {ConnectionsMax} connections already: try again in a while");
+                throw new PodAccessException($"the pod's node already relays {ConnectionsMax} connections: try again later");
             await session.DoneAsync(await PerformAsync(question, console, cancel).ConfigureAwait(false)).ConfigureAwait(false);
             return;
         }

@@ -116,14 +116,14 @@ sealed class PodSession : IAsyncDisposable
                 var (text, reject) = await connection.ReceiveAsync(Silence).ConfigureAwait(false);
                 if (reject == Reject.None && !Take(text.Span)) reject = Reject.Malformed;
                 if (reject == Reject.None) continue;
-                why = new ConnectionLost($"the other node does not keep to the protocol ({reject})");
+                why = new ConnectionLost($"the other node violated the protocol ({reject})");
                 return reject;
             }
         }
         catch (Exception ended) when (
             ended is EndOfStreamException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
-            if (ended is OperationCanceledException) why = new ConnectionLost("nothing was heard of the other node for too long");
+            if (ended is OperationCanceledException) why = new ConnectionLost("timed out waiting for the other node");
             return Reject.None;
         }
         finally

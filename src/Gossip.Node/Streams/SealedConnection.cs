@@ -40,7 +40,7 @@ sealed class SealedConnection(Socket socket, FrameReader reader, Sealer sealer, 
             await socket.ConnectAsync(point, deadline.Token).ConfigureAwait(false);
             var challenge = new byte[SealContext.ChallengeLength];
             if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))
-                throw new ConnectionLost("the connection ended at once: the node may be busy");
+                throw new ConnectionLost("the connection was closed immediately: the node may be busy");
             var mine = RandomNumberGenerator.GetBytes(SealContext.ChallengeLength);
             var hello = new byte[FrameWire.SessionHello];
             FrameWire.WriteHello(self, hello);
@@ -74,7 +74,7 @@ sealed class SealedConnection(Socket socket, FrameReader reader, Sealer sealer, 
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException or OperationCanceledException)
         {
             Close(); // perhaps in the middle of a frame: nobody could read the next
-            throw new ConnectionLost("the other node is gone", gone);
+            throw new ConnectionLost("the other node disconnected", gone);
         }
         finally
         {

@@ -51,7 +51,7 @@ sealed class SocketTransport : ITransport
         }
         catch (Exception failed) when (!cancel.IsCancellationRequested && failed is SocketException or OperationCanceledException)
         {
-            throw new ConnectionLost(failed is SocketException refused ? refused.Message : "no answer in time", failed);
+            throw new ConnectionLost(failed is SocketException refused ? refused.Message : "timed out", failed);
         }
     }
 

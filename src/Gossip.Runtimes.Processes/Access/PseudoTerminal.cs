@@ -24,7 +24,7 @@ sealed partial class PseudoTerminal : IDisposable
         if (master.IsInvalid || grantpt(master) != 0 || unlockpt(master) != 0 || ptsname_r(master, ref name[0], (nuint)name.Length) != 0)
         {
             master.Dispose();
-            throw new PodAccessException("this node has no terminal left to give (see /proc/sys/kernel/pty); try without --tty");
+            throw new PodAccessException("this node has no free pseudo-terminal (see /proc/sys/kernel/pty); try without --tty");
         }
         Path = System.Text.Encoding.UTF8.GetString(name[..name.IndexOf((byte)0)]);
         stream = new FileStream(master, FileAccess.ReadWrite, bufferSize: 0);

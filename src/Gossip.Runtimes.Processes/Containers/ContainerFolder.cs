@@ -37,7 +37,7 @@ sealed class ContainerFolder(string path)
     {
         if (!spec.Stdin) return "/dev/null";
         File.Delete(InputPath);
-        return Libc.MakePipe(InputPath) ? InputPath : throw new IOException($"cannot make the pipe {InputPath}");
+        return Libc.MakePipe(InputPath) ? InputPath : throw new IOException($"cannot create the pipe {InputPath}");
     }
 
     /// <summary>The attempt that is recorded, whether or not it still runs; null when none ever began.</summary>

@@ -158,7 +158,7 @@ static class ContainerShell
         await process.WaitForExitAsync().ConfigureAwait(false);
         throw !isIsolated || process.ExitCode is StartError.NotFound or StartError.NotUsable
             ? new StartError(isIsolated ? process.ExitCode : StartError.NotUsable, problem)
-            : new IOException(problem.Length > 0 ? problem : "the container ended before its command began");
+            : new IOException(problem.Length > 0 ? problem : "the container exited before its command started");
     }
 
     static Process Start(ProcessStartInfo start)

@@ -9,7 +9,7 @@ static class Executable
     public static string Find(string command, string searchPath, string workingDirectory)
     {
         if (command.Length == 0 || command.Contains('\0'))
-            throw new StartError(StartError.Invalid, "command: the name of the program is empty or holds a zero byte");
+            throw new StartError(StartError.Invalid, "command: the name of the program is empty or contains a zero byte");
         if (command.Contains('/'))
         {
             var path = Path.GetFullPath(command, workingDirectory);

@@ -19,9 +19,9 @@ static class Privileges
             throw Refused("runAsUser", $"is {user}, and the node runs as user {Libc.UserId}");
         if (security.RunAsGroup is { } group && group != Libc.GroupId)
             throw Refused("runAsGroup", $"is {group}, and the node runs as group {Libc.GroupId}");
-        if (security.ReadOnlyRoot) throw Refused("readOnlyRootFilesystem", "is asked for, and the pod sees the machine's own files");
-        if (security.Privileged && !isRoot) throw Refused("privileged", "is asked for, and the node is not root");
-        if (!security.AddCapabilities.IsDefaultOrEmpty && !isRoot) throw Refused("capabilities.add", "is given, and the node is not root");
+        if (security.ReadOnlyRoot) throw Refused("readOnlyRootFilesystem", "is set, and the pod sees the machine's own files");
+        if (security.Privileged && !isRoot) throw Refused("privileged", "is set, and the node is not root");
+        if (!security.AddCapabilities.IsDefaultOrEmpty && !isRoot) throw Refused("capabilities.add", "is set, and the node is not root");
         if (!security.NoNewPrivileges) return [];
         return Setpriv is { } program
             ? [program, "--no-new-privs"]
@@ -37,6 +37,6 @@ static class Privileges
     }
 
     static StartError Refused(string field, string why) => new(StartError.Invalid,
-        $"securityContext.{field} {why}: a plain process cannot have it. "
+        $"securityContext.{field} {why}: an unisolated process cannot honour it. "
         + "Isolated pods can: run the node as root, with --process-isolation namespaces");
 }

@@ -57,7 +57,7 @@ static class IsolatedContainer
         var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, root: "");
         var program = Expansion.Expand(spec.Command[0], variables);
         if (program.Length == 0 || program.Contains('\0'))
-            throw new StartError(StartError.Invalid, "command: the name of the program is empty or holds a zero byte");
+            throw new StartError(StartError.Invalid, "command: the name of the program is empty or contains a zero byte");
         Privileges.CheckNonRoot(spec.Security, isRoot: spec.Security.RunAsUser is null or 0);
         string[] first =
         [

@@ -23,7 +23,7 @@ static class IsolationTools
     /// <summary>Why pods cannot be isolated on this machine, and what to do about it; null when they can.</summary>
     /// <param name="folder">Where pods are kept.</param>
     public static string? Obstacle(string folder) => folder.AsSpan().ContainsAny(":,\\\"")
-        ? $"isolating pods needs a folder without `:`, `,`, `\\` and quotes in its path; {folder} has one"
+        ? $"isolating pods needs a directory without `:`, `,`, `\\` and quotes in its path; {folder} contains one"
         : machine.Value;
 
     /// <summary>The node's control groups; null where there are none, or none that this user may have.</summary>

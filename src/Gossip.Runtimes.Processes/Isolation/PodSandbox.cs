@@ -57,7 +57,7 @@ sealed class PodSandbox(ProcessStat holder)
         PodFolder folder, string hostname, string? ip, IEnumerable<KeyValuePair<string, string>> sysctls)
     {
         File.Delete(HoldPath(folder));
-        if (!Libc.MakePipe(HoldPath(folder))) return (null, $"cannot make the pipe {HoldPath(folder)}");
+        if (!Libc.MakePipe(HoldPath(folder))) return (null, $"cannot create the pipe {HoldPath(folder)}");
         var start = new ProcessStartInfo(ContainerShell.Setsid!)
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
@@ -81,7 +81,7 @@ sealed class PodSandbox(ProcessStat holder)
         if (problem.Length == 0 && ip is not null) problem = await PodNetwork.ConnectAsync(ip).ConfigureAwait(false);
         if (problem.Length == 0 && Find(folder) is { } sandbox) return (sandbox, "");
         process.Kill(); // each of those programs became the next: it is the holder, if there is one
-        return (null, problem.Length > 0 ? problem : "the pod's holder ended as it began");
+        return (null, problem.Length > 0 ? problem : "the pod's sandbox process exited at startup");
     }
 
     /// <summary>Of an earlier life of the node; null when its holder is gone, and with it what it held.</summary>

@@ -26,7 +26,7 @@ static class Tool
                 ? ""
                 : problem.Length > 0
                 ? problem
-                : FormattableString.Invariant($"{command[0]} ended with {process.ExitCode}");
+                : FormattableString.Invariant($"{command[0]} exited with code {process.ExitCode}");
         }
         catch (Exception fault) when (fault is IOException or System.ComponentModel.Win32Exception)
         {

@@ -27,7 +27,7 @@ sealed class HostPorts : IDisposable
             {
                 if (port.Protocol != PortProtocol.Tcp)
                     throw new HostPortError(
-                        $"hostPort {port.HostPort}: process pods have TCP ports on the machine only; "
+                        $"hostPort {port.HostPort}: process pods support only TCP host ports; "
                         + $"for {port.Protocol} set `hostNetwork: true`");
                 foreach (var address in addresses)
                     ports.Open(new IPEndPoint(address, port.HostPort), new IPEndPoint(IPAddress.Parse(ip), port.Number));

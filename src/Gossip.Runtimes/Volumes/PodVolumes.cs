@@ -83,7 +83,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             CheckHostPath(host);
             return;
         }
-        if (!PodFolder.IsName(volume.Name)) throw new VolumeError($"'{volume.Name}' cannot be the name of a volume");
+        if (!PodFolder.IsName(volume.Name)) throw new VolumeError($"'{volume.Name}' is not a valid volume name");
         var path = folder.VolumePath(volume.Name);
         OwnerOnly.CreateFolder(path);
         if (volume is ClaimVolume claim)

@@ -32,7 +32,7 @@ static class VolumeTool
                 return tool.ExitCode <= worstCode ? said.Result.Trim() : throw new IOException(complained.Result.Trim());
             tool.Kill(entireProcessTree: true);
             throw new IOException(
-                FormattableString.Invariant($"{program} {string.Join(' ', words)} did not answer within {patience.TotalSeconds} s"));
+                FormattableString.Invariant($"{program} {string.Join(' ', words)} did not respond within {patience.TotalSeconds} s"));
         }
         catch (Win32Exception unstarted)
         {

@@ -60,7 +60,7 @@ public sealed class DiskHealthTests
         After(0);
         After(1.3);
         Assert.Equal((DiskState.Slow, true), (health.State, health.IsHanging));
-        Assert.Equal("the disk is slow: a write took 1.3 s and is not done", health.Why);
+        Assert.Equal("the disk is slow: a write took 1.3 s and is still running", health.Why);
         confirmed = written;
         After(2);
         Assert.Equal((DiskState.Slow, false), (health.State, health.IsHanging));
@@ -99,6 +99,6 @@ public sealed class DiskHealthTests
         Assert.Equal(DiskState.Healthy, health.State);
         health.Take(new DiskReport(DiskState.Failing, "fsync: Input/output error"));
         health.Take(new DiskReport(DiskState.Healthy, ""));
-        Assert.Equal((DiskState.Failing, "the disk fails: fsync: Input/output error"), (health.State, health.Why));
+        Assert.Equal((DiskState.Failing, "the disk is failing: fsync: Input/output error"), (health.State, health.Why));
     }
 }

@@ -88,7 +88,8 @@ public class EvictorTests
         Assert.Null(ReplyTo(request));
         Wait();
         Assert.Empty(Asked());
-        Assert.Equal(new Refused(RefusedBecause.Unavailable, "the keeper of its disruption budget does not answer"), ReplyTo(request));
+        Assert.Equal(
+            new Refused(RefusedBecause.Unavailable, "the node that tracks its disruption budget does not respond"), ReplyTo(request));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public class ContradictionTests
         "node affinity z In [a, b] and node affinity z In [b, c] and node affinity z In [c, a]" },
         { "one of two terms can hold", Pod("zone=a", [Is("zone", NodeOperator.In, "b")], [Is("zone", NodeOperator.In, "a")]), null },
         { "none of two terms can", Pod("zone=a", [Is("zone", NodeOperator.In, "b")], [Is("zone", NodeOperator.In, "c")]),
-        "nodeSelector zone=a and node affinity zone In [b] together; nor can the other 1 terms be fulfilled" },
+        "nodeSelector zone=a and node affinity zone In [b] together; nor can the other 1 terms be satisfied" },
         { "a term without requirements", Pod("", new NodeRequirement[][] { [] }), "a node affinity term without requirements" },
         { "two node names",
         Some.Template with { NodeName = "n1",
@@ -54,7 +54,7 @@ public class ContradictionTests
     public void Terms_that_exclude_each_other_are_named(string what, PodTemplate pod, string? clash)
     {
         Assert.NotEmpty(what);
-        Assert.Equal(clash is null ? null : $"no node can ever fulfil {clash}", Contradiction.Of(pod));
+        Assert.Equal(clash is null ? null : $"no node can ever satisfy {clash}", Contradiction.Of(pod));
     }
 
     [Fact]
@@ -63,7 +63,8 @@ public class ContradictionTests
         var term = new PodTerm(new PodSet(new Selector(Labels.Of(("app", "db")), []), [], false), "zone");
         var pod = Some.Template with { PodAffinity = new PodAffinity([term], [], [term], []) };
         Assert.Equal(
-            "podAffinity wants pods app=db and podAntiAffinity refuses them in the same zone: both can never hold", Contradiction.Of(pod));
+            "podAffinity requires pods app=db and podAntiAffinity forbids them in the same zone: the two rules contradict each other",
+            Contradiction.Of(pod));
         Assert.Null(Contradiction.Of(pod with { Labels = Labels.Of(("app", "db")) }));
         Assert.Null(Contradiction.Of(pod with { PodAffinity = new PodAffinity([term], [], [term with { TopologyKey = "rack" }], []) }));
     }

@@ -24,10 +24,10 @@ public class DiagnosesTests
 
         var diagnosis = Of(cluster);
         Assert.Equal(
-            $"0 of 12 nodes: 3 lack cpu (nearest: full-3 lacks 0.5 cpu); 2 refuse taint gpu=true:NoSchedule; 7 are not in zone a",
+            $"0 of 12 nodes: 3 lack cpu (nearest: full-3 lacks 0.5 cpu); 2 have untolerated taint gpu=true:NoSchedule; 7 are not in zone a",
             diagnosis.Words);
         Assert.Equal(
-            $"0/12 nodes are available: 3 lack cpu (nearest: full-3 lacks 0.5 cpu), 2 refuse taint gpu=true:NoSchedule, 7 are not in zone a.", diagnosis.Line);
+            $"0/12 nodes are available: 3 lack cpu (nearest: full-3 lacks 0.5 cpu), 2 have untolerated taint gpu=true:NoSchedule, 7 are not in zone a.", diagnosis.Line);
         Assert.Equal($"pending: {diagnosis.Words}", Why.Explain(cluster.Find("p"), cluster.View).Headline);
     }
 
@@ -43,12 +43,13 @@ public class DiagnosesTests
         { "two resources", """ "containers":[{"name":"a","resources":{"requests":{"cpu":"5","memory":"5Gi"}}}] """, "1 lacks cpu and memory (nearest: n1 lacks 1 cpu and 1024Mi memory); 4 are not in zone a" },
         { "extended", """ "containers":[{"name":"a","resources":{"requests":{"example.com/fpga":"2"}}}] """, "1 lacks example.com/fpga (nearest: n1 lacks 2 example.com/fpga); 4 are not in zone a" },
         { "device", """ "containers":[{"name":"a","resources":{"requests":{"gossip.dev/gpu":"2"}}}] """, "1 lacks gpu (nearest: n1 lacks 2 whole gpu); 4 are not in zone a" },
-        { "port", """ "containers":[{"name":"a","ports":[{"containerPort":80,"hostPort":8080}]}] """, "1 has host port 8080/tcp taken; 4 are not in zone a" },
+        { "port", """ "containers":[{"name":"a","ports":[{"containerPort":80,"hostPort":8080}]}] """,
+            "1 has host port 8080/tcp in use; 4 are not in zone a" },
         { "no company", """ "affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[{"topologyKey":"zone","labelSelector":{"matchLabels":{"app":"db"}}}]}} """, "1 has no pod app=db in its zone; 4 are not in zone a" },
         { "no label for company", """ "affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[{"topologyKey":"rack","labelSelector":{"matchLabels":{"app":"db"}}}]}} """, "1 has no label rack to share with pods app=db; 4 are not in zone a" },
-        { "shunned", """ "affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[{"topologyKey":"zone","labelSelector":{"matchLabels":{"app":"port"}}}]}} """, "1 has pods app=port in its zone, which it must not share (nearest: n1 in a, which has 1); 4 are not in zone a" },
-        { "spread", """ "topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule","nodeAffinityPolicy":"Ignore","labelSelector":{"matchExpressions":[{"key":"app","operator":"Exists"}]}}] """, "1 would exceed maxSkew 1 over zone of pods app (nearest: n1 in a, which has 1 while the least is 0); 4 are not in zone a" },
-        { "too few domains", """ "topologySpreadConstraints":[{"maxSkew":1,"minDomains":3,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule","nodeAffinityPolicy":"Ignore","labelSelector":{"matchExpressions":[{"key":"app","operator":"Exists"}]}}] """, "1 would exceed maxSkew 1 over zone of pods app (minDomains 3, there are 2, so the least counts as 0) (nearest: n1 in a, which has 1 while the least is 0); 4 are not in zone a" },
+        { "shunned", """ "affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[{"topologyKey":"zone","labelSelector":{"matchLabels":{"app":"port"}}}]}} """, "1 has pods app=port in its zone, which its anti-affinity excludes (nearest: n1 in a, which has 1); 4 are not in zone a" },
+        { "spread", """ "topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule","nodeAffinityPolicy":"Ignore","labelSelector":{"matchExpressions":[{"key":"app","operator":"Exists"}]}}] """, "1 would exceed maxSkew 1 over zone of pods app (nearest: n1 in a, which has 1 while the minimum is 0); 4 are not in zone a" },
+        { "too few domains", """ "topologySpreadConstraints":[{"maxSkew":1,"minDomains":3,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule","nodeAffinityPolicy":"Ignore","labelSelector":{"matchExpressions":[{"key":"app","operator":"Exists"}]}}] """, "1 would exceed maxSkew 1 over zone of pods app (minDomains 3, there are 2, so the minimum counts as 0) (nearest: n1 in a, which has 1 while the minimum is 0); 4 are not in zone a" },
         { "no domain", """ "topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"rack","whenUnsatisfiable":"DoNotSchedule","labelSelector":{"matchLabels":{"app":"web"}}}] """, "1 has no label rack to spread over; 4 are not in zone a" },
     };
 
@@ -72,7 +73,7 @@ public class DiagnosesTests
         var cluster = new PretendCluster().Node("n1", cordoned: true).Node("n2", cordoned: true).Node("n3", unready: "leaving")
             .Node("n4", lost: "process").Node("n5", pods: 0).Pod("p");
         Assert.Equal(
-            "0 of 5 nodes: 1 lacks a pod place (nearest: n5 lacks a pod place); 1 is unready: leaving; 2 are cordoned; 1 has lost runtime process", Of(cluster).Words);
+            "0 of 5 nodes: 1 lacks a pod slot (nearest: n5 lacks a pod slot); 1 is not ready: leaving; 2 are cordoned; 1 has lost runtime process", Of(cluster).Words);
     }
 
     [Fact]
@@ -88,7 +89,8 @@ public class DiagnosesTests
     {
         var cluster = new PretendCluster().Node("n1").Node("n2").Node("n3", cpu: 0).Pod("p")
             .Round("p", ("n1", "needs 1000m cpu, 100m free"), ("n3", "needs 1000m cpu, 50m free"));
-        Assert.Equal("1 of 3 nodes: 1 refused when asked: needs 1000m cpu; 1 lacks cpu (nearest: n3 lacks 1 cpu)", Of(cluster).Words);
+        Assert.Equal(
+            "1 of 3 nodes: 1 rejected it in the auction: needs 1000m cpu; 1 lacks cpu (nearest: n3 lacks 1 cpu)", Of(cluster).Words);
         Assert.Equal((3, 1), (Of(cluster).Nodes, Of(cluster).Fit));
     }
 
@@ -110,14 +112,15 @@ public class DiagnosesTests
     }
 
     [Fact]
-    public void Without_a_live_node_it_says_that() => Assert.Equal("0 of 0 nodes: none is live", Of(new PretendCluster().Pod("p")).Words);
+    public void Without_a_live_node_it_says_that() => Assert.Equal(
+        "0 of 0 nodes: no node is alive", Of(new PretendCluster().Pod("p")).Words);
 
     [Fact]
     public void Pods_that_wait_for_each_other_are_named()
     {
         var cluster = new PretendCluster().Node("n1").Pod("a", "a", Beside("b")).Pod("b", "b", Beside("c")).Pod("c", "c", Beside("a"));
         Assert.EndsWith(
-            "; required pod affinities go in a circle, and none of these can be the first: default/b waits for default/c waits for default/a waits for default/b", Of(cluster, "b").Words);
+            "; required pod affinities form a cycle, so none of these can start first: default/b waits for default/c waits for default/a waits for default/b", Of(cluster, "b").Words);
         // One more pod of app c that waits for nobody breaks it.
         Assert.Equal("", Of(cluster.Pod("c2", "c"), "b").Hopeless);
     }
@@ -127,7 +130,7 @@ public class DiagnosesTests
     {
         var cluster = new PretendCluster().Node("n1").Pod("a", "a", Beside("b")).Pod("b", "b", Beside("nobody"));
         Assert.Equal(
-            "required pod affinity speaks of pods that nobody wants: default/a waits for default/b waits for pods app=nobody",
+            "required pod affinity selects pods that no workload creates: default/a waits for default/b waits for pods app=nobody",
             Of(cluster, "a").Hopeless);
         Assert.Equal("", Of(new PretendCluster().Node("n1", cpu: 0).Pod("a", "a", Beside("a")), "a").Hopeless);
     }

@@ -43,11 +43,12 @@ public class PlacingTests
 
         var two = Placing.Of(new PretendCluster().Node("n1").Node("n2").View, [Deployment("web", 3, Apart)]).Workloads[0];
         Assert.Equal("n1 n2", Nodes(two));
-        Assert.Equal("0 of 2 nodes: 2 have pods app=web, which it must not share (nearest: n1 has 1)", Assert.Single(two.Misfits).Because);
+        Assert.Equal(
+            "0 of 2 nodes: 2 have pods app=web, which its anti-affinity excludes (nearest: n1 has 1)", Assert.Single(two.Misfits).Because);
 
         const string port = """ "containers":[{"name":"a","ports":[{"containerPort":80,"hostPort":8080}]}] """;
         var ports = Placing.Of(new PretendCluster().Node("n1").View, [Pod("a", "a", port), Pod("b", "b", port)]);
-        Assert.Equal("0 of 1 nodes: 1 has host port 8080/tcp taken", Assert.Single(ports.Workloads[1].Misfits).Because);
+        Assert.Equal("0 of 1 nodes: 1 has host port 8080/tcp in use", Assert.Single(ports.Workloads[1].Misfits).Because);
     }
 
     [Fact]
@@ -58,7 +59,7 @@ public class PlacingTests
         Assert.True(plan.Fits);
         Assert.Equal("n2", Nodes(plan.Workloads[0]));
         var circle = Placing.Of(cluster.View, [Pod("a", "a", Beside("b")), Pod("b", "b", Beside("a"))]);
-        Assert.Contains("go in a circle", Assert.Single(circle.Workloads[0].Misfits).Because);
+        Assert.Contains("form a cycle", Assert.Single(circle.Workloads[0].Misfits).Because);
     }
 
     [Fact]
@@ -120,7 +121,7 @@ public class PlacingTests
         Assert.Equal(
             "spec.replicas: is not a whole number from 0 to 100000",
             Assert.Single(Placing.Of(cluster.View, [Deployment("a", 1_000_000)]).Workloads[0].Misfits).Because);
-        Assert.Equal("not looked at: a plan places 100000 pods at most", Assert.Single(many.Workloads[1].Misfits).Because);
+        Assert.Equal("not planned: a plan places 100000 pods at most", Assert.Single(many.Workloads[1].Misfits).Because);
     }
 
     [Fact]
@@ -159,7 +160,7 @@ public class PlacingTests
         var placed = Assert.Single(plan.Workloads[0].Placed);
         Assert.Equal(("n2", "default/c"), (placed.Node, Assert.Single(placed.Evicts)));
         Assert.Equal(1, plan.Evictions);
-        Assert.Equal("makes room for a greater priority", Assert.Single(plan.Workloads[1].Leave).Because);
+        Assert.Equal("is preempted by a pod of higher priority", Assert.Single(plan.Workloads[1].Leave).Because);
         Assert.Empty(plan.Workloads[1].Stay);
         Assert.False(Placing.Of(cluster.View, [Pod("p", "web", cpu: "3")]).Fits);
         Assert.False(
@@ -198,7 +199,7 @@ public class PlacingTests
         ]);
         var none = Placing.Of(cluster.View, [Gang("mpi", 5, 5), Deployment("web", 1)]);
         Assert.Equal(
-            "gang mpi starts with 5 pods or not at all, and 4 would have a place", Assert.Single(none.Workloads[0].Misfits).Because);
+            "gang mpi starts with 5 pods or not at all, and 4 would fit", Assert.Single(none.Workloads[0].Misfits).Because);
         Assert.Equal([0, 1], none.Workloads.Select(workload => workload.Placed.Length));
         var four = Placing.Of(cluster.View, [Gang("mpi", 5, 4)]);
         Assert.Equal((4, 1), (four.Workloads[0].Placed.Length, Assert.Single(four.Workloads[0].Misfits).Pods));

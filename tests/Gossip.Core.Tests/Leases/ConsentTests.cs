@@ -111,7 +111,7 @@ public class ConsentTests
         Answer(Ballot(3));
         Answer(Ballot(3), two);
         Restart();
-        Assert.Equal("has restarted, and not compared its tables yet", Answer(Ballot(9)).Why);
+        Assert.Equal("has restarted and is still syncing", Answer(Ballot(9)).Why);
         consent.OnSynced(Turn);
         Assert.False(Answer(Ballot(2)).Consents);
         Assert.Equal(two, Answer(Ballot(4)).Names);
@@ -120,11 +120,11 @@ public class ConsentTests
     [Fact]
     public void Only_the_change_that_is_next_by_one_name_is_consented_to_and_only_by_a_voter()
     {
-        Assert.Equal("knows version 1 of the list, and 3 is asked for", Answer(Ballot(1), version: 3).Why);
-        Assert.Equal("consents to one name at a time", Answer(Ballot(1), ["n0", "n1", "n3"]).Why);
+        Assert.Equal("knows version 1 of the voter list, not 3", Answer(Ballot(1), version: 3).Why);
+        Assert.Equal("accepts only one added or removed voter at a time", Answer(Ballot(1), ["n0", "n1", "n3"]).Why);
         Assert.True(Answer(Ballot(1), four).Consents);
         cluster.Members.Self = NodeId.Of("n7");
-        Assert.Equal("is no voter, as far as it knows", Answer(Ballot(2)).Why);
+        Assert.Equal("does not know that it is a voter", Answer(Ballot(2)).Why);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public class ConsentTests
         cluster.Tables.Raise(list, Fields.Voters, 2, VoterList.Write(two), Turn);
         cluster.Settle();
         consent.OnSettled(Turn);
-        Assert.Equal("has not taken over yet what was decided before it became a voter", Answer(Ballot(1), version: 3).Why);
+        Assert.Equal("is a new voter and is still catching up", Answer(Ballot(1), version: 3).Why);
         TakeOver();
         Assert.StartsWith("waits ", Answer(Ballot(1), version: 3).Why, StringComparison.Ordinal);
         cluster.Pass(NodeTimings.Lan.LeaseTerm);

@@ -36,7 +36,7 @@ public class ServiceBookTests
         cluster.Create(Service("web"), Field("spec.clusterIP", "\"10.96.5.5\""));
         foreach (var (address, why) in ((string, string)[])[
             ("10.96.5.5", "belongs to Service/default/web"), ("10.97.0.1", "is not in 10.96.0.0/16"),
-            ("10.96.0.10", "is the cluster's own")])
+            ("10.96.0.10", "is reserved for the cluster")])
         {
             var refused = Assert.IsType<Refused>(
                 cluster.Do(new CreateObject(Service("other"), "v1", [Field("spec.clusterIP", $"\"{address}\"")])));

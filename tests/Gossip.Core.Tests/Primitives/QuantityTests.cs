@@ -68,10 +68,10 @@ public class QuantityTests
     [Theory]
     [InlineData("-1", "negative")]
     [InlineData("-0.5Gi", "negative")]
-    [InlineData("1E", "absurdly large")]
-    [InlineData("16Ei", "absurdly large")]
-    [InlineData("9007199254740993", "absurdly large")]
-    [InlineData("1e30", "absurdly large")]
+    [InlineData("1E", "too large")]
+    [InlineData("16Ei", "too large")]
+    [InlineData("9007199254740993", "too large")]
+    [InlineData("1e30", "too large")]
     public void Negative_and_absurd_amounts_are_refused(string text, string because)
     {
         Assert.False(Quantity.TryReadWhole(text, out _, out var problem));

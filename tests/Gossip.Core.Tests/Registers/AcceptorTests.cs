@@ -131,8 +131,8 @@ public class AcceptorTests
     [Fact]
     public void It_votes_by_its_own_list_and_only_when_it_has_taken_over()
     {
-        Assert.Equal("knows version 1 of the voters' list, not 2", Answer(RegisterStep.Promise, Ballot(1), list: 2).Why);
+        Assert.Equal("knows version 1 of the voter list, not 2", Answer(RegisterStep.Promise, Ballot(1), list: 2).Why);
         book.Enter(List with { Version = 2 }, isNew: false, Turn);
-        Assert.StartsWith("has not taken over", Answer(RegisterStep.Promise, Ballot(1)).Why, StringComparison.Ordinal);
+        Assert.StartsWith("is a new voter", Answer(RegisterStep.Promise, Ballot(1)).Why, StringComparison.Ordinal);
     }
 }

@@ -134,10 +134,10 @@ public class AuctioneerTests
         var (auction, asked) = Called(desk);
         foreach (var node in asked) desk.Hear(node, new Bid(auction, desk.Run, node == asked[2] ? 900 : node == asked[3] ? 800 : 100, ""));
         Assert.Equal(asked[2], Assert.Single(desk.Take<Award>()).To);
-        desk.Hear(asked[2], new Verdict(auction, desk.Run, false, "the bid is over"));
+        desk.Hear(asked[2], new Verdict(auction, desk.Run, false, "the bid has expired"));
         Assert.Equal(asked[3], Assert.Single(desk.Take<Award>()).To);
         desk.Hear(asked[3], new Verdict(auction, desk.Run, true, ""));
-        Assert.Contains(desk.Slots.Find(desk.Pods[0])!.Summary!.Answers, answer => answer.Why == "the bid is over");
+        Assert.Contains(desk.Slots.Find(desk.Pods[0])!.Summary!.Answers, answer => answer.Why == "the bid has expired");
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public class BatchTests
         var (auction, lead, asked) = Called(desk);
         for (var i = 0; i < Asked; i++) desk.Hear(asked[i], new Bid(auction, lead, 100 * i, ""));
         desk.Take<Award>();
-        desk.Hear(asked[8], new Verdict(auction, RunOf(desk, 1), false, "the bid is over"));
+        desk.Hear(asked[8], new Verdict(auction, RunOf(desk, 1), false, "the bid has expired"));
         var award = Assert.Single(desk.Take<Award>());
         Assert.Equal(asked[5], award.To);
         Assert.Equal(RunOf(desk, 1), award.Message.Run);
@@ -187,7 +187,7 @@ public class BatchTests
         desk.Hear(desk.Ring[0], new Ask(1, RunOf(desk, 0)));
         var other = RunOf(desk, 1) with { Pod = desk.Pods[1] with { Template = 77 } };
         desk.Hear(desk.Ring[0], new Award(1, other, new Victory(9, 2), RunOf(desk, 0)));
-        Assert.Equal("the bid is over", Assert.Single(desk.Take<Verdict>()).Message.Why);
+        Assert.Equal("the bid has expired", Assert.Single(desk.Take<Verdict>()).Message.Why);
     }
 
     [Fact]

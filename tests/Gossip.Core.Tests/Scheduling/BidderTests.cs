@@ -131,7 +131,7 @@ public class BidderTests
         foreach (var pod in desk.Pods.Take(11)) desk.Hear(desk.Ring[0], new Ask(1, new PodRun(pod, Epoch.First)));
         Assert.Equal(10, desk.Take<Bid>().Length); // pod places
         var refusal = Assert.Single(desk.Take<Refusal>()).Message;
-        Assert.Equal("all 10 pod places are taken", refusal.Why);
+        Assert.Equal("all 10 pod slots are in use", refusal.Why);
         Assert.Equal(desk.Timings.BidValidity.TotalMilliseconds, refusal.AskAgainAfterMilliseconds);
     }
 
@@ -155,11 +155,11 @@ public class BidderTests
     {
         var desk = new TestNode(rank: 3).Start();
         desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        Assert.Equal("node is unready: starting", Refused(desk));
+        Assert.Equal("node is not ready: starting", Refused(desk));
         desk.Sync();
         desk.Bidder.OnLeave(new Turn(desk.Now, desk));
         desk.Hear(desk.Ring[0], new Ask(2, desk.Run));
-        Assert.Equal("node is unready: leaving", Refused(desk));
+        Assert.Equal("node is not ready: leaving", Refused(desk));
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public class DistrustTests
         Assert.Null(distrust.WhyNot(node, desk.Now));
         Fail(1);
         desk.Pass(TimeSpan.FromMinutes(2));
-        Assert.Equal("its word came to nothing 3 times in a row: not asked until its capacity moves", distrust.WhyNot(node, desk.Now));
+        Assert.Equal("3 of its bids failed in a row: left out of auctions until its capacity changes", distrust.WhyNot(node, desk.Now));
         Move();
         Assert.Null(distrust.WhyNot(node, desk.Now));
         Assert.Null(distrust.WhyNot(desk.Others[1], desk.Now));
@@ -115,7 +115,7 @@ public class DistrustTests
         Assert.DoesNotContain(desk.Take<Ask>(), ask => ask.To == liar);
         Assert.Contains(
             desk.Slots.Find(desk.Pods[0])!.Summary!.Answers, answer =>
-                answer.Node == liar && answer.Why.StartsWith("its word came to nothing 3 times in a row", StringComparison.Ordinal));
+                answer.Node == liar && answer.Why.StartsWith("3 of its bids failed in a row", StringComparison.Ordinal));
     }
 
     [Fact]

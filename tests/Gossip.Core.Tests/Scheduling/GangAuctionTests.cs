@@ -59,7 +59,8 @@ public class GangAuctionTests
         Assert.Equal(fit, [.. desk.Take<Release>().Select(release => release.Message.Run)]);
         for (var pod = 0; pod < 8; pod++)
             Assert.StartsWith(
-                "gang train needs 8 together, 5 fit; of the next, 0/5 nodes fit: full (5)", Pending(desk, pod), StringComparison.Ordinal);
+                "gang train needs 8 together, 5 fit; for the next pod, 0/5 nodes fit: full (5)", Pending(desk, pod),
+                StringComparison.Ordinal);
         Assert.Empty(desk.Take<Ask>());
         desk.Pass(2 * desk.Timings.RoundBackoffLeast + TimeSpan.FromMilliseconds(100));
         Assert.Equal(8, Answer(desk, (_, _) => true).Count);

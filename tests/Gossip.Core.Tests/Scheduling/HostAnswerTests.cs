@@ -69,7 +69,7 @@ public class HostAnswerTests
         for (var i = 0; i < 65; i++) desk.Hear(desk.Ring[0], new Ask((ulong)i + 1, new(desk.Pods[i], desk.Run.Epoch)));
         Assert.Equal(64, desk.Asked.Count);
         var refusal = Assert.Single(desk.Take<Refusal>()).Message;
-        Assert.Equal("its host app's rules are behind", refusal.Why);
+        Assert.Equal("its host app's scheduling rules are too slow", refusal.Why);
         Assert.True(refusal.AskAgainAfterMilliseconds > 0);
     }
 

@@ -36,9 +36,10 @@ public class DeviceReaderTests
     }
 
     [Theory]
-    [InlineData("\"gossip.dev/gpu-milli\":1001", "", "a share is of one device, at most 1000; ask for whole ones with gossip.dev/gpu")]
-    [InlineData("\"gossip.dev/gpu-milli\":1,\"gossip.dev/gpu\":1", "", "a pod has whole devices or a share of one")]
-    [InlineData("\"gossip.dev/gpu\":1,\"gossip.dev/fpga\":1", "", "a pod has devices of one kind, and this one asks for gpu as well")]
+    [InlineData("\"gossip.dev/gpu-milli\":1001", "", "a share of one device is at most 1000; request whole devices with gossip.dev/gpu")]
+    [InlineData("\"gossip.dev/gpu-milli\":1,\"gossip.dev/gpu\":1", "", "request whole devices or a share of one")]
+    [InlineData(
+        "\"gossip.dev/gpu\":1,\"gossip.dev/fpga\":1", "", "a pod can request only one kind of device, and this one also requests gpu")]
     [InlineData("\"gossip.dev/gpu\":65", "", "is 65: a node has at most 64")]
     [InlineData(
         "\"gossip.dev/gpu\":1", "\"gossip.dev/gpu-model\":\"A||B\"", "metadata.annotations[gossip.dev/gpu-model]: \"A||B\" is not a model")]

@@ -141,8 +141,8 @@ public class PodTemplatePartsTests
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x"},{"name":"w","mountPath":"//x/"}]}""", "volumeMounts[1].mountPath", "\"v\" is mounted already")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x","subPath":"a/../../b"}]}""", "volumeMounts[0].subPath", "relative")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x","subPathExpr":"../$(A)"}]}""", "volumeMounts[0].subPathExpr", "relative path")]
-    [InlineData("""{"name":"a","livenessProbe":{}}""", "livenessProbe", "does nothing")]
-    [InlineData("""{"name":"a","livenessProbe":{"tcpSocket":{"port":1},"grpc":{"port":1}}}""", "livenessProbe", "does 2 things")]
+    [InlineData("""{"name":"a","livenessProbe":{}}""", "livenessProbe", "has no handler")]
+    [InlineData("""{"name":"a","livenessProbe":{"tcpSocket":{"port":1},"grpc":{"port":1}}}""", "livenessProbe", "has 2 handlers")]
     [InlineData("""{"name":"a","livenessProbe":{"httpGet":{"port":"web"}}}""", "livenessProbe.httpGet.port", "names no port")]
     [InlineData("""{"name":"a","livenessProbe":{"httpGet":{"port":0}}}""", "livenessProbe.httpGet.port", "not a port")]
     [InlineData("""{"name":"a","livenessProbe":{"httpGet":{"port":1,"path":"/a\r\nX: y"}}}""", "livenessProbe.httpGet.path", "white space")]
@@ -152,11 +152,13 @@ public class PodTemplatePartsTests
     [InlineData("""{"name":"a","readinessProbe":{"tcpSocket":{"port":1},"terminationGracePeriodSeconds":1}}""", "readinessProbe.terminationGracePeriodSeconds", "must not")]
     [InlineData("""{"name":"a","lifecycle":{"preStop":{"grpc":{"port":1}}}}""", "lifecycle.preStop.grpc", "probes only")]
     [InlineData("""{"name":"a","lifecycle":{"postStart":{"httpGet":{"port":"web"}}}}""", "lifecycle.postStart.httpGet.port", "names no port")]
-    [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{"fieldRef":{"fieldPath":"status.phase"}}}]}""", "env[0].valueFrom.fieldRef.fieldPath", "not a field")]
-    [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{}}]}""", "env[0].valueFrom", "none of")]
-    [InlineData("""{"name":"a","env":[{"name":"A=","value":"1"}]}""", "env[0].name", "not a name")]
-    [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{"resourceFieldRef":{"resource":"limits.cpu","containerName":"b"}}}]}""", "env", "no container")]
-    [InlineData("""{"name":"a","envFrom":[{"prefix":"A"}]}""", "envFrom[0]", "not one of")]
+    [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{"fieldRef":{"fieldPath":"status.phase"}}}]}""",
+        "env[0].valueFrom.fieldRef.fieldPath", "not supported")]
+    [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{}}]}""", "env[0].valueFrom", "must have one of")]
+    [InlineData("""{"name":"a","env":[{"name":"A=","value":"1"}]}""", "env[0].name", "not a valid variable name")]
+    [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{"resourceFieldRef":{"resource":"limits.cpu","containerName":"b"}}}]}""",
+        "env", "not a container")]
+    [InlineData("""{"name":"a","envFrom":[{"prefix":"A"}]}""", "envFrom[0]", "exactly one of")]
     [InlineData("""{"name":"a","resources":{"requests":{"cpu":2},"limits":{"cpu":1}}}""", "resources.requests.cpu", "more than its limit")]
     [InlineData("""{"name":"a","securityContext":{"runAsUser":-1}}""", "securityContext.runAsUser", "whole number")]
     [InlineData("""{"name":"a","securityContext":{"privileged":true,"allowPrivilegeEscalation":false}}""", "securityContext.allowPrivilegeEscalation", "privileged")]
@@ -170,17 +172,19 @@ public class PodTemplatePartsTests
     }
 
     [Theory]
-    [InlineData("""{"name":"v","cephfs":{"monitors":["x"]}}""", "cephfs", "no kind of volume")]
-    [InlineData("""{"name":"v","emptyDir":{},"hostPath":{"path":"/x"}}""", "", "2 kinds")]
+    [InlineData("""{"name":"v","cephfs":{"monitors":["x"]}}""", "cephfs", "not a supported volume type")]
+    [InlineData("""{"name":"v","emptyDir":{},"hostPath":{"path":"/x"}}""", "", "2 volume types")]
     [InlineData("""{"name":"v","emptyDir":{"medium":"HugePages"}}""", "emptyDir.medium", "neither")]
     [InlineData("""{"name":"v","hostPath":{"path":"x"}}""", "hostPath.path", "absolute")]
-    [InlineData("""{"name":"v","hostPath":{"path":"/x","type":"Dir"}}""", "hostPath.type", "none of")]
+    [InlineData("""{"name":"v","hostPath":{"path":"/x","type":"Dir"}}""", "hostPath.type", "is not one of")]
     [InlineData("""{"name":"v","configMap":{}}""", "configMap.name", "missing")]
     [InlineData("""{"name":"v","secret":{"secretName":"s","defaultMode":512}}""", "secret.defaultMode", "0 to 511")]
     [InlineData("""{"name":"v","configMap":{"name":"c","items":[{"key":"a","path":"../a"}]}}""", "configMap.items[0].path", "relative")]
     [InlineData("""{"name":"v","configMap":{"name":"c","items":[{"key":"a","path":"p"},{"key":"b","path":"p"}]}}""", "configMap.items", "twice")]
-    [InlineData("""{"name":"v","projected":{"sources":[{"clusterTrustBundle":{"path":"ca"}}]}}""", "projected.sources[0].clusterTrustBundle", "no kind of source")]
-    [InlineData("""{"name":"v","downwardAPI":{"items":[{"path":"ip","fieldRef":{"fieldPath":"status.podIP"}}]}}""", "downwardAPI.items[0].fieldRef.fieldPath", "not a field")]
+    [InlineData("""{"name":"v","projected":{"sources":[{"clusterTrustBundle":{"path":"ca"}}]}}""",
+        "projected.sources[0].clusterTrustBundle", "not a supported source")]
+    [InlineData("""{"name":"v","downwardAPI":{"items":[{"path":"ip","fieldRef":{"fieldPath":"status.podIP"}}]}}""",
+        "downwardAPI.items[0].fieldRef.fieldPath", "not supported")]
     [InlineData("""{"name":"v","downwardAPI":{"items":[{"path":"cpu","resourceFieldRef":{"resource":"limits.cpu"}}]}}""", "downwardAPI.items[0].resourceFieldRef.containerName", "missing")]
     public void A_volume_that_is_not_there_or_not_safe_is_refused(string volume, string field, string because)
     {

@@ -244,7 +244,7 @@ public class ViewBuilderTests
         Assert.Equal(
             [("n1", true, 712), ("n0", false, 640), ("n2", false, -1)],
             report.Answers.Select(answer => (answer.Node, answer.Won, answer.Score)));
-        Assert.Contains("\n  * n1  bid 712: free 71\n    n0  bid 640: free 64\n    n2  refused: node is cordoned\n", report.ToText());
+        Assert.Contains("\n  * n1  bid 712: free 71\n    n0  bid 640: free 64\n    n2  rejected: node is cordoned\n", report.ToText());
         Assert.Equal("pending: 0 of 3 nodes: 3 have no runtime process", Why.Explain(view.Pods[1], view).Headline);
     }
 }

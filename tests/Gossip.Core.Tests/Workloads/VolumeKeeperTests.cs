@@ -69,7 +69,8 @@ public class VolumeKeeperTests
         var (has, lacks) = VolumeOf("a") is null ? ("b", "a") : ("a", "b");
         Assert.Equal("one", VolumeOf(has));
         Assert.Equal(
-            "no PersistentVolume fits: one is another claim's", cluster.Claims.StateOf(cluster.Slots.Objects.Find(Claim(lacks))!).Problem);
+            "no PersistentVolume fits: one is bound to another claim",
+            cluster.Claims.StateOf(cluster.Slots.Objects.Find(Claim(lacks))!).Problem);
         Make("two");
         Look();
         Assert.Equal("two", VolumeOf(lacks));

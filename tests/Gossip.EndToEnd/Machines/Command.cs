@@ -20,7 +20,7 @@ public static class Command
     {
         string[] all = [.. words];
         var (code, output, error) = await RunAsync(program, all);
-        return code == 0 ? output : throw new CommandFailed($"{program} {string.Join(' ', all)} ended with {code}: {error}{output}");
+        return code == 0 ? output : throw new CommandFailed($"{program} {string.Join(' ', all)} exited with code {code}: {error}{output}");
     }
 }
 

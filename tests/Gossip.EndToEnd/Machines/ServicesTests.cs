@@ -105,8 +105,8 @@ public sealed class ServicesTests
             "nft", "table ip test { chain out { type filter hook output priority 0; ip protocol icmp drop; }; }");
         check = await CheckAsync(link.Machines[1]);
         Assert.Equal(1, check.ExitCode);
-        Assert.Equal(4, check.Output.Split("cannot be asked").Length - 1); // by the one that may not ask: two machines, two pods
-        Assert.Equal(2, check.Output.Split("does not answer").Length - 1); // by the two others
+        Assert.Equal(4, check.Output.Split("cannot be pinged").Length - 1); // by the one that may not ask: two machines, two pods
+        Assert.Equal(2, check.Output.Split("does not respond").Length - 1); // by the two others
         await link.Machines[0].RunAsync("nft", "delete", "table", "ip", "test");
 
         // A machine is gone, with its pod. Where its pod was, no other may be: two are left.

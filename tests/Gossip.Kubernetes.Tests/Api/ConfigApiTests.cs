@@ -77,7 +77,7 @@ public class ConfigApiTests
     [InlineData(Maps, """{"metadata":{"name":"m"},"data":{"../a":"1"}}""", "data[../a]", "not a key")]
     [InlineData(Maps, """{"metadata":{"name":"m"},"data":{"a":1}}""", "data[a]", "must be text")]
     [InlineData(Maps, """{"metadata":{"name":"m"},"binaryData":{"a":"hunter2"}}""", "binaryData[a]", "not base64")]
-    [InlineData(Maps, """{"metadata":{"name":"m"},"data":{"a":"1"},"binaryData":{"a":"AQ=="}}""", "binaryData[a]", "in data already")]
+    [InlineData(Maps, """{"metadata":{"name":"m"},"data":{"a":"1"},"binaryData":{"a":"AQ=="}}""", "binaryData[a]", "also in data")]
     [InlineData(Secrets, """{"metadata":{"name":"s"},"data":{"a":"hunter2"}}""", "data[a]", "not base64")]
     [InlineData(
         Secrets, """{"metadata":{"name":"s"},"type":"kubernetes.io/tls","data":{"tls.crt":"AQ=="}}""", "data[tls.key]", "is missing")]

@@ -94,7 +94,8 @@ public sealed class LeaseTests : IAsyncLifetime
         var (code, refused) = await SendAsync(
             HttpMethod.Post, Leases, """{"metadata":{"name":"leader","finalizers":["a.b/c"]},"spec":{}}""");
         Assert.Equal(HttpStatusCode.UnprocessableEntity, code);
-        Assert.Contains("metadata.finalizers: a strong Lease cannot have any", (string?)refused["message"], StringComparison.Ordinal);
+        Assert.Contains(
+            "metadata.finalizers: a strong Lease cannot have finalizers", (string?)refused["message"], StringComparison.Ordinal);
         var long31 = new string('x', 31 << 10);
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await SendAsync(HttpMethod.Post, Leases, Held(long31))).Code);
     }

@@ -14,6 +14,6 @@ public class NetworkPolicyKindTests
         foreach (var name in (string[])["n2", "n3", "n4", "n5"])
             cluster.WithNode(name, "process", labels: Labels.Of(("gossip.dev/network-policies", "false")));
         var caveat = NetworkPolicyKind.Instance.CaveatIn(cluster.View());
-        Assert.StartsWith("no policy acts on pods of n2, n3, n4 and 1 more:", caveat, StringComparison.Ordinal);
+        Assert.StartsWith("policies are not enforced for pods on n2, n3, n4 and 1 more:", caveat, StringComparison.Ordinal);
     }
 }

@@ -62,7 +62,7 @@ public class ManifestReaderTests
     [InlineData("a:\n  - b\n c: d\n", 3, 0, "not YAML")]
     [InlineData("{\"a\": }", 1, 0, "not JSON")]
     [InlineData("a: *nobody\n", 1, 4, "no anchor")]
-    [InlineData("a: .nan\n", 1, 4, "JSON cannot write")]
+    [InlineData("a: .nan\n", 1, 4, "not a valid JSON number")]
     [InlineData("- 1\n- 2\n", 1, 1, "not an object")]
     [InlineData("a: !evil x\n", 1, 4, "tag")]
     public void What_cannot_be_read_is_said_with_its_place(string text, int line, int column, string message)
@@ -87,7 +87,7 @@ public class ManifestReaderTests
     {
         var text = "a0: &a0 [x,x,x,x,x,x,x,x,x,x]\n" + string.Concat(Enumerable.Range(1, 12).Select(i =>
             $"a{i}: &a{i} [{string.Join(',', Enumerable.Repeat($"*a{i - 1}", 10))}]\n"));
-        Assert.Contains("aliases spelled out", Assert.Single(ManifestReader.Read("a", text).Faults).Message, StringComparison.Ordinal);
+        Assert.Contains("aliases are expanded", Assert.Single(ManifestReader.Read("a", text).Faults).Message, StringComparison.Ordinal);
     }
 
     [Theory]

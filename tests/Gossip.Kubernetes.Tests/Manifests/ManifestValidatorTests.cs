@@ -48,12 +48,13 @@ public class ManifestValidatorTests
     [InlineData("replicas: 3", "replicas: 2.5", "spec.replicas", "whole number")]
     [InlineData("cpu: 100m", "cpu: -100m", "spec.template.spec.containers[0].resources.requests.cpu", "negative")]
     [InlineData("cpu: 100m", "cpu: 100x", "spec.template.spec.containers[0].resources.requests.cpu", "not a quantity")]
-    [InlineData("cpu: 100m", "cpu: 10000000", "spec.template.spec.containers[0].resources.requests.cpu", "no machine")]
-    [InlineData("memory: 64Mi", "memory: 9000Pi", "spec.template.spec.containers[0].resources.requests.memory", "absurdly")]
-    [InlineData("memory: 64Mi", "memory: 8Pi", "spec.template.spec.containers[0].resources.requests.memory", "no machine")]
+    [InlineData("cpu: 100m", "cpu: 10000000", "spec.template.spec.containers[0].resources.requests.cpu", "the maximum is")]
+    [InlineData("memory: 64Mi", "memory: 9000Pi", "spec.template.spec.containers[0].resources.requests.memory", "too large")]
+    [InlineData("memory: 64Mi", "memory: 8Pi", "spec.template.spec.containers[0].resources.requests.memory", "the maximum is")]
     [InlineData("memory: 64Mi", "memory: 1e999", "spec.template.spec.containers[0].resources.requests.memory", "not a quantity")]
     [InlineData(
-        "cpu: 100m", "example.com/fpga: 1.5", "spec.template.spec.containers[0].resources.requests[example.com/fpga]", "whole pieces")]
+        "cpu: 100m", "example.com/fpga: 1.5", "spec.template.spec.containers[0].resources.requests[example.com/fpga]",
+        "must be a whole number")]
     [InlineData(
         "requests: {cpu: 100m, memory: 64Mi}", "{requests: {cpu: 2}, limits: {cpu: 1}}",
         "spec.template.spec.containers[0].resources.requests.cpu", "limit")]
@@ -137,7 +138,7 @@ public class ManifestValidatorTests
         "preStop: {httpGet: {port: http}}", "preStop: {httpGet: {port: web}}", "spec.containers[0].lifecycle.preStop.httpGet.port",
         "names no port", 21)]
     [InlineData("- name: v\n    emptyDir: {}", "- name: v\n  - name: v", "spec.volumes[1].name", "twice", 10)]
-    [InlineData("emptyDir: {}", "cephfs: {monitors: [x]}", "spec.volumes[0].cephfs", "no kind of volume", 10)]
+    [InlineData("emptyDir: {}", "cephfs: {monitors: [x]}", "spec.volumes[0].cephfs", "not a supported volume type", 10)]
     [InlineData("svc/db", "\"svc/db\\tsvc/x\"", "metadata.annotations[gossip.dev/depends-on]", "not a service", 6)]
     [InlineData(
         "image: nginx:1", "image: nginx:1\n    resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}",

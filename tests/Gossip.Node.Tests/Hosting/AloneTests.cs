@@ -73,7 +73,7 @@ public sealed class AloneTests
 
         Assert.Equal(boot, (await holder.LookAsync()).Nodes.Single().Member.Incarnation.Boot);
         Assert.Same(copy, copies.Running.Single());
-        Assert.DoesNotContain(cluster.Log.Lines, line => line.Text.Contains("another node goes by this name", StringComparison.Ordinal));
+        Assert.DoesNotContain(cluster.Log.Lines, line => line.Text.Contains("has the same name", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -110,8 +110,8 @@ public sealed class AloneTests
         await using var second = new GossipNode(Microsoft.Extensions.Options.Options.Create(options), log);
         await second.StartAsync(default);
         await cluster.StartAsync("c", both => both.Seeds.Add(second.Address.ToString()));
-        await cluster.Log.AwaitAsync(line => line.Text.Contains("another node goes by this name", StringComparison.Ordinal));
-        await log.AwaitAsync(line => line.Text.Contains("another node goes by this name", StringComparison.Ordinal));
+        await cluster.Log.AwaitAsync(line => line.Text.Contains("has the same name", StringComparison.Ordinal));
+        await log.AwaitAsync(line => line.Text.Contains("has the same name", StringComparison.Ordinal));
     }
 
     static async Task RefusedAsync(TestCluster cluster)
@@ -119,6 +119,6 @@ public sealed class AloneTests
         await using var second = new GossipNode(Microsoft.Extensions.Options.Options.Create(cluster.OptionsOf("a")), new LogCapture());
         var refused = await Assert.ThrowsAsync<GossipStartException>(() => second.StartAsync(default));
         Assert.Equal("Name", refused.Option);
-        Assert.Contains("another node goes by 'a' and answers at 127.0.0.1:", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("a node named 'a' is already running at 127.0.0.1:", refused.Message, StringComparison.Ordinal);
     }
 }

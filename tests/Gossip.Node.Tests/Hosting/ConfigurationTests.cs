@@ -99,20 +99,20 @@ public sealed class ConfigurationTests
     }
 
     [Theory]
-    [InlineData("Gossip:Prot", "7373", "Gossip:Prot: there is no such option; there are Advertise, ")]
+    [InlineData("Gossip:Prot", "7373", "Gossip:Prot: unknown option; the options are Advertise, ")]
     [InlineData("Gossip:Port", "many", "Gossip:Port: 'many' is not a whole number")]
     [InlineData("Gossip:Port", "99999999999", "Port: 2147483647 is not a port")]
     [InlineData("Gossip:Keyring", "secret", "Gossip:Keyring: keyring: key 1 is not 32 bytes in base64")]
     [InlineData("Gossip:BindAddress", "here", "BindAddress: 'here'")]
     [InlineData("Gossip:Resources", "cpu=lots", "Gossip:Resources: cpu: ")]
-    [InlineData("Gossip:Resources", "gpu=1", "Gossip:Resources: gpu: there is no such resource")]
+    [InlineData("Gossip:Resources", "gpu=1", "Gossip:Resources: gpu: unknown resource")]
     [InlineData("Gossip:Resources", "cpu", "Gossip:Resources: 'cpu' is not NAME=QUANTITY")]
     [InlineData("Gossip:Taints", "gpu", "Gossip:Taints: 'gpu' is not key=value:NoSchedule")]
-    [InlineData("Gossip:Timings", "Moon", "Gossip:Timings: there is no profile 'Moon'; there are Lan, Local")]
-    [InlineData("Gossip:Timings:Prob", "1s", "Gossip:Timings: Prob: there is no such timing")]
-    [InlineData("Gossip:Timings:ProbeInterval", "5", "Gossip:Timings: ProbeInterval: '5' is not a time such as 00:00:05 or 5s")]
-    [InlineData("Gossip:LeaveWithin", "5", "Gossip:LeaveWithin: '5' is not a time such as 00:00:05 or 5s")]
-    [InlineData("Gossip:Scheduling:Weights:no-such", "5", "Scheduling: there is no score 'no-such'")]
+    [InlineData("Gossip:Timings", "Moon", "Gossip:Timings: unknown profile 'Moon'; use Lan or Local")]
+    [InlineData("Gossip:Timings:Prob", "1s", "Gossip:Timings: Prob: unknown timing")]
+    [InlineData("Gossip:Timings:ProbeInterval", "5", "Gossip:Timings: ProbeInterval: '5' is not a duration such as 00:00:05 or 5s")]
+    [InlineData("Gossip:LeaveWithin", "5", "Gossip:LeaveWithin: '5' is not a duration such as 00:00:05 or 5s")]
+    [InlineData("Gossip:Scheduling:Weights:no-such", "5", "Scheduling: unknown score 'no-such'")]
     public void What_cannot_be_is_named(string key, string value, string fault)
     {
         var verdict = Assert.Throws<OptionsValidationException>(() =>

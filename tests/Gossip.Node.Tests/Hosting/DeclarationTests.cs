@@ -84,7 +84,7 @@ public sealed class DeclarationTests
         await a.StopAsync(default);
         await TestCluster.UntilAsync(b, view =>
             view.Objects.Count(held => held.Name.Kind == "Deployment") == 1 && view.Pods.All(pod => pod.Owner.Name == "postman"));
-        await cluster.Log.AwaitAsync(line => line.Text == "workload mailer: no host has it any more, so it is retired");
+        await cluster.Log.AwaitAsync(line => line.Text == "workload mailer: no host registers it any more, so it is removed");
         Assert.Equal(2, after.Count);
     }
 
@@ -106,7 +106,7 @@ public sealed class DeclarationTests
         await copies.UntilAsync(now => now.Count == 3);
         await cluster.StopAsync("b");
         await cluster.StopAsync("c");
-        await cluster.Log.AwaitAsync(line => line.Text == "workload postman: no host has it any more, so it is retired");
+        await cluster.Log.AwaitAsync(line => line.Text == "workload postman: no host registers it any more, so it is removed");
         Assert.Equal(["mailer", "stays"], (await cluster["a"].LookAsync()).Objects
             .Where(held => held.Name.Kind == "Deployment" && !held.Deleting).Select(held => held.Name.Name).Order(StringComparer.Ordinal));
     }

@@ -57,7 +57,7 @@ public sealed class GossipHttpTests
         Assert.Equal(["a", "b"], await CallersOf(mail, "http://post/"));
         Assert.Equal("a", await mail.GetStringAsync($"http://127.0.0.1:{port}/"));
         var refused = await Assert.ThrowsAsync<HttpRequestException>(() => mail.GetStringAsync("http://post:81/"));
-        Assert.Contains("nobody of post is ready at port 81", refused.ToString(), StringComparison.Ordinal);
+        Assert.Contains("no replica of post is ready on port 81", refused.ToString(), StringComparison.Ordinal);
     }
 
     /// <summary>Of 40 calls: that one of two gets none of them happens once in 5 * 10^11.</summary>

@@ -17,7 +17,7 @@ public sealed class GossipOptionsTests
     public void The_defaults_need_only_a_key()
     {
         Assert.Equal("", Faults(_ => { }));
-        Assert.Contains("Keyring: needed", Faults(options => options.Keyring = null), StringComparison.Ordinal);
+        Assert.Contains("Keyring: required", Faults(options => options.Keyring = null), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -38,7 +38,7 @@ public sealed class GossipOptionsTests
     public void Labels_and_taints_are_checked(string key, string value, string fault)
     {
         Assert.StartsWith(fault, Faults(options => options.Labels[key] = value), StringComparison.Ordinal);
-        var ofTaint = fault.Length == 0 ? "" : $"Taints: '{key}={value}' has no key and value of a label";
+        var ofTaint = fault.Length == 0 ? "" : $"Taints: '{key}={value}' needs a key and a value that are valid for a label";
         Assert.Equal(ofTaint, Faults(options => options.Taints.Add(new Taint(key, value, TaintEffect.NoSchedule))));
     }
 
@@ -65,7 +65,7 @@ public sealed class GossipOptionsTests
         });
         Assert.All(
             ["Port: ", "Advertise: ", "ApiUrl: ", "Resources: ", "Workloads: ",
-            "Scheduling: there is no score 'no-such'; there are least-allocated, "], field =>
+            "Scheduling: unknown score 'no-such'; use one of least-allocated, "], field =>
                 Assert.Contains(field, faults, StringComparison.Ordinal));
     }
 

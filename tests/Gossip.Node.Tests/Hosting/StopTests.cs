@@ -35,7 +35,7 @@ public sealed class StopTests : IDisposable
         Assert.True(watch.Elapsed > TimeSpan.FromSeconds(2), $"the code was given {watch.Elapsed.TotalSeconds:0.0} s of its three");
         Assert.Contains(cluster.Log.Lines, line =>
             line is { Category: "Gossip.Workload.deaf", Level: LogLevel.Error }
-                && line.Text.Contains("given up", StringComparison.Ordinal));
+                && line.Text.Contains("abandoning it", StringComparison.Ordinal));
         never.Set();
     }
 

@@ -23,7 +23,7 @@ public sealed class KeyringTests
     [Fact]
     public void A_key_that_is_there_twice_is_refused() =>
         Assert.Contains(
-            "key 2 is there twice", Assert.Throws<FormatException>(() => Keyring.Parse($"{key},{key}")).Message, StringComparison.Ordinal);
+            "key 2 appears twice", Assert.Throws<FormatException>(() => Keyring.Parse($"{key},{key}")).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Too_many_keys_are_refused() =>

@@ -14,7 +14,7 @@ sealed class HostPortFilter : IFilter
             if (taken.Contains(port))
             {
                 var named = $"host port {port.Number}/{Of(port.Protocol)}";
-                return FilterVerdict.No($"{named} is taken", $"have {named} taken");
+                return FilterVerdict.No($"{named} is in use", $"have {named} in use");
             }
         return FilterVerdict.Yes;
     }

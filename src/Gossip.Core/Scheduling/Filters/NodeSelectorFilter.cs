@@ -14,7 +14,7 @@ sealed class NodeSelectorFilter : IFilter
             var has = node.Labels[wanted.Key];
             if (!string.Equals(has, wanted.Value, StringComparison.Ordinal))
                 return FilterVerdict.No(
-                    $"wants label {wanted.Key}={wanted.Value}, {(has is null ? "not there" : $"is {has}")}",
+                    $"needs label {wanted.Key}={wanted.Value}, {(has is null ? "not set" : $"is {has}")}",
                     Topologies.NotIn(wanted.Key, wanted.Value));
         }
         return FilterVerdict.Yes;

@@ -25,15 +25,17 @@ sealed class PodAntiAffinityFilter : IFilter
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"must not share {shunned.TopologyKey} with pods {shunned}, {node.Labels[shunned.TopologyKey]} has {there}"),
-                $"have pods {shunned}{Topologies.InTheir(shunned.TopologyKey)}, which it must not share", Near(shunned, node, there),
+                $"have pods {shunned}{Topologies.InTheir(shunned.TopologyKey)}, which its anti-affinity excludes",
+                Near(shunned, node, there),
                 there);
         if (Met(CollectionsMarshal.AsSpan(rules.RefusedBy), node, out there) is { } refused)
             return FilterVerdict.No(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"pods there refuse to share {refused.TopologyKey} with pods {refused}, "
+                    $"pods there must not share {refused.TopologyKey} with pods {refused}, "
                     + $"{node.Labels[refused.TopologyKey]} has {there}"),
-                $"have pods that refuse pods {refused}{Topologies.InTheir(refused.TopologyKey)}", Near(refused, node, there), there);
+                $"have pods whose anti-affinity excludes pods {refused}{Topologies.InTheir(refused.TopologyKey)}",
+                Near(refused, node, there), there);
         return FilterVerdict.Yes;
     }
 

@@ -21,8 +21,8 @@ sealed class ResourceFilter : IFilter
         var lacks = new Shortage();
         if (Lacks(asked.Pods, free.Pods))
             lacks.Add(
-                string.Create(CultureInfo.InvariantCulture, $"all {node.Allocatable.Pods} pod places are taken"), "a pod place",
-                "a pod place", asked.Pods, free.Pods);
+                string.Create(CultureInfo.InvariantCulture, $"all {node.Allocatable.Pods} pod slots are in use"), "a pod slot",
+                "a pod slot", asked.Pods, free.Pods);
         if (Lacks(asked.Cpu.Value, free.Cpu.Value))
             lacks.Add(
                 string.Create(CultureInfo.InvariantCulture, $"needs {asked.Cpu.Value}m cpu, {free.Cpu.Value}m free"), "cpu",
@@ -64,7 +64,7 @@ sealed class ResourceFilter : IFilter
                 best = request.Milli < DeviceRequest.Whole ? Math.Max(best, free) : free >= DeviceRequest.Whole ? best + 1 : best;
         }
         var asked = request.Milli < DeviceRequest.Whole ? request.Milli : request.Count;
-        var (words, howMuch) = allowed == 0 ? ($"needs {request}, none there", request.ToString())
+        var (words, howMuch) = allowed == 0 ? ($"needs {request}, none installed", request.ToString())
             : request.Milli < DeviceRequest.Whole
             ? (string.Create(CultureInfo.InvariantCulture, $"needs {request}, at most {best}/1000 free on one"),
             string.Create(CultureInfo.InvariantCulture, $"{asked - best}/1000 {request.Kind}"))

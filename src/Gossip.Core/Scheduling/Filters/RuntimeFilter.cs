@@ -12,7 +12,7 @@ sealed class RuntimeFilter : IFilter
     public FilterVerdict Check(PodTemplate pod, in NodeFacts node)
     {
         if (!string.IsNullOrEmpty(node.LostRuntimes) && Capacity.IsAmong(node.LostRuntimes, pod.RuntimeClass))
-            return FilterVerdict.No($"runtime {pod.RuntimeClass} is lost", $"have lost runtime {pod.RuntimeClass}");
+            return FilterVerdict.No($"runtime {pod.RuntimeClass} is unavailable", $"have lost runtime {pod.RuntimeClass}");
         if (!Has(node.Runtimes, pod.RuntimeClass, ""))
         {
             var has = node.Runtimes.IsDefaultOrEmpty ? "none" : string.Join(", ", node.Runtimes);

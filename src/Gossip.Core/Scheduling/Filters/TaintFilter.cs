@@ -12,7 +12,7 @@ sealed class TaintFilter : IFilter
         if (node.Taints.IsDefaultOrEmpty) return FilterVerdict.Yes;
         foreach (var taint in node.Taints)
             if (taint.Effect != TaintEffect.PreferNoSchedule && !pod.Tolerates(taint))
-                return FilterVerdict.No($"taint {taint} is not tolerated", $"refuse taint {taint}");
+                return FilterVerdict.No($"taint {taint} is not tolerated", $"have untolerated taint {taint}");
         return FilterVerdict.Yes;
     }
 }

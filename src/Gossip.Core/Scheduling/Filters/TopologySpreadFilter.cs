@@ -34,12 +34,13 @@ sealed class TopologySpreadFilter : IFilter
                     string.Create(
                         CultureInfo.InvariantCulture,
                         $"maxSkew {rule.Says.MaxSkew} over {tally.TopologyKey} of pods {tally}, "
-                        + $"{domain} has {there} and the least {least}"),
+                        + $"{domain} has {there} and the minimum is {least}"),
                     string.Create(
                         CultureInfo.InvariantCulture,
                         $"would exceed maxSkew {rule.Says.MaxSkew} over {tally.TopologyKey} of pods {tally}{TooFew(rule)}"),
                     string.Create(
-                        CultureInfo.InvariantCulture, $"{Topologies.Its(tally.TopologyKey, domain)}has {there} while the least is {least}"),
+                        CultureInfo.InvariantCulture,
+                        $"{Topologies.Its(tally.TopologyKey, domain)}has {there} while the minimum is {least}"),
                         there - least);
         }
         return FilterVerdict.Yes;
@@ -49,6 +50,6 @@ sealed class TopologySpreadFilter : IFilter
     static string TooFew(in SpreadRule rule) => rule.Tally.Domains.Count < rule.Says.MinDomains
         ? string.Create(
             CultureInfo.InvariantCulture,
-            $" (minDomains {rule.Says.MinDomains}, there are {rule.Tally.Domains.Count}, so the least counts as 0)")
+            $" (minDomains {rule.Says.MinDomains}, there are {rule.Tally.Domains.Count}, so the minimum counts as 0)")
         : "";
 }

@@ -58,7 +58,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     {
         if (VolumeOf(claim) is { Length: > 0 } name)
             return Find(name) is not { } volume
-                ? new(null, $"its PersistentVolume {name} is gone: delete the claim and make it anew for another one")
+                ? new(null, $"its PersistentVolume {name} is gone: delete and recreate the claim to bind another one")
                 : volume.IsOf(claim.Uid)
                 ? new(volume, null)
                 : new(null, $"its PersistentVolume {name} belongs to claim {volume.Claim?.Name} now");

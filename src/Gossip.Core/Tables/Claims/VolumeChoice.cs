@@ -29,7 +29,7 @@ static class VolumeChoice
     /// <summary>Why there is none for a claim: what is wrong with those that there are.</summary>
     public static string WhyNone(ObjectName claim, ClaimTerms terms, IReadOnlyCollection<VolumeSpec> volumes)
     {
-        if (Fitting(claim, terms, volumes).Any()) return "it is about to get a PersistentVolume";
+        if (Fitting(claim, terms, volumes).Any()) return "it is about to be bound to a PersistentVolume";
         if (terms.VolumeName.Length > 0)
             return volumes.FirstOrDefault(volume => volume.Name == terms.VolumeName) is { } wanted
                 ? $"PersistentVolume {wanted.Name} {Objection(claim, terms, wanted)}"
@@ -43,13 +43,13 @@ static class VolumeChoice
     /// <summary>Why a claim cannot have a volume, as the rest of a sentence about it; null when it can.</summary>
     public static string? Objection(ObjectName claim, ClaimTerms terms, VolumeSpec volume)
     {
-        if (terms.VolumeName.Length > 0 && terms.VolumeName != volume.Name) return "is not the one that it names";
-        if (volume.Source is null) return "is of a kind that is not there in this version";
-        if (volume.Claim is { } other && other != (claim.Namespace, claim.Name)) return "is another claim's";
-        if (volume.ClaimUid.Length > 0) return "was an earlier claim's: take its spec.claimRef out when its files may be used again";
+        if (terms.VolumeName.Length > 0 && terms.VolumeName != volume.Name) return "is not the one named in volumeName";
+        if (volume.Source is null) return "has an unsupported volume type";
+        if (volume.Claim is { } other && other != (claim.Namespace, claim.Name)) return "is bound to another claim";
+        if (volume.ClaimUid.Length > 0) return "was released by an earlier claim: remove its spec.claimRef to reuse its files";
         // Who names a volume need not name its class as well.
-        if (volume.Class != (terms.Class ?? (terms.VolumeName.Length > 0 ? volume.Class : ""))) return "is of another class";
-        if (volume.IsBlock != terms.IsBlock) return "is of another volumeMode";
+        if (volume.Class != (terms.Class ?? (terms.VolumeName.Length > 0 ? volume.Class : ""))) return "has another storage class";
+        if (volume.IsBlock != terms.IsBlock) return "has another volumeMode";
         if (volume.Capacity < terms.Storage) return "is too small";
         if (terms.AccessModes.Any(mode => !volume.AccessModes.Contains(mode, StringComparer.Ordinal))) return "lacks an access mode";
         return terms.Selector?.Matches(volume.Labels) == false ? "does not match its selector" : null;

@@ -113,7 +113,7 @@ sealed record Rollout(ulong Target, ulong Proven, ulong Failed, string Failure, 
         for (var i = 0; i < ranges; i++)
         {
             var from = checked(end + reader.ReadUInt64());
-            if (i > 0 && from == end) throw Codec.Bad("rollout.keys", "do not rise");
+            if (i > 0 && from == end) throw Codec.Bad("rollout.keys", "are not in ascending order");
             var more = Codec.ReadUpTo(ref reader, (ulong)(KeysMax - keys.Count), "rollout.keys");
             end = checked(from + more);
             for (var key = from; ; key++)

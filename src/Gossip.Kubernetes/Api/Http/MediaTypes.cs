@@ -21,7 +21,7 @@ static class MediaTypes
         type is Json or Yaml or Protobuf or JsonPatch or MergePatch or StrategicMergePatch or ApplyPatch;
 
     public static ApiAnswer Refuse(string type, bool isPatch) =>
-        Statuses.UnsupportedMediaType($"a {(isPatch ? "patch" : "body")} of type {type} is not read here: send {Advice(isPatch)}");
+        Statuses.UnsupportedMediaType($"a {(isPatch ? "patch" : "body")} of type {type} is not supported: send {Advice(isPatch)}");
 
     /// <summary>What to send instead.</summary>
     public static string Advice(bool isPatch) => isPatch ? $"{JsonPatch}, {MergePatch}, {StrategicMergePatch} or {ApplyPatch}"

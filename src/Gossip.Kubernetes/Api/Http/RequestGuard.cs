@@ -24,9 +24,9 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
                 $"Host: '{Short(request.Host.Value)}' is not a name of this server: "
                 + $"use localhost:{context.Connection.LocalPort} or its address");
         if (request.Headers.Origin is { Count: > 0 } origin && !IsOwnOrigin(origin.ToString(), request))
-            return Statuses.Forbidden($"Origin: requests of web pages of '{Short(origin.ToString())}' are not taken");
+            return Statuses.Forbidden($"Origin: requests from web pages at '{Short(origin.ToString())}' are not allowed");
         if (request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "none" or "same-origin"))
-            return Statuses.Forbidden("Sec-Fetch-Site: requests of web pages of other sites are not taken");
+            return Statuses.Forbidden("Sec-Fetch-Site: cross-site requests from web pages are not allowed");
         return HasBody(context) ? RefuseType(request) : null;
     }
 

@@ -16,7 +16,7 @@ static class NodeConditions
         if (node.Member.Card.Runtimes.Length > 0)
             conditions.Add((JsonNode)(LostOf(node) is { Length: > 0 } lost
                 ? Condition("RuntimeReady", "False", "RuntimeLost",
-                    $"the engine of {string.Join(", ", lost)} does not answer; its pods move, others run on")
+                    $"the engine of {string.Join(", ", lost)} does not respond; its pods move, other pods keep running")
                 : Condition("RuntimeReady", "True", "RuntimesAnswer", $"{string.Join(", ", node.Member.Card.Runtimes)}: there")));
         if (node.Member.Capacity.HostFault is { Length: > 0 } fault)
             conditions.Add((JsonNode)Condition("HostRulesAnswer", "False", "HostRuleFailed", fault));
@@ -26,19 +26,19 @@ static class NodeConditions
             : Condition("PIDPressure", "False", "ProcessesAmple", "the machine can start more processes")));
         if (node.Member.Capacity.StoreDamage is { Length: > 0 } damage)
             conditions.Add((JsonNode)Condition("StoreIntact", "False", "StoreDamaged",
-                $"{damage}; what could be read was kept, and its peers bring back the rest"));
+                $"{damage}; the readable data was kept, and the rest is recovered from peers"));
         if (ClockOf(node) is { } clock) conditions.Add((JsonNode)Condition("ClockInSync", "False", "ClockOff", clock));
         if (NewerDataOf(node) is { } newer) conditions.Add((JsonNode)Condition("NewerData", "True", "UpgradeNeeded", newer));
         if (node.Labels[IsolationLabel] is { } isolation)
             conditions.Add((JsonNode)(isolation == "none"
                 ? Condition("ProcessIsolation", "False", "PlainProcesses",
-                    "pods of processes share this machine's network, files and process ids")
-                : Condition("ProcessIsolation", "True", "Isolated", $"pods of processes are isolated by {isolation}")));
+                    "process pods share this machine's network, files and process ids")
+                : Condition("ProcessIsolation", "True", "Isolated", $"process pods are isolated by {isolation}")));
         if (node.Labels[NetworkTerms.PoliciesLabel] is { } isolates)
             conditions.Add((JsonNode)(isolates == "true"
-                ? Condition("NetworkPolicies", "True", "Enforced", "pods are isolated as NetworkPolicies say")
+                ? Condition("NetworkPolicies", "True", "Enforced", "NetworkPolicies are enforced")
                 : Condition("NetworkPolicies", "False", "NoMachineNetwork",
-                    "NetworkPolicies do not act on pods of this node: that needs root and --network kernel")));
+                    "NetworkPolicies are not enforced on this node: that needs root and --network kernel")));
         if (cluster.Find(RangeBook.NameOf(node.Member.Name))?[Core.Kinds.PodRangeKind.TroubleField] is { } trouble)
             conditions.Add((JsonNode)Condition("NetworkUnavailable", "True", "NetworkIncomplete", JsonNode.Parse(trouble.Span).AsText()));
         return conditions;
@@ -60,7 +60,7 @@ static class NodeConditions
     }
 
     static string? ClockOf(NodeView node) => node.Member.Capacity.ClockAhead is var ahead && ahead == TimeSpan.Zero ? null
-        : $"the machine's clock is {Capacity.Tell(ahead)} those of most others: set it, as by NTP";
+        : $"the machine's clock is {Capacity.Tell(ahead)} most other nodes: correct it, for example with NTP";
 
     static readonly (NewerData Flag, string Text)[] NewerDataTexts =
     [
@@ -85,24 +85,24 @@ static class NodeConditions
     static JsonObject DiskCondition(in Capacity capacity) =>
         capacity.Disk != DiskState.Healthy ? Condition("DiskPressure", "True", $"Disk{capacity.Disk}", capacity.Unready)
         : capacity.Pressures.HasFlag(Pressures.Disk) ? Condition("DiskPressure", "True", "DiskLow", capacity.Unready)
-        : Condition("DiskPressure", "False", "DiskHealthy", "the disk that the node writes to is well, and has room");
+        : Condition("DiskPressure", "False", "DiskHealthy", "the node's disk is healthy and has free space");
 
     static JsonObject ReadyCondition(NodeView node) => node.Member switch
     {
-        { State: MemberState.Dead } => Ready("Unknown", "NodeStatusUnknown", "the node does not answer any more"),
+        { State: MemberState.Dead } => Ready("Unknown", "NodeStatusUnknown", "the node stopped responding"),
         { State: MemberState.Away } =>
-            Ready("Unknown", "NodeAway", "the node's process was stopped; its pods run on, and it is expected back"),
+            Ready("Unknown", "NodeAway", "the node's process was stopped; its pods keep running, and it is expected back"),
         { State: MemberState.Left } => Ready("False", "NodeLeft", "the node left the cluster"),
         { Capacity: { Disk: not DiskState.Healthy, Unready: var why } capacity } => Ready("False", $"Disk{capacity.Disk}", why),
         { Capacity: { Pressures: not Pressures.None, Unready: var why } } =>
-            Ready("True", "NodeReady", $"the node answers, and takes no more pods: {why}"),
+            Ready("True", "NodeReady", $"the node responds, but accepts no new pods: {why}"),
         { Capacity: { Unready: { Length: > 0 } why, Alone: { Length: > 0 } alone } } => Ready("False", "NodeNotReady", $"{why}; {alone}"),
         { Capacity.Unready: { Length: > 0 } why } => Ready("False", "NodeNotReady", why),
-        { Capacity.Alone: { Length: > 0 } alone } => Ready("True", "NodeAlone", $"the node answers, and finds no other: {alone}"),
+        { Capacity.Alone: { Length: > 0 } alone } => Ready("True", "NodeAlone", $"the node responds, but reaches no other node: {alone}"),
         { Card.Runtimes: { Length: > 0 } all } when all.All(LostOf(node).Contains) =>
-            Ready("False", "RuntimeLost", "no runtime of the node has its engine"),
-        { State: MemberState.Suspect } => Ready("True", "NodeSuspected", "the node does not answer; it has a little time to refute"),
-        _ => Ready("True", "NodeReady", "the node answers"),
+            Ready("False", "RuntimeLost", "none of the node's container engines is available"),
+        { State: MemberState.Suspect } => Ready("True", "NodeSuspected", "the node does not respond and is suspected to have failed"),
+        _ => Ready("True", "NodeReady", "the node responds"),
     };
 
     public static JsonObject Ready(string status, string reason, string message) => Condition("Ready", status, reason, message);

@@ -16,7 +16,7 @@ sealed class ConfigDataRule : ManifestRule
             {
                 var field = $"{part}[{key}]";
                 findings.FaultIf(Names.ConfigKey(key), field, value ?? pairs);
-                if (!keys.Add(key)) findings.Fault(field, value ?? pairs, FaultReason.Duplicate, "is in data already: keep one");
+                if (!keys.Add(key)) findings.Fault(field, value ?? pairs, FaultReason.Duplicate, "is also in data: keep only one");
                 if (part == "binaryData" && Base64.TryRead(value.AsText()) is null)
                     findings.Fault(field, value, FaultReason.Invalid, "is not base64: encode it, or write text under data");
             }

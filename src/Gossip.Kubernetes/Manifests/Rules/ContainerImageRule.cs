@@ -17,10 +17,10 @@ sealed class ContainerImageRule : ContainerRule
         else if (string.IsNullOrWhiteSpace(container["image"].AsText()))
             findings.Fault(
                 $"{field}.image", container, FaultReason.Missing,
-                "is missing: say which image runs, or set runtimeClassName: process and a command");
+                "is missing: set an image, or set runtimeClassName: process and a command");
         else if (!ImageName.TryRead(container["image"].AsText(), out _))
             findings.Warn(
                 $"{field}.image", container["image"], FaultReason.Invalid,
-                "is not the name of an image, such as registry.example:5000/team/app:1.2: the pod will wait with InvalidImageName");
+                "is not a valid image name, such as registry.example:5000/team/app:1.2: the pod will wait with InvalidImageName");
     }
 }

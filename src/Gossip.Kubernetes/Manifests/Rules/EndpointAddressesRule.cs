@@ -28,9 +28,9 @@ sealed class EndpointAddressesRule : ManifestRule
     static void Check(JsonNode? node, string field, Findings findings)
     {
         if (!IPAddress.TryParse(node.AsText(), out var address))
-            findings.Fault(field, node, FaultReason.Invalid, "is no IP address");
+            findings.Fault(field, node, FaultReason.Invalid, "is not an IP address");
         else if (IPAddress.IsLoopback(address) || address.IsIPv6LinkLocal || address.IsIPv6Multicast || address.Equals(IPAddress.IPv6Any)
             || address.GetAddressBytes() is [0 or >= 224, _, _, _] or [169, 254, _, _])
-            findings.Fault(field, node, FaultReason.Invalid, "is no address of one machine: it is loopback, link-local or multicast");
+            findings.Fault(field, node, FaultReason.Invalid, "must not be a loopback, link-local or multicast address");
     }
 }

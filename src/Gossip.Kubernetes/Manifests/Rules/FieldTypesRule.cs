@@ -68,7 +68,7 @@ sealed class FieldTypesRule : ManifestRule
         {
             var path = Findings.Key(field, key);
             if (known.TryGetValue(key, out var valueType)) Check(value, valueType, path, findings);
-            else findings.Warn(path, value ?? fields, FaultReason.UnknownField, "is not a field we know; it is kept as it is");
+            else findings.Warn(path, value ?? fields, FaultReason.UnknownField, "is an unknown field; it is stored unchanged");
         }
     }
 

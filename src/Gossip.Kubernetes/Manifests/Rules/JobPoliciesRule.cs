@@ -37,7 +37,7 @@ sealed class JobPoliciesRule : ManifestRule
         if (job.Below(policy, "rules") is not JsonArray rules) return;
         if (rules.Count > RulesMost)
         {
-            findings.Fault($"{at}.{policy}.rules", rules, FaultReason.Invalid, $"has {rules.Count} rules: {RulesMost} are the most");
+            findings.Fault($"{at}.{policy}.rules", rules, FaultReason.Invalid, $"has {rules.Count} rules: the limit is {RulesMost}");
             return;
         }
         for (var i = 0; i < rules.Count; i++)
@@ -56,7 +56,7 @@ sealed class JobPoliciesRule : ManifestRule
             if (condition.Below("type") is { } type && type.AsText() != FailurePolicy.Disrupted)
                 findings.Warn(
                     $"{field}.onPodConditions.type", type, FaultReason.Unsupported,
-                    $"is {type.ToJsonString()}, which no failed pod has here: {FailurePolicy.Disrupted} is the only one");
+                    $"is {type.ToJsonString()}, which is not supported: use {FailurePolicy.Disrupted}");
     }
 
     static void CheckSuccess(JsonObject rule, string field, Findings findings)
@@ -64,7 +64,7 @@ sealed class JobPoliciesRule : ManifestRule
         if (rule["succeededIndexes"] is { } indexes && OrdinalRanges.TryParse(indexes.AsText()) is null)
             findings.Fault(
                 $"{field}.succeededIndexes", indexes, FaultReason.Invalid,
-                $"is {indexes.ToJsonString()}: must be rising indexes, as \"0,2-4\"");
+                $"is {indexes.ToJsonString()}: must be ascending indexes, such as \"0,2-4\"");
         findings.Range($"{field}.succeededCount", rule["succeededCount"], 1, WorkloadSpec.ReplicasMax);
         if (rule["succeededIndexes"] is null && rule["succeededCount"] is null)
             findings.Fault(field, rule, FaultReason.Invalid, "must have succeededIndexes, succeededCount or both");

@@ -9,7 +9,7 @@ sealed class NamespaceRule : ManifestRule
     {
         if (manifest.Namespace.Length == 0) return;
         findings.FaultIf(
-            kind.Namespaced ? Names.Label(manifest.Namespace) : $"a {kind.Kind} belongs to the whole cluster: leave the namespace out",
+            kind.Namespaced ? Names.Label(manifest.Namespace) : $"a {kind.Kind} is cluster-scoped: remove the namespace",
             "metadata.namespace", manifest.Metadata!["namespace"]);
     }
 }

@@ -42,16 +42,16 @@ sealed class NetworkPolicyRule : ManifestRule
         {
             if (!selects)
                 findings.Fault(
-                    field, peer, FaultReason.Missing, "names nobody: set podSelector, namespaceSelector or ipBlock; {} selects all");
+                    field, peer, FaultReason.Missing, "is empty: set podSelector, namespaceSelector or ipBlock; {} selects all");
             return;
         }
-        if (selects) findings.Fault(field, peer, FaultReason.Invalid, "has an ipBlock and a selector: make two peers of them");
+        if (selects) findings.Fault(field, peer, FaultReason.Invalid, "has an ipBlock and a selector: split them into two peers");
         var whole = ReadBlock(block.Below("cidr").AsText());
         if (whole is null)
-            findings.Fault($"{field}.ipBlock.cidr", block, FaultReason.Invalid, "is no block of addresses such as 192.0.2.0/24");
+            findings.Fault($"{field}.ipBlock.cidr", block, FaultReason.Invalid, "is not a CIDR block such as 192.0.2.0/24");
         foreach (var (hole, at) in Items(block, "except", $"{field}.ipBlock"))
             if (ReadBlock(hole.AsText()) is not { } part)
-                findings.Fault(at, hole, FaultReason.Invalid, "is no block of addresses such as 192.0.2.0/28");
+                findings.Fault(at, hole, FaultReason.Invalid, "is not a CIDR block such as 192.0.2.0/28");
             else if (whole is { } around && !(part.PrefixLength > around.PrefixLength && around.Contains(part.BaseAddress)))
                 findings.Fault(at, hole, FaultReason.Invalid, $"is not a part of {around}");
     }
@@ -75,6 +75,6 @@ sealed class NetworkPolicyRule : ManifestRule
         else findings.Range($"{field}.port", first, 1, 65535);
         if (last is null) return;
         if (first.AsInteger() is { } least) findings.Range($"{field}.endPort", last, least, 65535);
-        else findings.Fault($"{field}.endPort", last, FaultReason.Invalid, "needs a port beside it that is a number");
+        else findings.Fault($"{field}.endPort", last, FaultReason.Invalid, "requires a numeric port");
     }
 }

@@ -78,7 +78,7 @@ sealed class NotActedOnRule : ManifestRule
             if (pod.Spec["ephemeralContainers"] is JsonArray { Count: > 0 } added && manifest.Metadata?["uid"] is null)
                 findings.Warn(
                     $"{pod.Field}.ephemeralContainers", added, FaultReason.Unsupported,
-                    "has no effect: they come to a pod that runs, by kubectl debug");
+                    "has no effect: add them to a running pod with kubectl debug");
         }
         if (kind.Schema is null) Walk(manifest.Root, kind.Model, "", findings);
     }

@@ -13,9 +13,9 @@ sealed class ObjectSizeRule : ManifestRule
         var size = fields.Sum(field => field.Weight);
         if (size > Limits.ObjectBytes)
             findings.Fault("", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
-                $"is {size} bytes, more than {Limits.ObjectBytes}: make it smaller, or several objects"));
+                $"is {size} bytes, more than {Limits.ObjectBytes}: make it smaller, or split it"));
         if (fields.Length > Limits.Cells)
             findings.Fault("", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
-                $"has {fields.Length} first-level fields, more than {Limits.Cells}: make it several objects"));
+                $"has {fields.Length} first-level fields, more than {Limits.Cells}: split it into several objects"));
     }
 }

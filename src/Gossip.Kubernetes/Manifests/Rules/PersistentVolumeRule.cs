@@ -17,11 +17,11 @@ sealed class PersistentVolumeRule : ManifestRule
             manifest.Root.Below(path.Split('.')) is { } value ? JsonSerializer.SerializeToUtf8Bytes(value) : default, faults);
         foreach (var (field, message) in faults.Found) findings.Fault(field, spec, FaultReason.Invalid, message);
         if (volume.Capacity <= 0)
-            findings.Fault("spec.capacity.storage", spec, FaultReason.Missing, "is missing, or no amount: by it claims get the volume");
+            findings.Fault("spec.capacity.storage", spec, FaultReason.Missing, "is missing or not a quantity: claims are matched by it");
         if (volume.AccessModes.IsEmpty)
-            findings.Fault("spec.accessModes", spec, FaultReason.Missing, "are missing: by them claims get the volume");
+            findings.Fault("spec.accessModes", spec, FaultReason.Missing, "are missing: claims are matched by them");
         if (spec["local"] is { } local && spec["nodeAffinity"] is null)
-            findings.Fault("spec.nodeAffinity", local, FaultReason.Missing, "is missing: it says which node has a local volume");
+            findings.Fault("spec.nodeAffinity", local, FaultReason.Missing, "is missing: a local volume must name its node");
         findings.OneOf("spec.persistentVolumeReclaimPolicy", spec["persistentVolumeReclaimPolicy"], "Retain", "Delete", "Recycle");
     }
 }

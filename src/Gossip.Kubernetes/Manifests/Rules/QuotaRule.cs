@@ -12,10 +12,10 @@ sealed class QuotaRule : ManifestRule
         foreach (var field in (ReadOnlySpan<string>)["scopes", "scopeSelector"])
             if (spec[field] is JsonObject { Count: > 0 } or JsonArray { Count: > 0 })
                 findings.Fault($"spec.{field}", spec[field], FaultReason.Unsupported,
-                    "is not served: leave it out, and the quota counts all pods");
+                    "is not supported: remove it to count all pods");
         foreach (var (name, amount) in spec["hard"] as JsonObject ?? [])
             if (JsonQuantity.Milli(amount) is null)
                 findings.Fault(Findings.Key("spec.hard", name), amount, FaultReason.Invalid,
-                    "is no amount: write one such as 10, 500m or 4Gi");
+                    "is not a quantity such as 10, 500m or 4Gi");
     }
 }

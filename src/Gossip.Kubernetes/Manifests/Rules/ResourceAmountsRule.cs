@@ -24,7 +24,7 @@ sealed class ResourceAmountsRule : ContainerRule
             if (JsonQuantity.Milli(value) is { } asked && JsonQuantity.Milli(limits[name]) is { } most && asked > most)
                 findings.Fault(Findings.Key($"{field}.requests", name), value, FaultReason.Invalid,
                     $"is {JsonQuantity.Text(value)}, more than its limit {JsonQuantity.Text(limits[name])}: "
-                    + "raise the limit or ask for less");
+                    + "raise the limit or lower the request");
     }
 
     static void CheckAmount(string name, JsonNode? value, string field, JsonNode near, Findings findings)
@@ -49,8 +49,8 @@ sealed class ResourceAmountsRule : ContainerRule
             _ => (ManifestLimits.Extended, "pieces"),
         };
         if (amount > (inThousandths ? most * 1000 : most))
-            findings.Fault(field, value, FaultReason.Invalid, $"is {text}: no machine has that much, the most taken is {most} {unit}");
+            findings.Fault(field, value, FaultReason.Invalid, $"is {text}: the maximum is {most} {unit}");
         else if (unit == "pieces" && JsonQuantity.Milli(value) is { } milli && milli % 1000 != 0)
-            findings.Fault(field, value, FaultReason.Invalid, $"is {text}: {name} is counted in whole pieces");
+            findings.Fault(field, value, FaultReason.Invalid, $"is {text}: {name} must be a whole number");
     }
 }

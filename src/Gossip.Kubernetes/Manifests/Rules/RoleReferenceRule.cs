@@ -26,7 +26,7 @@ sealed class RoleReferenceRule(params string[] kinds) : ManifestRule
                 findings.Fault($"subjects[{i}].name", subject, FaultReason.Missing, "is missing: name the subject");
             OneOf(subject, $"subjects[{i}].kind", Subjects);
             if (subject["kind"].AsText() == "ServiceAccount" && subject["namespace"].AsText().Length == 0)
-                findings.Fault($"subjects[{i}].namespace", subject, FaultReason.Missing, "is missing: a service account is of a namespace");
+                findings.Fault($"subjects[{i}].namespace", subject, FaultReason.Missing, "is missing: a service account needs a namespace");
         }
 
         void OneOf(JsonNode of, string field, string[] known)
@@ -34,7 +34,7 @@ sealed class RoleReferenceRule(params string[] kinds) : ManifestRule
             var named = of.Below("kind").AsText();
             if (!known.Contains(named))
                 findings.Fault(
-                    field, of.Below("kind") ?? of, FaultReason.Unsupported, $"'{named}' is none of {string.Join(", ", known)}");
+                    field, of.Below("kind") ?? of, FaultReason.Unsupported, $"'{named}' is not one of {string.Join(", ", known)}");
         }
     }
 }

@@ -15,6 +15,6 @@ sealed class RunsForeverRule : ManifestRule
         if (pod.Spec["activeDeadlineSeconds"] is { } deadline)
             findings.Fault(
                 $"{pod.Field}.activeDeadlineSeconds", deadline, FaultReason.Unsupported,
-                $"is not for a {kind.Kind}'s pods, which are kept running");
+                $"is not allowed for a {kind.Kind}'s pods, which are kept running");
     }
 }

@@ -12,6 +12,6 @@ sealed class RunsToEndRule : ManifestRule
         if (policy is not ("Never" or "OnFailure"))
             findings.Fault(
                 $"{pod.Field}.restartPolicy", pod.Spec["restartPolicy"] ?? pod.Spec, FaultReason.Unsupported,
-                $"is \"{policy}\": the pods of a {kind.Kind} end, so it must be Never or OnFailure");
+                $"is \"{policy}\": a {kind.Kind}'s pods run to completion, so it must be Never or OnFailure");
     }
 }

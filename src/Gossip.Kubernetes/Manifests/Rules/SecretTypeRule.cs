@@ -17,7 +17,8 @@ sealed class SecretTypeRule : ManifestRule
         {
             var (data, text) = (root.Below("data", key), root.Below("stringData", key));
             if (!Has(root, "data", key) && !Has(root, "stringData", key))
-                findings.Fault($"data[{key}]", root["data"] ?? root, FaultReason.Missing, $"is missing: a Secret of type {type} has it");
+                findings.Fault(
+                    $"data[{key}]", root["data"] ?? root, FaultReason.Missing, $"is missing: a Secret of type {type} requires it");
             else if (key.StartsWith(".docker", StringComparison.Ordinal)
                 && !IsJson(text is null ? Base64.TryRead(data.AsText()) : Encoding.UTF8.GetBytes(text.AsText())))
                 findings.Fault($"data[{key}]", data ?? text, FaultReason.Invalid, "is not JSON, as docker login writes it");

@@ -11,6 +11,6 @@ sealed class ServiceTypeRule : ManifestRule
         findings.OneOf("spec.type", spec["type"], "ClusterIP", "NodePort", "LoadBalancer", "ExternalName");
         if (spec["type"].AsText() == "ExternalName" && spec["externalName"].AsText().Length == 0)
             findings.Fault(
-                "spec.externalName", spec, FaultReason.Missing, "is missing: an ExternalName service needs the name it stands for");
+                "spec.externalName", spec, FaultReason.Missing, "is missing: an ExternalName service needs the external DNS name");
     }
 }

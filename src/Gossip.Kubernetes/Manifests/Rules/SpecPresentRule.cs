@@ -7,6 +7,7 @@ sealed class SpecPresentRule : ManifestRule
 {
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
-        if (manifest.Spec is null) findings.Fault("spec", manifest.Root, FaultReason.Missing, "is missing: say what the object should be");
+        if (manifest.Spec is null)
+            findings.Fault("spec", manifest.Root, FaultReason.Missing, "is missing: describe the object's desired state");
     }
 }

@@ -10,8 +10,8 @@ sealed class TemplatePresentRule : ManifestRule
     {
         if (manifest.Spec is not { } spec) return;
         if (spec["template"] is not JsonObject template)
-            findings.Fault("spec.template", spec, FaultReason.Missing, "is missing: say what its pods are");
+            findings.Fault("spec.template", spec, FaultReason.Missing, "is missing: add a pod template");
         else if (template["spec"] is not JsonObject)
-            findings.Fault("spec.template.spec", template, FaultReason.Missing, "is missing: say what runs in its pods");
+            findings.Fault("spec.template.spec", template, FaultReason.Missing, "is missing: add the pod's containers");
     }
 }

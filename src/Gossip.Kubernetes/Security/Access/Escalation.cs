@@ -60,8 +60,8 @@ static class Escalation
         var given = table.RulesOf(reference, name.Namespace);
         // Whoever binds a role before it is there, gives whatever it comes to hold.
         if (given.Length == 0)
-            throw new NotPermitted($"{name}: {role.Kind} {reference.Below("name").AsText()} is not there, or has no rules yet: "
-                + "create it first, or get leave to 'bind' it");
+            throw new NotPermitted($"{name}: {role.Kind} {reference.Below("name").AsText()} does not exist, or has no rules yet: "
+                + "create it first, or get permission to 'bind' it");
         Check(given, name, caller, table);
     }
 
@@ -71,7 +71,8 @@ static class Escalation
         {
             var objects = (double)rule.Groups.Length * rule.Resources.Length * Math.Max(1, rule.Names.Length);
             if (rule.Verbs.Length * (objects + rule.Paths.Length) > PartsMax)
-                throw new NotPermitted($"{name}: a rule of more than {PartsMax} combinations cannot be checked: make several of it");
+                throw new NotPermitted(
+                    $"{name}: a rule of more than {PartsMax} combinations cannot be checked: split it into several rules");
             foreach (var verb in rule.Verbs)
             {
                 foreach (var path in rule.Paths) Need(new AccessRequest { Verb = verb, Path = path.Length == 0 ? "/" : path });

@@ -24,7 +24,7 @@ static class Impersonation
             && !((string[])[User, Group]).Contains(name, StringComparer.OrdinalIgnoreCase)) is { } other)
             return (caller, Statuses.BadRequest($"{other}: only a user and groups can be impersonated here"));
         var (name, groups) = (headers[User].ToString(), headers[Group].OfType<string>().ToArray());
-        if (name.Length == 0) return (caller, Statuses.BadRequest($"{Group} needs {User} beside it"));
+        if (name.Length == 0) return (caller, Statuses.BadRequest($"{Group} requires {User}"));
         if (Refuse(Resource, name) is { } refused) return (caller, refused);
         foreach (var group in groups)
             if (Refuse(Groups, group) is { } no) return (caller, no);

@@ -37,9 +37,9 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         var (by, now) = (security.Seal, cluster.Clock.GetUtcNow());
         if (known.TryGetValue(token, out var seen) && ReferenceEquals(seen.By, by) && now < seen.Until && audience == AccountToken.Api)
             return (seen.Who, "");
-        if (by.Open(token) is not { } read) return (null, "the token is not accepted: nobody of this cluster signed it");
+        if (by.Open(token) is not { } read) return (null, "the token is not accepted: it was not signed by this cluster");
         if (now > read.Expires) return (null, $"the token is not accepted: it expired at {read.Expires:u}");
-        if (now < read.IssuedAt - Authorities.Skew) return (null, $"the token is not accepted: it counts from {read.IssuedAt:u}");
+        if (now < read.IssuedAt - Authorities.Skew) return (null, $"the token is not accepted: it is not valid before {read.IssuedAt:u}");
         if (!read.Audiences.Contains(audience))
             return (null, $"the token is not accepted: it is for {string.Join(", ", read.Audiences)}, not for {audience}");
         if (WhyGone(read, await cluster.LookAsync(ct)) is { } why) return (null, $"the token is not accepted: {why}");
@@ -57,7 +57,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
             return $"there is no service account {token.Namespace}/{token.Account}";
         var account = cluster.Find(ServiceAccountKind.Instance.Name(token.Namespace, token.Account));
         if (token.AccountUid.Length > 0 && account?.Uid.ToString() != token.AccountUid)
-            return $"the service account {token.Namespace}/{token.Account} was deleted, and another made of its name";
+            return $"the service account {token.Namespace}/{token.Account} was deleted and recreated";
         if (token.Pod.Length == 0) return null;
         foreach (var pod in cluster.View.Pods)
             if (pod.Uid == token.PodUid) return null;

@@ -27,10 +27,10 @@ sealed class StaticTokens
             if (line.Trim() is "" or ['#', ..]) continue;
             var parts = line.Split(',', 4, StringSplitOptions.TrimEntries);
             if (parts.Length < 2 || parts[1].Length == 0) throw new FormatException($"line {number} is not token,user,uid,\"group,group\"");
-            if (parts[0].Length < Shortest) throw new FormatException($"line {number}: the token has less than {Shortest} letters");
+            if (parts[0].Length < Shortest) throw new FormatException($"line {number}: the token has fewer than {Shortest} characters");
             var groups = parts.Length < 4 ? [] : parts[3].Trim('"').Split(',', Trimmed);
             if (!callers.TryAdd(HashOf(parts[0]), Caller.Known(parts[1], groups)))
-                throw new FormatException($"line {number}: the token is there twice");
+                throw new FormatException($"line {number}: the token appears twice");
         }
     }
 

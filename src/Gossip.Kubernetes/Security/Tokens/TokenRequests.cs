@@ -28,7 +28,7 @@ static class TokenRequests
         var bound = request.Below("spec", "boundObjectRef");
         var pod = bound is null ? null : Find(cluster.View, path.Namespace, bound);
         if (bound is not null && pod is null)
-            return Statuses.BadRequest("spec.boundObjectRef: a token can be bound to a pod that is there");
+            return Statuses.BadRequest("spec.boundObjectRef: a token can only be bound to an existing pod");
         var seconds = request.Below("spec", "expirationSeconds").AsInteger();
         var life = seconds is { } asked ? TimeSpan.FromSeconds(Math.Clamp(asked, 0, (long)Longest.TotalSeconds)) : Usual;
         if (life < Shortest) return Statuses.BadRequest($"spec.expirationSeconds: at least {Shortest.TotalSeconds:0}");

@@ -32,7 +32,7 @@ sealed class ClusterDialer(GossipNode node)
                 refused = gone; // the next one
             }
         throw new HttpRequestException(
-            HttpRequestError.ConnectionError, $"nobody of {asked.Host} is ready at port {asked.Port}", refused);
+            HttpRequestError.ConnectionError, $"no replica of {asked.Host} is ready on port {asked.Port}", refused);
     }
 
     async Task<ImmutableArray<Backend>?> FindAsync(DnsEndPoint asked, CancellationToken cancel)

@@ -56,7 +56,7 @@ sealed class NodeGossip(GossipNode node) : IGossip
     public async Task ScaleAsync(string workload, int copies, CancellationToken cancel = default)
     {
         if (copies is < 0 or > WorkloadSpec.ReplicasMax)
-            throw new GossipRefusedException($"{copies} copies; 0 to {WorkloadSpec.ReplicasMax} are possible");
+            throw new GossipRefusedException($"{copies} replicas; must be from 0 to {WorkloadSpec.ReplicasMax}");
         while (true)
         {
             var view = await node.LookAsync(cancel).ConfigureAwait(false);
@@ -78,7 +78,7 @@ sealed class NodeGossip(GossipNode node) : IGossip
     {
         var view = await node.LookAsync(cancel).ConfigureAwait(false);
         var pod = view.Pods.FirstOrDefault(pod => pod.Name == podName && pod.Namespace == Declaration.Namespace)
-            ?? throw new GossipRefusedException($"there is no copy {podName}");
+            ?? throw new GossipRefusedException($"there is no replica {podName}");
         return Why.Explain(pod, view).ToText();
     }
 

@@ -55,5 +55,5 @@ static class OptionConverters
         _ => null,
     };
 
-    public static string NoProfile(string name) => $"there is no profile '{name}'; there are Lan, Local";
+    public static string NoProfile(string name) => $"unknown profile '{name}'; use Lan or Local";
 }

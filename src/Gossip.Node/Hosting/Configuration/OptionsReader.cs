@@ -52,7 +52,7 @@ static class OptionsReader
         foreach (var child in configuration.GetChildren())
         {
             var fault = readers.TryGetValue(child.Key, out var read) ? read(options, child)
-                : $"there is no such option; there are {string.Join(", ", readers.Keys)}";
+                : $"unknown option; the options are {string.Join(", ", readers.Keys)}";
             if (fault is not null) options.ConfigurationFaults.Add($"{path}{child.Key}: {fault}");
         }
     }
@@ -64,7 +64,7 @@ static class OptionsReader
     }
 
     static Reader Text(Action<GossipOptions, string> set) =>
-        (options, section) => section.Value is { } text ? Set(() => set(options, text)) : "needs a text";
+        (options, section) => section.Value is { } text ? Set(() => set(options, text)) : "needs a string value";
 
     static Reader Whole(Action<GossipOptions, long> set) =>
         (options, section) =>
@@ -81,7 +81,7 @@ static class OptionsReader
     static string? EachOf(IConfigurationSection section, Func<string, string, string?> take)
     {
         foreach (var child in section.GetChildren())
-            if ((child.Value is { } text ? take(child.Key, text) : "needs a text") is { } fault) return $"{child.Key}: {fault}";
+            if ((child.Value is { } text ? take(child.Key, text) : "needs a string value") is { } fault) return $"{child.Key}: {fault}";
         return null;
     }
 
@@ -104,7 +104,7 @@ static class OptionsReader
                 "WEIGHTS" =>
                     EachOf(child, (score, text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var weight)
                     ? Set(() => options.Scheduling.Weight(score, weight)) : $"'{text}' is not a whole number"),
-                _ => "there is no such option; there are HostRuleWithin, Weights",
+                _ => "unknown option; the options are HostRuleWithin, Weights",
             };
             if (fault is not null) return $"{child.Key}: {fault}";
         }
@@ -122,7 +122,7 @@ static class OptionsReader
             if (child.Key.Equals("Profile", StringComparison.OrdinalIgnoreCase)) continue;
             var property = typeof(NodeTimings)
                 .GetProperty(child.Key, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase);
-            if (property is not { CanWrite: true }) return $"{child.Key}: there is no such timing";
+            if (property is not { CanWrite: true }) return $"{child.Key}: unknown timing";
             object? value = property.PropertyType == typeof(TimeSpan) ? TryReadTime(child.Value, out var time) ? time : null
                 : property.PropertyType == typeof(int)
                 ? int.TryParse(child.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var whole) ? whole : null
@@ -143,5 +143,5 @@ static class OptionsReader
         Duration.TryRead(text ?? "", out time) || (text?.Contains(':', StringComparison.Ordinal) ?? false)
             && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out time);
 
-    static string NoTime(string? text) => $"'{text}' is not a time such as 00:00:05 or 5s";
+    static string NoTime(string? text) => $"'{text}' is not a duration such as 00:00:05 or 5s";
 }

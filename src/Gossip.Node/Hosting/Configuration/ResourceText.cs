@@ -18,7 +18,7 @@ static class ResourceText
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             var at = part.IndexOf('=', StringComparison.Ordinal);
-            if (at <= 0) problem = $"'{part}' is not NAME=QUANTITY, as cpu=2 or memory=4Gi";
+            if (at <= 0) problem = $"'{part}' is not NAME=QUANTITY, such as cpu=2 or memory=4Gi";
             else if (Take(part[..at].Trim(), part[(at + 1)..].Trim(), ref resources) is { } wrong) problem = $"{part[..at]}: {wrong}";
             if (problem.Length > 0) return false;
         }
@@ -50,7 +50,7 @@ static class ResourceText
                 return null;
         }
         if (!name.Contains('/', StringComparison.Ordinal))
-            return "there is no such resource; there are cpu, memory, ephemeral-storage, pods, and any with a domain, as a.b/fpga";
+            return "unknown resource; use cpu, memory, ephemeral-storage, pods, or a name with a domain such as a.b/fpga";
         if (!Quantity.TryReadWhole(quantity, out value, out problem)) return problem;
         var others = into.Extended.IsDefault ? [] : into.Extended.RemoveAll(resource => resource.Name == name);
         into = into with { Extended = [.. others.Add(new ExtendedResource(name, value)).OrderBy(resource =>

@@ -203,31 +203,32 @@ sealed partial class WorkloadDeclarer
         say();
     }
 
-    [LoggerMessage(40, LogLevel.Information, "workload {Workload}: declared, {Copies} copies")]
+    [LoggerMessage(40, LogLevel.Information, "workload {Workload}: declared, {Copies} replicas")]
     partial void Declared(string workload, int copies);
 
     [LoggerMessage(
         41, LogLevel.Information,
-            "workload {Workload}: this host was deployed last, so its declaration takes the place of the one before: "
+            "workload {Workload}: this host was deployed last, so its declaration replaces the previous one: "
         + "{Before} becomes {After}")]
     partial void Replaced(string workload, string before, string after);
 
     [LoggerMessage(
-        42, LogLevel.Warning, "workload {Workload}: this host declares {Own}, but a later deployment declared {Later}, which counts")]
+        42, LogLevel.Warning,
+        "workload {Workload}: this host declares {Own}, but a later deployment declared {Later}, which takes precedence")]
     partial void Superseded(string workload, string own, string later);
 
     [LoggerMessage(
         43, LogLevel.Warning,
-            "workload {Workload}: the cluster has a Deployment of this name that no host app declared; it is left as it is, and counts. "
-        + "Delete it, or register the workload by another name")]
+            "workload {Workload}: the cluster has a Deployment of this name that no host app declared; it takes precedence. "
+        + "Delete it, or register the workload under another name")]
     partial void Foreign(string workload);
 
-    [LoggerMessage(44, LogLevel.Information, "workload {Workload}: no host has it any more, so it is retired")]
+    [LoggerMessage(44, LogLevel.Information, "workload {Workload}: no host registers it any more, so it is removed")]
     partial void Retired(string workload);
 
-    [LoggerMessage(45, LogLevel.Error, "workload {Workload}: its declaration was refused: {Why}")]
+    [LoggerMessage(45, LogLevel.Error, "workload {Workload}: its declaration was rejected: {Why}")]
     partial void Refused(string workload, string why);
 
-    [LoggerMessage(46, LogLevel.Error, "a look at the declared workloads failed; the next follows")]
+    [LoggerMessage(46, LogLevel.Error, "failed to check the declared workloads; will retry")]
     partial void CannotDeclare(Exception fault);
 }

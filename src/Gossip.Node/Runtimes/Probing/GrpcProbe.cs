@@ -40,14 +40,14 @@ sealed class GrpcProbe : IDisposable
         request.Headers.TryAddWithoutValidation("User-Agent", "gossip-probe");
         using var response = await http.SendAsync(request, cancel).ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.OK)
-            return new Outcome(false, $"the gRPC server answered with HTTP status {(int)response.StatusCode}");
+            return new Outcome(false, $"the gRPC server responded with HTTP status {(int)response.StatusCode}");
 
         var answer = new byte[AnswerMax];
         await using var body = await response.Content.ReadAsStreamAsync(cancel).ConfigureAwait(false);
         var length = await body.ReadAtLeastAsync(answer, answer.Length, throwOnEndOfStream: false, cancel).ConfigureAwait(false);
         if (Field(response, "grpc-status") is not "0" and var code)
             return new Outcome(false, $"gRPC status {code}: {Field(response, "grpc-message")}");
-        if (Status(answer.AsSpan(0, length)) is not { } status) return new Outcome(false, "the answer is no HealthCheckResponse");
+        if (Status(answer.AsSpan(0, length)) is not { } status) return new Outcome(false, "the response is not a HealthCheckResponse");
         return new Outcome(status == 1, status == 1 ? "" : $"service unhealthy (responded with \"{Name(status)}\")");
     }
 

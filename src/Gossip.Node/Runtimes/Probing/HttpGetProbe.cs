@@ -25,7 +25,7 @@ sealed class HttpGetProbe : IDisposable
 
     public async Task<Outcome> ActAsync(HttpGetAction action, string ip, CancellationToken cancel)
     {
-        if (!TryAddress(action, ip, out var address)) return new Outcome(false, $"'{action.Path}' is no path of a URL");
+        if (!TryAddress(action, ip, out var address)) return new Outcome(false, $"'{action.Path}' is not a valid URL path");
         for (var hops = 0; hops <= RedirectsMax; hops++)
         {
             using var response = await GetAsync(action, address, cancel).ConfigureAwait(false);

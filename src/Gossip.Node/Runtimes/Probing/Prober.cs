@@ -41,7 +41,7 @@ sealed class Prober : IDisposable
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             return new Outcome(
-                false, string.Create(CultureInfo.InvariantCulture, $"no answer within {action.Within.TotalSeconds:0.###} s"));
+                false, string.Create(CultureInfo.InvariantCulture, $"no response within {action.Within.TotalSeconds:0.###} s"));
         }
         catch (Exception failed) when (failed is not OperationCanceledException)
         {

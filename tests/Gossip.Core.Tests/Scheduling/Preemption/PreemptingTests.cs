@@ -281,7 +281,7 @@ public class PreemptingTests
         desk.Hear(desk.Others[0], new Bid(second[0].Message.Auction, desk.Run, 900, "", cost with { Victims = 2, Sum = 1L << 32 }));
         desk.Hear(desk.Others[1], new Bid(second[0].Message.Auction, desk.Run, 100, "", cost));
         var award = Assert.Single(desk.Take<Award>());
-        Assert.Equal((desk.Others[1], "fitted nowhere, won with 100 over 1 other bids"), (award.To, award.Message.Won.ToString()));
+        Assert.Equal((desk.Others[1], "needed preemption, won with 100 over 1 other bids"), (award.To, award.Message.Won.ToString()));
         Assert.Equal([], desk.Slots.Find(desk.Pods[0])!.Admissions.Select(admission => admission.Node));
     }
 

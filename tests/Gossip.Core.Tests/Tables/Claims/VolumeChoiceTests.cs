@@ -50,7 +50,7 @@ public class VolumeChoiceTests
     {
         var terms = ClaimTerms.Read(Fields($$$"""{"resources":{"requests":{"storage":"{{{size}}}"}}{{{more}}} }"""));
         Assert.Equal(expected, VolumeChoice.Fitting(Data, terms, Volumes).FirstOrDefault()?.Name);
-        Assert.Equal(expected is null, VolumeChoice.WhyNone(Data, terms, Volumes) != "it is about to get a PersistentVolume");
+        Assert.Equal(expected is null, VolumeChoice.WhyNone(Data, terms, Volumes) != "it is about to be bound to a PersistentVolume");
     }
 
     [Theory]

@@ -75,7 +75,7 @@ public class PodAffinityTests
     {
         near.With("batch", "batch", "b1", Apart("web")).Pod("web", "web");
         Assert.Equal("a1 a2 c1 x1", near.Open("web"));
-        Assert.Equal("pods there refuse to share zone with pods app=web, b has 1", near.WhyNot("web", "b2"));
+        Assert.Equal("pods there must not share zone with pods app=web, b has 1", near.WhyNot("web", "b2"));
         near.Pod("other", "other");
         Assert.Equal("a1 a2 b1 b2 c1 x1", near.Open("other"));
     }

@@ -14,7 +14,7 @@ public class TopologySpreadTests
     {
         near.With("p1", "web", "a1").With("p2", "web", "a2").With("p3", "web", "b1").Pod("new", "web", Spread("web"));
         Assert.Equal("c1", near.Open("new"));
-        Assert.Equal("maxSkew 1 over zone of pods app=web, b has 1 and the least 0", near.WhyNot("new", "b2"));
+        Assert.Equal("maxSkew 1 over zone of pods app=web, b has 1 and the minimum is 0", near.WhyNot("new", "b2"));
         Assert.Equal("has no zone to spread over", near.WhyNot("new", "x1"));
         near.With("p4", "web", "c1");
         Assert.Equal("b1 b2 c1", near.Open("new"));

@@ -87,11 +87,11 @@ public sealed class RequestGuardTests : IAsyncLifetime
             request.Headers.TryAddWithoutValidation("Origin", "http://evil.example");
             request.Content = new StringContent(Pod, Encoding.UTF8, "text/plain");
         }))
-            await AssertRefusedAsync(crossed, 403, "Forbidden", "Origin: requests of web pages of 'http://evil.example' are not taken");
+            await AssertRefusedAsync(crossed, 403, "Forbidden", "Origin: requests from web pages at 'http://evil.example' are not allowed");
         using (var plain = await SendAsync(HttpMethod.Post, Pods, request => request.Content = Content(Pod, "text/plain")))
             await AssertRefusedAsync(
                 plain, 415, "UnsupportedMediaType",
-                "a body of type text/plain is not read here: send application/json or application/yaml");
+                "a body of type text/plain is not supported: send application/json or application/yaml");
         Assert.Empty(cluster.View().Objects);
     }
 

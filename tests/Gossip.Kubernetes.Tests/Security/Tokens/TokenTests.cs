@@ -57,17 +57,17 @@ public sealed class TokenTests : IAsyncLifetime
         (string Token, string Because)[] refused =
         [
             (seal.Sign(good with { Expires = now.AddSeconds(-1) }), "it expired at"),
-            (seal.Sign(good with { IssuedAt = now.AddHours(2), Expires = now.AddHours(3) }), "it counts from"),
+            (seal.Sign(good with { IssuedAt = now.AddHours(2), Expires = now.AddHours(3) }), "it is not valid before"),
             (seal.Sign(good with { Audiences = ["vault"] }), "it is for vault"),
             (seal.Sign(good with { Account = "nobody" }), "there is no service account default/nobody"),
-            (seal.Sign(good with { AccountUid = "0-1" }), "was deleted, and another made of its name"),
+            (seal.Sign(good with { AccountUid = "0-1" }), "was deleted and recreated"),
             (seal.Sign(good with { Pod = "gone", PodUid = "0-2" }), "its pod gone is gone"),
-            (TokenSeal.Of(Keyring.Generate()).Sign(good), "nobody of this cluster signed it"),
-            (seal.Sign(good)[..^2], "nobody of this cluster signed it"),
-            (seal.Sign(good).Replace('.', ','), "nobody of this cluster signed it"),
-            ("eyJhbGciOiJub25lIn0.e30.", "nobody of this cluster signed it"),
-            ("x", "nobody of this cluster signed it"),
-            (new string('x', 9000), "nobody of this cluster signed it"),
+            (TokenSeal.Of(Keyring.Generate()).Sign(good), "it was not signed by this cluster"),
+            (seal.Sign(good)[..^2], "it was not signed by this cluster"),
+            (seal.Sign(good).Replace('.', ','), "it was not signed by this cluster"),
+            ("eyJhbGciOiJub25lIn0.e30.", "it was not signed by this cluster"),
+            ("x", "it was not signed by this cluster"),
+            (new string('x', 9000), "it was not signed by this cluster"),
         ];
         foreach (var (token, because) in refused)
         {

@@ -93,7 +93,7 @@ public sealed class ProberTests : IAsyncDisposable
         foreach (PodAction action in (PodAction[])[
             new HttpGetAction(false, "", port, "/", []), new HttpGetAction(true, "", port, "/", []), new GrpcAction(port, ""),
             new ExecAction(["sleep"])])
-            Assert.Equal(new Outcome(false, "no answer within 0.1 s"), await ActAsync(action, TimeSpan.FromSeconds(0.1)));
+            Assert.Equal(new Outcome(false, "no response within 0.1 s"), await ActAsync(action, TimeSpan.FromSeconds(0.1)));
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class ProberTests : IAsyncDisposable
     [Theory]
     [InlineData("", true, "")]
     [InlineData("ill", false, "service unhealthy (responded with \"NOT_SERVING\")")]
-    [InlineData("mute", false, "the answer is no HealthCheckResponse")]
+    [InlineData("mute", false, "the response is not a HealthCheckResponse")]
     [InlineData("unheard-of", false, "gRPC status 5: no such service")]
     public async Task A_gRPC_service_passes_when_it_serves(string service, bool passes, string message)
     {
