@@ -1,0 +1,34 @@
+using System.Diagnostics;
+
+namespace Gossip.EndToEnd;
+
+/// <summary>Earlier releases, built from the git history.</summary>
+static class Releases
+{
+    /// <summary>The commit whose API, flags and routes every later build must keep.</summary>
+    public const string Latest = "b0fb3bb";
+
+    public static string Repository { get; } = FindRepository();
+
+    /// <summary>The directory that holds the release's <c>gossip</c> and its assemblies. The first call builds it.</summary>
+    public static async Task<string> DirectoryAsync(string commit)
+    {
+        var start = new ProcessStartInfo(Path.Combine(Repository, "scripts", "build-release-of"), [commit])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var build = Process.Start(start)!;
+        var (output, error) = (build.StandardOutput.ReadToEndAsync(), build.StandardError.ReadToEndAsync());
+        await build.WaitForExitAsync();
+        if (build.ExitCode != 0) Assert.Fail(await error);
+        return (await output).Trim();
+    }
+
+    static string FindRepository()
+    {
+        for (var directory = new DirectoryInfo(AppContext.BaseDirectory); directory is not null; directory = directory.Parent)
+            if (File.Exists(Path.Combine(directory.FullName, "Gossip.sln"))) return directory.FullName;
+        throw new InvalidOperationException($"There is no Gossip.sln above {AppContext.BaseDirectory}.");
+    }
+}
