@@ -1,12 +1,12 @@
-// A host app that embeds a node of a cluster, and gives it something to keep running.
+// A host app that embeds a node and declares one workload.
 //
-// Terminal 1:  dotnet run --project examples/SampleNode alice
-//              It prints the line that sets the cluster's key: every host needs the same.
+// Terminal 1:  dotnet run --project examples/SampleNode first
+//              It prints a command that sets the cluster key. Every host needs the same key.
 // Terminal 2:  export GOSSIP_KEY=...
-//              dotnet run --project examples/SampleNode bob
+//              dotnet run --project examples/SampleNode second
 //
-// Three copies of "mailer" run, spread over the hosts there are. Kill either terminal, and the other takes its copies over; start it
-// again, and one moves back. On other machines: SampleNode NAME PORT SEED-HOST:PORT, where any host is a seed.
+// Three replicas of "mailer" are spread over the hosts. Stop either host, and the other takes over its replicas. Start it again, and
+// one moves back. Across machines, give every host a seed: SampleNode NAME PORT SEED-HOST:PORT.
 
 using Gossip.Core.Scheduling;
 using Gossip.Core.Scheduling.Filters;
@@ -33,12 +33,12 @@ builder.Services.AddGossip(options =>
     {
         while (true)
         {
-            await Task.Delay(TimeSpan.FromSeconds(2), stop); // cancelled when this copy is to end here
+            await Task.Delay(TimeSpan.FromSeconds(2), stop); // cancelled when this replica must stop
             Console.WriteLine($"  {context.Node}: mailer {context.Ordinal} of {context.Copies} looks for mail");
         }
     });
 
-    // How this host judges itself when it bids for a copy: what the built-in scores weigh, and rules of our own.
+    // How this host bids for replicas: a changed weight for a built-in score, and a custom filter.
     options.Scheduling.Weight("spread", 5).Filter(new ScratchSpace());
 });
 
@@ -55,9 +55,9 @@ await foreach (var state in gossip.WatchAsync(stopping))
         $"{copy.Ordinal} {(copy.IsReady ? "on " + copy.Node : "waits")}");
     Console.WriteLine($"hosts: {string.Join(", ", hosts)}; mailers: {string.Join(", ", copies)}");
 }
-await app.StopAsync(); // its copies end, then others take them over
+await app.StopAsync(); // stops this host's replicas, and then other hosts take them over
 
-/// <summary>No new copies for a machine whose temporary files have no room left.</summary>
+/// <summary>Rejects new replicas when the temporary directory is nearly full.</summary>
 sealed class ScratchSpace : IFilter
 {
     const long Least = 100 << 20;

@@ -1,4 +1,4 @@
-# Always three of it, somewhere: a Deployment. A change reaches one after the other, and one that does not get ready goes back by itself.
+# A Deployment with three replicas. Updates roll out one pod at a time, and a failed rollout is undone automatically.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

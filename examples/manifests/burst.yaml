@@ -1,4 +1,4 @@
-# Fifty pods that do nothing, to see how fast they are placed.
+# Fifty idle pods, to see how fast they are placed.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,7 +1,7 @@
-# A pair: the clerk does not start before the bank is ready, and starts anew when the bank was lost.
+# A dependency: the clerk starts only when the bank is ready, and restarts after the bank was lost.
 #   gossip apply -f examples/manifests/depends.yaml      the clerk waits for the bank's first ready endpoint
-#   kubectl delete pod bank                              … and the clerk is stopped
-#   gossip apply -f examples/manifests/depends.yaml      … until the bank is there again
+#   kubectl delete pod bank                              the clerk is stopped
+#   gossip apply -f examples/manifests/depends.yaml      the bank returns, and the clerk starts again
 apiVersion: v1
 kind: Service
 metadata:

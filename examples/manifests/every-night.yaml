@@ -1,4 +1,4 @@
-# Every night at two, by the clock of Berlin: a CronJob. `kubectl create job --from=cronjob/tidy now` runs it now.
+# A CronJob that runs at 02:00 Berlin time. To run it now: kubectl create job --from=cronjob/tidy now
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -7,7 +7,7 @@ spec:
   schedule: "0 2 * * *"
   timeZone: Europe/Berlin
   concurrencyPolicy: Forbid
-  startingDeadlineSeconds: 3600 # a machine that was off at two makes up for it until three
+  startingDeadlineSeconds: 3600 # a missed run is made up until 03:00
   jobTemplate:
     spec:
       backoffLimit: 2

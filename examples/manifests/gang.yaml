@@ -1,4 +1,4 @@
-# Five workers that are of use only together: either there is room for all of them, or none starts.
+# A gang of five workers: either all of them fit, or none starts.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

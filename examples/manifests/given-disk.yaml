@@ -1,4 +1,4 @@
-# A folder that one machine has already, as a volume: the program that claims it runs there and nowhere else.
+# A PersistentVolume for an existing directory on one machine. The pod that claims it runs only there.
 apiVersion: v1
 kind: PersistentVolume
 metadata:
@@ -8,11 +8,11 @@ spec:
     storage: 10Gi
   accessModes: ["ReadWriteOnce"]
   storageClassName: given
-  persistentVolumeReclaimPolicy: Retain # the files stay when the claim goes
+  persistentVolumeReclaimPolicy: Retain # keep the files when the claim is deleted
   hostPath:
     path: /tmp/photos
     type: DirectoryOrCreate
-  # nodeAffinity says which machine has it; without, it is the one on which the program starts first.
+  # Add nodeAffinity to name the machine. Without it, the node that first runs the pod is used.
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -1,6 +1,6 @@
-# A pod of several containers that share an address and a volume: an init container writes the page, a sidecar keeps
-# a clock beside it, the main container serves both. Probes say when it is ready and whether it still lives, a hook lets
-# it say goodbye. For a container engine (Docker or Podman); any image with busybox in it will do.
+# A pod whose containers share an address and a volume. An init container writes a page, a sidecar updates a clock,
+# and the main container serves both. It also has readiness and liveness probes and a preStop hook.
+# Needs Docker or Podman, and any image that contains busybox.
 apiVersion: v1
 kind: ConfigMap
 metadata:

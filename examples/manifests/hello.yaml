@@ -1,5 +1,5 @@
-# What `gossip demo` applies: ten web servers behind a service, a pod that wants a certain node, and a pod that
-# fits nowhere. Run it by hand with `gossip apply -f examples/manifests/hello.yaml`.
+# The manifest of `gossip demo`: ten web servers behind a Service, a pod with a node selector, and a pod that fits
+# nowhere. To apply it yourself: gossip apply -f examples/manifests/hello.yaml
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-# A hundred parts of some work, eight at a time, each counted once: an indexed Job. Each pod is told which part is its own.
+# An indexed Job with a hundred completions, eight at a time. Each pod gets its index in JOB_COMPLETION_INDEX.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,5 +1,5 @@
-# This program on every machine, at boot: a DaemonSet. A machine that joins later gets it too; `kubectl rollout status ds/heartbeat`
-# follows a change of it from machine to machine.
+# A DaemonSet: one pod on every node, including nodes that join later.
+# To follow an update: kubectl rollout status ds/heartbeat
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:

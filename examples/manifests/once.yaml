@@ -1,5 +1,5 @@
-# A pod that runs to completion: it fails on its first try, is started again by its policy, and succeeds on the second.
-# `kubectl get pod once` then says Completed, and it is never started again.
+# A pod that runs to completion. It fails once, is restarted by its restart policy, and then succeeds.
+# After that, `kubectl get pod once` shows Completed.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -10,7 +10,7 @@ spec:
   activeDeadlineSeconds: 120
   containers:
   - name: count
-    # Its working directory stays from one try to the next.
+    # The working directory survives a container restart.
     command: ["sh", "-c", "test -e tried || { touch tried; echo first try; exit 1; }; echo second try; exit 0"]
     resources:
       requests:

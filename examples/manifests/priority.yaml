@@ -1,4 +1,4 @@
-# A class of greater priority, and work without any that nearly fills five machines of four cpu: urgent.yaml takes its place.
+# A PriorityClass, and a low-priority Deployment that nearly fills five 4-CPU nodes. urgent.yaml preempts it.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:

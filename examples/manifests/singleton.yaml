@@ -1,4 +1,4 @@
-# At most one at any instant, also across a partition. Name the voters first: gossip voters add node-1 node-2 node-3
+# A singleton: at most one instance runs, even in a partition. It needs a majority of the voters: see `gossip voters`.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

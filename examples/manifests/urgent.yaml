@@ -1,4 +1,4 @@
-# Needs the class and evicts from the deployment of priority.yaml.
+# Apply priority.yaml first. This uses its PriorityClass, and preempts pods of its Deployment.
 apiVersion: v1
 kind: Pod
 metadata:

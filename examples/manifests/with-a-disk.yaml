@@ -1,4 +1,4 @@
-# Three with names and volumes of their own: a StatefulSet. notes-0 finds its notes again, on the machine that first ran it.
+# A StatefulSet of three pods, each with its own volume. notes-0 always returns to the node that has its files.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

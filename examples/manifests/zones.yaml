@@ -1,4 +1,4 @@
-# Three copies that must not share a zone: a fourth waits until there is a fourth zone, and `gossip why` says so.
+# Three replicas in different zones. A fourth would stay pending until there is a fourth zone, and `gossip why` says so.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -2,7 +2,7 @@ namespace Gossip.Cli;
 
 /// <summary>
 /// Gives memory back that a burst of requests left behind. A heap is collected when somebody allocates, so a node that has become quiet
-/// keeps what it grew to: 282 MB after a load of large lists, 135 with this. docs/durability.md has the figures.
+/// keeps what it grew to. docs/benchmarks.md has the figures.
 /// </summary>
 sealed class IdleMemory : IDisposable
 {

@@ -1,9 +1,9 @@
 namespace Gossip.Packages.Tests;
 
-/// <summary>The program that README.md shows under "Embed it".</summary>
+/// <summary>The library example of README.md.</summary>
 static class Readme
 {
-    const string Heading = "## Embed it", Indent = "    ";
+    const string Heading = "## Use it as a library", Fence = "```";
     const string Web = "WebApplication.CreateBuilder(args)", Console = "Host.CreateApplicationBuilder(args)";
 
     /// <summary>As it stands: for an ASP.NET app.</summary>
@@ -12,14 +12,14 @@ static class Readme
     /// <summary>With the other builder that the comment beside it names.</summary>
     public static string ConsoleProgram { get; } = WebProgram.Replace($"= {Web}", $"= {Console}", StringComparison.Ordinal);
 
-    // The first block of indented lines below the heading; empty lines do not end it.
+    // The first C# block below the heading.
     static string Program()
     {
         var block = File.ReadLines(Path.Combine(Repository.Root, "README.md"))
             .SkipWhile(each => each != Heading)
-            .SkipWhile(each => !each.StartsWith(Indent, StringComparison.Ordinal))
-            .TakeWhile(each => each.Length == 0 || each.StartsWith(Indent, StringComparison.Ordinal))
-            .Select(each => each.Length == 0 ? each : each[Indent.Length..]);
+            .SkipWhile(each => each != $"{Fence}csharp")
+            .Skip(1)
+            .TakeWhile(each => each != Fence);
         var program = string.Join("\n", block);
         Assert.Contains($"= {Web}", program, StringComparison.Ordinal);
         return program;

@@ -21,13 +21,15 @@ public class ConformanceTests
             Assert.SkipUnless(Kubectl.Has($"kubectl-{version}"), $"kubectl-{version} is not on the PATH: .ci/clients fetches it");
         var outcomes = await Task.WhenAll(Versions.Select(TryAsync));
         var table = new StringBuilder("""
-            # What kubectl does here
+            # kubectl conformance
 
-            Made by the test `ConformanceTests`, which runs each line with each version of the real program against three real nodes,
-            each line at the next node. Y: as in Kubernetes; N: not; -: this kubectl has no such verb.
+            `ConformanceTests` generates this page. It runs each row with each real kubectl version against three nodes, switching
+            nodes between rows. Run it with `GOSSIP_WRITE_DOCS=1` to update the page. [api.md](api.md) lists the API's differences.
+
+            Y: works as in Kubernetes. N: does not. A dash: that kubectl version has no such command.
 
             """);
-        table.Append($"\n| kubectl | {string.Join(" | ", Versions)} | |\n|---|{string.Concat(Versions.Select(_ => "---|"))}---|\n");
+        table.Append($"\n| kubectl | {string.Join(" | ", Versions)} | Note |\n|---|{string.Concat(Versions.Select(_ => "---|"))}---|\n");
         Behaviour[] all = [.. Objects.Behaviours, .. Pods.Behaviours];
         for (var i = 0; i < all.Length; i++)
         {

@@ -24,7 +24,7 @@ public class FieldCensusTests
     /// <summary>The least document of a kind; an empty one where none is named.</summary>
     static readonly Dictionary<string, string> Documents = new()
     {
-        ["Pod"] = """{"spec":{"containers":[{"name":"c","image":"i"}]}}""",
+        ["Pod"] = """{"spec":{"containers":[{"name":"c","image":"i"}],"volumes":[{"name":"w"},{"name":"v"}]}}""",
         ["Deployment"] = Workload,
         ["ReplicaSet"] = Workload,
         ["ReplicationController"] = Workload.Replace("\"matchLabels\":{\"a\":\"b\"}", "\"a\":\"b\"", StringComparison.Ordinal),
@@ -49,23 +49,49 @@ public class FieldCensusTests
         "template":{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}
         """;
 
+    static readonly Lazy<SortedDictionary<string, SortedDictionary<string, Support>>> Census = new(() =>
+    {
+        var fields = new SortedDictionary<string, SortedDictionary<string, Support>>(StringComparer.Ordinal);
+        foreach (var kind in ServedKinds.All) Walk(kind, kind.Model, Documents.GetValueOrDefault(kind.Kind, "{}"), [], [], fields);
+        return fields;
+    });
+
+    /// <summary>The page's columns, best first.</summary>
+    public enum Support { HasEffect, NoEffect, Rejected }
+
+    [Theory]
+    [InlineData("Volume", "csi", Support.Rejected)]
+    [InlineData("VolumeProjection", "podCertificate", Support.Rejected)]
+    [InlineData("Container", "volumeDevices", Support.Rejected)]
+    [InlineData("ResourceQuotaSpec", "scopes", Support.Rejected)]
+    [InlineData("PersistentVolumeSpec", "csi", Support.NoEffect)]
+    [InlineData("ContainerPort", "hostIP", Support.NoEffect)]
+    [InlineData("Volume", "nfs", Support.HasEffect)]
+    [InlineData("Container", "imagePullPolicy", Support.HasEffect)] // most values are rejected, but not the field
+    [InlineData("PodSpec", "activeDeadlineSeconds", Support.HasEffect)] // rejected only in some kinds
+    public void Rejected_fields_are_told_apart_from_invalid_values(string model, string field, Support expected) =>
+        Assert.Equal(expected, Census.Value[model][field]);
+
     [Fact]
     public void Every_field_is_acted_on_or_warned_of()
     {
-        var fields = new SortedDictionary<string, (SortedSet<string> Done, SortedSet<string> Idle)>(StringComparer.Ordinal);
-        foreach (var kind in ServedKinds.All) Walk(kind, kind.Model, Documents.GetValueOrDefault(kind.Kind, "{}"), [], [], fields);
         var page = new StringBuilder("""
-            # Fields
+            # Supported fields
 
-            Made by the test `FieldCensusTests`, which writes each field into a document and listens to what it is told.
-            What has no effect is kept, shown, and warned of.
-            A field that is refused, or that is a record for clients, stands under "has an effect".
+            The fields of every served kind, by Kubernetes type. `FieldCensusTests` generates this page by validating a sample value of each
+            field. Run it with `GOSSIP_WRITE_DOCS=1` to update the page.
 
-            | | has an effect | has none |
-            |---|---|---|
+            - **Has an effect**: accepted without a warning. This includes fields that are only a record for clients, such as an Event's.
+              Some values or combinations may still be rejected.
+            - **No effect**: stored and returned, with a warning.
+            - **Rejected**: a manifest that sets the field is not accepted.
+
+            | Type | Has an effect | No effect | Rejected |
+            |---|---|---|---|
 
             """);
-        foreach (var (model, (done, idle)) in fields) page.Append($"| {model} | {Names(done)} | {Names(idle)} |\n");
+        foreach (var (model, fields) in Census.Value)
+            page.Append($"| {model} | {string.Join(" | ", Enum.GetValues<Support>().Select(support => Names(fields, support)))} |\n");
         var path = Path.Combine(Root(), Page);
         if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") File.WriteAllText(path, page.ToString());
         var known = File.ReadAllLines(path).ToHashSet(StringComparer.Ordinal);
@@ -73,7 +99,8 @@ public class FieldCensusTests
         Assert.Equal(File.ReadAllText(path), page.ToString());
     }
 
-    static string Names(IEnumerable<string> fields) => string.Join(", ", fields.Select(field => $"`{field}`"));
+    static string Names(SortedDictionary<string, Support> fields, Support support) =>
+        string.Join(", ", fields.Where(field => field.Value == support).Select(field => $"`{field.Key}`"));
 
     static string Root()
     {
@@ -84,7 +111,7 @@ public class FieldCensusTests
 
     static void Walk(
         ServedKind kind, Type model, string document, string[] path, Type[] above,
-        SortedDictionary<string, (SortedSet<string> Done, SortedSet<string> Idle)> fields)
+        SortedDictionary<string, SortedDictionary<string, Support>> fields)
     {
         var name = model.Name.TrimStart('V').TrimStart('1', '2');
         foreach (var property in model.GetProperties())
@@ -92,13 +119,15 @@ public class FieldCensusTests
             if (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name is not { } field) continue;
             if (IsObject(model) && field is "apiVersion" or "kind" or "metadata" or "status") continue;
             string[] at = [.. path, field];
-            var told = Told(kind, document, at, Sample(property.PropertyType));
+            var told = Told(kind, document, at, FieldSamples.Value(name, field, property.PropertyType));
             if (property.PropertyType == typeof(bool?) && told.Length == 0) told = Told(kind, document, at, false);
-            var isIdle = told.Any(one => one.Rule == IdleRule && IsAbout(one, field));
-            if (!fields.TryGetValue(name, out var known)) fields[name] = known = (new(StringComparer.Ordinal), new(StringComparer.Ordinal));
-            (isIdle ? known.Idle : known.Done).Add(field);
+            var support = told.Any(one => one.IsError && IsAbout(one.Finding, field)) ? Support.Rejected
+                : told.Any(one => one.Finding.Rule == IdleRule && IsAbout(one.Finding, field)) ? Support.NoEffect
+                : Support.HasEffect;
+            if (!fields.TryGetValue(name, out var known)) fields[name] = known = new(StringComparer.Ordinal);
+            if (support <= known.GetValueOrDefault(field, Support.Rejected)) known[field] = support; // the best of all its uses
             if (field == "openAPIV3Schema") continue; // a language of its own: docs/api.md
-            if (told.Any(one => IsAbout(one, field))) continue; // what is in it does not matter then
+            if (support != Support.HasEffect) continue; // what is in it does not matter then
             if (FieldTypesRule.ModelOf(model, field) is { } inner && inner != typeof(V1ObjectMeta) && !above.Contains(inner))
                 Walk(kind, inner, document, at, [.. above, inner], fields);
         }
@@ -110,7 +139,7 @@ public class FieldCensusTests
         || (told.Field.EndsWith("]", StringComparison.Ordinal) && told.Message.Contains(field, StringComparison.Ordinal));
 
     /// <summary>What is said to a document with the field and not without it.</summary>
-    static ManifestFault[] Told(ServedKind kind, string document, string[] path, JsonNode sample)
+    static (ManifestFault Finding, bool IsError)[] Told(ServedKind kind, string document, string[] path, JsonNode sample)
     {
         var root = (JsonObject)JsonNode.Parse(document)!;
         (root["apiVersion"], root["kind"]) = (kind.ApiVersion, kind.Kind);
@@ -120,7 +149,7 @@ public class FieldCensusTests
         foreach (var step in path[..^1])
         {
             var property = owner.GetProperties().Single(one => one.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name == step);
-            holder = holder[step] ??= IsList(property.PropertyType) ? new JsonArray() : new JsonObject();
+            holder = holder[step] ??= FieldSamples.IsList(property.PropertyType) ? new JsonArray() : new JsonObject();
             if (holder is JsonArray items)
             {
                 if (items.Count == 0) items.Add((JsonNode)new JsonObject());
@@ -129,31 +158,22 @@ public class FieldCensusTests
             owner = FieldTypesRule.ModelOf(owner, step)!;
         }
         ((JsonObject)holder).Remove(path[^1]);
+        foreach (var (sibling, value) in FieldSamples.SiblingsOf(path[^1])) holder[sibling] = value!.DeepClone();
         var without = Findings(root);
         holder[path[^1]] = sample;
         var with = Findings(root);
         return [.. with.Except(without)];
     }
 
-    static ManifestFault[] Findings(JsonObject root)
+    static (ManifestFault Finding, bool IsError)[] Findings(JsonObject root)
     {
         var set = ManifestValidator.Check(ManifestReader.Read("test", root.ToJsonString()));
-        return [.. set.Warnings.Concat(set.Faults).Select(told => told with { At = default })];
+        return
+        [
+            .. set.Warnings.Select(warning => (warning with { At = default }, false)),
+            .. set.Faults.Select(error => (error with { At = default }, true)),
+        ];
     }
 
     static bool IsObject(Type model) => typeof(IKubernetesObject).IsAssignableFrom(model);
-
-    static bool IsList(Type type) => type.IsGenericType && type.GetGenericArguments().Length == 1
-        && Nullable.GetUnderlyingType(type) is null;
-
-    static JsonNode Sample(Type type)
-    {
-        type = Nullable.GetUnderlyingType(type) ?? type;
-        if (type == typeof(string) || type == typeof(ResourceQuantity) || type == typeof(IntOrString)) return "1";
-        if (type == typeof(bool)) return true;
-        if (type == typeof(DateTime)) return "2026-01-01T00:00:00Z";
-        if (type.IsPrimitive) return 1;
-        if (!IsList(type)) return new JsonObject { ["x"] = "1" };
-        return new JsonArray(type.GetGenericArguments()[0] == typeof(string) ? "1" : new JsonObject());
-    }
 }

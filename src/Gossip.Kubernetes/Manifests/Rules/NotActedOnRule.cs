@@ -18,6 +18,7 @@ sealed class NotActedOnRule : ManifestRule
             "schedulerName=default-scheduler", "resourceClaims", "resources"),
         [typeof(V1PodOS)] = Of("name=linux"),
         [typeof(V1Container)] = Of("resizePolicy", "stdinOnce"),
+        [typeof(V1ContainerPort)] = Of("hostIP=0.0.0.0"),
         [typeof(V1PodSecurityContext)] = Of(
             "seLinuxOptions", "appArmorProfile", "windowsOptions", "fsGroupChangePolicy", "seLinuxChangePolicy",
             "supplementalGroupsPolicy=Merge"),

@@ -1,0 +1,96 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Markdig.Syntax;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Gossip.Docs.Tests;
+
+/// <summary>
+/// Compiles each C# block of a page on its own, unchanged, as the Program.cs of a <c>dotnet new web</c> project. Warnings are errors.
+/// Every block may use the variables <c>builder</c> and <c>options</c> without declaring them. A block with no <c>using</c> directive is a
+/// fragment and also gets Gossip's namespaces; one with any must list all that it needs.
+/// </summary>
+static partial class Examples
+{
+    static readonly SyntaxTree Preamble = CSharpSyntaxTree.ParseText("""
+        global using System;
+        global using System.Collections.Generic;
+        global using System.IO;
+        global using System.Linq;
+        global using System.Net.Http;
+        global using System.Threading;
+        global using System.Threading.Tasks;
+        global using Microsoft.AspNetCore.Builder;
+        global using Microsoft.AspNetCore.Http;
+        global using Microsoft.Extensions.Configuration;
+        global using Microsoft.Extensions.DependencyInjection;
+        global using Microsoft.Extensions.Hosting;
+        global using Microsoft.Extensions.Logging;
+        global using static Given;
+
+        static class Given
+        {
+            public static WebApplicationBuilder builder => null!;
+            public static Gossip.Node.GossipOptions options => null!;
+        }
+        """);
+
+    static readonly SyntaxTree FragmentUsings = CSharpSyntaxTree.ParseText("""
+        global using Gossip.Core.Membership;
+        global using Gossip.Core.Primitives;
+        global using Gossip.Kubernetes;
+        global using Gossip.Networking;
+        global using Gossip.Node;
+        global using Gossip.Node.Sealing;
+        global using Gossip.Runtimes.Docker;
+        global using Gossip.Runtimes.Processes;
+        """);
+
+    // The frameworks, and the packages that this project references.
+    static readonly MetadataReference[] References =
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+            .Where(file => !Path.GetFileName(file).StartsWith("xunit", StringComparison.Ordinal))
+            .Select(file => MetadataReference.CreateFromFile(file)),
+    ];
+
+    public static IEnumerable<string> Problems(Page page) => page.Document.Descendants<CodeBlock>().SelectMany(block => Check(page, block));
+
+    public static bool IsCSharp(CodeBlock block) => Language(block) is "csharp" or "cs" or "c#";
+
+    static string Language(CodeBlock block) => (block as FencedCodeBlock)?.Info?.ToLowerInvariant() ?? "";
+
+    static IEnumerable<string> Check(Page page, CodeBlock block)
+    {
+        var code = block.Lines.ToString();
+        if (IsCSharp(block))
+        {
+            return Compile(code).Select(error => page.Problem(
+                block.Line + 1 + error.Location.GetLineSpan().StartLinePosition.Line,
+                $"{error.Id}: {error.GetMessage(CultureInfo.InvariantCulture)}"));
+        }
+        // C# must not escape the compiler by having no language, or the wrong one. A diff may show code that no longer compiles.
+        if (Language(block).Length == 0) return [page.Problem(block.Line, "use a fenced code block with a language")];
+        return Language(block) != "diff" && CSharpStatement().IsMatch(code)
+            ? [page.Problem(block.Line, "this looks like C#: tag it csharp")]
+            : [];
+    }
+
+    static IEnumerable<Diagnostic> Compile(string code)
+    {
+        var tree = CSharpSyntaxTree.ParseText(code);
+        var root = tree.GetCompilationUnitRoot();
+        var kind = root.Members.OfType<GlobalStatementSyntax>().Any() ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
+        var compilation = CSharpCompilation.Create(
+            "Example", root.Usings.Count == 0 ? [Preamble, FragmentUsings, tree] : [Preamble, tree], References,
+            new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable));
+        // CS1701 and CS1702 are about unified assembly versions. The SDK turns them off too.
+        return compilation.GetDiagnostics()
+            .Where(found => found.Severity >= DiagnosticSeverity.Warning && found.Id is not ("CS1701" or "CS1702"));
+    }
+
+    [GeneratedRegex(@"^\s*(using [A-Z][\w.]*;|var \w+ = |(await )?\w+(\.\w+)+(<\w+>)?\(.*\);)", RegexOptions.Multiline)]
+    private static partial Regex CSharpStatement();
+}
