@@ -48,11 +48,12 @@ static partial class Examples
         global using Gossip.Runtimes.Processes;
         """);
 
-    // The frameworks, and the packages that this project references.
+    // The frameworks and Gossip's packages. The test's own libraries are left out, because a user does not have them.
     static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(file => !Path.GetFileName(file).StartsWith("xunit", StringComparison.Ordinal))
+            .Where(file => !file.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)
+                || UserAssembly().IsMatch(Path.GetFileName(file)))
             .Select(file => MetadataReference.CreateFromFile(file)),
     ];
 
@@ -90,6 +91,9 @@ static partial class Examples
         return compilation.GetDiagnostics()
             .Where(found => found.Severity >= DiagnosticSeverity.Warning && found.Id is not ("CS1701" or "CS1702"));
     }
+
+    [GeneratedRegex(@"^(Gossip|Microsoft\.Extensions)\.")]
+    private static partial Regex UserAssembly();
 
     [GeneratedRegex(@"^\s*(using [A-Z][\w.]*;|var \w+ = |(await )?\w+(\.\w+)+(<\w+>)?\(.*\);)", RegexOptions.Multiline)]
     private static partial Regex CSharpStatement();
