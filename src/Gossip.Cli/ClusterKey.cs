@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Cli.Display;
+using Gossip.Cli.Setup;
 using Gossip.Node.Sealing;
 
 namespace Gossip.Cli;
@@ -23,20 +24,25 @@ sealed record ClusterKey(Keyring Keyring, string? File)
         if (key is not null && file is not null) throw new CliFailure("give --key or --key-file, not both", 2);
         if (key is not null)
         {
-            Output.Note("--key: every user of this machine sees it in the list of processes; put it into a file and give --key-file");
+            Output.Note("warning: other users of this machine can see --key in the process list. Use --key-file");
             return new ClusterKey(Parse(key, "--key"), null);
         }
         if (file is not null) return Read(file, $"--key-file {file}");
         if (OfEnvironment() is { } variable) return variable;
         if (!IPAddress.IsLoopback(bind))
-            throw new CliFailure($"a node on {bind} needs the cluster's key: make one with 'gossip keygen --to cluster.key', "
-                + "and give every node --key-file cluster.key", 2);
+            throw new CliFailure($"a node on {bind} needs the cluster key. Create one with 'gossip keygen --to cluster.key', "
+                + "and start every node with --key-file cluster.key", 2);
         return OwnOf(OwnFolder, cluster);
     }
 
-    /// <summary>For a client: the key of the environment, else this user's own, if it has one.</summary>
+    /// <summary>The key file of the node that <c>gossip init</c> or <c>gossip join</c> installed for this user, or null.</summary>
+    public static string? InstalledFile =>
+        NodePaths.Current is var paths && InstalledNode.Load(paths) is { HasLeft: false } ? paths.KeyFile : null;
+
+    /// <summary>For a client: the key of the environment, else of the installed node, else this user's own, if it has one.</summary>
     public static ClusterKey? FindKnown(string cluster = "gossip") =>
-        OfEnvironment() ?? (OwnFile(OwnFolder, cluster) is var own && System.IO.File.Exists(own) ? Read(own, own) : null);
+        OfEnvironment() ?? (InstalledFile is { } installed ? Read(installed, installed) : null)
+        ?? (OwnFile(OwnFolder, cluster) is var own && System.IO.File.Exists(own) ? Read(own, own) : null);
 
     /// <summary>For a client: the key of <c>--key-file</c> where that is given.</summary>
     public static ClusterKey? ReadOrFindKnown(string? file) => file is null ? FindKnown() : Read(file, $"--key-file {file}");
@@ -51,14 +57,14 @@ sealed record ClusterKey(Keyring Keyring, string? File)
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            throw new CliFailure($"cannot keep a key in {file}: {unwritable.Message}. Give one with --key-file", 2);
+            throw new CliFailure($"cannot write a key to {file}: {unwritable.Message}. Pass one with --key-file", 2);
         }
         return Read(file, file);
     }
 
     static string OwnFile(string folder, string cluster) => Path.Combine(folder, $"{Uri.EscapeDataString(cluster)}.key");
 
-    static ClusterKey? OfEnvironment() => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } text
+    public static ClusterKey? OfEnvironment() => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } text
         ? new ClusterKey(Parse(text, $"${Variable}"), null)
         : null;
 
@@ -80,7 +86,7 @@ sealed record ClusterKey(Keyring Keyring, string? File)
 
     /// <exception cref="CliFailure">It cannot be read, or others can read it too.</exception>
     public static ClusterKey Read(string file, string source) =>
-        new(Parse(SecretFile.ReadAll(file, source, "whoever has the key is the cluster"), source), file);
+        new(Parse(SecretFile.ReadAll(file, source, "the key gives full access to the cluster"), source), file);
 
     /// <summary>Puts another ring into the file of the key, whole or not at all.</summary>
     public static void Write(string file, Keyring keyring)
@@ -90,6 +96,8 @@ sealed record ClusterKey(Keyring Keyring, string? File)
         System.IO.File.Move(beside, file, overwrite: true);
     }
 
-    static Keyring Parse(string text, string source) =>
-        Keyring.TryParse(text.Trim(), out var keyring, out var error) ? keyring : throw new CliFailure($"{source}: {error}", 2);
+    public static Keyring Parse(string text, string source) =>
+        Keyring.TryParse(text.Trim().TrimStart('\uFEFF'), out var keyring, out var error)
+            ? keyring
+            : throw new CliFailure($"{source}: {error}", 2);
 }

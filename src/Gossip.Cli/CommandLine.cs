@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Verbs;
@@ -40,33 +42,28 @@ static class CommandLine
         }
         catch (Exception bug) when (Environment.GetEnvironmentVariable(TraceVariable) is null)
         {
-            Output.Note($"a bug in Gossip ({bug.GetType().Name}): {bug.Message}. Set {TraceVariable}=1 to see where, and please report it");
+            Output.Note($"a bug in Gossip ({bug.GetType().Name}): {bug.Message}. Please report it; {TraceVariable}=1 shows the stack");
             return 1;
         }
     }
 
     /// <summary>Every verb with its options.</summary>
-    public static RootCommand Root() => new("""
-        Gossip: many machines as one computer, with no machine in charge.
-
-        Examples:
-          gossip demo                                  five nodes on this machine, two of them lost, all told in a minute
-          gossip run --name a                          a node; then: gossip kubeconfig --merge; kubectl get nodes
-          gossip run --name b --port 7374 --api 127.0.0.1:8081 --join 127.0.0.1:7373
-          gossip apply -f examples/manifests/hello.yaml
-          gossip plan -f examples/manifests/hello.yaml where it would all go, and what would not fit
-          gossip why hello-1234abcd-0
-          gossip logs -f hello-1234abcd-0
-          gossip exec -it hello-1234abcd-0 -- sh
-        """)
+    public static RootCommand Root()
     {
-        RunVerb.Create(), DemoVerb.Create(), ChaosVerb.Create(), ApplyVerb.Create(), PlanVerb.Create(),
-        MembersVerb.Create(), VotersVerb.Create(), WhyVerb.Create(), NetVerb.Create(), DnsVerb.Create(),
-        LogsVerb.Create(), ExecVerb.Create(), AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(),
-        DrainVerb.Create(), UncordonVerb.Create(), BootVerb.Create(),
-        DoctorVerb.Create(), BackupVerb.Create(), RestoreVerb.Create(), SimVerb.Create(), HelloVerb.Create(),
-        KeygenVerb.Create(), KeyVerb.Create(), KubeconfigVerb.Create(),
-    };
+        var root = new RootCommand("Gossip, a peer-to-peer scheduler")
+        {
+            DemoVerb.Create(), InitVerb.Create(), JoinVerb.Create(), LeaveVerb.Create(), RunVerb.Create(),
+            ApplyVerb.Create(), PlanVerb.Create(), WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
+            AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(),
+            MembersVerb.Create(), VotersVerb.Create(), NetVerb.Create(), DnsVerb.Create(), DrainVerb.Create(), UncordonVerb.Create(),
+            BackupVerb.Create(), RestoreVerb.Create(), DoctorVerb.Create(),
+            KubeconfigVerb.Create(), KeygenVerb.Create(), KeyVerb.Create(),
+            BootVerb.Create(), SimVerb.Create(), ChaosVerb.Create(), HelloVerb.Create(),
+        };
+        var help = root.Options.OfType<HelpOption>().Single();
+        help.Action = new RootHelp((SynchronousCommandLineAction)help.Action!);
+        return root;
+    }
 
     static int Refuse(ParseResult parsed)
     {

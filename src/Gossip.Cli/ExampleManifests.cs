@@ -9,7 +9,7 @@ static class ExampleManifests
     public static ManifestPlan Plan(string file)
     {
         using var stream = typeof(ExampleManifests).Assembly.GetManifestResourceStream($"examples/{file}")
-            ?? throw new CliFailure($"this build does not carry examples/manifests/{file}");
+            ?? throw new CliFailure($"this build does not include examples/manifests/{file}");
         using var reader = new StreamReader(stream);
         return ManifestPlan.Of(ManifestReader.Read(file, reader.ReadToEnd()), ManifestValidator.DefaultNamespace);
     }

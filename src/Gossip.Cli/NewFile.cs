@@ -24,5 +24,5 @@ static class NewFile
         }
     }
 
-    public static CliFailure Taken(string option, string path) => new($"{option} {path}: there is such a file; name another", 2);
+    public static CliFailure Taken(string option, string path) => new($"{option} {path}: the file already exists; choose another name", 2);
 }

@@ -1,11 +1,15 @@
 using System.Net;
+using System.Net.Sockets;
 using Gossip.Cli.Display;
+using Gossip.Cli.Setup;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Ingresses;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Tokens;
+using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Store;
 using Gossip.Node.Transport;
@@ -56,6 +60,12 @@ static class NodeHost
         /// <summary>What <c>gossip kubeconfig</c> is given to find the same key; empty when it finds it by itself.</summary>
         public string KeyArguments { get; init; } = "";
 
+        /// <summary>Where pods with a network of their own reach an API that is on loopback; null for nowhere.</summary>
+        public IPAddress? ApiForPods { get; init; }
+
+        /// <summary>Shown once the node has started.</summary>
+        public IReadOnlyList<string> Warnings { get; init; } = [];
+
         /// <summary>The node ends with its standard input, and its pods with it: see <see cref="InputEnd"/>.</summary>
         public bool UntilInputEnds { get; init; }
     }
@@ -85,15 +95,15 @@ static class NodeHost
         };
         await using var audit = settings.AuditLog is { } noted ? OpenAudit(noted) : null;
         var api = new KubernetesApi((request, cancel) => node?.AskAsync(request, cancel)
-            ?? Task.FromResult<Reply>(new Refused(RefusedBecause.Unavailable, "the node is starting: ask again in a moment")),
+            ?? Task.FromResult<Reply>(new Refused(RefusedBecause.Unavailable, "the node is starting: try again in a moment")),
             pods: () => node?.Pods,
             hosts: settings.Names,
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
             security: security, audit: audit, podSecurity: settings.PodSecurity);
-        await using var server = await ListenAsync(api, settings.Api);
+        await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
-        if (security is not null) options.Credentials = new PodCredentials(security, new Uri(options.ApiUrl));
+        if (security is not null) GivePodsCredentials(options, security, server.PodUrl);
         await using var started = await StartAsync(options, logs);
         node = started;
         await using var sites = settings is { Ingress: null, IngressTls: null } ? null : await AnswerAsync(settings, started);
@@ -101,6 +111,7 @@ static class NodeHost
         Output.Line(settings.HasNoUsers
             ? $"kubectl: kubectl -s {options.ApiUrl} get nodes"
             : $"kubectl: gossip kubeconfig --merge --server {options.ApiUrl}{settings.KeyArguments}");
+        foreach (var warning in settings.Warnings) Output.Note($"warning: {warning}");
         _ = ServiceManager.TellAsync(started, stop);
         try
         {
@@ -108,15 +119,30 @@ static class NodeHost
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
+            if (options.DataFolder is { } own && File.Exists(NodePaths.LeaveMarker(own))) options.LeaveOnStop = true;
             await started.StopAsync(CancellationToken.None);
             if (input is { HasEnded: true } && options.DataFolder is { } data) await ProcessRuntime.EndAllAsync(data);
             return 0;
         }
         catch (Exception fault) when (fault is IOException or StoreFault)
         {
-            throw new CliFailure($"node {started.Name} cannot go on: {fault.Message}");
+            throw new CliFailure($"node {started.Name} stopped after an error: {fault.Message}");
         }
         return 1;
+    }
+
+    static void GivePodsCredentials(GossipOptions options, ApiSecurity security, Uri? podUrl)
+    {
+        var needsKernel = podUrl?.Host == AddressPlan.Resolver.ToString();
+        options.Credentials = new PodCredentials(security, podUrl is null || needsKernel ? new Uri(options.ApiUrl) : podUrl);
+        if (!needsKernel || options.Network is not { } create) return;
+        // That address exists only with the kernel's network, and whether the machine can have one shows when the node starts.
+        options.Network = facts =>
+        {
+            var network = create(facts);
+            if (network is MachineNetwork) options.Credentials = new PodCredentials(security, podUrl!);
+            return network;
+        };
     }
 
     static AuditLog OpenAudit(string path)
@@ -137,15 +163,21 @@ static class NodeHost
         .AddFilter<ConsoleLoggerProvider>(null, LogLevel.Information)
         .Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace));
 
-    static async Task<ApiServer> ListenAsync(KubernetesApi api, IPEndPoint at)
+    static async Task<ApiServer> ListenAsync(KubernetesApi api, IPEndPoint at, IPAddress? forPods)
     {
         try
         {
-            return await ApiServer.StartAsync(api, at);
+            return await ApiServer.StartAsync(api, at, forPods: forPods);
         }
-        catch (IOException taken)
+        catch (Exception failed) when (failed is IOException or SocketException && forPods is not null)
         {
-            throw new CliFailure($"cannot listen on {at} for the API: {taken.Message} Name another with --api 127.0.0.1:PORT");
+            var server = await ListenAsync(api, at, forPods: null);
+            Output.Note($"warning: containers cannot reach the API: {failed.Message} Choose another port with --api");
+            return server;
+        }
+        catch (Exception failed) when (failed is IOException or SocketException)
+        {
+            throw new CliFailure($"cannot listen on {at} for the API: {failed.Message.TrimEnd('.')}. Choose another with --api IP:PORT");
         }
     }
 
@@ -157,9 +189,9 @@ static class NodeHost
                 : new CertificateOrders(settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"));
             return await IngressServer.StartAsync(settings.Ingress, settings.IngressTls, node.ChangesSinceAsync, orders);
         }
-        catch (IOException taken)
+        catch (Exception failed) when (failed is IOException or SocketException)
         {
-            throw new CliFailure($"cannot answer for Ingresses: {taken.Message} Name another port with --ingress, --ingress-tls");
+            throw new CliFailure($"cannot serve Ingresses: {failed.Message.TrimEnd('.')}. Change --ingress or --ingress-tls");
         }
     }
 
@@ -193,11 +225,11 @@ static class NodeHost
         }
         catch (GossipStartException refused) when (refused.Option == nameof(GossipOptions.AcceptLoss))
         {
-            throw new CliFailure($"the node does not start: {refused.Message}", DamagedAndAlone,
+            throw new CliFailure($"the node cannot start: {refused.Message}", DamagedAndAlone,
             [
-                "gossip doctor --data DIR          what is damaged, and what is left",
-                "gossip run --join HOST:PORT ...   brings back from a node that lives what is missing here",
-                "gossip run --accept-loss ...      goes on with what is left",
+                "gossip doctor --data DIR          show what is damaged",
+                "gossip run --join HOST:PORT ...   recover the missing data from another node",
+                "gossip run --accept-loss ...      continue with the data that is left",
             ]);
         }
         catch (GossipStartException refused)
@@ -208,5 +240,5 @@ static class NodeHost
 
     /// <summary>What is wrong, and which option of the command line mends it.</summary>
     public static string WordsOf(GossipStartException refused) => $"the node cannot start: {refused.Message} "
-        + (refused.Option == nameof(GossipOptions.Name) ? "(--name)" : "(--bind, --port; port 0 is any that is free)");
+        + (refused.Option == nameof(GossipOptions.Name) ? "(--name)" : "(--bind, --port; port 0 picks a free one)");
 }

@@ -9,7 +9,7 @@ static class SelfProcess
 {
     public static ProcessStartInfo With(params string[] args)
     {
-        var host = Environment.ProcessPath ?? throw new CliFailure("this system does not tell where the running program is");
+        var host = Environment.ProcessPath ?? throw new CliFailure("cannot find the path of the running program");
         var info = new ProcessStartInfo(host) { RedirectStandardOutput = true, RedirectStandardError = true };
         // In a single file assemblies have no place of their own; beside 'dotnet' they are where the program's files are.
         if (Path.GetFileNameWithoutExtension(host) == "dotnet")

@@ -46,6 +46,7 @@ sealed class PodAccess(ProcessContext context)
         {
             var spec = pod.Launch.Template.Find(container)!;
             var directory = isIsolated ? "/" : PlainContainer.Directory(spec, running.Folder);
+            command = [.. OwnProgram.Resolve(command)];
             var first = isIsolated ? command[0] : Executable.Find(command[0], variables.GetValueOrDefault("PATH", ""), directory);
             var clean = CleanStart.Of([first, .. command.Skip(1)], variables);
             var words = isIsolated ? IsolatedContainer.Exec(clean, spec, running.Folder, pod.Folder, mark, console.IsTerminal) : [.. clean];

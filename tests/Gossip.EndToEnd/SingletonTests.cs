@@ -12,7 +12,7 @@ public sealed class SingletonTests
         Assert.True(applied.ExitCode == 0, applied.Error);
         await LocalCluster.UntilAsync("all three are voters without anybody's word", async () =>
             (await GossipProgram.RunAsync("voters", "--server", server)).Output
-                .Contains("2 of 3 grant a singleton", StringComparison.Ordinal));
+                .Contains("a majority is 2 of 3", StringComparison.Ordinal));
         await ListIsShownAndFaultsAreToldAsync(server);
         await LocalCluster.UntilAsync("it runs", () => Task.FromResult(PodRecords.Count(cluster) == 1));
 

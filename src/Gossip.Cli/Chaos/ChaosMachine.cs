@@ -48,7 +48,7 @@ sealed class ChaosMachine(int index, ChaosSwitch network, string folder, string 
         machine = Start("unshare", redirectInput: true,
             "--net", "--pid", "--mount", "--mount-proc", "--fork", "--kill-child", "sh", "-c", "ip link set lo up && echo up; cat");
         if (await machine.StandardOutput.ReadLineAsync() != "up")
-            throw new CliFailure($"no namespaces for a machine: {(await machine.StandardError.ReadToEndAsync()).Trim()}. Run it as root");
+            throw new CliFailure($"cannot create namespaces: {(await machine.StandardError.ReadToEndAsync()).Trim()}. Run it as root");
         first = ChildOf(machine.Id);
         var card = string.Create(CultureInfo.InvariantCulture, $"gc{Environment.ProcessId}-{index + 1}");
         var tap = TapDevice.Create(card);

@@ -32,12 +32,12 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
             var keyFile = Path.Combine(folder, "key");
             OwnerOnly.Write(keyFile, Keyring.Generate().Reveal());
             machines = [.. Enumerable.Range(0, nodes).Select(index => new ChaosMachine(index, network, folder, keyFile))];
-            tell($"{nodes} machines with a network of their own");
+            tell($"{nodes} machines on an emulated network");
             await Task.WhenAll(machines.Select(machine => machine.PowerOnAsync()));
             if (!await UntilAsync(KnowEachOtherAsync, StartsWithin, cancel))
-                throw new CliFailure($"the nodes did not all meet within {StartsWithin.TotalSeconds:0} s: is this machine very busy?");
+                throw new CliFailure($"the nodes did not all join within {StartsWithin.TotalSeconds:0} s: is this machine very busy?");
             if (!await UntilAsync(DeclareAsync, StartsWithin, cancel) || !await UntilAsync(IsWholeAsync, StartsWithin, cancel))
-                throw new CliFailure($"{copies.Count()} of {Wanted} copies ran within {StartsWithin.TotalSeconds:0} s");
+                throw new CliFailure($"{copies.Count()} of {Wanted} replicas ran within {StartsWithin.TotalSeconds:0} s");
             return await DisturbAsync(length, cancel);
         }
         finally
@@ -87,10 +87,10 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
             1 => ($"{machine.Name} loses power", machine.PowerOffAsync, machine.PowerOnAsync),
             2 => ($"the process of {machine.Name} is paused", Now(machine.Pause), Now(machine.Resume)),
             3 => ("the network splits", Links((from, to) => from < nodes / 2 != to < nodes / 2 ? Link.Cut : Link.Good), Mended()),
-            4 => ("two parts reach only a third",
+            4 => ("two sides reach only a third side",
                 Links((from, to) => Math.Abs(part[from] - part[to]) == 2 ? Link.Cut : Link.Good), Mended()),
-            5 => ($"{machine.Name} hears nobody", Links((_, to) => to == one ? Link.Cut : Link.Good), Mended()),
-            _ => ("frames are lost and late", Links((_, _) => new Link(0.2, TimeSpan.FromMilliseconds(random.Next(100)))), Mended()),
+            5 => ($"{machine.Name} receives no packets", Links((_, to) => to == one ? Link.Cut : Link.Good), Mended()),
+            _ => ("packets are lost and delayed", Links((_, _) => new Link(0.2, TimeSpan.FromMilliseconds(random.Next(100)))), Mended()),
         };
         tell($"{fault.What}, for {lasts.TotalSeconds:0.0} s");
         await fault.Begin();

@@ -33,7 +33,7 @@ static partial class Kernel
     }
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int Signal(int process, int signal);
+    public static partial int Signal(int process, int signal);
 
     [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
     private static partial int Enter(int file, int kind);

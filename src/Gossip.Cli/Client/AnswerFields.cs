@@ -9,7 +9,7 @@ namespace Gossip.Cli.Client;
 /// </summary>
 static class AnswerFields
 {
-    public static string Text(this JsonNode? answer, string field) => Value<string>(answer, field, "text");
+    public static string Text(this JsonNode? answer, string field) => Value<string>(answer, field, "string");
     public static int Number(this JsonNode? answer, string field) => Value<int>(answer, field, "whole number");
     public static bool Flag(this JsonNode? answer, string field) => Value<bool>(answer, field, "true or false");
 
@@ -18,7 +18,7 @@ static class AnswerFields
         answer is JsonObject fields && fields[field] is null ? "" : answer.Text(field);
 
     public static JsonNode Part(this JsonNode? answer, string field) =>
-        answer is JsonObject fields && fields[field] is { } part ? part : throw Lacks(field, "part");
+        answer is JsonObject fields && fields[field] is { } part ? part : throw Lacks(field, "value");
 
     public static JsonArray Items(this JsonNode? answer, string field) =>
         answer is JsonObject fields && fields[field] is JsonArray items ? items : throw Lacks(field, "list");
@@ -28,7 +28,7 @@ static class AnswerFields
 
     /// <summary>A list of texts.</summary>
     public static string[] Texts(this JsonNode? answer, string field) => [.. answer.Items(field).Select(item =>
-        item is JsonValue value && value.TryGetValue(out string? text) ? text : throw Lacks(field, "list of texts"))];
+        item is JsonValue value && value.TryGetValue(out string? text) ? text : throw Lacks(field, "list of strings"))];
 
     /// <summary>A whole answer, or a part of one, in a shape of ours.</summary>
     public static T As<T>(this JsonNode? answer) where T : class
@@ -44,11 +44,11 @@ static class AnswerFields
         throw Unknown();
     }
 
-    static CliFailure Unknown() => new("what answered is no Gossip node, or one of another version: its answer has another shape");
+    static CliFailure Unknown() => new("the server is not a Gossip node, or has another version: unexpected response");
 
     static T Value<T>(JsonNode? answer, string field, string what) =>
         answer is JsonObject fields && fields[field] is JsonValue value && value.TryGetValue(out T? read) ? read : throw Lacks(field, what);
 
     static CliFailure Lacks(string field, string what) =>
-        new($"what answered is no Gossip node, or one of another version: its answer has no {what} in '{field}'");
+        new($"the server is not a Gossip node, or has another version: its response has no {what} in '{field}'");
 }

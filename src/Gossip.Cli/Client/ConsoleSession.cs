@@ -21,7 +21,7 @@ sealed class ConsoleSession
     /// <param name="tty">Wanted; without a terminal here there is none there.</param>
     public static ConsoleSession For(bool stdin, bool tty)
     {
-        if (tty && Console.IsInputRedirected) Display.Output.Note("the input is no terminal, so -t is left out");
+        if (tty && Console.IsInputRedirected) Display.Output.Note("standard input is not a terminal, so -t is ignored");
         return new ConsoleSession(stdin, tty && !Console.IsInputRedirected);
     }
 
@@ -53,7 +53,7 @@ sealed class ConsoleSession
                     case Output: await StandardStream.Output.WriteAsync(data, cancel); break;
                     case Errors: await StandardStream.Errors.WriteAsync(data, cancel); break;
                     case Status when status.Length + data.Length <= StatusMax: status.Write(data.Span); break;
-                    case Status: throw new CliFailure($"the node says in more than {StatusMax} bytes how the command ended");
+                    case Status: throw new CliFailure($"the node's exit status message is longer than {StatusMax} bytes");
                 }
                 if (part.EndOfMessage) channel = null;
             }
@@ -68,7 +68,7 @@ sealed class ConsoleSession
 
     static int ExitCode(byte[] status)
     {
-        if (status.Length == 0) throw new CliFailure("the node ended the connection without saying how the command ended");
+        if (status.Length == 0) throw new CliFailure("the node closed the connection without an exit status");
         JsonNode? told = null;
         try
         {

@@ -39,7 +39,7 @@ sealed class KeyRotation(string file, Action<string> tell)
                 {
                     if (StageOf(await AskAsync(clients, name, new Uri(url, Keys), null, cancel), next) >= stage) continue;
                     var told = await AskAsync(clients, name, new Uri(url, Keys), new JsonObject { ["keyring"] = ring.Reveal() }, cancel);
-                    if (StageOf(told, next) != stage) throw new CliFailure($"{name} did not take the keys that it was given: try again");
+                    if (StageOf(told, next) != stage) throw new CliFailure($"{name} did not accept the new keys: try again");
                 }
                 tell($"every node {what}");
             }
@@ -58,7 +58,7 @@ sealed class KeyRotation(string file, Action<string> tell)
             yield return (Stage.Accepts, old.Then(next), "accepts the new key");
             yield return (Stage.Uses, next.Then(old), "uses the new key");
         }
-        yield return (Stage.New, next, "has forgotten the old key");
+        yield return (Stage.New, next, "has dropped the old key");
     }
 
     static Stage StageOf(JsonNode told, Keyring next)
@@ -70,28 +70,29 @@ sealed class KeyRotation(string file, Action<string> tell)
     Keyring NextKey()
     {
         if (!File.Exists(beside)) NewFile.Write("--key-file", beside, Keyring.Generate().Reveal() + "\n");
-        else tell($"going on with the rotation to the key in {beside}");
+        else tell($"resuming the rotation to the key in {beside}");
         return ClusterKey.Read(beside, beside).Keyring;
     }
 
     /// <summary>Each member with its API, once it has said its name there.</summary>
-    static async Task<List<(string Name, Uri Url)>> NodesAsync(
+    async Task<List<(string Name, Uri Url)>> NodesAsync(
         HttpClient[] clients, string server, IReadOnlyCollection<string> without, CancellationToken cancel)
     {
         var members = await MembersAsync(server, server);
         if (without.FirstOrDefault(name => members.All(member => member.Name != name)) is { } unknown)
             throw new CliFailure($"--without '{unknown}': there is no such member", 2);
-        members = [.. members.Where(member => !without.Contains(member.Name))];
+        foreach (var left in members.Where(member => member.State == "Left")) tell($"{left.Name} has left, and does not get the new key");
+        members = [.. members.Where(member => !without.Contains(member.Name) && member.State != "Left")];
         if (members.Where(member => member.State != "Alive").Select(member => member.Name).ToList() is { Count: > 0 } away)
-            throw new CliFailure($"away: {string.Join(", ", away)}. A node that misses the rotation is shut out: "
-                + "wait until it is back, or say that you mean it by --without");
+            throw new CliFailure($"not running: {string.Join(", ", away)}. A node that misses the rotation is locked out. "
+                + "Wait until it is back, or exclude it with --without");
         var nodes = new List<(string Name, Uri Url)>();
         foreach (var member in members)
         {
             var there = await MembersAsync(member.Name, member.ApiUrl);
             if (there.SingleOrDefault(one => one.Self)?.Name != member.Name)
-                throw new CliFailure($"what answers at {member.ApiUrl} is not {member.Name}: it must be reached from here, "
-                    + "so start it with --api ADDRESS:PORT of its machine");
+                throw new CliFailure($"the node at {member.ApiUrl} is not {member.Name}. Its API must be reachable from here: "
+                    + "start it with --api ADDRESS:PORT");
             nodes.Add((member.Name, new Uri(member.ApiUrl)));
         }
         return nodes;
@@ -99,7 +100,7 @@ sealed class KeyRotation(string file, Action<string> tell)
         async Task<IReadOnlyList<MemberInfo>> MembersAsync(string name, string url) =>
             Uri.TryCreate(url, UriKind.Absolute, out var at) && at.Scheme == Uri.UriSchemeHttps
                 ? (await AskAsync(clients, name, new Uri(at, Members), null, cancel)).Part("members").As<List<MemberInfo>>()
-                : throw new CliFailure($"{name}: '{url}' is no API with TLS, and keys go over nothing else");
+                : throw new CliFailure($"{name}: '{url}' is not an https URL, and keys are only sent over TLS");
     }
 
     /// <summary>GET, or PUT with a body, as whoever the node still or already believes.</summary>
@@ -118,7 +119,7 @@ sealed class KeyRotation(string file, Action<string> tell)
         }
         catch (Exception away) when (away is HttpRequestException or TaskCanceledException && !cancel.IsCancellationRequested)
         {
-            throw new CliFailure($"{name} does not answer at {url}: {away.Message}. What was done stays: call again when it is back");
+            throw new CliFailure($"cannot reach {name} at {url}: {away.Message}. When it is back, run this again to resume");
         }
     }
 

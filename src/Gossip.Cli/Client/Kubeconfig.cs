@@ -19,11 +19,18 @@ static class Kubeconfig
 
     const string Variable = "KUBECONFIG";
 
+    static readonly string[] Lists = ["clusters", "users", "contexts"];
+
+    /// <summary>Whether the environment names the file.</summary>
+    public static bool IsNamed => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 };
+
     /// <summary>Where kubectl looks, and writes into the first.</summary>
     public static IReadOnlyList<string> Files =>
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } named
             ? named.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-            : [Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".kube", "config")];
+            : [Path.Combine(
+                Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify),
+                ".kube", "config")];
 
     /// <summary>The server that kubectl talks to now; null when it has none.</summary>
     public static string? CurrentServer =>
@@ -72,18 +79,46 @@ static class Kubeconfig
 
     /// <summary>Puts the entries into a file, in place of those of the same names; all else in it stays.</summary>
     /// <exception cref="CliFailure">It is no kubeconfig, or cannot be written.</exception>
-    public static void Merge(JsonObject added, string file)
+    public static void Merge(JsonObject added, string file) => Change(file, all =>
+    {
+        foreach (var list in Lists)
+            all[list] = new JsonArray([.. Others(all, list, added[list]![0]!["name"].AsText()), added[list]![0]!.DeepClone()]);
+        all["current-context"] = added["current-context"]!.DeepClone();
+    });
+
+    /// <summary>Removes a context with its cluster and user, unless it has been pointed at another server.</summary>
+    /// <exception cref="CliFailure">The file is not a kubeconfig, or cannot be written.</exception>
+    public static void Remove(string context, Uri server, string file)
+    {
+        if (!File.Exists(file)) return;
+        Change(file, all =>
+        {
+            var entry = Entry(all, "contexts", context)?["context"];
+            var (cluster, user) = (entry?["cluster"].AsText() ?? "", entry?["user"].AsText() ?? "");
+            var url = Entry(all, "clusters", cluster)?["cluster"]?["server"].AsText();
+            if (!Uri.TryCreate(url, UriKind.Absolute, out var named) || !IsSame(named, server)) return;
+            var rest = new JsonArray([.. Others(all, "contexts", context)]);
+            all["contexts"] = rest;
+            foreach (var (list, field, name) in ((string, string, string)[])[("clusters", "cluster", cluster), ("users", "user", user)])
+                if (rest.All(other => other!["context"]?[field].AsText() != name)) all[list] = new JsonArray([.. Others(all, list, name)]);
+            if (all["current-context"].AsText() == context) all["current-context"] = "";
+        });
+    }
+
+    static JsonNode? Entry(JsonObject all, string list, string name) =>
+        (all[list] as JsonArray)?.FirstOrDefault(one => one?["name"].AsText() == name);
+
+    static IEnumerable<JsonNode> Others(JsonObject all, string list, string name) =>
+        (all[list] as JsonArray ?? []).OfType<JsonNode>().Where(one => one["name"].AsText() != name).Select(one => one.DeepClone());
+
+    static void Change(string file, Action<JsonObject> change)
     {
         try
         {
-            var all = File.Exists(file) ? Read(file) : new JsonObject { ["apiVersion"] = "v1", ["kind"] = "Config" };
-            foreach (var list in (string[])["clusters", "users", "contexts"])
-            {
-                var name = (string?)added[list]![0]!["name"];
-                var others = (all[list] as JsonArray ?? []).OfType<JsonNode>().Where(one => one["name"].AsText() != name);
-                all[list] = new JsonArray([.. others.Append(added[list]![0]!).Select(one => one.DeepClone())]);
-            }
-            all["current-context"] = added["current-context"]!.DeepClone();
+            var before = new FileInfo(file) is { Exists: true, Length: > 0 } ? Read(file) : null;
+            var all = before?.DeepClone().AsObject() ?? new JsonObject { ["apiVersion"] = "v1", ["kind"] = "Config" };
+            change(all);
+            if (JsonNode.DeepEquals(before, all)) return;
             if (Path.GetDirectoryName(Path.GetFullPath(file)) is { } folder) OwnerOnly.CreateFolder(folder);
             var beside = $"{file}.{Environment.ProcessId}"; // a reader sees the old file or the new one
             OwnerOnly.Write(beside, ToYaml(all));
@@ -91,7 +126,7 @@ static class Kubeconfig
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            throw new CliFailure($"--merge: {file}: {unwritable.Message}");
+            throw new CliFailure($"cannot update {file}: {unwritable.Message}");
         }
     }
 
@@ -100,11 +135,11 @@ static class Kubeconfig
 
     static JsonObject Read(string file)
     {
-        var set = ManifestReader.Read(file, File.ReadAllBytes(file));
-        if (set.Faults is [var fault, ..]) throw new CliFailure($"--merge: {file}: {fault.Message}");
+        var set = ManifestReader.ReadFile(file, File.ReadAllBytes(file));
+        if (set.Faults is [var fault, ..]) throw new CliFailure($"cannot update {file}: {fault.Message}");
         return set.Manifests is [var only]
             ? (JsonObject)only.Root.DeepClone()
-            : throw new CliFailure($"--merge: {file} holds {set.Manifests.Length} documents: it must be one kubeconfig");
+            : throw new CliFailure($"cannot update {file}: it holds {set.Manifests.Length} documents, and a kubeconfig is one");
     }
 
     static IEnumerable<K8SConfiguration> Load()

@@ -18,5 +18,5 @@ sealed record ManifestPlan(IReadOnlyList<(PlanStep Step, JsonObject Document)> S
     }
 
     public static CliFailure Refusal(IEnumerable<string> faults) =>
-        new("the manifests have faults, and nothing was changed:", 2, faults);
+        new("the manifests are invalid, so nothing was changed:", 2, faults);
 }

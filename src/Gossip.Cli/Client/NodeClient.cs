@@ -73,11 +73,11 @@ sealed class NodeClient : IDisposable
     {
         var whole = server.EndsWith('/') ? server : server + "/";
         if (!Uri.TryCreate(whole, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
-            throw new CliFailure($"--server '{server}' is no URL; it looks like https://127.0.0.1:8080", 2);
+            throw new CliFailure($"--server '{server}' is not a URL such as https://127.0.0.1:8080", 2);
         if (address.UserInfo.Length > 0 || address.Query.Length > 0 || address.Fragment.Length > 0)
-            throw new CliFailure($"--server '{server}' has more than a host, a port and a folder; it looks like https://127.0.0.1:8080", 2);
+            throw new CliFailure($"--server '{server}' must have no user, query or fragment, like https://127.0.0.1:8080", 2);
         if (address.HostNameType == UriHostNameType.IPv4 && !server.Contains($"//{address.Host}", StringComparison.Ordinal))
-            throw new CliFailure($"--server '{server}' would be {address.Host}: write the address in four decimal numbers", 2);
+            throw new CliFailure($"--server '{server}' would mean {address.Host}: write the address as four decimal numbers", 2);
         return address;
     }
 
@@ -157,7 +157,7 @@ sealed class NodeClient : IDisposable
             }
             catch (Exception cut) when (cut is HttpRequestException or IOException)
             {
-                throw new CliFailure("what came is not whole: the pod, its node or the connection went away");
+                throw new CliFailure("the output is incomplete: the pod, its node or the connection was lost");
             }
             if (read == 0) return;
             await to.WriteAsync(buffer.AsMemory(0, read), cancel);
@@ -182,7 +182,7 @@ sealed class NodeClient : IDisposable
             socket.Dispose();
             // Why, only the body says, and of that a socket that did not open shows nothing: ask once more without one.
             await PostAsync(path, new JsonObject(), cancel);
-            throw new CliFailure($"the node at {server} opens no console");
+            throw new CliFailure($"the node at {server} did not open a session in the container");
         }
     }
 
@@ -198,17 +198,17 @@ sealed class NodeClient : IDisposable
         }
         catch (HttpRequestException failed) when (failed.InnerException is AuthenticationException)
         {
-            throw new CliFailure($"what answers at {server} does not show a certificate of a cluster that you know: "
-                + "'gossip kubeconfig --merge' makes one known by its key");
+            throw new CliFailure($"the certificate of {server} is not from a cluster that you know. "
+                + "Add the cluster with 'gossip kubeconfig --merge'");
         }
         catch (HttpRequestException failed)
         {
-            throw new CliFailure(
-                $"no node answers at {server} ({failed.HttpRequestError}). Start one with 'gossip run', or name another with --server");
+            throw new CliFailure($"cannot reach a node at {server} ({failed.HttpRequestError}). "
+                + "Start one with 'gossip init' or 'gossip run', or choose another with --server");
         }
         catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new CliFailure($"the node at {server} did not answer within {http.Timeout.TotalSeconds:0} s; try another with --server");
+            throw new CliFailure($"the node at {server} did not respond within {http.Timeout.TotalSeconds:0} s; try another with --server");
         }
     }
 
@@ -217,7 +217,7 @@ sealed class NodeClient : IDisposable
         var node = Parse(await response.Content.ReadAsStringAsync(cancel));
         if (!response.IsSuccessStatusCode) throw new CliFailure(Said(response, node));
         return node
-            ?? throw new CliFailure($"what answers at {response.RequestMessage?.RequestUri} is no Gossip node: its answer is no JSON");
+            ?? throw new CliFailure($"the server at {response.RequestMessage?.RequestUri} is not a Gossip node: it did not send JSON");
     }
 
     static JsonNode? Parse(string text)

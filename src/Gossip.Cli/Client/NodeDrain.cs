@@ -7,7 +7,10 @@ namespace Gossip.Cli.Client;
 /// <summary>How far one pod of a node that is drained has come.</summary>
 /// <param name="State">evicting, waiting (its budget forbids it for now), leaving, gone or failed.</param>
 /// <param name="Why">What it waits for, or why it failed.</param>
-sealed record DrainedPod(string Namespace, string Name, string State, string Why);
+sealed record DrainedPod(string Namespace, string Name, string State, string Why)
+{
+    public override string ToString() => $"pod/{Name} -n {Namespace} {State}{(Why.Length == 0 ? "" : $": {Why}")}";
+}
 
 /// <summary>
 /// Empties a node by the API that kubectl drain uses: cordons it, evicts everything that is on it, again and again what a budget
@@ -59,7 +62,7 @@ sealed class NodeDrain(NodeClient client, string node)
             foreach (var (uid, pod) in left) Pursue(uid, pod, changed, cancel);
             if (left.Count == 0) return;
             if (left.Keys.All(uid => pods[uid].State == "failed"))
-                throw new CliFailure($"{left.Count} pods are left on {node} that cannot be evicted: {pods[left.Keys.First()].Why}");
+                throw new CliFailure($"{left.Count} pods on {node} cannot be evicted: {pods[left.Keys.First()].Why}");
         }
     }
 

@@ -29,15 +29,15 @@ sealed class RawTerminal : IDisposable
 
     public static RawTerminal Enter()
     {
-        if (OperatingSystem.IsWindows()) throw new CliFailure("a terminal (-t) needs Linux or macOS here");
+        if (OperatingSystem.IsWindows()) throw new CliFailure("a terminal (-t) needs Linux or macOS");
         var before = new byte[Room];
-        if (tcgetattr(Standard, before) != 0) throw new CliFailure("the terminal's settings cannot be read");
+        if (tcgetattr(Standard, before) != 0) throw new CliFailure("cannot read the terminal settings");
         var raw = (byte[])before.Clone();
         cfmakeraw(raw);
         var terminal = new RawTerminal(before);
         if (tcsetattr(Standard, Now, raw) == 0) return terminal;
         terminal.Dispose();
-        throw new CliFailure("the terminal cannot be set");
+        throw new CliFailure("cannot put the terminal into raw mode");
     }
 
     /// <summary>Tells the terminal's size, now and whenever it changes.</summary>

@@ -18,9 +18,9 @@ static class Unpacking
             while (await reader.GetNextEntryAsync(cancellationToken: cancel) is { } entry)
             {
                 if (entry.EntryType is not (TarEntryType.Directory or TarEntryType.RegularFile or TarEntryType.V7RegularFile))
-                    tell($"{entry.Name} is a {entry.EntryType}: left out");
-                else if (PathIn(root, entry.Name) is not { } path) tell($"{entry.Name} leads out of {folder}: left out");
-                else if (LinkOn(root, path) is { } link) tell($"{entry.Name} leads through the link {link}: left out");
+                    tell($"{entry.Name} is a {entry.EntryType}: skipped");
+                else if (PathIn(root, entry.Name) is not { } path) tell($"{entry.Name} is outside {folder}: skipped");
+                else if (LinkOn(root, path) is { } link) tell($"{entry.Name} goes through the link {link}: skipped");
                 else if (entry.EntryType == TarEntryType.Directory) Directory.CreateDirectory(path);
                 else
                 {
@@ -34,7 +34,7 @@ static class Unpacking
         catch (Exception failed)
             when (failed is IOException or InvalidDataException or HttpRequestException or UnauthorizedAccessException or FormatException)
         {
-            throw new CliFailure($"the copy is not whole, {copied} files came: {failed.Message}");
+            throw new CliFailure($"the copy is incomplete after {copied} files: {failed.Message}");
         }
     }
 

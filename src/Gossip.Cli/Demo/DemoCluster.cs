@@ -49,7 +49,7 @@ sealed class DemoCluster : IAsyncDisposable
         {
             if (cluster is not null) await cluster.DisposeAsync();
             throw new CliFailure(
-                $"the demo cannot start in {Path.GetTempPath()}: {fault.Message}. Free some space there, or set TMPDIR to another folder");
+                $"the demo cannot start in {Path.GetTempPath()}: {fault.Message}. Free some space, or set TMPDIR to another directory");
         }
     }
 
@@ -71,7 +71,7 @@ sealed class DemoCluster : IAsyncDisposable
     static async Task EndAsync(TemporaryFolder folder)
     {
         await ProcessRuntime.EndAllAsync(folder.Path);
-        if (!folder.Remove()) Output.Note($"something in {folder.Path} cannot be removed; the next demo tries again");
+        if (!folder.Remove()) Output.Note($"cannot delete all of {folder.Path}; the next demo tries again");
         try
         {
             Directory.Delete(Parent);

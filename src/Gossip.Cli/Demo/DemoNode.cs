@@ -57,14 +57,14 @@ sealed class DemoNode : IAsyncDisposable
     {
         IsLost = true;
         if (!process.HasExited) process.Kill();
-        if (!await ProcessRuntime.EndAllAsync(data)) Output.Note($"a pod of {Name} hangs in the kernel and did not end");
+        if (!await ProcessRuntime.EndAllAsync(data)) Output.Note($"a pod of {Name} is stuck in the kernel and did not end");
     }
 
     CliFailure Died()
     {
         lock (lastLines)
         {
-            return new CliFailure($"{Name} ended before it was ready. It said:", 1, lastLines);
+            return new CliFailure($"{Name} exited before it was ready. Its last output:", 1, lastLines);
         }
     }
 

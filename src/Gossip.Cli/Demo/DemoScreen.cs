@@ -62,7 +62,7 @@ sealed class DemoScreen(bool quiet)
                 $"≤ {figure.Aim.ToString("0.##", CultureInfo.InvariantCulture)}");
         Screen.Draw(table.Draw());
         if (report.Failure is { } failure) Output.Line(failure);
-        Output.Line(report.Held ? "Every step held." : "Not every step held.");
+        Output.Line(report.Held ? "Every step passed." : "Some steps failed.");
     }
 
     internal IRenderable Render()

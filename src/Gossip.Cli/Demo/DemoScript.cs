@@ -70,12 +70,12 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         var pods = await PodsAsync();
         var hello = pods.Where(pod => IsHello(pod) && pod.Ready).ToList();
         var addresses = hello.Select(pod => pod.Ip).Distinct().Count();
-        Tell("ten web servers run, each at an address of its own", running && hello.Count == 10 && addresses == 10,
+        Tell("ten web servers run, each with its own IP address", running && hello.Count == 10 && addresses == 10,
             $"{hello.Count} on {hello.Select(pod => pod.Node).Distinct().Count()} nodes in {Seconds(clock)}");
         var ssd = pods.FirstOrDefault(pod => pod.Name == "on-ssd");
-        Tell("the pod with a nodeSelector runs where it must", ssd is { Ready: true, Node: "node-3" }, $"on-ssd is on {ssd?.Node}");
+        Tell("the pod with a nodeSelector runs on the matching node", ssd is { Ready: true, Node: "node-3" }, $"on-ssd is on {ssd?.Node}");
         var big = pods.FirstOrDefault(pod => pod.Name == "too-big");
-        Tell("the pod that cannot fit is pending, not an error", big is { Phase: "Pending", Node: "" }, big?.Message ?? "not there");
+        Tell("the pod that cannot fit is pending, not an error", big is { Phase: "Pending", Node: "" }, big?.Message ?? "not found");
     }
 
     async Task AnswerAsync(string what)
@@ -104,7 +104,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             }
             return answered.Count == 10;
         });
-        Tell(what, all, $"{answered.Count} different pods answered at {seen} endpoints, one said: {answered.FirstOrDefault()}");
+        Tell(what, all, $"{answered.Count} different pods answered at {seen} endpoints, for example: {answered.FirstOrDefault()}");
     }
 
     async Task BurstAsync()
@@ -116,7 +116,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         figures.Add(new DemoFigure("fifty pods admitted, from the request", clock.Elapsed.TotalSeconds, 2));
         var running = await UntilAsync(async () => (await PodsAsync()).Count(pod => IsBurst(pod) && pod.Ready) == 50);
         var perNode = (await PodsAsync()).Where(IsBurst).GroupBy(pod => pod.Node).Select(group => group.Count()).ToList();
-        Tell("fifty more pods run", admitted && running, $"between {perNode.Min()} and {perNode.Max()} a node, in {Seconds(clock)}");
+        Tell("fifty more pods run", admitted && running, $"between {perNode.Min()} and {perNode.Max()} per node, in {Seconds(clock)}");
     }
 
     async Task LoseTwoAsync()
@@ -142,15 +142,15 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             figures.Add(new DemoFigure("machine lost to its pod running elsewhere, median", times[times.Count / 2], 3));
             figures.Add(new DemoFigure("machine lost to its pod running elsewhere, slowest", times[^1], 10));
         }
-        Tell("every pod of the lost machines runs elsewhere", all, $"{back.Count} of {before.Count} came back, told by {talkingTo.Name}");
+        Tell("every pod of the lost machines runs elsewhere", all, $"{back.Count} of {before.Count} came back, seen by {talkingTo.Name}");
     }
 
     async Task WhyAsync()
     {
-        screen.Doing("asking why the odd pod is pending");
+        screen.Doing("asking why too-big is pending");
         var why = await node.WhyAsync("default", "too-big", cancel);
         var isTold = why.Lines.Any(line => line.Contains("cpu", StringComparison.Ordinal));
-        Tell("a survivor says why too-big is pending", !why.Placed && isTold, why.Headline);
+        Tell("a surviving node explains why too-big is pending", !why.Placed && isTold, why.Headline);
     }
 
     async Task<IReadOnlyList<DemoPod>> PodsAsync()

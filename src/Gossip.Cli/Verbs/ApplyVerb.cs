@@ -13,17 +13,20 @@ static class ApplyVerb
     public static Command Create()
     {
         var files = ManifestOptions.Files();
-        var dry = new Option<bool>("--dry-run") { Description = "Print the plan and change nothing; works without a node too" };
+        var dry = new Option<bool>("--dry-run") { Description = "Print the plan and change nothing; needs no running node" };
         var ns = ManifestOptions.Namespace();
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("apply", """
-            Makes the cluster want what the manifests say. Everything is checked first; a fault in one document changes nothing.
+            Create or update objects from manifests.
+
+            If one manifest is invalid, nothing is changed. Reads YAML and JSON in UTF-8,
+            UTF-16 or UTF-32.
 
             Examples:
               gossip apply -f examples/manifests/hello.yaml
               gossip apply --dry-run -f manifests/
-              cat web.yaml | gossip apply -f - --server http://127.0.0.1:8081
+              cat web.yaml | gossip apply -f - --server https://127.0.0.1:8081
             """) { files, dry, ns, server, json };
         command.SetAction(async (parsed, cancel) =>
         {

@@ -15,8 +15,10 @@ static class AttachVerb
         var tty = PodOptions.Terminal();
         var server = ServerOption.Create();
         var command = new Command("attach", """
-            Joins what a running container itself reads and says, until it ends or ctrl-c. What is typed arrives only if the
-            container was declared with stdin: true.
+            Attach to the main process of a running container.
+
+            Ends when the container exits, or on Ctrl-C. Input reaches only a container that
+            has stdin: true.
 
             Examples:
               gossip attach web-1234abcd-0

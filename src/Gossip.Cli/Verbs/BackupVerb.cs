@@ -19,6 +19,8 @@ static class BackupVerb
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("backup", """
+            Save the cluster's objects to a file.
+
             Writes all that somebody wanted of the cluster into a file that only you can read. 'gossip restore' brings it back, there
             or in another cluster. Secrets are sealed. What the cluster derives (pods of workloads, status) is not in it, nor are nodes.
 

@@ -1,63 +1,83 @@
 using System.CommandLine;
-using System.Diagnostics;
+using System.Net;
 using Gossip.Cli.Display;
+using Gossip.Cli.Setup;
 
 namespace Gossip.Cli.Verbs;
 
-/// <summary>Has a node started whenever this machine is.</summary>
+/// <summary>Installs a service that starts a node at boot.</summary>
 static class BootVerb
 {
-    /// <summary>Where an installed node keeps what it has, unless it is told otherwise.</summary>
-    const string DataFolder = "/var/lib/gossip";
-
     public static Command Create()
     {
-        var arguments = new Argument<string[]>("ARGUMENTS") { Description = "What 'gossip run' is started with, after --" };
-        var print = new Option<bool>("--print") { Description = "Only show the file and the commands" };
+        var arguments = new Argument<string[]>("ARGUMENTS") { Description = "The options for 'gossip run', after --" };
+        var print = new Option<bool>("--print") { Description = "Print the service file and the commands, and change nothing" };
         var install = new Command("install", """
-            Writes a systemd unit (or a script of OpenRC), starts the node now, and at each boot. After a power cut the machine runs its own
-            pods again from its disk, alone and offline if it must. Without --data, the node's data is in /var/lib/gossip.
+            Install a systemd or OpenRC service that runs a node.
+
+            Starts the node now and at each boot. Paths are made absolute, and --data
+            defaults to /var/lib/gossip. A key from --key or $GOSSIP_KEY is stored in
+            /etc/gossip/cluster.key, which only root can read.
 
             Examples:
-              gossip boot install -- --bind 10.0.0.5 --key-file /etc/gossip.key --join 10.0.0.4:7373
+              gossip boot install -- --bind 10.0.0.5 --key-file cluster.key --join 10.0.0.4
               gossip boot install --print
             """) { arguments, print };
-        install.SetAction(parsed => Install(parsed.GetValue(arguments) ?? [], parsed.GetValue(print)));
-        return new Command("boot", "Has a node started whenever this machine is.") { install };
+        install.SetAction((parsed, _) => InstallAsync(parsed.GetValue(arguments) ?? [], parsed.GetValue(print)));
+        return new Command("boot", "Start a node at boot. 'gossip init' and 'join' do this for you.") { install };
     }
 
-    static int Install(string[] arguments, bool isOnlyShown)
+    /// <summary>The options for the service, and the key that has to be stored for it, if any.</summary>
+    internal static (RunFlags Flags, KeyInput? Key) Plan(string[] arguments, NodePaths paths)
     {
-        string[] run = ["run", .. arguments, .. arguments.Contains("--data") ? [] : (string[])["--data", DataFolder]];
-        if (CommandLine.Root().Parse(run).Errors is [var wrong, ..])
-            throw new CliFailure($"'gossip run' would refuse this: {wrong.Message}", 2);
-        if (OperatingSystem.IsWindows()) throw new CliFailure("this is for machines with systemd or OpenRC");
-        var self = SelfProcess.With(run);
-        string[] command = [self.FileName, .. self.ArgumentList];
-        var service = File.Exists("/sbin/openrc-run") ? BootService.OpenRc(command) : BootService.Systemd(command);
-        if (isOnlyShown)
+        var (options, parsed) = RunOptions.Parse(arguments);
+        var flags = RunFlags.Given(parsed, options.All).WithDefault("--data", () => paths.DefaultData);
+        if (flags.Has("--until-input-ends")) throw new CliFailure("a service has no standard input: remove --until-input-ends", 2);
+        if (flags.Has("--key-file"))
+            return flags.Has("--key") ? throw new CliFailure("give --key or --key-file, not both", 2) : (flags, null);
+        var key = flags["--key"] is { } text ? new KeyInput(ClusterKey.Parse(text, "--key"), "--key")
+            : ClusterKey.OfEnvironment() is { } variable ? new KeyInput(variable.Keyring, $"${ClusterKey.Variable}")
+            : null;
+        return (key is null ? flags : flags.Without("--key").With("--key-file", paths.KeyFile), key);
+    }
+
+    static async Task<int> InstallAsync(string[] arguments, bool onlyPrints)
+    {
+        var paths = NodePaths.Machine;
+        var (flags, key) = Plan(arguments, paths);
+        if (OperatingSystem.IsWindows()) throw new CliFailure("this command needs systemd or OpenRC");
+        var kind = File.Exists("/sbin/openrc-run") ? ServiceKind.OpenRc : ServiceKind.Systemd;
+        if (onlyPrints)
         {
-            Output.Line($"# {service.Path}");
-            foreach (var line in service.Content.Split('\n')) Output.Line(line);
-            foreach (var step in service.Enable) Output.Line($"# {string.Join(' ', step)}");
+            Print(BootService.For(kind, flags.Words), key, paths);
             return 0;
         }
-        try
-        {
-            File.WriteAllText(service.Path, service.Content);
-            File.SetUnixFileMode(service.Path, (UnixFileMode)(service.IsProgram ? 0b111_101_101 : 0b110_100_100));
-        }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
-        {
-            throw new CliFailure($"cannot write {service.Path}: {refused.Message} Run it as root, or see it with --print");
-        }
-        foreach (var step in service.Enable)
-        {
-            using var process = Process.Start(step[0], step[1..]);
-            process.WaitForExit();
-            if (process.ExitCode != 0) throw new CliFailure($"{service.Path} is written, but '{string.Join(' ', step)}' failed");
-        }
-        Output.Line($"{service.Path} is written: the node runs now, and from each boot on");
+        if (!Environment.IsPrivilegedProcess) throw new CliFailure("only root can install a service. To see the file, add --print");
+        if (InstalledNode.Load(paths) is { HasLeft: false })
+            throw new CliFailure("'gossip init' or 'gossip join' installed a node here. To change its options, run that command again");
+        // A service with bad options would restart forever.
+        var options = SetupPlan.Validate(flags.Words).Options;
+        var bind = IPAddress.Parse(options.BindAddress!);
+        if (key is null) flags = flags.With("--key-file", ClusterKey.Find(null, flags["--key-file"], bind, options.Cluster).File!);
+        else await SetupLock.RunAsync(paths, () => Task.FromResult(Store(key, paths)));
+        var service = BootService.For(kind, flags.Words);
+        await service.InstallAsync();
+        Output.Line($"Installed {service.Path}. The node is running, and starts at each boot.");
         return 0;
+    }
+
+    static bool Store(KeyInput key, NodePaths paths)
+    {
+        key.Install(paths);
+        Output.Line($"Stored the key from {key.Source} in {paths.KeyFile}.");
+        return true;
+    }
+
+    static void Print(BootService service, KeyInput? key, NodePaths paths)
+    {
+        Output.Line($"# {service.Path}");
+        foreach (var line in service.Content.Split('\n')) Output.Line(line);
+        if (key is not null) Output.Line($"# store the key from {key.Source} in {paths.KeyFile} (mode 0600)");
+        foreach (var step in service.Enable) Output.Line($"# {string.Join(' ', step)}");
     }
 }

@@ -14,14 +14,17 @@ static class ChaosVerb
 
     public static Command Create()
     {
-        var minutes = new Option<double>("--minutes") { Description = "How long faults go on", DefaultValueFactory = _ => 2 };
-        var nodes = new Option<int>("--nodes") { Description = "Machines, a node process each", DefaultValueFactory = _ => 5 };
-        var seed = new Option<int>("--seed") { Description = "Of which faults are drawn; how they end depends on the machine, too" };
+        var minutes = new Option<double>("--minutes") { Description = "How long to inject faults", DefaultValueFactory = _ => 2 };
+        var nodes = new Option<int>("--nodes") { Description = "The number of nodes", DefaultValueFactory = _ => 5 };
+        var seed = new Option<int>("--seed") { Description = "The seed that picks the faults; default: random" };
         var json = ServerOption.Json();
         var command = new Command("chaos", """
-            Real node processes, each in namespaces of its own, on a network that this program carries: frames are lost and late, ways are
-            cut, processes killed and paused, machines lose power, while users write. After each fault everything has to come back by
-            itself. Exit 0 when it did, and nothing that was acknowledged is lost. Linux, as root; nothing stays behind.
+            Run real nodes under injected faults, and check that they recover.
+
+            Each node runs in its own namespaces on an emulated network. While clients
+            write, it drops and delays packets, cuts links, kills and pauses processes, and
+            cuts power. Exits with 0 if the cluster recovered from every fault and lost no
+            acknowledged write. Needs Linux and root, and leaves nothing behind.
 
             Examples:
               gossip chaos --minutes 10 --nodes 5
@@ -29,10 +32,10 @@ static class ChaosVerb
         command.SetAction(async (parsed, cancel) =>
         {
             var (count, length) = (parsed.GetValue(nodes), parsed.GetValue(minutes));
-            if (count is < 2 or > NodesMost) throw new CliFailure($"--nodes {count}: 2 to {NodesMost}", 2);
-            if (length is not (> 0 and <= 1440)) throw new CliFailure($"--minutes {length}: more than 0, at most 1440", 2);
+            if (count is < 2 or > NodesMost) throw new CliFailure($"--nodes {count}: must be 2 to {NodesMost}", 2);
+            if (length is not (> 0 and <= 1440)) throw new CliFailure($"--minutes {length}: must be above 0 and at most 1440", 2);
             if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
-                throw new CliFailure("chaos makes network namespaces: run it on Linux, as root");
+                throw new CliFailure("chaos creates network namespaces: run it on Linux, as root");
             var drawn = parsed.GetResult(seed) is { Implicit: false } ? parsed.GetValue(seed) : Random.Shared.Next(1_000_000);
             var quiet = parsed.GetValue(json);
             var run = new ChaosRun(count, drawn, what =>
@@ -58,12 +61,12 @@ static class ChaosVerb
         }
         var copies = report.Copies;
         Output.Line(string.Create(culture,
-            $"copies: {copies.Wanted} wanted, {copies.Least} to {copies.Most} ran; "
+            $"replicas: {copies.Wanted} desired, {copies.Least} to {copies.Most} ran; "
             + $"too few for {copies.SecondsTooFew:0.0} s, too many for {copies.SecondsTooMany:0.0} s"));
-        Output.Line($"over time (second:copies): {string.Join(' ', copies.OverTime.Select(
+        Output.Line($"over time (second:replicas): {string.Join(' ', copies.OverTime.Select(
             change => string.Create(culture, $"{change.At:0.0}:{change.Copies}")))}");
         Output.Line(string.Create(culture,
-            $"writes: {report.Writes.Acknowledged} acknowledged, {report.Writes.Unanswered} not, {report.Writes.Lost.Count} LOST"));
+            $"writes: {report.Writes.Acknowledged} acknowledged, {report.Writes.Unanswered} unanswered, {report.Writes.Lost.Count} LOST"));
         foreach (var lost in report.Writes.Lost) Output.Line($"  {lost}");
         Output.Line(string.Create(culture, $"{report.Seconds:0} s, seed {report.Seed}"));
     }

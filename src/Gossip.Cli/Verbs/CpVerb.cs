@@ -9,14 +9,16 @@ static class CpVerb
 {
     public static Command Create()
     {
-        var source = new Argument<string>("POD:PATH") { Description = "A file or folder of a container" };
-        var target = new Argument<string>("FOLDER") { Description = "Where to put it; made when it is not there" };
+        var source = new Argument<string>("POD:PATH") { Description = "A file or directory in a container" };
+        var target = new Argument<string>("DIRECTORY") { Description = "The target directory, created if missing" };
         var ns = PodOptions.Namespace();
         var container = PodOptions.Container();
         var server = ServerOption.Create();
         var command = new Command("cp", """
-            Copies a file or folder out of a container, wherever in the cluster it runs. The container needs no tar. Links are
-            left out. To copy into one: kubectl cp, or gossip exec -i.
+            Copy a file or directory out of a container.
+
+            The container does not need tar. Links are skipped. To copy into a container,
+            use kubectl cp or gossip exec -i.
 
             Examples:
               gossip cp redis:/data/dump.rdb .

@@ -15,11 +15,13 @@ static class DemoVerb
     public static Command Create()
     {
         var port = PortOption.Create(
-            "First of five consecutive gossip ports; 0 picks free ones", 0, least: 0, most: ushort.MaxValue - Size + 1);
+            "The first of five consecutive gossip ports; 0 picks free ones", 0, least: 0, most: ushort.MaxValue - Size + 1);
         var json = ServerOption.Json();
         var command = new Command("demo", """
-            Five node processes on loopback, real web servers on them, two machines lost, everything back: about half a
-            minute. Ends every process that it starts and leaves no file behind, also on Ctrl-C. Exit 0 when every step held.
+            Start five local nodes, kill two and watch their pods recover.
+
+            Takes about half a minute. Stops all its processes and deletes its files, also
+            on Ctrl-C. Exits with 0 if every step passed.
 
             Examples:
               gossip demo

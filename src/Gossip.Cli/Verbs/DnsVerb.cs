@@ -10,12 +10,12 @@ static class DnsVerb
 {
     public static Command Create()
     {
-        var name = new Argument<string>("NAME") { Description = "web, web.shop, _http._tcp.web, or the whole name" };
+        var name = new Argument<string>("NAME") { Description = "A name such as web, web.shop or _http._tcp.web, or a full name" };
         var ns = PodOptions.Namespace();
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("dns", """
-            What a pod finds under a name of the cluster.
+            Resolve a cluster DNS name as a pod would.
 
             Examples:
               gossip dns web
@@ -33,7 +33,7 @@ static class DnsVerb
                 Output.Line(found.Name);
                 string[] said = [.. found.Addresses, .. found.Targets, found.Pointer, found.Alias];
                 foreach (var line in said.Where(text => text.Length > 0)) Output.Line($"  {line}");
-                if (said.All(text => text.Length == 0)) Output.Line("  no ready pod is behind it");
+                if (said.All(text => text.Length == 0)) Output.Line("  no ready endpoints");
             }
             return 0;
         });

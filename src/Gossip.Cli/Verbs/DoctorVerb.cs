@@ -23,6 +23,8 @@ static class DoctorVerb
         };
         var json = ServerOption.Json();
         var command = new Command("doctor", """
+            Check a data directory without changing it.
+
             Checks a data folder: its records, their checksums, and whether its files belong together. Changes nothing.
             Ends with 0 when the folder is whole, 1 when something of it is damaged or missing, 2 when it is no data folder.
 

@@ -15,14 +15,16 @@ static class DrainVerb
         var node = new Argument<string>("NODE") { Description = "The node's name" };
         var timeout = new Option<string>("--timeout")
         {
-            Description = "Give up after so long, such as 90s or 10m; 0 for never", DefaultValueFactory = _ => "0",
+            Description = "How long to wait, such as 90s or 10m; 0 for no limit", DefaultValueFactory = _ => "0",
         };
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("drain", """
-            Cordons a node and moves everything that runs there elsewhere, no faster than disruption budgets allow. Done when
-            nothing is left on it, what still ends included: then it may be stopped. Bare pods move too. 'gossip uncordon' takes
-            the node back.
+            Cordon a node and move its pods to other nodes.
+
+            Respects disruption budgets, and moves bare pods too. Returns when all pods on
+            the node have ended, so that it can be stopped. 'gossip uncordon' makes the node
+            schedulable again.
 
             Examples:
               gossip drain node-3
@@ -41,19 +43,19 @@ static class DrainVerb
             try
             {
                 if (asJson) await drain.RunAsync(_ => { }, patience.Token);
-                else if (!Screen.IsLive) await drain.RunAsync(pod => Output.Line(Line(pod)), patience.Token);
+                else if (!Screen.IsLive) await drain.RunAsync(pod => Output.Line(pod.ToString()), patience.Token);
                 else await new LiveDisplay(Screen.Console, Table(drain.Pods).Draw())
                     .StartAsync(live => drain.RunAsync(_ => live.UpdateTarget(Table(drain.Pods).Draw()), patience.Token));
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 if (asJson) Write(name, false, drain);
-                throw new CliFailure($"{name} is cordoned, and after {most.TotalSeconds:0} s not empty:", 1,
-                    drain.Pods.Where(pod => pod.State != "gone").Select(Line));
+                throw new CliFailure($"{name} is cordoned, but still has pods after {most.TotalSeconds:0} s:", 1,
+                    drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString()));
             }
             if (asJson) Write(name, drain.Unconfirmed == 0, drain);
             if (drain.Unconfirmed > 0)
-                throw new CliFailure($"{name} is cordoned and does not answer: its {drain.Unconfirmed} pods may still run on its machine. "
+                throw new CliFailure($"{name} is cordoned but unreachable: its {drain.Unconfirmed} pods may still be running. "
                     + "Switch the machine off, or start its node and drain it again");
             if (!asJson) Output.Line($"node/{name} drained");
             return 0;
@@ -61,12 +63,10 @@ static class DrainVerb
         return command;
     }
 
-    static TimeSpan ReadTimeout(string text) =>
+    internal static TimeSpan ReadTimeout(string text) =>
         text == "0" ? TimeSpan.Zero
         : Duration.TryRead(text, out var time) && time >= TimeSpan.Zero ? time
-        : throw new CliFailure($"--timeout '{text}' is no time; it looks like 90s or 10m", 2);
-
-    static string Line(DrainedPod pod) => $"pod/{pod.Name} -n {pod.Namespace} {pod.State}{(pod.Why.Length == 0 ? "" : $": {pod.Why}")}";
+        : throw new CliFailure($"--timeout '{text}' is not a duration such as 90s or 10m", 2);
 
     static void Write(string node, bool drained, NodeDrain drain) =>
         Output.Json(JsonSerializer.Serialize(new { node, drained, pods = drain.Pods }, NodeClient.Json));

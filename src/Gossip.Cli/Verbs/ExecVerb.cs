@@ -16,7 +16,9 @@ static class ExecVerb
         var tty = PodOptions.Terminal();
         var server = ServerOption.Create();
         var command = new Command("exec", """
-            Runs a command in a running container, wherever in the cluster it is; ends with the command's exit code.
+            Run a command in a container.
+
+            Exits with the command's exit code.
 
             Examples:
               gossip exec redis -- redis-cli ping

@@ -18,9 +18,11 @@ static class HelloVerb
 
     public static Command Create()
     {
-        var port = PortOption.Create("The port to listen on; 0 for any", DefaultPort, least: 0);
+        var port = PortOption.Create("The port to listen on; 0 picks a free one", DefaultPort, least: 0);
         var command = new Command("hello", """
-            A light HTTP server that says which pod it is, for demos. Listens on $POD_IP, else on 127.0.0.1.
+            Run a small web server that responds with its pod's name.
+
+            For demos and tests. Listens on $POD_IP, or else on 127.0.0.1.
 
             Examples:
               gossip hello --port 8080

@@ -9,18 +9,21 @@ static class KeyVerb
 {
     public static Command Create()
     {
-        var keyFile = new Option<string>("--key-file")
+        var keyFile = new Option<string?>("--key-file")
         {
-            Description = "The file of the cluster's key; it gets the new one", Required = true,
+            Description = "The cluster's key file, which gets the new key; default: that of the installed node",
         };
         var server = ServerOption.Create();
         var without = new Option<string[]>("--without")
         {
-            Description = "A member that gets no new key, and so is shut out; may be repeated",
+            Description = "A member to exclude from the new key, and so from the cluster; repeatable",
         };
         var rotate = new Command("rotate", """
-            Gives a running cluster a new key, and ends the old one with all certificates and tokens that follow from it. Every node must be
-            up, and its API reachable from here. Nothing pauses; a rotation that is broken off goes on with the next call.
+            Replace the key of a running cluster, without downtime.
+
+            Certificates and tokens from the old key stop working. Every node must be up,
+            with its API reachable from here. If the rotation is interrupted, run the
+            command again to resume it.
 
             Examples:
               gossip key rotate --key-file cluster.key
@@ -28,11 +31,12 @@ static class KeyVerb
             """) { keyFile, server, without };
         rotate.SetAction(async (parsed, cancel) =>
         {
-            var file = parsed.GetValue(keyFile)!;
+            var file = parsed.GetValue(keyFile) ?? ClusterKey.InstalledFile
+                ?? throw new CliFailure("--key-file is required: this user has no installed node on this machine", 2);
             await new KeyRotation(file, Output.Line).PerformAsync(parsed.GetValue(server)!, parsed.GetValue(without) ?? [], cancel);
-            Output.Line($"{file} holds the new key; 'gossip kubeconfig' makes certificates of it");
+            Output.Line($"{file} holds the new key. Run 'gossip kubeconfig --merge' to get a new certificate");
             return 0;
         });
-        return new Command("key", "The key of a running cluster") { rotate };
+        return new Command("key", "Rotate the key of a running cluster.") { rotate };
     }
 }

@@ -9,9 +9,12 @@ static class KeygenVerb
 {
     public static Command Create()
     {
-        var to = new Option<string?>("--to") { Description = "A file to write it to that only you can read; default: standard output" };
+        var to = new Option<string?>("--to") { Description = "Write the key to this new file, with mode 0600; default: standard output" };
         var command = new Command("keygen", """
-            Makes a fresh key. Give the same one to every node of a cluster, and to nobody else: whoever has it is the cluster.
+            Generate a cluster key.
+
+            Give the same key to every node, and keep it secret: it gives full access to
+            the cluster.
 
             Examples:
               gossip keygen --to cluster.key

@@ -13,14 +13,14 @@ static class LogsVerb
         var pod = PodOptions.Pod();
         var ns = PodOptions.Namespace();
         var container = PodOptions.Container();
-        var follow = new Option<bool>("--follow", "-f") { Description = "Go on with what is yet to come, until the container ends" };
-        var tail = new Option<int?>("--tail") { Description = "Only the last so many lines" };
-        var since = new Option<string?>("--since") { Description = "Only the last while, such as 30s, 5m or 1.5h" };
-        var previous = new Option<bool>("--previous", "-p") { Description = "Of the run before the present one" };
-        var timestamps = new Option<bool>("--timestamps") { Description = "Each line behind its time" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Stream new lines until the container exits" };
+        var tail = new Option<int?>("--tail") { Description = "Print only this many recent lines" };
+        var since = new Option<string?>("--since") { Description = "Print only lines newer than this, such as 30s, 5m or 1.5h" };
+        var previous = new Option<bool>("--previous", "-p") { Description = "Print the logs of the container's previous run" };
+        var timestamps = new Option<bool>("--timestamps") { Description = "Start each line with a timestamp" };
         var server = ServerOption.Create();
         var command = new Command("logs", """
-            What a container says, wherever in the cluster it runs; any node can tell.
+            Print the logs of a container.
 
             Examples:
               gossip logs redis
@@ -30,7 +30,7 @@ static class LogsVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
-            if (parsed.GetValue(tail) < 0) throw new CliFailure($"--tail {parsed.GetValue(tail)}: below zero", 2);
+            if (parsed.GetValue(tail) < 0) throw new CliFailure($"--tail {parsed.GetValue(tail)}: must not be negative", 2);
             await using var log = await node.StreamAsync(PodOptions.Path(parsed.GetValue(ns)!, parsed.GetValue(pod)!, "log",
                 ("container", parsed.GetValue(container)),
                 ("follow", PodOptions.If(parsed.GetValue(follow))),
@@ -47,5 +47,5 @@ static class LogsVerb
     /// <summary>Whole ones, rounded up.</summary>
     static string Seconds(string text) => Duration.TryRead(text, out var time) && time >= TimeSpan.Zero
         ? ((long)Math.Ceiling(time.TotalSeconds)).ToString(CultureInfo.InvariantCulture)
-        : throw new CliFailure($"--since '{text}' is no duration such as 30s, 5m or 1.5h", 2);
+        : throw new CliFailure($"--since '{text}' is not a duration such as 30s, 5m or 1.5h", 2);
 }

@@ -7,11 +7,11 @@ namespace Gossip.Cli.Verbs;
 static class ManifestOptions
 {
     public static Option<string[]> Files() =>
-        new("--filename", "-f") { Description = "A file, a folder, or - for stdin; may be repeated", Required = true };
+        new("--filename", "-f") { Description = "A file, a directory, or - for standard input; repeatable", Required = true };
 
     public static Option<string> Namespace() =>
         new("--namespace", "-n")
         {
-            Description = "For objects that name none", DefaultValueFactory = _ => ManifestValidator.DefaultNamespace,
+            Description = "The namespace for objects that have none", DefaultValueFactory = _ => ManifestValidator.DefaultNamespace,
         };
 }

@@ -14,7 +14,9 @@ static class NetVerb
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("net", """
-            Which addresses each node gives to its pods, and which pods each service leads to, or why it does not.
+            Show pod address ranges and the endpoints of each Service.
+
+            Also shows why a pod gets no traffic.
 
             Examples:
               gossip net
@@ -42,7 +44,10 @@ static class NetVerb
     static Command CheckNetwork(Option<string> server, Option<bool> json)
     {
         var command = new Command("check", """
-            Has every node try the network: each other machine, a pod on each, and every name. Fails when something does not work.
+            Test the network from every node.
+
+            Each node tries every other machine, a pod on each, and every Service name.
+            Exits with 1 if a test fails.
             """);
         command.SetAction(async (parsed, cancel) =>
         {
@@ -55,7 +60,7 @@ static class NetVerb
                 foreach (var one in check.Findings)
                     table.Add(
                         one.Node, one.About, string.Create(CultureInfo.InvariantCulture, $"{one.Milliseconds:0.0} ms"),
-                        one.Problem.Length == 0 ? new Cell("well", Tone.Good) : new Cell(one.Problem, Tone.Bad));
+                        one.Problem.Length == 0 ? new Cell("ok", Tone.Good) : new Cell(one.Problem, Tone.Bad));
                 Screen.Draw(table.Draw());
             }
             return check.Findings.All(one => one.Problem.Length == 0) ? 0 : 1;
@@ -79,7 +84,7 @@ static class NetVerb
         foreach (var service in network.Services)
         {
             Cell[] head = [service.Namespace, service.Name, service.Address, string.Join(',', service.Ports)];
-            if (service.Endpoints.Count == 0) table.Add([.. head, "", "", "", new Cell("no pod is behind it", Tone.Bad)]);
+            if (service.Endpoints.Count == 0) table.Add([.. head, "", "", "", new Cell("no endpoints", Tone.Bad)]);
             foreach (var one in service.Endpoints)
             {
                 table.Add([.. head, one.Pod, one.Node, one.Address, new Cell(one.Why, one.TakesCalls ? Tone.Good : Tone.Waiting)]);

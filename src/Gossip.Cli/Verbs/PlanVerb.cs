@@ -20,10 +20,12 @@ static class PlanVerb
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("plan", """
-            Where everything in the manifests would go, who would have to leave for it, and what would not fit and why. Changes nothing.
-            The auction asks a few nodes and a plan looks at all of them, so pods may come to lie elsewhere; whether there is room
-            differs no more than what the asked node has heard. Exit code: 0 when every pod would have a place, 1 when one would not,
-            2 for faulty manifests.
+            Show where the pods in manifests would run, and change nothing.
+
+            Also shows which pods would be evicted, and which would not fit and why. A plan
+            compares all nodes and the scheduler samples a few, so real placements may
+            differ. Exits with 0 if every pod fits, 1 if one does not, and 2 if a manifest
+            is invalid.
 
             Examples:
               gossip plan -f examples/manifests/hello.yaml

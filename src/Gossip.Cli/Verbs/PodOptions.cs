@@ -7,13 +7,13 @@ static class PodOptions
 {
     public static Argument<string> Pod() => new("POD") { Description = "The pod's name" };
     public static Option<string> Namespace() =>
-        new("--namespace", "-n") { Description = "Its namespace", DefaultValueFactory = _ => "default" };
+        new("--namespace", "-n") { Description = "The namespace", DefaultValueFactory = _ => "default" };
 
     public static Option<string?> Container() =>
-        new("--container", "-c") { Description = "Which of its containers; not needed when there is one" };
+        new("--container", "-c") { Description = "The container; not needed if the pod has only one" };
 
-    public static Option<bool> Stdin() => new("--stdin", "-i") { Description = "Pass on what is typed" };
-    public static Option<bool> Terminal() => new("--tty", "-t") { Description = "On a terminal" };
+    public static Option<bool> Stdin() => new("--stdin", "-i") { Description = "Pass standard input to the container" };
+    public static Option<bool> Terminal() => new("--tty", "-t") { Description = "Allocate a terminal" };
 
     public static string Path(string ns, string pod, string what, params IEnumerable<(string Name, string? Value)> query) =>
         $"api/v1/namespaces/{Uri.EscapeDataString(ns)}/pods/{Uri.EscapeDataString(pod)}/{what}?{Query(query)}";

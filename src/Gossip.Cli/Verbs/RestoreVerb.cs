@@ -16,6 +16,8 @@ static class RestoreVerb
         };
         var server = ServerOption.Create();
         var command = new Command("restore", """
+            Create or replace the objects in a backup.
+
             Creates or replaces each object of a backup, in the same cluster or in another. It deletes nothing, and can be run again.
 
             Examples:

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Ingresses;
@@ -18,95 +19,91 @@ sealed class RunOptions
     const int DefaultPort = 7373;
     const string DockerSocket = "/var/run/docker.sock";
 
-    readonly Option<string?> name = new("--name") { Description = "The node's name, its own in the cluster; default: the machine's" };
-    readonly Option<string> cluster = Text("--cluster", "The cluster's label", "gossip");
-    readonly Option<string> bind = Text("--bind", "The IP address to gossip on", "127.0.0.1");
-    readonly Option<int> port = PortOption.Create("The port to gossip on, UDP and TCP; 0 for any", DefaultPort, least: 0);
+    readonly Option<string?> name = new("--name") { Description = "The node's name, unique in the cluster; default: the host name" };
+    readonly Option<string> cluster = Text("--cluster", "The cluster label. Nodes with different labels ignore each other", "gossip");
+    readonly Option<string> bind = Text("--bind", "The IP address to gossip on. Other machines cannot reach loopback", "127.0.0.1");
+    readonly Option<int> port = PortOption.Create("The gossip port, UDP and TCP; 0 picks a free one", DefaultPort, least: 0);
     readonly Option<string?> advertise = new("--advertise")
     {
-        Description = "What others are told, ip or ip:port; default: the address bound",
+        Description = "The address that other nodes use, as ip or ip:port; default: the --bind address",
     };
-    readonly Option<string[]> join = new("--join") { Description = "host:port or [ipv6]:port of any node of the cluster; may be repeated" };
-    readonly Option<string> api = Text("--api", "Where kubectl finds it, as ip:port", "127.0.0.1:8080");
+    readonly Option<string[]> join = new("--join")
+    {
+        Description = "Any node of the cluster, as host, host:port or [ipv6]:port (default port 7373); repeatable",
+    };
+    readonly Option<string> api = Text("--api", "The address of the Kubernetes API, as ip:port", "127.0.0.1:8080");
     readonly Option<string[]> apiName = new("--api-name")
     {
-        Description = "What clients call the API by besides its addresses, as a name or name:port; may be repeated",
+        Description = "A DNS name that clients use for the API, as name or name:port; repeatable",
     };
     readonly Option<bool> insecureApi = new("--insecure-api")
     {
-        Description = "Plain HTTP without users: every program of this machine may do everything. On loopback only",
+        Description = "Serve plain HTTP without authentication, on loopback only. Every local program gets full access",
     };
     readonly Option<string?> tokenFile = new("--token-file")
     {
-        Description = "Tokens of clients, a line each of token,user,uid,\"group,group\"; only you may be able to open it",
+        Description = "A file (mode 0600) of static tokens, one a line: token,user,uid,\"group,group\"",
     };
-    readonly Option<string> podSecurity = Text("--pod-security",
-        "How much pods may ask for where their namespace does not say it: privileged, baseline or restricted", "privileged");
-    readonly Option<string?> auditLog = new("--audit-log") { Description = "A file that notes who asked the API for what" };
-    readonly Option<string?> ingress = new("--ingress")
-    {
-        Description = "Where this node answers for Ingresses, as 0.0.0.0:80; default: nowhere",
-    };
+    readonly Option<string> podSecurity = Text("--pod-security", "The Pod Security level of namespaces that set none", "privileged");
+    readonly Option<string?> auditLog = new("--audit-log") { Description = "A file to log every API request to" };
+    readonly Option<string?> ingress = new("--ingress") { Description = "Serve Ingresses over HTTP at this address, such as 0.0.0.0:80" };
     readonly Option<string?> ingressTls = new("--ingress-tls")
     {
-        Description = "The same with TLS, as 0.0.0.0:443, with the certificates that Ingresses name",
+        Description = "Serve Ingresses over HTTPS at this address, such as 0.0.0.0:443",
     };
     readonly Option<string?> acme = new("--acme")
     {
-        Description = "The directory URL of an ACME authority, whose terms you accept: Ingresses that ask get its certificates",
+        Description = "Get Ingress certificates from this ACME directory URL. This accepts the authority's terms",
     };
-    readonly Option<string?> data = new("--data") { Description = "Where it remembers; default: a temporary folder, removed at the end" };
+    readonly Option<string?> data = new("--data") { Description = "The data directory; default: a temporary one, deleted on exit" };
     readonly Option<bool> acceptLoss = new("--accept-loss")
     {
-        Description = "Start on a damaged --data although no other node is known that has the rest; see 'gossip doctor'",
+        Description = "Start with a damaged data directory even if no other node can repair it; see 'gossip doctor'",
     };
     readonly Option<string?> key = new("--key")
     {
-        Description = "The cluster's key. Others see it in the list of processes: use --key-file, or $GOSSIP_KEY",
+        Description = "The cluster key. It shows in the process list, so prefer --key-file or $GOSSIP_KEY",
     };
-    readonly Option<string?> keyFile = new("--key-file")
-    {
-        Description = "A file that holds the cluster's key, from 'gossip keygen --to'; only you may be able to open it",
-    };
-    readonly Option<string> profile = Text("--profile", "lan, or local for nodes that share a machine", "lan");
+    readonly Option<string?> keyFile = new("--key-file") { Description = "A file (mode 0600) with the cluster key; see 'gossip keygen'" };
+    readonly Option<string> profile = Text("--profile", "The timeouts to use: lan, or local for nodes on one machine", "lan");
     readonly Option<string?> partitionGrace = new("--partition-grace")
     {
-        Description = "How long a restarted node that reaches nobody it knew keeps to its own pods, as 3m or 0; default: by profile",
+        Description = "How long a restarted node that reaches no peer runs only its own pods, such as 3m or 0; default: by profile",
     };
-    readonly Option<string[]> label = new("--label") { Description = "key=value; may be repeated" };
-    readonly Option<string[]> taint = new("--taint") { Description = "key=value:NoSchedule; may be repeated" };
-    readonly Option<string?> cpu = new("--cpu") { Description = "Cores that pods may take, as 4 or 500m; default: all" };
-    readonly Option<string?> memory = new("--memory") { Description = "Memory that pods may take, as 8Gi; default: all" };
+    readonly Option<string[]> label = new("--label") { Description = "A node label, as key=value; repeatable" };
+    readonly Option<string[]> taint = new("--taint") { Description = "A node taint, as key=value:NoSchedule; repeatable" };
+    readonly Option<string?> cpu = new("--cpu") { Description = "CPU available to pods, such as 4 or 500m; default: all" };
+    readonly Option<string?> memory = new("--memory") { Description = "Memory available to pods, such as 8Gi; default: all" };
     readonly Option<string[]> device = new("--device")
     {
-        Description = "KIND:MODEL:COUNT, as gpu:T4:2, that pods may have whole or in shares; may be repeated",
+        Description = "Devices available to pods, as KIND:MODEL:COUNT, such as gpu:T4:2; repeatable",
     };
-    readonly Option<int?> pods = new("--pods") { Description = "How many pods it may run; default: 110" };
+    readonly Option<int?> pods = new("--pods") { Description = "The maximum number of pods; default: 110" };
     readonly Option<string?> bandwidth = new("--bandwidth")
     {
-        Description = "Bits a second that pods may take, as 1G; counted, not shaped; default: no limit",
+        Description = "Bits per second available to pods, such as 1G. Used for scheduling, not enforced; default: no limit",
     };
     readonly Option<string[]> weight = new("--score-weight")
     {
-        Description = "NAME=N, 0 to 100: what a score counts when this node bids, as least-allocated=0 (off); may be repeated",
+        Description = "The weight of a scheduling score, as NAME=N with N from 0 (off) to 100; repeatable",
     };
     readonly Option<string> docker = Text("--docker",
-        "Where a Docker Engine answers, or none; auto: /var/run/docker.sock if it is there", "auto");
+        "The Docker Engine's address, or none. auto uses /var/run/docker.sock if it exists", "auto");
     readonly Option<string> podman = Text("--podman",
-        "Where Podman's Docker-compatible API answers, as unix:///run/podman/podman.sock, or none", "none");
+        "The address of Podman's Docker-compatible API, such as unix:///run/podman/podman.sock, or none", "none");
     readonly Option<string> isolation = Text("--process-isolation",
-        "How process pods are kept apart: namespaces (as root on Linux), none, or auto for what the machine can", "auto");
+        "How process pods are isolated: namespaces (needs root and runc), none, or auto", "auto");
 
     readonly Option<bool> untilInputEnds = new("--until-input-ends")
     {
-        Description = "End when standard input does, and end all pods: for a program that starts nodes, and may be killed",
+        Description = "Stop the node and its pods when standard input closes. For programs that start nodes",
     };
     readonly Option<string> network = Text("--network",
-        "How services are reached: kernel (root, Linux, nftables), loopback (by this machine's processes), none, or auto", "auto");
+        "How Services are implemented: kernel (needs root and nftables), loopback, none, or auto", "auto");
 
     readonly Option<bool> encrypt = new("--encrypt")
     {
-        Description = "Encrypt what pods say to those of other machines that do so too (WireGuard)",
+        Description = "Encrypt pod traffic to other nodes that have this option, with WireGuard",
     };
 
     public RunOptions()
@@ -125,8 +122,21 @@ sealed class RunOptions
         docker, podman, isolation, network, encrypt, untilInputEnds,
     ];
 
+    /// <summary>Parses the arguments of a <c>gossip run</c> that is to be started later.</summary>
+    /// <exception cref="CliFailure">It would reject them.</exception>
+    public static (RunOptions Options, ParseResult Parsed) Parse(string[] arguments)
+    {
+        var (options, command) = (new RunOptions(), new Command("run"));
+        foreach (var option in options.All) command.Options.Add(option);
+        var parsed = command.Parse(arguments);
+        return parsed.Errors is [var error, ..]
+            ? throw new CliFailure($"invalid options for 'gossip run': {error.Message}", 2)
+            : (options, parsed);
+    }
+
+    /// <param name="known">The key, if it is not to be looked for.</param>
     /// <exception cref="CliFailure">An option cannot be read; the message names it.</exception>
-    public NodeHost.Settings Read(ParseResult parsed)
+    public NodeHost.Settings Read(ParseResult parsed, ClusterKey? known = null)
     {
         var options = new GossipOptions();
         if (parsed.GetValue(name) is { } given) options.Name = given;
@@ -141,7 +151,7 @@ sealed class RunOptions
         foreach (var seed in parsed.GetValue(join) ?? [])
             options.Seeds.Add(AddressReader.TryReadSeed(seed, out _, out problem) ? seed : throw Wrong("--join", problem));
         options.DataFolder = parsed.GetValue(data);
-        var found = ClusterKey.Find(parsed.GetValue(key), parsed.GetValue(keyFile), address, options.Cluster);
+        var found = known ?? ClusterKey.Find(parsed.GetValue(key), parsed.GetValue(keyFile), address, options.Cluster);
         options.Keyring = found.Keyring;
         if (found.File is { } file) options.HiddenFromPods.Add(file);
         options.Timings = parsed.GetValue(profile) == "local" ? NodeTimings.Local : NodeTimings.Lan;
@@ -153,8 +163,11 @@ sealed class RunOptions
         var sites = Listen("--ingress", parsed.GetValue(ingress));
         var securedSites = Listen("--ingress-tls", parsed.GetValue(ingressTls));
         if (sites is not null || securedSites is not null) options.Labels.TryAdd(SiteTable.NodeLabel, "true");
+        var forPods = ApiForPods(parsed, at, address, options);
         return new NodeHost.Settings(at, options)
         {
+            ApiForPods = forPods,
+            Warnings = [.. Warnings(parsed, at, address, options, forPods)],
             Ingress = sites,
             IngressTls = securedSites,
             Acme = parsed.GetValue(acme) is { } directory ? Authority(directory, sites) : null,
@@ -170,6 +183,35 @@ sealed class RunOptions
         };
     }
 
+    /// <summary>
+    /// A container's loopback is its own. The kernel's network has an address that only this machine and its pods reach. Without it, the
+    /// node's address serves, unless the user put the API on loopback on purpose.
+    /// </summary>
+    IPAddress? ApiForPods(ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options)
+    {
+        if (!IPAddress.IsLoopback(at.Address) || parsed.GetValue(insecureApi)) return null;
+        if (OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess && parsed.GetValue(network) is "auto" or "kernel")
+            return IPAddress.Parse(AddressPlan.Resolver.ToString());
+        if (!HasEngine(options) || parsed.GetResult(api) is { Implicit: false }) return null;
+        if (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)) address = MachineFacts.Address(address.AddressFamily);
+        return IPAddress.IsLoopback(address) ? null : address;
+    }
+
+    IEnumerable<string> Warnings(ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options, IPAddress? forPods)
+    {
+        if (forPods is null && HasEngine(options) && IPAddress.IsLoopback(at.Address) && !parsed.GetValue(insecureApi))
+            yield return "containers cannot reach the API on loopback. If they need it, give --api an address of this machine";
+        if (!IPAddress.IsLoopback(address) || options.Advertise is not null) yield break;
+        foreach (var text in options.Seeds)
+            if (AddressReader.TryReadSeed(text, out var seed, out _) && IPAddress.TryParse(seed.Host, out var ip)
+                && !MachineFacts.HasAddress(ip))
+                yield return $"this node listens on loopback, so it cannot join {text}. Start it with --bind "
+                    + (Setup.AddressPicker.Toward(new IPEndPoint(ip, seed.Port))?.ToString() ?? "ADDRESS");
+    }
+
+    /// <summary>Beside the process runtime, which every node has.</summary>
+    static bool HasEngine(GossipOptions options) => options.Runtimes.Count > 1;
+
     void ReadRuntimes(ParseResult parsed, GossipOptions options)
     {
         var engine = parsed.GetValue(docker) is "auto"
@@ -183,9 +225,9 @@ sealed class RunOptions
             "none" or "loopback" when encrypted => throw new CliFailure("--encrypt needs --network kernel"),
             "none" => null,
             "kernel" or "auto" when encrypted => facts => MachineNetwork.OnThisMachine(encrypted: true)(facts)
-                ?? throw new CliFailure("--encrypt: this machine cannot; the line above says what is missing"),
+                ?? throw new CliFailure("--encrypt is not available here: the warning above says why"),
             "kernel" => facts => MachineNetwork.OnThisMachine()(facts)
-                ?? throw new CliFailure("--network kernel: this machine cannot; the line above says what is missing"),
+                ?? throw new CliFailure("--network kernel is not available here: the warning above says why"),
             "loopback" => LoopbackNetwork.OnThisMachine(),
             _ => facts => Environment.IsPrivilegedProcess ? MachineNetwork.OnThisMachine()(facts) : LoopbackNetwork.OnThisMachine()(facts),
         };
@@ -218,8 +260,8 @@ sealed class RunOptions
     {
         if (!AddressReader.TryReadListen(text, out var at, out var problem)) throw Wrong("--api", problem);
         if (hasNoUsers && !IPAddress.IsLoopback(at.Address))
-            throw new CliFailure($"--api {text}: with --insecure-api everybody who reaches it may do everything, so it listens on loopback "
-                + $"only; try 127.0.0.1:{at.Port}, or leave --insecure-api out", 2);
+            throw new CliFailure($"--api {text}: --insecure-api has no authentication, so it listens on loopback only. "
+                + $"Use 127.0.0.1:{at.Port}, or remove --insecure-api", 2);
         return at;
     }
 
@@ -235,7 +277,7 @@ sealed class RunOptions
         new(name) { Description = description, DefaultValueFactory = _ => otherwise };
 
     static Uri Authority(string directory, IPEndPoint? sites) =>
-        sites is null ? throw new CliFailure("--acme needs --ingress 0.0.0.0:80: the authority asks there whether a host is yours", 2)
+        sites is null ? throw new CliFailure("--acme needs --ingress 0.0.0.0:80: the authority sends its HTTP-01 challenge there", 2)
         : Uri.TryCreate(directory, UriKind.Absolute, out var url) && url.Scheme == Uri.UriSchemeHttps ? url
-        : throw new CliFailure($"--acme '{directory}' is no https URL", 2);
+        : throw new CliFailure($"--acme '{directory}' is not an https URL", 2);
 }

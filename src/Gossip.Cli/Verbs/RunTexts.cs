@@ -18,7 +18,7 @@ static class RunTexts
 
     public static TimeSpan Duration(string option, string text) => NodeDuration.TryRead(text, out var duration)
         ? duration
-        : throw new CliFailure($"{option} '{text}' is no duration such as 30s, 3m or 0", 2);
+        : throw new CliFailure($"{option} '{text}' is not a duration such as 30s, 3m or 0", 2);
 
     public static (string Key, string Value) Label(string text) => text.IndexOf('=') is > 0 and var at
         ? (text[..at], text[(at + 1)..])
@@ -43,7 +43,7 @@ static class RunTexts
             && count is > 0 and <= NodeDevices.InGroupMost
             ? NodeDevices.WholeOnes(parts[0], parts[1], count)
             : throw new CliFailure($"--device '{text}' is not KIND:MODEL:COUNT with a kind of {string.Join(", ", kinds)} "
-                + $"and 1 to {NodeDevices.InGroupMost} of them", 2);
+                + $"and a count of 1 to {NodeDevices.InGroupMost}", 2);
     }
 
     public static Resources Resources(Resources machine, string? cpu, string? memory, int? pods, string? bandwidth)
@@ -62,10 +62,10 @@ static class RunTexts
         if (bandwidth is not null)
         {
             if (!Quantity.TryReadWhole(bandwidth, out var bits, out problem))
-                throw Wrong("--bandwidth", $"{problem}; in bits a second 1G or 500M");
+                throw Wrong("--bandwidth", $"{problem}; expected bits per second, such as 1G or 500M");
             machine = machine with { Extended = [new ExtendedResource(NodeResources.Bandwidth, bits)] };
         }
-        if (pods < 0) throw new CliFailure($"--pods {pods}: below zero", 2);
+        if (pods < 0) throw new CliFailure($"--pods {pods}: must not be negative", 2);
         return machine with { Pods = pods ?? machine.Pods };
     }
 
@@ -75,7 +75,7 @@ static class RunTexts
     {
         try
         {
-            return new StaticTokens(SecretFile.ReadAll(file, $"--token-file {file}", "whoever has a token is its user").Split('\n'));
+            return new StaticTokens(SecretFile.ReadAll(file, $"--token-file {file}", "its tokens give access to the cluster").Split('\n'));
         }
         catch (FormatException wrong)
         {

@@ -11,9 +11,9 @@ static class ServerOption
 
     public static Option<string> Create() => new("--server", "-s")
     {
-        Description = $"A node's API; any node will do. Default: ${Variable}, then kubectl's current one, then {Default}",
+        Description = $"The API URL of any node; default: ${Variable}, then kubectl's current server, then {Default}",
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable) ?? Kubeconfig.CurrentServer ?? Default,
     };
 
-    public static Option<bool> Json() => new("--json") { Description = "JSON for machines" };
+    public static Option<bool> Json() => new("--json") { Description = "Print JSON" };
 }

@@ -13,32 +13,36 @@ static class SimVerb
 {
     public static Command Create()
     {
-        var nodes = new Option<int>("--nodes") { Description = "Nodes in the cluster", DefaultValueFactory = _ => 50 };
-        var pods = new Option<int>("--pods") { Description = "Pods asked for", DefaultValueFactory = _ => 500 };
-        var seeds = new Option<int>("--seeds") { Description = "How many runs, each with its own seed", DefaultValueFactory = _ => 20 };
-        var seed = new Option<ulong?>("--seed") { Description = "Run this one seed: what a violation's replay line says" };
-        var from = new Option<ulong>("--from") { Description = "The first of the seeds", DefaultValueFactory = _ => 1 };
+        var nodes = new Option<int>("--nodes") { Description = "The number of nodes", DefaultValueFactory = _ => 50 };
+        var pods = new Option<int>("--pods") { Description = "The number of pods", DefaultValueFactory = _ => 500 };
+        var seeds = new Option<int>("--seeds") { Description = "The number of seeds to run", DefaultValueFactory = _ => 20 };
+        var seed = new Option<ulong?>("--seed") { Description = "Run only this seed" };
+        var from = new Option<ulong>("--from") { Description = "The first seed", DefaultValueFactory = _ => 1 };
         var only = new Option<string?>("--only")
         {
-            Description = "Of what the seed draws to go wrong, only these numbers: 2,7 or none. What the replay line of a shrunk run says",
+            Description = "Inject only these of the seed's faults, such as 2,7 or none. Used to replay a shrunk run",
         };
         var anyRules = new Option<bool>("--any-rules")
         {
-            Description = "Small clusters whose pods have every rule of placement; --pods counts workloads: try --nodes 6 --pods 14",
+            Description = "Mix all scheduling rules at random. --pods then counts workloads; try --nodes 6 --pods 14",
         };
         var registers = new Option<bool>("--registers")
         {
-            Description = "Five nodes whose clients elect a leader and write Leases, through whichever node is up",
+            Description = "Simulate five nodes whose clients elect a leader with Leases",
         };
         var rotten = new Option<bool>("--rotten-disks")
         {
-            Description = "Beside all other faults disks forget: bits of logs and snapshots turn, files are gone",
+            Description = "Also corrupt disks: flip bits in logs and snapshots, and delete files",
         };
         var json = ServerOption.Json();
         var command = new Command("sim", """
-            Whole clusters of the very nodes that run in production, under virtual time: lost, late and doubled packets, partitions,
-            crashes, disks that fail, lie and forget, clocks that drift. Checkers watch every step. The same seeds give the same hash,
-            anywhere. A seed that breaks a rule is run again with fewer nodes, pods and faults, and what is left of it is printed.
+            Simulate whole clusters under faults, in virtual time.
+
+            Runs the production node code with lost, late and duplicated packets,
+            partitions, crashes, failing disks and drifting clocks, and checks invariants
+            after every step. The same seeds give the same hash on any machine. A failing
+            seed is shrunk to fewer nodes, pods and faults, and printed with the command
+            that replays it.
 
             Examples:
               gossip sim --nodes 50 --pods 500 --seeds 200
@@ -73,14 +77,16 @@ static class SimVerb
         var parts = text.Split(',');
         var numbers = parts.Select(
             part => int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1).ToArray();
-        return numbers.Contains(-1) ? throw new CliFailure($"--only {text}: numbers with commas between them, or none", 2) : [.. numbers];
+        return numbers.Contains(-1) ? throw new CliFailure($"--only {text}: expected comma-separated numbers, or none", 2) : [.. numbers];
     }
 
     static void Check(SimOptions options)
     {
-        if (options.Nodes is < 1 or > SimOptions.NodesMax) throw new CliFailure($"--nodes {options.Nodes}: 1 to {SimOptions.NodesMax}", 2);
-        if (options.Pods is < 0 or > SimOptions.PodsMax) throw new CliFailure($"--pods {options.Pods}: 0 to {SimOptions.PodsMax}", 2);
-        if (options.Seeds < 1) throw new CliFailure($"--seeds {options.Seeds}: at least 1", 2);
+        if (options.Nodes is < 1 or > SimOptions.NodesMax)
+            throw new CliFailure($"--nodes {options.Nodes}: must be 1 to {SimOptions.NodesMax}", 2);
+        if (options.Pods is < 0 or > SimOptions.PodsMax)
+            throw new CliFailure($"--pods {options.Pods}: must be 0 to {SimOptions.PodsMax}", 2);
+        if (options.Seeds < 1) throw new CliFailure($"--seeds {options.Seeds}: must be at least 1", 2);
     }
 
     /// <summary>An option that would do nothing beside another is refused: who gave it would read the result wrongly.</summary>
@@ -89,7 +95,7 @@ static class SimVerb
         if (parsed.GetResult(given) is null or { Implicit: true }) return;
         foreach (var option in useless)
             if (parsed.GetResult(option) is { Implicit: false })
-                throw new CliFailure($"{option.Name} does nothing beside {because}: leave it out", 2);
+                throw new CliFailure($"{option.Name} has no effect with {because}: remove it", 2);
     }
 
     static int Run(SimOptions options, bool wantsJson, CancellationToken cancel)
@@ -142,7 +148,7 @@ static class SimVerb
         foreach (var (path, count) in report.Sometimes.Where(path => path.Value > 0))
             Output.Line(string.Create(CultureInfo.InvariantCulture, $"  {count,8:N0}  {path}"));
         if (!report.NeverRan.Any()) return;
-        Output.Line("rare paths that never ran, so nothing was shown of them (more seeds reach more):");
+        Output.Line("rare paths that never ran (more seeds may reach them):");
         foreach (var path in report.NeverRan) Output.Line($"            {path}");
     }
 

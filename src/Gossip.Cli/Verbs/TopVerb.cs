@@ -16,11 +16,13 @@ static class TopVerb
     public static Command Create()
     {
         var ns = PodOptions.Namespace();
-        var all = new Option<bool>("--all-namespaces", "-A") { Description = "Of all namespaces" };
+        var all = new Option<bool>("--all-namespaces", "-A") { Description = "Show pods of all namespaces" };
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("top", """
-            What running pods use of the processors and of memory, by their runtimes' own accounting over one second.
+            Show the CPU and memory use of running pods.
+
+            The runtimes measure it over one second.
 
             Examples:
               gossip top

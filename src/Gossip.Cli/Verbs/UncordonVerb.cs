@@ -12,7 +12,9 @@ static class UncordonVerb
         var node = new Argument<string>("NODE") { Description = "The node's name" };
         var server = ServerOption.Create();
         var command = new Command("uncordon", """
-            Lets a node have pods again, after 'gossip drain' or 'kubectl cordon'. What was moved away stays where it is.
+            Make a node schedulable again.
+
+            Undoes 'gossip drain' or 'kubectl cordon'. Pods that were moved do not move back.
 
             Examples:
               gossip uncordon node-3

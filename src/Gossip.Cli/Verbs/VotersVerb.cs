@@ -17,9 +17,12 @@ static class VotersVerb
         var json = ServerOption.Json();
         server.Recursive = json.Recursive = true;
         var command = new Command("voters", """
-            By whose majority Leases are written, and pods with the annotation gossip.dev/singleton run. The list keeps itself where
-            one node was started without --join. Else name an odd number of nodes, once, while the cluster is whole; later it changes by
-            one name at a time, with the consent of most of those on it.
+            Show or change the nodes that vote on Leases and singletons.
+
+            Writing a Lease or running a singleton pod needs a majority of the voters. The
+            cluster maintains the list itself if its first node started without --join.
+            Otherwise name an odd number of nodes once, while all are up. Later changes add
+            or remove one node at a time, and need a majority of the voters.
 
             Examples:
               gossip voters
@@ -32,19 +35,21 @@ static class VotersVerb
             Print(await node.GetAsync(Path, cancel), parsed.GetValue(json));
             return 0;
         });
-        command.Subcommands.Add(Change("add", server, json, "Adds nodes: as many as you like at first, then one at a time."));
+        command.Subcommands.Add(Change("add", server, json, "Add voters: any number at first, then one at a time."));
         command.Subcommands.Add(Change("remove", server, json,
-            "Removes a node. One that lost its disk is removed, and may be added anew."));
+            "Remove a voter. Do this for one that lost its disk, before you add it again."));
         command.Subcommands.Add(Change("found", server, json, """
-            Makes a new list of these nodes and asks none of the old voters. Only when most of those are gone for good: what they
-            knew of Leases is lost, and a singleton may run twice while one of them lives on, cut off.
+            Replace the voters without their consent.
+
+            Use this only if most voters are permanently lost. Leases start over, and a
+            singleton may run twice if an old voter is still running in a partition.
             """));
         return command;
     }
 
     static Command Change(string verb, Option<string> server, Option<bool> json, string says)
     {
-        var names = new Argument<string[]>("node") { Arity = ArgumentArity.OneOrMore, Description = "Names of nodes" };
+        var names = new Argument<string[]>("node") { Arity = ArgumentArity.OneOrMore, Description = "Node names" };
         var command = new Command(verb, says) { names };
         command.SetAction(async (parsed, cancel) =>
         {
@@ -65,9 +70,9 @@ static class VotersVerb
         }
         var names = answer.Texts("voters");
         Output.Line(names.Length == 0
-            ? "nobody is a voter: no singleton runs, and no Lease can be written: gossip voters add NODE NODE NODE"
-            : $"{string.Join(' ', names)} (version {answer["version"]}; {names.Length / 2 + 1} of {names.Length} grant a singleton)");
+            ? "no voters, so singletons cannot run and Leases cannot be written. Run: gossip voters add NODE NODE NODE"
+            : $"{string.Join(' ', names)} (version {answer["version"]}; a majority is {names.Length / 2 + 1} of {names.Length})");
         if (names.Length > 0 && names.Length % 2 == 0)
-            Output.Line($"an even number bears no more losses than {names.Length - 1} would: add or remove one");
+            Output.Line($"{names.Length} voters tolerate no more failures than {names.Length - 1}: add or remove one");
     }
 }

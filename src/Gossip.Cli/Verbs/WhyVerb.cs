@@ -15,7 +15,9 @@ static class WhyVerb
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("why", """
-            Why a pod is where it is: who bid what, and why this one won; or why nobody took it. Any node can tell.
+            Explain why a pod runs on its node, or why it is pending.
+
+            Shows each node's bid, or its reason for rejecting the pod.
 
             Examples:
               gossip why hello-1234abcd-0

@@ -29,6 +29,9 @@ sealed class NetworkPlanner
         public ushort On(in ServicePort port) => Pod is null ? Given!.On(port) : port.On(Pod);
     }
 
+    /// <summary>Where this machine's pods reach the node's own API; null when they cannot.</summary>
+    public Backend? PodApi { get; init; }
+
     public NetworkPlan Plan(ClusterView view)
     {
         var kept = new Dictionary<Uid, (ulong, ServiceSpec)>();
@@ -94,8 +97,9 @@ sealed class NetworkPlanner
     /// Where nodes serve the API to others: with TLS, for without it everybody may do everything, and not on loopback. This node's own
     /// where it does.
     /// </summary>
-    static ImmutableArray<Backend> ApisOf(ClusterView view)
+    ImmutableArray<Backend> ApisOf(ClusterView view)
     {
+        if (PodApi is { } own) return [own];
         var apis = new List<(bool IsOurs, Backend At)>();
         foreach (var node in view.Nodes)
             if (node.Member.State == MemberState.Alive && Uri.TryCreate(node.Member.Card.ApiUrl, UriKind.Absolute, out var url)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Security;
 using Microsoft.AspNetCore.Connections.Features;
@@ -44,21 +45,28 @@ sealed class ApiServer : IAsyncDisposable
     /// <summary>Where it answers, such as https://127.0.0.1:8080.</summary>
     public Uri Url { get; private set; } = null!;
 
+    /// <summary>The second address, at which pods reach an API on loopback; null without one.</summary>
+    public Uri? PodUrl { get; private set; }
+
     /// <summary>Listens, and answers once the task is done.</summary>
     /// <param name="api">What answers.</param>
     /// <param name="at">Port 0 for any free one; null for any on loopback.</param>
     /// <param name="ct">Gives up starting.</param>
+    /// <param name="forPods">A second address to listen on, with the same port. The machine need not have it yet.</param>
     /// <exception cref="IOException">The port is taken.</exception>
-    public static async Task<ApiServer> StartAsync(KubernetesApi api, IPEndPoint? at = null, CancellationToken ct = default)
+    public static async Task<ApiServer> StartAsync(
+        KubernetesApi api, IPEndPoint? at = null, CancellationToken ct = default, IPAddress? forPods = null)
     {
         at ??= new IPEndPoint(IPAddress.Loopback, 0);
-        Check.That(api.Certificates is not null || IPAddress.IsLoopback(at.Address));
+        Check.That(api.Certificates is not null || IPAddress.IsLoopback(at.Address) && forPods is null);
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.Limits.MaxRequestBodySize = DrainMax;
         options.Limits.MaxConcurrentUpgradedConnections = ConsolesMax;
         var services = KestrelServices.Create();
         options.ApplicationServices = services;
-        options.Listen(at, listen =>
+        options.Listen(at, Configure);
+        if (forPods is not null) options.Listen(forPods, at.Port, Configure);
+        void Configure(ListenOptions listen)
         {
             // One request a connection at a time: a limit on connections is a limit on requests.
             listen.Protocols = HttpProtocols.Http1;
@@ -70,8 +78,13 @@ sealed class ApiServer : IAsyncDisposable
                 return next(connection);
             });
             listen.UseHttps(Tls(certificates));
-        });
-        var transport = new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
+        }
+        var sockets = new SocketTransportOptions
+        {
+            CreateBoundListenSocket = point =>
+                point.Equals(at) ? SocketTransportOptions.CreateDefaultBoundListenSocket(point) : FreeBind(point),
+        };
+        var transport = new SocketTransportFactory(Options.Create(sockets), NullLoggerFactory.Instance);
         var server = new ApiServer(new KestrelServer(Options.Create(options), transport, NullLoggerFactory.Instance), services);
         try
         {
@@ -83,7 +96,8 @@ sealed class ApiServer : IAsyncDisposable
             await services.DisposeAsync();
             throw;
         }
-        server.Url = new Uri(server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.First());
+        var urls = server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(url => new Uri(url)).ToArray();
+        (server.Url, server.PodUrl) = (urls[0], urls.ElementAtOrDefault(1));
         server.scaling = api.Autoscaler.RunAsync(server.stop.Token);
         return server;
     }
@@ -98,6 +112,24 @@ sealed class ApiServer : IAsyncDisposable
         await kestrel.StopAsync(patience.Token);
         kestrel.Dispose();
         await services.DisposeAsync();
+    }
+
+    /// <summary>Binds to an address that a device gets later (IP_FREEBIND in ip(7)).</summary>
+    static Socket FreeBind(EndPoint point)
+    {
+        const int LevelIp = 0, OptionFreeBind = 15;
+        var socket = new Socket(point.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(LevelIp, OptionFreeBind, BitConverter.GetBytes(1));
+            socket.Bind(point);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     static TlsHandshakeCallbackOptions Tls(ServerCertificates certificates) => new()

@@ -17,6 +17,21 @@ static class ManifestReader
     /// <param name="text">YAML or JSON.</param>
     public static ManifestSet Read(string source, string text) => Read(source, Encoding.UTF8.GetBytes(text));
 
+    /// <summary>The documents of a file in UTF-8, UTF-16 or UTF-32, at most 32 MiB.</summary>
+    public static ManifestSet ReadFile(string source, ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            // Input over the limit was cut off. Converted, it could fit, and be taken for the whole.
+            return Read(source, bytes.Length > ManifestLimits.InputBytes ? bytes : TextEncodings.ToUtf8(bytes));
+        }
+        catch (DecoderFallbackException)
+        {
+            var message = $"is not valid {TextEncodings.Detect(bytes).WebName.ToUpperInvariant()} text: save it as UTF-8";
+            return ManifestSet.Empty with { Faults = [new ManifestFault(source, 1, default, "", "", FaultReason.Malformed, message)] };
+        }
+    }
+
     /// <summary>The documents of a text in UTF-8, at most 32 MiB.</summary>
     /// <param name="source">What faults call it.</param>
     /// <param name="utf8">YAML or JSON.</param>

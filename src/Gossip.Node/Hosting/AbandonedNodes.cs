@@ -65,7 +65,7 @@ sealed class AbandonedNodes(Func<string, NodeId, IReadOnlyList<IPodRuntime>> run
             : new NodeNote(NoteLevel.Warning, "AbandonedNodeRemains", name, $"it was killed, and {folder.Path} is still there: {problem}"));
     }
 
-    static async Task<int> EndAsync(IPodRuntime runtime, CancellationToken cancel)
+    public static async Task<int> EndAsync(IPodRuntime runtime, CancellationToken cancel)
     {
         var pods = await runtime.AdoptAsync(Unread.Instance, cancel).ConfigureAwait(false);
         var stops = pods.Select(pod => runtime.StopAsync(pod.Launch.Pod, TimeSpan.Zero, cancel));

@@ -34,6 +34,10 @@ static class MachineFacts
         ? named
         : named with { Disk = new Bytes(Math.Min(new DriveInfo(folder).TotalSize / 10 * 9, Core.Primitives.Resources.Greatest)) };
 
+    /// <summary>Whether the address is loopback, or belongs to an interface of this machine.</summary>
+    public static bool HasAddress(IPAddress address) => IPAddress.IsLoopback(address) || NetworkInterface.GetAllNetworkInterfaces()
+        .Any(network => network.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
+
     /// <summary>An address where others may reach this machine: that of an interface with a gateway, else the loopback.</summary>
     public static IPAddress Address(AddressFamily family)
     {

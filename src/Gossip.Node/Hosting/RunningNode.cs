@@ -85,7 +85,7 @@ sealed class RunningNode
                 meter, new RejectLog(app.Logger), notes);
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)));
             claims = new ClaimSweeper(folder.Path, Loop, facts.Note);
-            driver = network is null ? null : new NetworkDriver(Loop, network);
+            driver = network is null ? null : new NetworkDriver(Loop, network, options.Credentials);
             runtimes = new RuntimeHost(own, Loop, app.Logger, driver is null ? null : driver.IsolateAsync);
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network);
             Transport.SessionHandler = handler.ServeAsync;

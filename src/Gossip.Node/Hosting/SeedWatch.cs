@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.Net.Sockets;
+using System.Net;
 using Gossip.Core;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Wire;
 using Gossip.Node.Loop;
-using Gossip.Node.Streams;
 using Gossip.Node.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -21,9 +19,6 @@ sealed partial class SeedWatch(
     ImmutableArray<Seed> seeds, string name, SocketTransport transport, NodeLoop loop, NodeTimings timings, ILogger logger)
 {
     static readonly TimeSpan First = TimeSpan.FromSeconds(5), Again = TimeSpan.FromMinutes(1);
-
-    /// <summary>A node that does not know the key hangs up at once; one that does waits longer than that for a question.</summary>
-    static readonly TimeSpan HangsUpWithin = TimeSpan.FromSeconds(1);
 
     ImmutableArray<NodeAddress> told = [.. seeds.SelectMany(seed => seed.Addresses)];
     bool hasTold;
@@ -70,7 +65,7 @@ sealed partial class SeedWatch(
     async Task<string> DiagnoseAsync(Seed seed, CancellationToken cancel)
     {
         var trouble = seed.Addresses.IsEmpty
-            ? $"its name cannot be resolved ({seed.Problem}): set {nameof(GossipOptions.Seeds)} to where other hosts are"
+            ? $"its name cannot be resolved ({seed.Problem}): correct {nameof(GossipOptions.Seeds)} (--join)"
             : "";
         foreach (var address in seed.Addresses)
             if (address != transport.Address) trouble = await DiagnoseAsync(address, cancel).ConfigureAwait(false);
@@ -81,47 +76,34 @@ sealed partial class SeedWatch(
             return "";
         }
         Silent(seed.Text, trouble);
-        return $"the seed {seed.Text} does not answer, {trouble}";
+        return $"the seed {seed.Text} does not answer; {trouble}";
     }
 
-    async Task<string> DiagnoseAsync(NodeAddress address, CancellationToken cancel)
+    async Task<string> DiagnoseAsync(NodeAddress address, CancellationToken cancel) =>
+        LoopbackProblem(transport.Address, address)
+        ?? Describe(await SeedProbe.RunAsync(transport, address, cancel).ConfigureAwait(false), name);
+
+    /// <summary>Null unless the node is on loopback and the seed is on another machine, which can then never send to it.</summary>
+    internal static string? LoopbackProblem(NodeAddress own, NodeAddress seed) =>
+        IPAddress.IsLoopback(own.ToIPAddress()) && !MachineFacts.HasAddress(seed.ToIPAddress())
+            ? $"this node listens on loopback ({own}), which other machines cannot reach: "
+                + $"set {nameof(GossipOptions.BindAddress)} (--bind) to an address of this machine"
+            : null;
+
+    static string Describe(SeedProbe probe, string name) => probe.Status switch
     {
-        try
-        {
-            using var line = await transport.OpenSessionAsync(address, cancel).ConfigureAwait(false);
-            var (_, why) = await line.ReceiveAsync(HangsUpWithin).ConfigureAwait(false);
-            return why == Reject.None ? Namesake() : OtherKey();
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            return Namesake(); // it took the hello
-        }
-        catch (ConnectionLost lost) when (lost.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
-        {
-            return $"nobody listens there: start a host there, or set {nameof(GossipOptions.Seeds)} to where one is "
-                + $"(and its {nameof(GossipOptions.BindAddress)}, when it listens on loopback only)";
-        }
-        catch (ConnectionLost lost) when (lost.InnerException is not null)
-        {
-            return $"it cannot be reached ({lost.Message}): open UDP and TCP of its port, "
-                + $"or set {nameof(GossipOptions.Seeds)} to where a host is";
-        }
-        catch (Exception hungUp) when (hungUp is ConnectionLost or IOException or SocketException)
-        {
-            return OtherKey();
-        }
-    }
-
-    static string OtherKey() =>
-        "something listens there, but with another key or cluster label: "
-        + $"set the same {nameof(GossipOptions.Keyring)} and {nameof(GossipOptions.Cluster)} on every host";
-
-    string Namesake() =>
-        "it has the same key, but takes this host for itself: "
-        + $"set {nameof(GossipOptions.Name)}, which is '{name}' here, to another on every host";
+        SeedStatus.ConnectionRefused => $"connection refused: start a node there, or correct {nameof(GossipOptions.Seeds)} (--join). "
+            + $"If that node listens on loopback only, set its {nameof(GossipOptions.BindAddress)} (--bind)",
+        SeedStatus.Unreachable => $"it cannot be reached ({probe.Error}): open its port for UDP and TCP, "
+            + $"or correct {nameof(GossipOptions.Seeds)} (--join)",
+        SeedStatus.WrongKey => "it has another key or cluster label: use the same "
+            + $"{nameof(GossipOptions.Keyring)} (--key-file) and {nameof(GossipOptions.Cluster)} (--cluster) on every node",
+        _ => "it accepts the key, but no gossip comes back: open the gossip port of both nodes for UDP and TCP, check "
+            + $"{nameof(GossipOptions.Advertise)} (--advertise), and check that no other node is named '{name}'",
+    };
 
     [LoggerMessage(
-        51, LogLevel.Information, "alone: what has the default port of this machine, {Address}, is no node of this cluster: {Why}")]
+        51, LogLevel.Information, "alone: the process on the default port, {Address}, is not a node of this cluster: {Why}")]
     partial void NotOurs(string address, string why);
 
     [LoggerMessage(50, LogLevel.Warning, "alone: the seed {Seed} does not answer; {Why}")]

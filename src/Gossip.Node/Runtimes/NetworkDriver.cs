@@ -13,7 +13,7 @@ using Gossip.Node.Loop;
 namespace Gossip.Node.Runtimes;
 
 /// <summary>Has the machine's network follow what the node knows.</summary>
-sealed class NetworkDriver(NodeLoop loop, IPodNetwork network)
+sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, IPodCredentials? credentials = null)
 {
     /// <summary>Between two looks at whether the node's tables may be believed: that is within seconds of its start.</summary>
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
@@ -28,7 +28,12 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network)
 
     public async Task RunAsync(CancellationToken stop)
     {
-        var planner = new NetworkPlanner();
+        var planner = new NetworkPlanner
+        {
+            PodApi = credentials?.Server is var (host, port) && Ipv4.TryParse(host) == AddressPlan.Resolver
+                ? new Backend(AddressPlan.Resolver, (ushort)port)
+                : null,
+        };
         var version = 0UL;
         var done = Task.CompletedTask;
         try

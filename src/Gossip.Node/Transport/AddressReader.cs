@@ -22,6 +22,8 @@ static class AddressReader
     /// <summary>A DNS name's greatest length in characters (RFC 1035, 2.3.4), and that of one of its labels.</summary>
     const int NameMax = 253, LabelMax = 63;
 
+    public const ushort DefaultSeedPort = 7373;
+
     /// <summary>An IPv4 address of four decimal numbers, or an IPv6 address, in brackets or not. No port.</summary>
     public static bool TryReadIp(string text, out IPAddress address, out string problem)
     {
@@ -57,13 +59,23 @@ static class AddressReader
         return true;
     }
 
-    /// <summary>Another node: <c>host:5</c>, <c>1.2.3.4:5</c> or <c>[::1]:5</c>, with a port of 1 to 65535. Looks no name up.</summary>
+    /// <summary>
+    /// Another node: <c>host:5</c>, <c>1.2.3.4:5</c> or <c>[::1]:5</c>, with a port of 1 to 65535. Without a port it means
+    /// <see cref="DefaultSeedPort"/>. Looks no name up.
+    /// </summary>
     public static bool TryReadSeed(string text, out HostPort seed, out string problem)
     {
         seed = default;
         if (!TrySplit(text, out var parts, out problem)) return false;
-        if (!TryReadPort(text, parts, least: 1, out var port, out problem)) return false;
+        ushort port = DefaultSeedPort;
+        if (parts.Port is not null && !TryReadPort(text, parts, least: 1, out port, out problem)) return false;
         var host = parts.Host;
+        if (parts.Port is null && text.EndsWith($":{DefaultSeedPort}", StringComparison.Ordinal)
+            && IPAddress.TryParse(text[..text.LastIndexOf(':')], out var meant))
+        {
+            problem = $"'{text}' is ambiguous: write [{meant}]:{DefaultSeedPort}, or [{text}] if all of it is the address";
+            return false;
+        }
         if (host.Contains(':', StringComparison.Ordinal) || EndsInNumber(host))
         {
             if (!TryReadIp(text, host, out var address, out problem) || !IsOfOneMachine(text, address, out problem)) return false;

@@ -17,11 +17,12 @@ static class PlainContainer
     {
         var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, folder.WorkPath);
         var directory = Directory(spec, folder);
-        var program = Executable.Find(Expansion.Expand(spec.Command[0], variables), variables["PATH"], directory);
+        string[] words = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];
+        var program = Executable.Find(words[0], variables["PATH"], directory);
         var privileges = Privileges.Plain(spec.Security);
         foreach (var mount in spec.Mounts) Link(folder.WorkPath + "/" + mount.Path.Trim('/'), pod.Volumes.Source(mount), mount);
         System.IO.Directory.CreateDirectory(Path.GetDirectoryName(folder.WorkPath + spec.MessagePath)!);
-        var command = CleanStart.Of([program, .. ContainerShell.Arguments(spec, variables)], variables);
+        var command = CleanStart.Of([program, .. words[1..], .. ContainerShell.Arguments(spec, variables)], variables);
         await ContainerShell.StartPlainAsync(
             folder, asked.Attempt, [.. privileges, .. command], directory, folder.Input(spec), variables, PodLease.Of(pod))
             .ConfigureAwait(false);

@@ -55,14 +55,15 @@ static class IsolatedContainer
         ContainerStart asked, ContainerSpec spec, ContainerFolder folder, ProcessPod pod, Cgroup group, ImmutableArray<string> hidden)
     {
         var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, root: "");
-        var program = Expansion.Expand(spec.Command[0], variables);
+        string[] own = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];
+        var program = own[0];
         if (program.Length == 0 || program.Contains('\0'))
             throw new StartError(StartError.Invalid, "command: the name of the program is empty or contains a zero byte");
         Privileges.CheckNonRoot(spec.Security, isRoot: spec.Security.RunAsUser is null or 0);
         string[] first =
         [
             ContainerShell.ShellPath, "-c", First, "gossip-container", DirectoryOf(spec, folder), program,
-            .. CleanStart.Of([program, .. ContainerShell.Arguments(spec, variables)], variables),
+            .. CleanStart.Of([.. own, .. ContainerShell.Arguments(spec, variables)], variables),
         ];
         var memory = new PodMemory(pod.Folder);
         var state = memory.StateOf(spec.Name);

@@ -18,13 +18,13 @@ public sealed class ConsoleSessionTests
 
     [Theory]
     [InlineData("""{"status": "Success"}""", 0, "")]
-    [InlineData("3", 1, "no text in 'status'")]
-    [InlineData("not JSON", 1, "no text in 'status'")]
-    [InlineData("{}", 1, "no text in 'status'")]
+    [InlineData("3", 1, "no string in 'status'")]
+    [InlineData("not JSON", 1, "no string in 'status'")]
+    [InlineData("{}", 1, "no string in 'status'")]
     [InlineData("""{"status": "Failure", "message": "no such container"}""", 1, "no such container")]
     [InlineData("""{"status": "Failure"}""", 1, "the command failed")]
-    [InlineData("""{"status": "Failure", "reason": "NonZeroExitCode"}""", 1, "no part in 'details'")]
-    [InlineData("", 1, "without saying how the command ended")]
+    [InlineData("""{"status": "Failure", "reason": "NonZeroExitCode"}""", 1, "no value in 'details'")]
+    [InlineData("", 1, "without an exit status")]
     public async Task An_end_is_an_exit_code_or_words(string status, int code, string said)
     {
         var run = await ExecAsync(status);
@@ -45,7 +45,7 @@ public sealed class ConsoleSessionTests
     {
         var run = await ExecAsync(new string('x', 100_000));
         Assert.Equal(1, run.ExitCode);
-        Assert.Contains("more than 65536 bytes", run.Error, StringComparison.Ordinal);
+        Assert.Contains("longer than 65536 bytes", run.Error, StringComparison.Ordinal);
     }
 
     static async Task<VerbRun> ExecAsync(string status)

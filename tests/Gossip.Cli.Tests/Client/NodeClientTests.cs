@@ -43,17 +43,17 @@ public sealed class NodeClientTests
         listener.Stop();
         using var node = new NodeClient($"http://127.0.0.1:{port}");
         var failure = await Assert.ThrowsAsync<CliFailure>(() => node.MembersAsync(default));
-        Assert.Contains("no node answers at", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot reach a node at", failure.Message, StringComparison.Ordinal);
         Assert.Contains("--server", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("", 200, "its answer is no JSON")]
-    [InlineData("<html>", 200, "its answer is no JSON")]
-    [InlineData("null", 200, "its answer is no JSON")]
-    [InlineData("{}", 200, "no part in 'members'")]
-    [InlineData("[]", 200, "no part in 'members'")]
-    [InlineData("""{"members": {"name": 1}}""", 200, "another shape")]
+    [InlineData("", 200, "it did not send JSON")]
+    [InlineData("<html>", 200, "it did not send JSON")]
+    [InlineData("null", 200, "it did not send JSON")]
+    [InlineData("{}", 200, "no value in 'members'")]
+    [InlineData("[]", 200, "no value in 'members'")]
+    [InlineData("""{"members": {"name": 1}}""", 200, "unexpected response")]
     [InlineData("<html>", 502, "502 Bad Gateway")]
     [InlineData("""{"message": "so it is"}""", 409, "so it is")]
     [InlineData("""{"message": 5}""", 409, "409 Conflict")]

@@ -109,7 +109,7 @@ public sealed class NodeDrainTests
     {
         var cluster = new Cluster("bad", "good") { Evict = (pod, _) => pod == "bad" ? Refuse(422, "never") : new Answer("{}", 201) };
         var failure = await Assert.ThrowsAsync<CliFailure>(() => DrainAsync(cluster));
-        Assert.Contains("1 pods are left on node-1 that cannot be evicted: never", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("1 pods on node-1 cannot be evicted: never", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["evict bad", "evict good"], cluster.Log[1..].Order(StringComparer.Ordinal)); // a final refusal is not asked again
     }
 
@@ -138,7 +138,7 @@ public sealed class NodeDrainTests
         await using var fake = await FakeNode.StartAsync(cluster.Tell);
         var run = await VerbRun.RunAsync(fake.Url, "drain", "node-1", "--timeout", "1s");
         Assert.Equal(1, run.ExitCode);
-        Assert.Contains("gossip: node-1 is cordoned, and after 1 s not empty:", run.Error, StringComparison.Ordinal);
+        Assert.Contains("gossip: node-1 is cordoned, but still has pods after 1 s:", run.Error, StringComparison.Ordinal);
         Assert.Contains("  pod/a -n default waiting: the budget [allows]\\nnone", run.Error, StringComparison.Ordinal);
     }
 
@@ -148,6 +148,6 @@ public sealed class NodeDrainTests
         await using var fake = await FakeNode.StartAsync(new Cluster("a") { State = "Dead" }.Tell);
         var run = await VerbRun.RunAsync(fake.Url, "drain", "node-1", "--json");
         Assert.Equal((1, false), (run.ExitCode, (bool)JsonNode.Parse(run.Output)!["drained"]!));
-        Assert.Contains("may still run on its machine", run.Error, StringComparison.Ordinal);
+        Assert.Contains("may still be running", run.Error, StringComparison.Ordinal);
     }
 }

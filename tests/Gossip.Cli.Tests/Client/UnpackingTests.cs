@@ -73,7 +73,7 @@ public sealed class UnpackingTests : IDisposable
         using var whole = Tar(Text("a", new string('x', 10_000)));
         using var cut = new MemoryStream(whole.ToArray()[..5000]);
         var failure = await Assert.ThrowsAsync<CliFailure>(() => Unpacking.UnpackAsync(cut, Target, left.Add, default));
-        Assert.Contains("not whole", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("is incomplete", failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Any bytes are an archive, or a failure in words; never a fault of ours, and never a file beside the folder.</summary>

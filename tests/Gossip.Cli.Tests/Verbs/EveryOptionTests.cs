@@ -94,11 +94,15 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
     static readonly (string Verb, string Option, string Test)[] Elsewhere =
     [
         ("keygen", "--to", "KubeconfigVerbTests.A_key_is_written_for_its_user_alone"),
-        .. ((string[])["--key-file", "--cluster", "--server", "--user", "--group", "--for", "--context", "--merge"])
+        .. ((string[])["--key-file", "--cluster", "--server", "--user", "--group", "--for", "--context", "--merge", "--remove"])
             .Select(option => ("kubeconfig", option, "KubeconfigVerbTests")),
         .. ((string[])["--key-file", "--server", "--without"])
             .Select(option => ("key rotate", option, "SecureApiTests.A_key_is_rotated_while_the_cluster_runs")),
         ("boot install", "--print", "BootServiceTests"), // without it the machine would be changed
+        .. from verb in (string[])["init", "join"]
+           from option in (string[])["--name", "--bind", "--port", "--api", "--data", "--key-file", "--json"]
+           select (verb, option, "InstallTests"),
+        .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),
         ("demo", "--json", "DemoTests.The_demo_holds_every_step_and_leaves_nothing"),
         ("chaos", "--nodes", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),
@@ -161,7 +165,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         Own(command).Concat(command.Parents.OfType<Command>().Where(parent => parent is not RootCommand)
             .SelectMany(Own).Where(option => option.Recursive));
 
-    static IEnumerable<Option> Own(Command command) => command.Options.Where(option => option.Name is not ("--help" or "--version"));
+    /// <summary>The hidden ones are those that init and join pass on to <c>gossip run</c>.</summary>
+    static IEnumerable<Option> Own(Command command) =>
+        command.Options.Where(option => option is { Hidden: false, Name: not ("--help" or "--version") });
 
     static string NameOf(Command command) => command.Parents.OfType<Command>().FirstOrDefault() is { } parent and not RootCommand
         ? $"{NameOf(parent)} {command.Name}"

@@ -26,7 +26,7 @@ public sealed class KubeconfigVerbTests : IDisposable
         if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(key));
         var again = await VerbRun.RunAsync(null, "keygen", "--to", key);
         Assert.Equal(2, again.ExitCode);
-        Assert.Contains("there is such a file", again.Error, StringComparison.Ordinal);
+        Assert.Contains("the file already exists", again.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -72,6 +72,23 @@ public sealed class KubeconfigVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task Remove_takes_out_the_context_of_that_server_and_nothing_else()
+    {
+        await File.WriteAllTextAsync(In("config"), "", TestContext.Current.CancellationToken);
+        var key = await KeyAsync();
+        await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--merge", "--context", "other", "--server", "https://other:1");
+        await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--merge");
+
+        await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--remove", "--server", "https://elsewhere:1");
+        Assert.Equal("https://127.0.0.1:8080", Kubeconfig.CurrentServer);
+
+        await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--remove");
+        Assert.Null(Kubeconfig.CurrentServer);
+        Assert.DoesNotContain("gossip-admin", await File.ReadAllTextAsync(In("config")), StringComparison.Ordinal);
+        Assert.NotNull(Kubeconfig.Find(new Uri("https://other:1")));
+    }
+
+    [Fact]
     public async Task A_label_finds_the_key_that_this_user_has_for_it()
     {
         var home = Environment.GetEnvironmentVariable("XDG_CONFIG_HOME");
@@ -91,11 +108,11 @@ public sealed class KubeconfigVerbTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--server", "http://127.0.0.1:8080", "by TLS only")]
-    [InlineData("--for", "soon", "is no duration")]
-    [InlineData("--for", "0s", "is no duration")]
-    [InlineData("--user", "", "1 to 64 letters")]
-    [InlineData("--group", "", "1 to 64 letters")]
+    [InlineData("--server", "http://127.0.0.1:8080", "need an https URL")]
+    [InlineData("--for", "soon", "is not a duration")]
+    [InlineData("--for", "0s", "is not a duration")]
+    [InlineData("--user", "", "1 to 64 characters")]
+    [InlineData("--group", "", "1 to 64 characters")]
     public async Task What_cannot_be_is_refused(string option, string value, string because)
     {
         var run = await VerbRun.RunAsync(null, "kubeconfig", "--key-file", await KeyAsync(), option, value);

@@ -92,8 +92,8 @@ public sealed class RunOptionsTests : IDisposable
 
     [Theory]
     [InlineData("Name", "(--name)")]
-    [InlineData("Port", "(--bind, --port; port 0 is any that is free)")]
-    [InlineData("BindAddress", "(--bind, --port; port 0 is any that is free)")]
+    [InlineData("Port", "(--bind, --port; port 0 picks a free one)")]
+    [InlineData("BindAddress", "(--bind, --port; port 0 picks a free one)")]
     public void A_node_that_cannot_start_names_the_option_that_mends_it(string option, string hint) =>
         Assert.EndsWith(hint, NodeHost.WordsOf(new GossipStartException(option, "something is wrong")), StringComparison.Ordinal);
 
@@ -108,8 +108,8 @@ public sealed class RunOptionsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--join", "::1", "--join '::1' has no port: write [::1]:PORT")]
-    [InlineData("--partition-grace", "soon", "--partition-grace 'soon' is no duration such as 30s, 3m or 0")]
+    [InlineData("--join", "::1:7373", "--join '::1:7373' is ambiguous: write [::1]:7373")]
+    [InlineData("--partition-grace", "soon", "--partition-grace 'soon' is not a duration such as 30s, 3m or 0")]
     [InlineData("--join", "node:0", "'0' is not a port (1 to 65535)")]
     [InlineData("--bind", "localhost", "--bind 'localhost': 'localhost' is not an IP address")]
     [InlineData("--bind", "1", "--bind '1'")]
@@ -126,7 +126,7 @@ public sealed class RunOptionsTests : IDisposable
     [InlineData("--cpu", "many", "--cpu: ")]
     [InlineData("--memory", "much", "--memory: ")]
     [InlineData("--bandwidth", "fast", "--bandwidth: ")]
-    [InlineData("--pods", "-1", "--pods -1: below zero")]
+    [InlineData("--pods", "-1", "--pods -1: must not be negative")]
     [InlineData("--device", "gpu:T4", "--device 'gpu:T4' is not KIND:MODEL:COUNT")]
     [InlineData("--device", "gpu:T4:0", "--device 'gpu:T4:0' is not KIND:MODEL:COUNT")]
     [InlineData("--device", "tpu:v5:1", "--device 'tpu:v5:1' is not KIND:MODEL:COUNT")]
@@ -229,6 +229,7 @@ public sealed class RunOptionsTests : IDisposable
         OwnerOnly.Write(file, Key);
         File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.GroupRead);
         Assert.Contains(
-            $"(mode 440), and whoever has the key is the cluster: chmod 600 {file}", Refused("--key-file", file), StringComparison.Ordinal);
+            $"(mode 440), and the key gives full access to the cluster. Run: chmod 600 {file}", Refused("--key-file", file),
+            StringComparison.Ordinal);
     }
 }

@@ -30,7 +30,7 @@ public sealed class AloneTests
         await copies.UntilAsync(now => now.Count == 1);
         await cluster.Log.AwaitAsync(line =>
             line.Level == LogLevel.Warning && line.Text.Contains(dead, StringComparison.Ordinal)
-                && line.Text.Contains("nobody listens there", StringComparison.Ordinal)
+                && line.Text.Contains("connection refused", StringComparison.Ordinal)
                 && line.Text.Contains("Seeds", StringComparison.Ordinal));
         await cluster.Log.AwaitAsync(line =>
             line.Level == LogLevel.Warning && line.Text.Contains("no-such-host.invalid:7373", StringComparison.Ordinal)

@@ -75,7 +75,7 @@ public sealed class FirstRunTests
         });
         await copies.UntilAsync(now => now.Count == 1);
         await cluster.Log.AwaitAsync(line =>
-            line.Level == LogLevel.Information && line.Text.Contains("is no node of this cluster", StringComparison.Ordinal));
+            line.Level == LogLevel.Information && line.Text.Contains("is not a node of this cluster", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class GossipOptionsTests
     }
 
     [Theory]
-    [InlineData("node")]
+    [InlineData("a node")]
     [InlineData("node:")]
     [InlineData(":7946")]
     [InlineData("node:70000")]

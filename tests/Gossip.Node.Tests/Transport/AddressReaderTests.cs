@@ -13,6 +13,12 @@ public sealed class AddressReaderTests
     [InlineData("[::1]:65535", "::1", 65535)]
     [InlineData("[FD00:0::1]:7373", "fd00::1", 7373)]
     [InlineData("[::ffff:10.0.0.1]:7373", "::ffff:10.0.0.1", 7373)]
+    [InlineData("node", "node", GossipOptions.DefaultPort)]
+    [InlineData("10.0.0.1", "10.0.0.1", 7373)]
+    [InlineData("::1", "::1", 7373)] // not host ':' and port 1
+    [InlineData("[::1]", "::1", 7373)]
+    [InlineData("fd00::7373", "fd00::7373", 7373)]
+    [InlineData("[::1:7373]", "::0.1.115.115", 7373)]
     public void A_seed_is_a_host_and_a_port(string text, string host, int port)
     {
         Assert.True(AddressReader.TryReadSeed(text, out var seed, out var problem), problem);
@@ -22,11 +28,10 @@ public sealed class AddressReaderTests
     }
 
     [Theory]
-    [InlineData("", "has no port: write HOST:PORT")]
-    [InlineData("node", "has no port: write node:PORT")]
-    [InlineData("::1", "has no port: write [::1]:PORT")] // once read as host ':' and port 1
-    [InlineData("[::1]", "has no port: write [::1]:PORT")]
-    [InlineData("::1:7373", "has no port: write [::1:7373]:PORT; an IPv6 address with a port is in brackets")]
+    [InlineData("", "'' is neither an IP address nor a host name")]
+    [InlineData("7373", "'7373' is not an IP address")]
+    [InlineData("0.0.0.0", "not the address of one machine")]
+    [InlineData("::1:7373", "is ambiguous: write [::1]:7373, or [::1:7373] if all of it is the address")]
     [InlineData("node:", "'' is not a port (1 to 65535)")]
     [InlineData(":7946", "'' is neither an IP address nor a host name")]
     [InlineData("node:0", "'0' is not a port")]
@@ -39,7 +44,7 @@ public sealed class AddressReaderTests
     [InlineData("a b:1", "'a b' is neither")]
     [InlineData("-a:1", "'-a' is neither")]
     [InlineData("a..b:1", "'a..b' is neither")]
-    [InlineData("http://node:1", "has no port")]
+    [InlineData("http://node:1", "is not an IP address")]
     [InlineData("[node]:1", "brackets hold an IPv6 address")]
     [InlineData("[::1:7373", "brackets hold an IPv6 address")]
     [InlineData("[::1]7373", "brackets hold an IPv6 address")]

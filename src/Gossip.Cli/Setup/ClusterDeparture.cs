@@ -1,0 +1,108 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+
+namespace Gossip.Cli.Setup;
+
+/// <summary>The cluster's side of <c>gossip leave</c>, done while the node still runs: the drain, and the handover of its vote.</summary>
+sealed class ClusterDeparture(NodeClient client, string name, TimeSpan timeout)
+{
+    const string VotersPath = "gossip/v1/voters";
+
+    /// <summary>A change of the voters waits for a lease term of 15 s after the one before; this allows for several.</summary>
+    static readonly TimeSpan HandoverTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>The cluster has no other member.</summary>
+    public bool IsLast { get; private set; }
+
+    /// <summary>A live member with an intact store has the cluster's state too.</summary>
+    public bool HasReplica { get; private set; }
+
+    public string[] Voters { get; private set; } = [];
+
+    /// <param name="isForced">Turns each error into a warning.</param>
+    /// <exception cref="CliFailure">It is not safe to leave. The node is still a member.</exception>
+    public async Task RunAsync(bool isForced, CancellationToken cancel)
+    {
+        string[] others = [];
+        var warned = new HashSet<string>(StringComparer.Ordinal);
+        await StepAsync(async () => others = await CheckAsync(cancel));
+        if (others.Length == 0) return;
+        await StepAsync(() => PlanAsync(cancel)); // fail before any pod is moved
+        await StepAsync(() => DrainAsync(cancel));
+        await StepAsync(() => HandOverAsync(cancel));
+        await StepAsync(() => CheckAsync(cancel)); // the others may have failed meanwhile
+
+        async Task StepAsync(Func<Task> step)
+        {
+            try
+            {
+                await step();
+            }
+            catch (CliFailure failure)
+            {
+                if (!isForced) throw new CliFailure(failure.Message, 1, failure.Details.Append("To leave anyway, add --force."));
+                if (warned.Add(failure.Message)) Output.Note($"warning: {failure.Message}");
+            }
+        }
+    }
+
+    /// <returns>The other members that are alive.</returns>
+    async Task<string[]> CheckAsync(CancellationToken cancel)
+    {
+        HasReplica = false;
+        var members = (await client.MembersAsync(cancel)).Where(member => !member.Self).ToList();
+        Voters = (await client.GetAsync(VotersPath, cancel)).Texts("voters");
+        var alive = members.Where(member => member.State is "Alive" or "Suspect").ToList();
+        var known = members.Select(member => member.Name).Union(Voters)
+            .Except(members.Where(member => member.State == "Left").Select(member => member.Name).Append(name)).ToList();
+        IsLast = known.Count == 0;
+        HasReplica = alive.Any(member => !member.Conditions.Any(condition => condition.Split(':')[0] is "NotReady" or "StoreDamaged"));
+        if (alive.Count == 0 && !IsLast)
+            throw new CliFailure($"no other member is reachable ({string.Join(", ", known)}) to take over from {name}");
+        return [.. alive.Select(member => member.Name)];
+    }
+
+    async Task<List<VoterStep>> PlanAsync(CancellationToken cancel)
+    {
+        var others = await CheckAsync(cancel);
+        return VoterHandover.Plan(Voters, others, name) ?? throw new CliFailure(
+            $"without {name} the voters would have no majority, and Leases and singletons would stop. "
+            + $"Voters that are down: {string.Join(", ", Voters.Except(others.Append(name)))}. "
+            + "Start them, or remove them with 'gossip voters remove NODE'");
+    }
+
+    async Task DrainAsync(CancellationToken cancel)
+    {
+        Output.Note($"draining {name}");
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        if (timeout > TimeSpan.Zero) limit.CancelAfter(timeout);
+        var drain = new NodeDrain(client, name);
+        try
+        {
+            await drain.RunAsync(pod => Output.Detail(pod.ToString()), limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new CliFailure(
+                $"{name} still has pods after {timeout.TotalSeconds:0} s. It is cordoned: 'gossip uncordon {name}' undoes that",
+                1, drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString()));
+        }
+    }
+
+    /// <summary>Plans anew after each step, because the cluster changes the list by itself too.</summary>
+    async Task HandOverAsync(CancellationToken cancel)
+    {
+        var clock = Stopwatch.StartNew();
+        for (VoterStep? shown = null; await PlanAsync(cancel) is [var step, ..]; shown = step)
+        {
+            if (step != shown)
+                Output.Note(step.Action == "add" ? $"making {step.Node} a voter" : $"removing {name} from the voters (up to about 15 s)");
+            var rejected = await client.TryPostAsync(VotersPath, new JsonObject { [step.Action] = new JsonArray(step.Node) }, cancel);
+            if (clock.Elapsed > HandoverTimeout)
+                throw new CliFailure($"cannot {step.Action} voter {step.Node}: {rejected?.Message}. {name} is drained and still a member");
+            await Task.Delay(rejected is null ? 100 : 500, cancel);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using Gossip.Core.Tables.Claims;
+
+namespace Gossip.Cli.Setup;
+
+/// <summary>A node's data directory, seen from outside.</summary>
+static class DataDirectory
+{
+    /// <summary>All but <c>lost+found</c>: the directory may be the root of a disk.</summary>
+    public static IEnumerable<FileSystemInfo> Entries(string data) =>
+        Directory.Exists(data) ? new DirectoryInfo(data).EnumerateFileSystemInfos().Where(entry => entry.Name != "lost+found") : [];
+
+    public static bool HasStore(string data) => File.Exists(Path.Combine(data, "lock")) && File.Exists(Path.Combine(data, "log"));
+
+    /// <summary>The claims that have files here, as <c>namespace/name</c>.</summary>
+    public static string[] Claims(string data) =>
+    [
+        .. from space in Entries(Path.Combine(data, LocalClaims.Folder))
+           from claim in Entries(space.FullName)
+           select $"{space.Name}/{claim.Name.Split(LocalClaims.ImageEnding)[0].Split('_')[0]}",
+    ];
+
+    /// <exception cref="CliFailure">Something is still mounted below it. Its files may be a file server's.</exception>
+    public static void Delete(string data)
+    {
+        if (!Directory.Exists(data)) return;
+        var real = RealPath(data);
+        if (MountPoints().FirstOrDefault(path => path.StartsWith(real + "/", StringComparison.Ordinal)) is { } mount)
+            throw new CliFailure($"{mount} is still mounted, so {data} was not deleted. Unmount it, then run 'gossip leave --delete-data'");
+        foreach (var entry in Entries(data).ToList())
+        {
+            if (entry is DirectoryInfo { LinkTarget: null } directory) directory.Delete(recursive: true);
+            else entry.Delete();
+        }
+        DeleteIfEmpty(data);
+    }
+
+    /// <summary>A link or a mount point stays.</summary>
+    public static void DeleteIfEmpty(string path)
+    {
+        if (new DirectoryInfo(path) is { Exists: true, LinkTarget: null } directory && !directory.EnumerateFileSystemInfos().Any()
+            && !MountPoints().Contains(RealPath(path))) directory.Delete();
+    }
+
+    static IEnumerable<string> MountPoints() => DriveInfo.GetDrives().Select(drive => drive.Name);
+
+    static string RealPath(string path)
+    {
+        if (Path.GetDirectoryName(path) is not { } parent) return path;
+        var here = Path.Combine(RealPath(parent), Path.GetFileName(path));
+        return Directory.ResolveLinkTarget(here, returnFinalTarget: true) is { } target
+            ? RealPath(Path.TrimEndingDirectorySeparator(target.FullName))
+            : here;
+    }
+}

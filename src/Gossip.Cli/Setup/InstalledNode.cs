@@ -1,0 +1,100 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Gossip.Cli.Client;
+using Gossip.Node;
+using Gossip.Node.Transport;
+
+namespace Gossip.Cli.Setup;
+
+/// <summary>What <c>gossip init</c> or <c>gossip join</c> set up on this machine, as stored in <c>node.json</c>.</summary>
+/// <param name="Flags">The user's options, and the name, address and data directory that were picked.</param>
+/// <param name="OwnsData">The data directory was empty or missing before, so all that is in it is the node's.</param>
+sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
+{
+    /// <summary>The usual port of a Kubernetes API.</summary>
+    const int ApiPort = 6443;
+
+    const int CurrentFormat = 1;
+
+    public int Format { get; init; } = CurrentFormat;
+
+    /// <summary>The node has left its cluster, and its key and data were kept.</summary>
+    public bool HasLeft { get; init; }
+
+    /// <summary>It was the last node when it left, so <c>gossip init</c> can start the cluster again.</summary>
+    public bool WasLast { get; init; }
+
+    [JsonIgnore]
+    public string Name => Flags["--name"]!;
+
+    [JsonIgnore]
+    public string Data => Flags["--data"]!;
+
+    [JsonIgnore]
+    public string Cluster => Flags["--cluster"] ?? "gossip";
+
+    [JsonIgnore]
+    public IPEndPoint Bind => new(IPAddress.Parse(Flags["--bind"]!.Trim('[', ']')),
+        AddressReader.TryReadPort(Flags["--port"] ?? "", out var port) ? port : GossipOptions.DefaultPort);
+
+    /// <summary>By default on the node's own address, where pods and other machines reach it.</summary>
+    [JsonIgnore]
+    public string Api => Flags["--api"] ?? new IPEndPoint(Bind.Address, ApiPort).ToString();
+
+    /// <summary>The API, for clients on this machine.</summary>
+    [JsonIgnore]
+    public Uri ApiUrl
+    {
+        get
+        {
+            var api = IPEndPoint.Parse(Api);
+            if (api.Address.Equals(IPAddress.Any)) api.Address = IPAddress.Loopback;
+            if (api.Address.Equals(IPAddress.IPv6Any)) api.Address = IPAddress.IPv6Loopback;
+            return new Uri($"https://{api}");
+        }
+    }
+
+    /// <summary>The arguments after <c>gossip run</c>.</summary>
+    public string[] Words(NodePaths paths) => Flags.With("--api", Api).With("--key-file", paths.KeyFile).Words;
+
+    /// <summary>Null if nothing is installed.</summary>
+    /// <exception cref="CliFailure">The file is damaged, or from a newer version.</exception>
+    public static InstalledNode? Load(NodePaths paths)
+    {
+        if (!File.Exists(paths.SettingsFile)) return null;
+        try
+        {
+            var node = JsonSerializer.Deserialize<InstalledNode>(File.ReadAllText(paths.SettingsFile), NodeClient.Json);
+            if (node?.Format > CurrentFormat) throw new CliFailure($"{paths.SettingsFile} is from a newer version: upgrade gossip");
+            if (node is { Name: not null, Data: not null } && node.Flags["--bind"] is not null) return node;
+            throw new JsonException("--name, --data or --bind is missing.");
+        }
+        catch (Exception error) when (error is JsonException or IOException or UnauthorizedAccessException)
+        {
+            throw new CliFailure($"cannot read {paths.SettingsFile}: {error.Message} Repair the file or remove it");
+        }
+    }
+
+    public void Save(NodePaths paths)
+    {
+        var temporary = $"{paths.SettingsFile}.new";
+        OwnerOnly.Write(temporary, JsonSerializer.Serialize(this, NodeClient.Json) + "\n");
+        File.Move(temporary, paths.SettingsFile, overwrite: true);
+    }
+}
+
+/// <summary>What starts the node.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<ServiceKind>))]
+enum ServiceKind
+{
+    /// <summary>A background process, which nothing starts at boot.</summary>
+    [JsonStringEnumMemberName("none")]
+    None,
+
+    [JsonStringEnumMemberName("systemd")]
+    Systemd,
+
+    [JsonStringEnumMemberName("openrc")]
+    OpenRc,
+}

@@ -1,0 +1,47 @@
+using System.Diagnostics;
+using Gossip.Cli.Client;
+
+namespace Gossip.Cli.Setup;
+
+/// <summary>Waits for a node that was just started.</summary>
+sealed class NodeReadiness(NodeService service, NodeClient client, string name)
+{
+    /// <summary>A start takes a second or two; a small, busy machine needs much longer.</summary>
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>Over the first several attempts to reach a seed.</summary>
+    static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Waits until the node's API responds.</summary>
+    /// <exception cref="CliFailure">The node ended, or did not respond in time.</exception>
+    public async Task UntilUpAsync(CancellationToken cancel)
+    {
+        if (!await UntilAsync(async () => (await client.MembersAsync(cancel)).Any(one => one.Self), StartTimeout, cancel))
+            throw new CliFailure($"the node's API did not respond within {StartTimeout.TotalSeconds:0} s");
+    }
+
+    /// <summary>Waits until the node is Ready, which means that it has the cluster's state. False on a timeout.</summary>
+    public Task<bool> UntilReadyAsync(bool needsPeer, CancellationToken cancel) => UntilAsync(async () =>
+    {
+        if (needsPeer && !(await client.MembersAsync(cancel)).Any(one => one is { Self: false, State: "Alive" })) return false;
+        return (await client.GetAsync($"api/v1/nodes/{name}", cancel)).Part("status").Items("conditions")
+            .Any(condition => condition.Text("type") == "Ready" && condition.Text("status") == "True");
+    }, ReadyTimeout, cancel);
+
+    async Task<bool> UntilAsync(Func<Task<bool>> condition, TimeSpan timeout, CancellationToken cancel)
+    {
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < timeout; await Task.Delay(100, cancel))
+        {
+            if (service.HasFailed) throw new CliFailure("the node did not start");
+            try
+            {
+                if (await condition()) return true;
+            }
+            catch (CliFailure)
+            {
+                // It is still starting.
+            }
+        }
+        return false;
+    }
+}

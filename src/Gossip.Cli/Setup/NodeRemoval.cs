@@ -1,0 +1,84 @@
+using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+
+namespace Gossip.Cli.Setup;
+
+/// <summary>The result of <c>gossip leave</c>, as <c>--json</c> prints it.</summary>
+/// <param name="Node">Null if nothing was installed.</param>
+/// <param name="KeptData">The data directory, if it and the key were kept.</param>
+/// <param name="Voters">Of the remaining cluster, if known.</param>
+sealed record LeaveReport(string? Node, string? KeptData, string? KeptBecause, IReadOnlyList<string> Voters);
+
+/// <summary>Takes an installed node out of its cluster and off this machine. Each step can be repeated after an interruption.</summary>
+sealed class NodeRemoval(NodePaths paths, InstalledNode node)
+{
+    readonly NodeService service = new(paths, node);
+
+    public required TimeSpan DrainTimeout { get; init; }
+
+    public required bool IsForced { get; init; }
+
+    public required bool DeletesData { get; init; }
+
+    public async Task<LeaveReport> RunAsync(CancellationToken cancel)
+    {
+        var departure = node.HasLeft ? null : await DepartAsync(cancel);
+        if (!node.HasLeft)
+        {
+            Output.Note($"stopping {node.Name}");
+            await NodeTeardown.RunAsync(node, service);
+            await AdminKubeconfig.RemoveAsync(node);
+            node = node with { HasLeft = true, WasLast = departure?.IsLast == true };
+            node.Save(paths);
+        }
+        var voters = departure is { IsLast: false } ? departure.Voters : [];
+        if (!DeletesData && ReasonToKeep(departure) is { } reason) return new LeaveReport(node.Name, node.Data, reason, voters);
+        DataDirectory.Delete(node.Data);
+        foreach (var file in (string[])[paths.Log, paths.KeyFile, paths.SettingsFile])
+            if (File.Exists(file)) File.Delete(file);
+        return new LeaveReport(node.Name, null, null, voters);
+    }
+
+    string? ReasonToKeep(ClusterDeparture? departure) =>
+        DataDirectory.Claims(node.Data) is { Length: > 0 } claims ? $"it holds the only copy of these claims: {string.Join(", ", claims)}"
+        : node.WasLast ? "it holds the last copy of the cluster"
+        : departure is not { HasReplica: true } ? "it may hold the last copy of the cluster"
+        : !node.OwnsData ? "it existed before the node was installed"
+        : null;
+
+    /// <returns>Null if the node is not running and the user forces it out.</returns>
+    async Task<ClusterDeparture?> DepartAsync(CancellationToken cancel)
+    {
+        if (IsForced && !service.IsRunning)
+        {
+            Output.Note($"warning: {node.Name} is not running, so the others will see it as dead. "
+                + $"If it is a voter, run 'gossip voters remove {node.Name}' on one of them");
+            return null;
+        }
+        var credentials = ApiCredentials.Of(ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring);
+        if (!service.IsRunning) await StartAsync(credentials, cancel);
+        // The response to an eviction comes when the pod is gone, so this has to outlast any grace period that the drain waits for.
+        var timeout = DrainTimeout > TimeSpan.Zero ? DrainTimeout + TimeSpan.FromSeconds(10) : Timeout.InfiniteTimeSpan;
+        using var client = new NodeClient(node.ApiUrl.ToString(), timeout, credentials);
+        var departure = new ClusterDeparture(client, node.Name, DrainTimeout);
+        await departure.RunAsync(IsForced, cancel);
+        return departure;
+    }
+
+    async Task StartAsync(ApiCredentials credentials, CancellationToken cancel)
+    {
+        Output.Note($"{node.Name} is not running: starting it, so that it can leave the cluster");
+        using var client = new NodeClient(node.ApiUrl.ToString(), credentials: credentials);
+        var readiness = new NodeReadiness(service, client, node.Name);
+        try
+        {
+            await service.StartAsync();
+            await readiness.UntilUpAsync(cancel);
+            await readiness.UntilReadyAsync(needsPeer: false, cancel); // if it is not, the departure says why
+        }
+        catch (CliFailure failure)
+        {
+            throw new CliFailure($"{failure.Message}. To remove it anyway, add --force", 1, await service.RecentLogAsync());
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+using Gossip.Node;
+
+namespace Gossip.Cli.Setup;
+
+/// <summary>The result of <c>gossip init</c> and <c>gossip join</c>, as <c>--json</c> prints it.</summary>
+/// <param name="Status">created, updated or unchanged.</param>
+sealed record SetupReport(
+    string Node, string Status, string Address, string Api, ServiceKind Service, string Data, string KeyFile, string Log,
+    IReadOnlyList<string> Kubeconfigs, int Members, string JoinCommand);
+
+/// <summary>Performs a <see cref="SetupPlan"/>. If the node does not come up, the machine is put back as it was.</summary>
+sealed class NodeSetup(NodePaths paths, SetupPlan plan)
+{
+    readonly InstalledNode node = plan.Node;
+    readonly NodeService service = new(paths, plan.Node);
+    readonly bool hadKey = File.Exists(paths.KeyFile), hadLog = File.Exists(paths.Log);
+    readonly bool hadData = DataDirectory.Entries(plan.Node.Data).Any();
+
+    bool IsUpdate => !plan.IsNew && !plan.Before!.Words(paths).SequenceEqual(node.Words(paths));
+
+    public async Task<SetupReport> RunAsync(CancellationToken cancel)
+    {
+        using var client = new NodeClient(node.ApiUrl.ToString(), credentials: ApiCredentials.Of(plan.Key.Keyring));
+        IReadOnlyList<MemberInfo> members;
+        try
+        {
+            await StartAsync(client, cancel);
+            members = await client.MembersAsync(cancel);
+        }
+        catch (Exception error)
+        {
+            var log = await service.RecentLogAsync();
+            await UndoAsync();
+            if (error is not (CliFailure or IOException or UnauthorizedAccessException)) throw;
+            var outcome = plan.IsNew ? "Nothing was installed" : "The node's settings are unchanged";
+            throw new CliFailure($"{error.Message.TrimEnd('.')}. {outcome}.", 1, [.. (error as CliFailure)?.Details ?? [], .. log]);
+        }
+        var address = members.First(member => member.Self).Address;
+        return new SetupReport(
+            node.Name, plan.IsNew ? "created" : IsUpdate ? "updated" : "unchanged", address, node.ApiUrl.GetLeftPart(UriPartial.Authority),
+            node.Service, node.Data, paths.KeyFile, service.Log, await AdminKubeconfig.WriteAsync(node, plan.Key.Keyring),
+            members.Count(member => member.State == "Alive"), JoinCommand(address, node.Cluster));
+    }
+
+    internal static string JoinCommand(string address, string cluster)
+    {
+        var port = $":{GossipOptions.DefaultPort}";
+        var seed = address.EndsWith(port, StringComparison.Ordinal) && address[0] != '[' ? address[..^port.Length] : address;
+        return $"gossip join {Quote(seed)}{(cluster == "gossip" ? "" : $" --cluster={Quote(cluster)}")}";
+    }
+
+    static string Quote(string word) => word.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or ':' or '-' or '_')
+        ? word
+        : $"'{word.Replace("'", "'\\''")}'";
+
+    async Task StartAsync(NodeClient client, CancellationToken cancel)
+    {
+        if (IsUpdate) await new NodeService(paths, plan.Before!).StopAsync();
+        if (!service.IsRunning) Output.Note($"starting node {node.Name} on {node.Bind}");
+        plan.Key.Install(paths);
+        node.Save(paths);
+        OwnerOnly.CreateFolder(node.Data);
+        File.Delete(NodePaths.LeaveMarker(node.Data));
+        await service.StartAsync();
+        var readiness = new NodeReadiness(service, client, node.Name);
+        await readiness.UntilUpAsync(cancel);
+        if (!plan.IsNew && plan.Seed is null) return;
+        if (!await readiness.UntilReadyAsync(needsPeer: plan.Seed is not null, cancel))
+            throw new CliFailure(plan.Seed is null
+                ? "the node did not become ready"
+                : $"seed {plan.Seed.Seed} accepts the key, but the node did not join. "
+                    + $"Open the gossip port of both machines for UDP and TCP, and check that the seed can reach {node.Bind}");
+        // A node of this name that left earlier was drained, and its cordon is still there.
+        if (plan.IsNew && (await client.GetAsync($"gossip/v1/nodes/{node.Name}/pods", cancel)).Flag("unschedulable"))
+            await NodeDrain.CordonAsync(client, node.Name, on: false, cancel);
+    }
+
+    async Task UndoAsync()
+    {
+        if (!plan.IsNew)
+        {
+            if (!IsUpdate) return;
+            await service.StopAsync();
+            plan.Before!.Save(paths);
+            await new NodeService(paths, plan.Before).StartAsync();
+            return;
+        }
+        // A data directory from before may have running pods, or belong to a node that is running.
+        if (hadData)
+        {
+            await service.StopAsync();
+            await service.UninstallAsync();
+        }
+        else
+        {
+            await NodeTeardown.RunAsync(node, service);
+            DataDirectory.Delete(node.Data);
+        }
+        if (plan.Before is { } kept) kept.Save(paths);
+        else File.Delete(paths.SettingsFile);
+        if (!hadKey) File.Delete(paths.KeyFile);
+        if (!hadLog && File.Exists(paths.Log)) File.Delete(paths.Log);
+    }
+}

@@ -1,0 +1,146 @@
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Cli.Display;
+using Gossip.Cli.Verbs;
+using Gossip.Node;
+using Gossip.Node.Sealing;
+using Gossip.Node.Transport;
+
+namespace Gossip.Cli.Setup;
+
+/// <summary>What <c>gossip init</c> or <c>gossip join</c> will install. Planning checks all that it can, and changes nothing.</summary>
+/// <param name="Before">What is installed now, or was kept by <c>gossip leave</c>.</param>
+/// <param name="Seed">Null unless the node is to join through a new seed.</param>
+sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before, SeedCheck? Seed)
+{
+    /// <summary>The data directory belongs to one name in one cluster.</summary>
+    static readonly string[] Fixed = ["--name", "--data", "--cluster"];
+
+    public bool IsNew => Before is null or { HasLeft: true };
+
+    /// <param name="given">The user's options. With <c>--join</c> the node joins a cluster; without, it founds one.</param>
+    public static async Task<SetupPlan> MakeAsync(RunFlags given, NodePaths paths, CancellationToken cancel)
+    {
+        var before = InstalledNode.Load(paths);
+        var joins = given.Has("--join");
+        CheckState(before, given, joins);
+        var kept = before is null ? RunFlags.None : before.HasLeft ? before.Flags.Only(Fixed) : before.Flags;
+        var flags = kept.With(given.Without("--key-file")).WithDefault("--data", () => paths.DefaultData);
+        Validate(flags.Words); // before a prompt, and before any wait
+
+        var found = await KeyInput.FindAsync(given["--key-file"], paths, cancel);
+        var isEmpty = CheckData(flags["--data"]!, isKnown: before is not null, hasKey: found is not null || joins);
+        var key = found ?? (joins ? await KeyInput.ReadInputAsync(cancel) : new KeyInput(Keyring.Generate(), "this command"));
+        key.CheckAgainst(paths);
+
+        // A member that starts again needs no seed: it remembers its peers.
+        var seed = joins && !given.Values["--join"].SequenceEqual(kept.Values.GetValueOrDefault("--join") ?? [])
+            ? await FindSeedAsync(flags, key, before, cancel)
+            : null;
+        flags = flags.WithDefault("--bind", () => (seed?.Source ?? PickAddress()).ToString());
+        flags = flags.With("--name", await PickNameAsync(flags, before is { HasLeft: false } ? null : seed, cancel));
+        var service = before is { HasLeft: false } ? before.Service : NodeService.Detect();
+        var plan = new SetupPlan(new InstalledNode(flags, service, before?.OwnsData ?? isEmpty), key, before, seed);
+        if (plan.IsNew) CheckPorts(plan.Node);
+        if (seed is not null && !IPAddress.IsLoopback(seed.Source) && IPAddress.IsLoopback(plan.Node.Bind.Address))
+            throw new CliFailure($"--bind {flags["--bind"]} is loopback, which the seed cannot reach. Use --bind {seed.Source}", 2);
+        return plan;
+    }
+
+    /// <summary>Checks options as <c>gossip run</c> would.</summary>
+    /// <exception cref="CliFailure">The node would not start with them.</exception>
+    public static NodeHost.Settings Validate(string[] words)
+    {
+        var (options, parsed) = RunOptions.Parse(words);
+        var settings = options.Read(parsed, new ClusterKey(Keyring.Generate(), null));
+        var verdict = new GossipOptionsCheck().Validate(null, settings.Options);
+        return verdict.Failed ? throw new CliFailure("invalid options:", 2, verdict.Failures) : settings;
+    }
+
+    static void CheckState(InstalledNode? before, RunFlags given, bool joins)
+    {
+        if (given["--port"] == "0" || given["--api"]?.EndsWith(":0", StringComparison.Ordinal) == true)
+            throw new CliFailure("an installed node needs fixed ports: give --port and --api a port other than 0", 2);
+        if (before is null or { HasLeft: true } && Environment.IsPrivilegedProcess && BootService.Installed is { } service)
+            throw new CliFailure($"{service} already starts a node. Stop that service and remove the file first. "
+                + "To keep its data, pass its --name, --data and --key-file to this command");
+        if (before is null) return;
+        if (!joins && before is { HasLeft: true, WasLast: false })
+            throw new CliFailure($"{before.Data} holds data from the cluster that this machine left. "
+                + "Return to it with 'gossip join', or delete the data with 'gossip leave --delete-data'");
+        if (!joins && !before.HasLeft && before.Flags["--join"] is { } seed)
+            throw new CliFailure($"this machine is already in a cluster. To start its node or change options, run 'gossip join {seed}'. "
+                + "To create a new cluster, run 'gossip leave' first");
+        foreach (var option in Fixed)
+            if (given[option] is { } value && (option == "--cluster" ? before.Cluster : before.Flags[option]) is var old && value != old)
+                throw new CliFailure($"the node on this machine has {option} {old}, which cannot change. "
+                    + $"To start over, run 'gossip leave{(before.HasLeft ? " --delete-data" : "")}' first", 2);
+    }
+
+    /// <returns>Whether the directory is empty or missing.</returns>
+    static bool CheckData(string data, bool isKnown, bool hasKey)
+    {
+        if (File.Exists(data)) throw new CliFailure($"--data {data} is a file, not a directory", 2);
+        if (!DataDirectory.Entries(data).Any()) return true;
+        if (!isKnown && !DataDirectory.HasStore(data))
+            throw new CliFailure($"{data} is not empty, and is not a Gossip data directory. Give --data an empty or new directory", 2);
+        if (!hasKey) throw new CliFailure($"{data} holds the data of a node. Pass its key with --key-file, or use another --data", 2);
+        return false;
+    }
+
+    static async Task<SeedCheck> FindSeedAsync(RunFlags flags, KeyInput key, InstalledNode? before, CancellationToken cancel)
+    {
+        try
+        {
+            return await SeedCheck.FindAsync(flags.Values["--join"], key.Keyring, key.Source, flags["--cluster"] ?? "gossip", cancel);
+        }
+        catch (CliFailure failure) when (before is not null)
+        {
+            throw new CliFailure(failure.Message, 1, failure.Details.Append(
+                $"This machine has the data of node {before.Name}. To join another cluster, run 'gossip leave --delete-data' first."));
+        }
+    }
+
+    static IPAddress PickAddress()
+    {
+        if (AddressPicker.Candidates() is not [var best, ..] all)
+            throw new CliFailure("this machine has no network address. For a cluster on this machine only, add --bind 127.0.0.1");
+        if (all.Skip(1).Where(other => other.Address.AddressFamily == best.Address.AddressFamily).ToList() is { Count: > 0 } others)
+            Output.Note($"using address {best}. To use {string.Join(" or ", others)} instead, run this again with --bind ADDRESS");
+        return best.Address;
+    }
+
+    /// <summary>Machines made from one image share a host name, so a default name that is taken gets the address appended.</summary>
+    static async Task<string> PickNameAsync(RunFlags flags, SeedCheck? seed, CancellationToken cancel)
+    {
+        var name = flags["--name"] ?? MachineFacts.Name();
+        if (seed is null || await seed.FindHolderAsync(name, cancel) is not { } holder) return name;
+        if (flags.Has("--name")) throw new CliFailure($"the node at {holder} is already named {name}. Choose another --name");
+        var suffix = MachineFacts.ToLabel(seed.Source.ToString().Replace('.', '-'));
+        var other = $"{name[..Math.Min(name.Length, Core.Wire.Limits.Label - suffix.Length - 1)]}-{suffix}";
+        Output.Note($"the node at {holder} is already named {name}, so this one is named {other}");
+        return other;
+    }
+
+    static void CheckPorts(InstalledNode node)
+    {
+        Listen(node.Bind, ProtocolType.Tcp, "--bind", "--port");
+        Listen(node.Bind, ProtocolType.Udp, "--bind", "--port");
+        if (AddressReader.TryReadListen(node.Api, out var api, out _)) Listen(api, ProtocolType.Tcp, "--api", "--api");
+    }
+
+    static void Listen(IPEndPoint at, ProtocolType protocol, string addressOption, string portOption)
+    {
+        try
+        {
+            using var socket = new Socket(at.AddressFamily, protocol == ProtocolType.Tcp ? SocketType.Stream : SocketType.Dgram, protocol);
+            socket.Bind(at);
+        }
+        catch (SocketException error)
+        {
+            throw new CliFailure($"cannot listen on {at}: {error.Message}. " + (error.SocketErrorCode == SocketError.AddressNotAvailable
+                ? $"Give {addressOption} an address of this machine"
+                : $"Choose another port with {portOption}"));
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.Text.Json;
+using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+using Gossip.Cli.Setup;
+
+namespace Gossip.Cli.Verbs;
+
+/// <summary>Undoes <c>gossip init</c> or <c>gossip join</c>.</summary>
+static class LeaveVerb
+{
+    public static Command Create()
+    {
+        var timeout = new Option<string>("--timeout")
+        {
+            Description = "How long the drain may take, such as 90s; 0 for no limit",
+            DefaultValueFactory = _ => "5m",
+        };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Leave even if the drain times out, the voters lose their majority, or the node is down or cut off",
+        };
+        var delete = new Option<bool>("--delete-data")
+        {
+            Description = "Delete the data directory and the key even if they hold claims or the last copy of the cluster",
+        };
+        var json = ServerOption.Json();
+        var command = new Command("leave", """
+            Drain this machine's node and remove it from the cluster.
+
+            Undoes 'gossip init' or 'gossip join': moves the pods, hands the node's vote
+            to another node, and removes the service, network rules, routes, devices,
+            mounts, key and data. The key and data are kept if they hold claims or the
+            last copy of the cluster.
+
+            Examples:
+              sudo gossip leave
+              sudo gossip leave --delete-data
+            """) { timeout, force, delete, json };
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var (paths, drainTimeout) = (NodePaths.Current, DrainVerb.ReadTimeout(parsed.GetValue(timeout)!));
+            var report = await SetupLock.RunAsync(paths, async () => InstalledNode.Load(paths) is not { } node
+                ? NothingInstalled()
+                : await new NodeRemoval(paths, node)
+                {
+                    DrainTimeout = drainTimeout,
+                    IsForced = parsed.GetValue(force),
+                    DeletesData = parsed.GetValue(delete),
+                }.RunAsync(cancel));
+            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(report, NodeClient.Json));
+            else Print(report);
+            return 0;
+        });
+        return command;
+    }
+
+    static LeaveReport NothingInstalled()
+    {
+        if (!Environment.IsPrivilegedProcess && Directory.Exists(NodePaths.Machine.Config))
+            throw new CliFailure("the node on this machine was installed by root: run 'sudo gossip leave'");
+        if (BootService.Installed is { } service)
+            throw new CliFailure($"{service} was not installed by 'gossip init' or 'gossip join'. Stop that service and remove the file, "
+                + "run 'gossip join' with the node's --name, --data and --key-file, then run 'gossip leave' again");
+        return new LeaveReport(null, null, null, []);
+    }
+
+    static void Print(LeaveReport report)
+    {
+        if (report.Node is null)
+        {
+            Output.Line("Nothing to do: this user has no node from 'gossip init' or 'gossip join' on this machine.");
+            return;
+        }
+        Output.Line($"Node {report.Node} has left the cluster" + (report.KeptData is null ? ", and its key and data are deleted." : "."));
+        if (report.KeptData is not null)
+        {
+            Output.Line($"Kept the key and {report.KeptData}, because {report.KeptBecause}.");
+            Output.Line("'gossip join' (on the last node, 'gossip init') uses them again. 'gossip leave --delete-data' deletes them.");
+        }
+        if (report.Voters.Count == 0) return;
+        Output.Line($"Voters: {string.Join(", ", report.Voters)}."
+            + (report.Voters.Count < 3 ? " With fewer than three, Leases and singletons stop if one of them fails." : ""));
+    }
+}

@@ -1,0 +1,82 @@
+using System.CommandLine;
+using System.Text.Json;
+using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+using Gossip.Cli.Setup;
+
+namespace Gossip.Cli.Verbs;
+
+/// <summary>What <c>init</c> and <c>join</c> share: the options of <c>gossip run</c> with other defaults, and the output.</summary>
+sealed class SetupOptions
+{
+    /// <summary>Options of <c>gossip run</c> that an installed node must not have, or gets in another way.</summary>
+    static readonly string[] Excluded = ["--join", "--key", "--insecure-api", "--accept-loss", "--until-input-ends"];
+
+    readonly Option[] options = [.. new RunOptions().All.Where(option => !Excluded.Contains(option.Name))];
+    readonly Option<bool> json = ServerOption.Json();
+
+    /// <param name="bind">The default of <c>--bind</c>, in words.</param>
+    /// <param name="key">The default of <c>--key-file</c>, in words.</param>
+    public SetupOptions(Command command, string bind, string key)
+    {
+        var shown = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["--name"] = "The node's name; default: the host name",
+            ["--bind"] = $"The IP address that other machines reach this one at; default: {bind}",
+            ["--port"] = "The gossip port, UDP and TCP",
+            ["--api"] = "The API's address, as ip:port; default: port 6443 of the node's address",
+            ["--data"] = "The data directory; default: /var/lib/gossip for root, else ~/.local/share/gossip/data",
+            ["--key-file"] = $"A file with the cluster key, or - for standard input; default: ${ClusterKey.Variable}, else {key}",
+        };
+        foreach (var option in options)
+        {
+            option.Hidden = !shown.TryGetValue(option.Name, out var description);
+            option.Description = description ?? option.Description;
+            if (option is Option<string> { Name: "--bind" or "--api" } text) text.DefaultValueFactory = null;
+            command.Options.Add(option);
+        }
+        command.Options.Add(json);
+    }
+
+    /// <param name="seeds">None for a new cluster.</param>
+    public async Task<int> RunAsync(ParseResult parsed, string[] seeds, CancellationToken cancel)
+    {
+        await Task.Yield(); // so that System.CommandLine has the task, and Ctrl-C waits for the rollback
+        var flags = RunFlags.Given(parsed, options);
+        if (seeds.Length > 0) flags = flags.With("--join", seeds);
+        var paths = NodePaths.Current;
+        var report = await SetupLock.RunAsync(
+            paths, async () => await new NodeSetup(paths, await SetupPlan.MakeAsync(flags, paths, cancel)).RunAsync(cancel));
+        if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(report, NodeClient.Json));
+        else Print(report, joined: seeds.Length > 0);
+        return 0;
+    }
+
+    static void Print(SetupReport report, bool joined)
+    {
+        var sudo = AdminKubeconfig.SudoUser is null ? "" : "sudo ";
+        Output.Line($"Node {report.Node} " + report.Status switch
+        {
+            "created" when joined => $"joined the cluster, which now has {report.Members} nodes.",
+            "created" => "is running.",
+            "updated" => "was restarted with the new options.",
+            _ => "was already set up, and is running.",
+        });
+        Output.Line($"  address:    {report.Address}");
+        Output.Line($"  API:        {report.Api}");
+        Output.Line($"  data:       {report.Data}");
+        Output.Line($"  log:        {report.Log}");
+        if (report.Kubeconfigs.Count > 0) Output.Line($"  kubeconfig: {string.Join(", ", report.Kubeconfigs)}");
+        Output.Line("  at boot:    " + (report.Service != ServiceKind.None
+            ? $"started by {(report.Service == ServiceKind.Systemd ? "systemd" : "OpenRC")}"
+            : $"not started ({(Environment.IsPrivilegedProcess ? "no systemd or OpenRC" : "not root")}); run this command again"));
+        if (joined) return;
+        Output.Line();
+        Output.Line("To add a machine, run this on it:");
+        Output.Line();
+        Output.Line($"  {sudo}{report.JoinCommand}");
+        Output.Line();
+        Output.Line($"It asks for the cluster key. Show the key here with: {sudo}cat {report.KeyFile}");
+        Output.Line("In a script, pass the key on standard input or with --key-file.");
+    }
+}
