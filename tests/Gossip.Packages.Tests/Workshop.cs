@@ -15,9 +15,13 @@ public sealed class Workshop : IAsyncLifetime
     public string Version { get; } = string.Create(CultureInfo.InvariantCulture, $"0.0.0-test.{DateTime.UtcNow:yyyyMMddHHmmss}");
 
     public string Root => folder.FullName;
-    public string Feed => Path.Combine(Root, "feed");
 
-    /// <summary>What `dotnet pack` printed.</summary>
+    /// <summary>What scripts/release built.</summary>
+    public string Release => Path.Combine(Root, "release");
+
+    public string Feed => Path.Combine(Release, "nuget");
+
+    /// <summary>What scripts/release printed.</summary>
     public string Packing { get; private set; } = "";
 
     /// <summary>A key of a cluster, as text.</summary>
@@ -25,8 +29,8 @@ public sealed class Workshop : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Packing = await Command.RunAsync(Repository.Root, [], "dotnet", "pack", "Gossip.sln", "-c", "Release", "-o", Feed,
-            $"-p:PackageVersion={Version}", Repository.NoAnalyzers, "--nologo", "-v", "quiet");
+        Packing = await Command.RunAsync(
+            Root, [$"GOSSIP_PACKAGE_VERSION={Version}"], Path.Combine(Repository.Root, "scripts", "release"), Release);
         // Besides the feed the machine's own sources hold, since nothing is cleared.
         await File.WriteAllTextAsync(Path.Combine(Root, "nuget.config"), $"""
             <configuration>

@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using System.Xml.Linq;
+
+namespace Gossip.Packages.Tests;
+
+/// <summary>The executables and Debian packages that scripts/release builds.</summary>
+[Collection(nameof(WorkshopCollection))]
+public sealed class ReleaseTests(Workshop workshop)
+{
+    static readonly bool IsArm = RuntimeInformation.OSArchitecture == Architecture.Arm64;
+
+    public static string Runtime => IsArm ? "linux-arm64" : "linux-x64";
+
+    [Theory]
+    [InlineData("linux-x64", "amd64", 62)] // EM_X86_64
+    [InlineData("linux-arm64", "arm64", 183)] // EM_AARCH64
+    public async Task Each_architecture_has_an_executable_and_a_package_of_it(string runtime, string architecture, int machine)
+    {
+        var executable = await File.ReadAllBytesAsync(Path.Combine(workshop.Release, $"gossip-{workshop.Version}-{runtime}"));
+        Assert.Equal(machine, BinaryPrimitives.ReadUInt16LittleEndian(executable.AsSpan(18))); // e_machine of the ELF header
+
+        var tree = Path.Combine(workshop.Root, $"unpacked-{architecture}");
+        await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--extract", Deb(architecture), tree);
+        var packaged = await File.ReadAllBytesAsync(Path.Combine(tree, "usr", "bin", "gossip"));
+        Assert.True(executable.AsSpan().SequenceEqual(packaged));
+        Assert.Equal(
+            $"Architecture: {architecture}\nVersion: {workshop.Version.Replace('-', '~')}\n",
+            await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Architecture", "Version"));
+    }
+
+    [Fact]
+    public async Task Every_file_has_a_checksum()
+    {
+        var verified = await Command.RunAsync(workshop.Release, ["LC_ALL=C"], "sha256sum", "--check", "SHA256SUMS");
+
+        var files = Directory.GetFiles(workshop.Release, "*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(workshop.Release, file)).Where(file => file != "SHA256SUMS");
+        Assert.Equal(files.Select(file => $"{file}: OK").ToHashSet(), verified.TrimEnd().Split('\n').ToHashSet());
+    }
+
+    [Fact]
+    public async Task The_Debian_package_installs_runs_the_demo_and_uninstalls()
+    {
+        // A private root with a copy of the machine's package database, so that dpkg checks the dependencies too.
+        var root = Path.Combine(workshop.Root, "dpkg");
+        var database = Directory.CreateDirectory(Path.Combine(root, "var", "lib", "dpkg")).FullName;
+        File.Copy("/var/lib/dpkg/status", Path.Combine(database, "status"));
+        string[] path = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"];
+        string[] dpkg = [$"--root={root}", $"--log={root}/log", "--force-script-chrootless", "--force-not-root", "--no-triggers"];
+        await Command.RunAsync(workshop.Root, path, "dpkg", [.. dpkg, "--install", Deb(IsArm ? "arm64" : "amd64")]);
+        var gossip = Path.Combine(root, "usr", "bin", "gossip");
+
+        var version = XDocument.Load(Path.Combine(Repository.Root, "Directory.Build.props")).Descendants("Version").Single().Value;
+        Assert.Equal(version, (await Command.RunAsync(workshop.Root, ["DOTNET_ROOT=/nonexistent"], gossip, "--version")).Trim());
+        await RunDemoAsync(workshop.Root, gossip);
+
+        await Command.RunAsync(workshop.Root, path, "dpkg", [.. dpkg, "--remove", "gossip"]);
+        Assert.False(File.Exists(gossip));
+    }
+
+    /// <summary>Runs the demo with no <c>gossip</c> on the PATH; as root, in a network namespace and without a container engine.</summary>
+    internal static async Task RunDemoAsync(string directory, string gossip)
+    {
+        var path = Environment.GetEnvironmentVariable("PATH")!.Split(':').Where(entry => !File.Exists(Path.Combine(entry, "gossip")));
+        const string Isolated = "mount -t tmpfs none /run && ip link set lo up && exec \"$@\"";
+        string[] before = Environment.IsPrivilegedProcess ? ["unshare", "--net", "--mount", "sh", "-c", Isolated, "sh"] : [];
+        string[] command = [.. before, gossip, "demo", "--json"];
+
+        var output = await Command.RunAsync(directory, [$"PATH={string.Join(':', path)}"], command[0], command[1..]);
+
+        using var report = JsonDocument.Parse(output);
+        var steps = report.RootElement.GetProperty("steps").EnumerateArray().ToList();
+        Assert.Contains(steps, step => step.GetProperty("what").GetString()!.StartsWith("ten web servers run", StringComparison.Ordinal));
+        Assert.All(steps, step => Assert.True(step.GetProperty("held").GetBoolean(), step.ToString()));
+    }
+
+    string Deb(string architecture) => Path.Combine(workshop.Release, $"gossip_{workshop.Version}_{architecture}.deb");
+}
