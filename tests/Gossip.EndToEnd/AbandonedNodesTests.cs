@@ -9,6 +9,7 @@ namespace Gossip.EndToEnd;
 /// Nodes without <c>--data</c> that are killed: what they ran goes on, in a folder that nobody will ever start on. The next node that
 /// starts, of any name, ends it and removes it.
 /// </summary>
+[SystemTest]
 public sealed class AbandonedNodesTests : IAsyncLifetime
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-e2e-");

@@ -5,6 +5,7 @@ namespace Gossip.EndToEnd;
 /// <summary>
 /// Real data folders that are not as they were: nothing acknowledged is lost, or the node does not start and says what to do.
 /// </summary>
+[SystemTest]
 public sealed class DamagedFolderTests
 {
     const int Maps = 30;

@@ -7,6 +7,7 @@ namespace Gossip.EndToEnd;
 
 /// <summary>The first thing that a newcomer runs. It must hold, and leave nothing behind, whatever happens to it.</summary>
 [Collection<DemoRunsAlone>]
+[SystemTest]
 public class DemoTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace Gossip.EndToEnd;
 
 /// <summary><c>gossip plan</c> against real nodes: it says where pods would go and what would not fit, and nothing happens.</summary>
+[SystemTest]
 public sealed class PlanTests
 {
     static string Deployment(string name, int replicas, string cpu, string more = "") => $$$"""

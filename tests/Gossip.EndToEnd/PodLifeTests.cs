@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace Gossip.EndToEnd;
 
 /// <summary>The life of pods, with the examples of this repository and real processes.</summary>
+[SystemTest]
 public sealed class PodLifeTests(PodLifeTests.Pair pair) : IClassFixture<PodLifeTests.Pair>
 {
     public sealed class Pair : IAsyncLifetime

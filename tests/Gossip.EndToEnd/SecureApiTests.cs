@@ -5,6 +5,7 @@ using Gossip.Runtimes.Processes;
 namespace Gossip.EndToEnd;
 
 /// <summary>Nodes as they are by default: TLS, and nobody gets in without a certificate or a token. Real kubectl, real curl.</summary>
+[SystemTest]
 public sealed class SecureApiTests : IAsyncDisposable
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-secure-");
@@ -49,7 +50,6 @@ public sealed class SecureApiTests : IAsyncDisposable
         Assert.DoesNotContain("secrets", seen, StringComparison.Ordinal);
     }
 
-    [SystemTest]
     [Fact]
     public async Task A_client_in_a_pod_finds_the_api_and_may_what_its_account_may()
     {

@@ -5,6 +5,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 /// <summary>Three real nodes; the pods are on the first, and everything is asked of the last.</summary>
+[SystemTest]
 public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : IClassFixture<SeeingIntoPodsTests.Cluster>
 {
     const string Pods = """
@@ -179,7 +180,6 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
         Assert.All(used, pod => Assert.InRange(pod!["memory"]!.GetValue<long>(), 1, 1L << 30));
     }
 
-    [SystemTest]
     [Fact]
     public async Task Plain_kubectl_sees_into_pods_through_any_node()
     {
@@ -203,7 +203,6 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
         Assert.Matches(@"pair\s+\d+m\s+\d+Mi", await kubectl.OkAsync("top pods"));
     }
 
-    [SystemTest]
     [Fact]
     public async Task Plain_kubectl_follows_a_log()
     {
@@ -222,7 +221,6 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
         }
     }
 
-    [SystemTest]
     [Fact]
     public async Task Plain_kubectl_forwards_a_port_of_a_pod_elsewhere()
     {

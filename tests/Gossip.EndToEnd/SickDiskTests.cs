@@ -10,6 +10,7 @@ using Gossip.Node.Store;
 namespace Gossip.EndToEnd;
 
 /// <summary>Real nodes on disks that forget or fail: what was acknowledged stays, and nothing is acknowledged that may not stay.</summary>
+[SystemTest]
 public sealed partial class SickDiskTests
 {
     /// <summary>
@@ -50,7 +51,6 @@ public sealed partial class SickDiskTests
         Assert.True(File.Exists(snapshot + ".damaged"));
     }
 
-    [SystemTest]
     [Fact]
     public async Task No_write_is_acknowledged_after_an_fsync_that_failed_and_the_node_ends_with_what_to_do()
     {

@@ -2,6 +2,7 @@ using System.Text.Json;
 
 namespace Gossip.EndToEnd;
 
+[SystemTest]
 public class SimTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Gossip.EndToEnd;
 
 /// <summary>A pod that must never run twice: not even while its node's process is dead and what it started goes on.</summary>
+[SystemTest]
 public sealed class SingletonTests
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace Gossip.Simulation.Tests;
 /// <summary>
 /// A6: a cluster sixteen times as large asks twice as many nodes for a pod (the width of a round is log n), and not sixteen times.
 /// </summary>
+[SystemTest]
 public class AuctionCostTests
 {
     const int Pods = 12;

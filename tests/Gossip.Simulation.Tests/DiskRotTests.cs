@@ -132,6 +132,7 @@ public class DiskRotTests
         "a card is lost", "an older disk is brought back", "an older file is brought back", "a file of another node is put in",
     ];
 
+    [SystemTest]
     [Fact]
     public void Clusters_survive_rot_beside_all_other_faults()
     {

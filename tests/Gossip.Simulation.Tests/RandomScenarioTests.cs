@@ -31,6 +31,7 @@ public class RandomScenarioTests
     ];
 
     /// <summary>Small clusters meet more faults a second of computing, large ones have more to lose.</summary>
+    [SystemTest]
     [Fact]
     public void Clusters_survive_whatever_their_seeds_draw_and_the_rare_paths_ran()
     {

@@ -3,7 +3,7 @@ using Xunit.v3;
 namespace Gossip;
 
 /// <summary>
-/// Marks a test or class that needs more than the .NET SDK: root, a container engine, kubectl, Helm or a browser.
+/// Marks a test or class that needs more than the .NET SDK (root, a container engine, kubectl, Helm, a browser) or runs long.
 /// <c>dotnet test</c> leaves it out, and <c>scripts/system-tests</c> runs it.
 /// </summary>
 [AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]

@@ -5,6 +5,7 @@ namespace Gossip.Simulation.Tests.Registers;
 /// <summary>Registers of the voters are one for all, whatever fails: laws C1 to C4 of <see cref="RegisterScenario"/>.</summary>
 public class RegisterTests
 {
+    [SystemTest]
     [Fact]
     public void Registers_are_linearizable_and_two_electors_never_lead_at_once()
     {

@@ -1,0 +1,76 @@
+using System.CommandLine;
+
+namespace Gossip.EndToEnd.Compatibility;
+
+/// <summary>Every command line that the last release accepted is still accepted, and parsed to the same types and defaults.</summary>
+[SystemTest]
+public sealed class CommandLineTests
+{
+    [Fact]
+    public async Task Every_released_command_flag_and_argument_is_kept()
+    {
+        var (released, current) = (RootOf(await Releases.DirectoryAsync(Releases.Latest)), RootOf(AppContext.BaseDirectory));
+
+        ReleasedFacts.AssertKept(Describe(released, "gossip"), Describe(current, "gossip"));
+        Assert.Contains("gossip run --cluster defaults to gossip", Describe(released, "gossip"));
+    }
+
+    [Theory]
+    [InlineData("removed")]
+    [InlineData("another default")]
+    [InlineData("another type")]
+    [InlineData("fewer values")]
+    [InlineData("no alias")]
+    [InlineData("a new required flag")]
+    public void A_breaking_change_is_noticed(string change)
+    {
+        static Option<string> Profile(string fallback = "lan", string alias = "-p", params string[] values) =>
+            new Option<string>("--profile", alias) { DefaultValueFactory = _ => fallback }
+                .AcceptOnlyFromAmong(values is [] ? ["lan", "local"] : values);
+        static IEnumerable<string> Facts(Command command) => Describe(command, "run");
+
+        Command changed = change switch
+        {
+            "removed" => new("run"),
+            "another default" => new("run") { Profile(fallback: "local") },
+            "another type" => new("run") { new Option<int>("--profile", "-p") },
+            "fewer values" => new("run") { Profile(values: "lan") },
+            "no alias" => new("run") { Profile(alias: "-x") },
+            _ => new("run") { Profile(), new Option<string>("--name") { Required = true } },
+        };
+
+        Assert.NotEmpty(ReleasedFacts.Lost(Facts(new("run") { Profile() }), Facts(changed)));
+        Assert.Empty(ReleasedFacts.Lost(Facts(new("run") { Profile() }), Facts(new("run") { Profile(), new Option<string>("--name") })));
+    }
+
+    static Command RootOf(string directory) =>
+        (Command)new BuildAssemblies(directory)["gossip"].GetType("Gossip.Cli.CommandLine")!.GetMethod("Root")!.Invoke(null, null)!;
+
+    static IEnumerable<string> Describe(Command command, string path)
+    {
+        var required = command.Options.Where(option => option.Required && !option.HasDefaultValue).Select(option => option.Name);
+        yield return $"{path} requires [{string.Join(' ', required.Order(StringComparer.Ordinal))}] "
+            + $"and {command.Arguments.Sum(argument => argument.Arity.MinimumNumberOfValues)} arguments";
+
+        foreach (var (index, argument) in command.Arguments.Index())
+            yield return $"{path} argument {index} takes {Values(argument.ValueType, argument.Arity)}";
+
+        foreach (var option in command.Options)
+            foreach (var name in option.Aliases.Prepend(option.Name))
+            {
+                yield return $"{path} {name} takes {Values(option.ValueType, option.Arity)}";
+                yield return $"{path} {name} defaults to {(option.HasDefaultValue ? Text(option.GetDefaultValue()) : "nothing")}";
+                foreach (var value in option.GetCompletions(System.CommandLine.Completions.CompletionContext.Empty))
+                    yield return $"{path} {name} accepts {value.Label}";
+            }
+
+        foreach (var subcommand in command.Subcommands)
+            foreach (var name in subcommand.Aliases.Prepend(subcommand.Name))
+                foreach (var fact in Describe(subcommand, $"{path} {name}"))
+                    yield return fact;
+    }
+
+    static string Values(Type type, ArgumentArity arity) => $"{arity.MinimumNumberOfValues} to {arity.MaximumNumberOfValues} of {type}";
+
+    static string? Text(object? value) => value is Array items ? string.Join(',', items.Cast<object>()) : value?.ToString();
+}

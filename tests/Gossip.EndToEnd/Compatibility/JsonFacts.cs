@@ -1,0 +1,35 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace Gossip.EndToEnd.Compatibility;
+
+/// <summary>Flattens a JSON document into one fact for each value, so that added fields and items lose no fact.</summary>
+static partial class JsonFacts
+{
+    /// <summary>Text that is not JSON is prose, and has no facts.</summary>
+    public static IEnumerable<string> Of(string subject, string text) =>
+        text.TrimStart() is ['{' or '[', ..] ? Of($"{subject} ", JsonNode.Parse(text)) : [];
+
+    static IEnumerable<string> Of(string path, JsonNode? node) => node switch
+    {
+        JsonObject fields => fields.SelectMany(field => Of($"{path}.{field.Key}", field.Value)),
+        JsonArray items => items.SelectMany(item => Of($"{path}[{NameOf(item)}]", item)),
+        null => [],
+        _ when Varies().IsMatch(path) || node.ToString() is "" => [$"{path} is a {node.GetValueKind()}"],
+        _ => [$"{path} is a {node.GetValueKind()}", $"{path} = {node.ToJsonString()}"],
+    };
+
+    static string NameOf(JsonNode? item) =>
+        item is JsonObject fields && (fields["metadata"]?["name"] ?? fields["name"] ?? fields["type"]) is { } name
+            && name.GetValueKind() == JsonValueKind.String ? name.ToString() : "";
+
+    /// <summary>Fields that hold ids, times, addresses, versions, measurements or prose. Only their type is compared.</summary>
+    [GeneratedRegex("""
+        (uid|ID|[tT]ime|[tT]imestamp|At|IP)$
+        | \.(resourceVersion|generation|id|ip|address|apiUrl|incarnation|gitVersion|kubeletVersion|score)$
+        | \.(window|milliseconds|usage\.\w+)$ | ^gossip\ top\ .*\.(milliCpu|memory)$ | Pressure\]\.(status|reason)$
+        | \.(message|problem|headline|why|remarks\[\]|lines\[\]|outlook\[\])$
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Varies();
+}

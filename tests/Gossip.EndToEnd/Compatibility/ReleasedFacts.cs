@@ -1,0 +1,27 @@
+namespace Gossip.EndToEnd.Compatibility;
+
+/// <summary>Each check describes a build as a set of facts. A later build may add facts, but must keep all that were released.</summary>
+static class ReleasedFacts
+{
+    const int Shown = 60;
+
+    /// <summary>
+    /// Prefixes of released facts that were wrong results, each with its reason. Correcting those is allowed; nothing else belongs here.
+    /// </summary>
+    static readonly string[] Corrected = [];
+
+    public static string[] Lost(IEnumerable<string> released, IEnumerable<string> current) =>
+    [
+        .. released.Except(current, StringComparer.Ordinal)
+            .Where(fact => !Corrected.Any(prefix => fact.StartsWith(prefix, StringComparison.Ordinal))),
+    ];
+
+    public static void AssertKept(IEnumerable<string> released, IEnumerable<string> current)
+    {
+        var lost = Lost(released, current);
+        Assert.True(lost.Length == 0, $"""
+            {lost.Length} things that were true of release {Releases.Latest} are gone or changed. Programs may rely on them:
+            {string.Join('\n', lost.Take(Shown))}
+            """);
+    }
+}
