@@ -6,14 +6,18 @@ namespace Gossip.EndToEnd;
 /// <summary>How one run of a verb ended.</summary>
 public sealed record GossipOutcome(int ExitCode, string Output, string Error);
 
-/// <summary>The real <c>gossip</c> executable, as it was built beside these tests.</summary>
+/// <summary>The real <c>gossip</c> executable.</summary>
 static class GossipProgram
 {
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(2); // a bound for what hangs, not a measure
 
+    /// <summary>The one beside these tests, unless GOSSIP_EXECUTABLE names another, such as that of a release.</summary>
+    public static string Executable { get; } =
+        Environment.GetEnvironmentVariable("GOSSIP_EXECUTABLE") ?? Path.Combine(AppContext.BaseDirectory, "gossip");
+
     public static ProcessStartInfo With(params IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "gossip"), arguments)
+        var start = new ProcessStartInfo(Executable, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

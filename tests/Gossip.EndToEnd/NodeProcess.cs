@@ -99,7 +99,7 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <summary>SIGTERM, and the end of the node as it wants it.</summary>
     public async Task StopAsync()
     {
-        using (var kill = Process.Start("kill", ["-TERM", ProcessId.ToString(CultureInfo.InvariantCulture)])) await kill.WaitForExitAsync();
+        using (var kill = Process.Start("sh", ["-c", $"kill -TERM {ProcessId}"])) await kill.WaitForExitAsync();
         await process.WaitForExitAsync().WaitAsync(Patience);
         Assert.True(process.ExitCode == 0, $"{Name} exited with code {process.ExitCode}:\n{Said()}");
     }
