@@ -5,13 +5,13 @@ using Gossip.Cli.Demo;
 namespace Gossip.EndToEnd;
 
 /// <summary>A pod that fills its node's disk has to go; the node and its other pods stay.</summary>
+[SystemTest]
 public sealed class DiskHogTests : IDisposable
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-hog-");
 
     public void Dispose() => folder.Delete(recursive: true);
 
-    [SystemTest]
     [Fact]
     public async Task The_pod_that_fills_the_disk_is_evicted_and_nothing_else_is()
     {
@@ -42,7 +42,7 @@ public sealed class DiskHogTests : IDisposable
     [Fact]
     public async Task A_pod_asks_for_room_on_the_disk_has_it_and_is_evicted_beyond_its_limit()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "process pods are isolated on Linux");
+        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "isolated pods need root on Linux");
         var key = Path.Combine(folder.FullName, "key");
         await GossipProgram.MakeKeyAsync(key);
         var ports = FreePorts.Take(1);
