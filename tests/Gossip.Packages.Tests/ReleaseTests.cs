@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using System.Xml.Linq;
 
 namespace Gossip.Packages.Tests;
 
@@ -36,7 +35,7 @@ public sealed class ReleaseTests(Workshop workshop)
         var verified = await Command.RunAsync(workshop.Release, ["LC_ALL=C"], "sha256sum", "--check", "SHA256SUMS");
 
         var files = Directory.GetFiles(workshop.Release, "*", SearchOption.AllDirectories)
-            .Select(file => Path.GetRelativePath(workshop.Release, file)).Where(file => file != "SHA256SUMS");
+            .Select(file => Path.GetRelativePath(workshop.Release, file)).Where(file => file is not ("SHA256SUMS" or "build.log"));
         Assert.Equal(files.Select(file => $"{file}: OK").ToHashSet(), verified.TrimEnd().Split('\n').ToHashSet());
     }
 
@@ -52,8 +51,7 @@ public sealed class ReleaseTests(Workshop workshop)
         await Command.RunAsync(workshop.Root, path, "dpkg", [.. dpkg, "--install", Deb(IsArm ? "arm64" : "amd64")]);
         var gossip = Path.Combine(root, "usr", "bin", "gossip");
 
-        var version = XDocument.Load(Path.Combine(Repository.Root, "Directory.Build.props")).Descendants("Version").Single().Value;
-        Assert.Equal(version, (await Command.RunAsync(workshop.Root, ["DOTNET_ROOT=/nonexistent"], gossip, "--version")).Trim());
+        Assert.Equal(Repository.Version, (await Command.RunAsync(workshop.Root, ["DOTNET_ROOT=/nonexistent"], gossip, "--version")).Trim());
         await RunDemoAsync(workshop.Root, gossip);
 
         await Command.RunAsync(workshop.Root, path, "dpkg", [.. dpkg, "--remove", "gossip"]);

@@ -1,3 +1,5 @@
+using System.Xml.Linq;
+
 namespace Gossip.Packages.Tests;
 
 /// <summary>The folder that holds Gossip.sln.</summary>
@@ -7,6 +9,8 @@ static class Repository
     public const string NoAnalyzers = "-p:RunAnalyzers=false";
 
     public static string Root { get; } = Find();
+
+    public static string Version => XDocument.Load(Path.Combine(Root, "Directory.Build.props")).Descendants("Version").Single().Value;
 
     static string Find()
     {

@@ -11,17 +11,24 @@ public sealed class Workshop : IAsyncLifetime
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-packages-");
 
-    /// <summary>Never used before, so that no package of an older build can be taken for one of this.</summary>
-    public string Version { get; } = string.Create(CultureInfo.InvariantCulture, $"0.0.0-test.{DateTime.UtcNow:yyyyMMddHHmmss}");
+    /// <summary>The directory of a release that scripts/release has already built from these sources, or null.</summary>
+    static readonly string? Built = Environment.GetEnvironmentVariable("GOSSIP_RELEASE") is { Length: > 0 } path
+        ? Path.GetFullPath(path, Repository.Root)
+        : null;
+
+    /// <summary>For a build of its own, one never used before, so that no package of an older build can be taken for one of this.</summary>
+    public string Version { get; } = Built is not null
+        ? Repository.Version
+        : string.Create(CultureInfo.InvariantCulture, $"0.0.0-test.{DateTime.UtcNow:yyyyMMddHHmmss}");
 
     public string Root => folder.FullName;
 
     /// <summary>What scripts/release built.</summary>
-    public string Release => Path.Combine(Root, "release");
+    public string Release => Built ?? Path.Combine(Root, "release");
 
     public string Feed => Path.Combine(Release, "nuget");
 
-    /// <summary>What scripts/release printed.</summary>
+    /// <summary>What the builds of scripts/release printed.</summary>
     public string Packing { get; private set; } = "";
 
     /// <summary>A key of a cluster, as text.</summary>
@@ -29,13 +36,18 @@ public sealed class Workshop : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Packing = await Command.RunAsync(
-            Root, [$"GOSSIP_PACKAGE_VERSION={Version}"], Path.Combine(Repository.Root, "scripts", "release"), Release);
+        var script = Path.Combine(Repository.Root, "scripts", "release");
+        if (Built is null) await Command.RunAsync(Root, [$"GOSSIP_PACKAGE_VERSION={Version}"], script, Release);
+        Packing = await File.ReadAllTextAsync(Path.Combine(Release, "build.log"));
+        // An older build of the same version in the machine's cache would win over the feed.
+        var isStale = Directory.Exists(MachinePackages)
+            && Directory.EnumerateDirectories(MachinePackages, "gossip*").Any(package => Directory.Exists(Path.Combine(package, Version)));
+        var fallback = isStale ? "" : $"""<add key="machine" value="{MachinePackages}" />""";
         // Besides the feed the machine's own sources hold, since nothing is cleared.
         await File.WriteAllTextAsync(Path.Combine(Root, "nuget.config"), $"""
             <configuration>
               <packageSources><add key="gossip" value="{Feed}" /></packageSources>
-              <fallbackPackageFolders><add key="machine" value="{MachinePackages}" /></fallbackPackageFolders>
+              <fallbackPackageFolders>{fallback}</fallbackPackageFolders>
             </configuration>
             """);
     }
