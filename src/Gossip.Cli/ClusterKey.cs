@@ -89,12 +89,7 @@ sealed record ClusterKey(Keyring Keyring, string? File)
         new(Parse(SecretFile.ReadAll(file, source, "the key gives full access to the cluster"), source), file);
 
     /// <summary>Puts another ring into the file of the key, whole or not at all.</summary>
-    public static void Write(string file, Keyring keyring)
-    {
-        var beside = $"{file}.{Environment.ProcessId}";
-        OwnerOnly.Write(beside, $"{keyring.Reveal()}\n");
-        System.IO.File.Move(beside, file, overwrite: true);
-    }
+    public static void Write(string file, Keyring keyring) => SecretFile.Replace(file, $"{keyring.Reveal()}\n");
 
     public static Keyring Parse(string text, string source) =>
         Keyring.TryParse(text.Trim().TrimStart('\uFEFF'), out var keyring, out var error)

@@ -30,6 +30,18 @@ static class SecretFile
         }
     }
 
+    /// <summary>Writes a file with mode 0600. After a power cut it has the old text or the new one.</summary>
+    public static void Replace(string file, string text)
+    {
+        var temporary = $"{file}.{Environment.ProcessId}";
+        using (var stream = OwnerOnly.Open(temporary, FileMode.Create, FileAccess.Write, FileShare.None))
+        {
+            stream.Write(Encoding.UTF8.GetBytes(text));
+            stream.Flush(flushToDisk: true);
+        }
+        File.Move(temporary, file, overwrite: true);
+    }
+
     /// <summary>Text in UTF-8, UTF-16 or UTF-32.</summary>
     /// <exception cref="CliFailure">It is too long, or not text.</exception>
     public static string Read(Stream stream, string source)

@@ -6,7 +6,9 @@ using Gossip.Cli.Display;
 namespace Gossip.Cli.Setup;
 
 /// <summary>The cluster's side of <c>gossip leave</c>, done while the node still runs: the drain, and the handover of its vote.</summary>
-sealed class ClusterDeparture(NodeClient client, string name, TimeSpan timeout)
+/// <param name="drainClient">Without a timeout: the response to an eviction comes when the pod is gone.</param>
+/// <param name="timeout">For the drain; zero for none.</param>
+sealed class ClusterDeparture(NodeClient client, NodeClient drainClient, string name, TimeSpan timeout)
 {
     const string VotersPath = "gossip/v1/voters";
 
@@ -78,7 +80,7 @@ sealed class ClusterDeparture(NodeClient client, string name, TimeSpan timeout)
         Output.Note($"draining {name}");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         if (timeout > TimeSpan.Zero) limit.CancelAfter(timeout);
-        var drain = new NodeDrain(client, name);
+        var drain = new NodeDrain(drainClient, name);
         try
         {
             await drain.RunAsync(pod => Output.Detail(pod.ToString()), limit.Token);

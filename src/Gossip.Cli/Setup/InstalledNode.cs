@@ -76,12 +76,7 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
         }
     }
 
-    public void Save(NodePaths paths)
-    {
-        var temporary = $"{paths.SettingsFile}.new";
-        OwnerOnly.Write(temporary, JsonSerializer.Serialize(this, NodeClient.Json) + "\n");
-        File.Move(temporary, paths.SettingsFile, overwrite: true);
-    }
+    public void Save(NodePaths paths) => SecretFile.Replace(paths.SettingsFile, JsonSerializer.Serialize(this, NodeClient.Json) + "\n");
 }
 
 /// <summary>What starts the node.</summary>

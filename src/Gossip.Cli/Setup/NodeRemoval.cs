@@ -56,19 +56,17 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
             return null;
         }
         var credentials = ApiCredentials.Of(ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring);
-        if (!service.IsRunning) await StartAsync(credentials, cancel);
-        // The response to an eviction comes when the pod is gone, so this has to outlast any grace period that the drain waits for.
-        var timeout = DrainTimeout > TimeSpan.Zero ? DrainTimeout + TimeSpan.FromSeconds(10) : Timeout.InfiniteTimeSpan;
-        using var client = new NodeClient(node.ApiUrl.ToString(), timeout, credentials);
-        var departure = new ClusterDeparture(client, node.Name, DrainTimeout);
+        using var client = new NodeClient(node.ApiUrl.ToString(), credentials: credentials);
+        using var drainClient = new NodeClient(node.ApiUrl.ToString(), Timeout.InfiniteTimeSpan, credentials);
+        if (!service.IsRunning) await StartAsync(client, cancel);
+        var departure = new ClusterDeparture(client, drainClient, node.Name, DrainTimeout);
         await departure.RunAsync(IsForced, cancel);
         return departure;
     }
 
-    async Task StartAsync(ApiCredentials credentials, CancellationToken cancel)
+    async Task StartAsync(NodeClient client, CancellationToken cancel)
     {
         Output.Note($"{node.Name} is not running: starting it, so that it can leave the cluster");
-        using var client = new NodeClient(node.ApiUrl.ToString(), credentials: credentials);
         var readiness = new NodeReadiness(service, client, node.Name);
         try
         {

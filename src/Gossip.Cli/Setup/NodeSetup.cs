@@ -28,6 +28,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
         {
             await StartAsync(client, cancel);
             members = await client.MembersAsync(cancel);
+            if (Environment.IsPrivilegedProcess) await WarnOfMissingToolsAsync(client, cancel);
         }
         catch (Exception error)
         {
@@ -75,6 +76,17 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
         // A node of this name that left earlier was drained, and its cordon is still there.
         if (plan.IsNew && (await client.GetAsync($"gossip/v1/nodes/{node.Name}/pods", cancel)).Flag("unschedulable"))
             await NodeDrain.CordonAsync(client, node.Name, on: false, cancel);
+    }
+
+    /// <summary>A node does without them, and otherwise says so only in its log.</summary>
+    async Task WarnOfMissingToolsAsync(NodeClient client, CancellationToken cancel)
+    {
+        var reasons = (await client.GetAsync($"api/v1/nodes/{node.Name}", cancel)).Part("status").Items("conditions")
+            .Select(condition => condition.TextOrNone("reason")).ToList();
+        if (reasons.Contains("NoMachineNetwork") && !node.Flags.Has("--network"))
+            Output.Note("warning: Services do not work on this node. Install nftables and iproute2, then restart the node");
+        if (reasons.Contains("PlainProcesses") && !node.Flags.Has("--process-isolation"))
+            Output.Note("warning: process pods on this node run as root without isolation, which needs runc and control groups");
     }
 
     async Task UndoAsync()

@@ -46,7 +46,9 @@ static class BootVerb
         var paths = NodePaths.Machine;
         var (flags, key) = Plan(arguments, paths);
         if (OperatingSystem.IsWindows()) throw new CliFailure("this command needs systemd or OpenRC");
-        var kind = File.Exists("/sbin/openrc-run") ? ServiceKind.OpenRc : ServiceKind.Systemd;
+        var kind = File.Exists("/sbin/openrc-run") && NodeService.Detect() != ServiceKind.Systemd
+            ? ServiceKind.OpenRc
+            : ServiceKind.Systemd;
         if (onlyPrints)
         {
             Print(BootService.For(kind, flags.Words), key, paths);

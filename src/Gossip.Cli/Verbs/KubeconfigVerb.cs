@@ -48,6 +48,7 @@ static class KubeconfigVerb
             if (groups.Length == 0 && name == Kubeconfig.Admin) groups = [Caller.Masters];
             var node = parsed.GetValue(keyFile) is null ? Installed(IsGiven(cluster) ? parsed.GetValue(cluster) : null) : null;
             var url = node is null || IsGiven(server) ? ReadServer(parsed.GetValue(server)!) : node.ApiUrl;
+            if (url.IsLoopback && url.Port != node?.ApiUrl.Port) node = null; // a node of 'gossip run' beside the installed one
             var label = node?.Cluster ?? parsed.GetValue(cluster)!;
             if (parsed.GetValue(remove))
             {
