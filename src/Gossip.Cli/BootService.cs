@@ -66,7 +66,7 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
         supervisor=supervise-daemon
         command={QuoteForShell(command[0].All(IsPlain) ? command[0] : QuoteForShell(command[0]))}
         command_args={QuoteForShell(string.Join(' ', command.Skip(1).Select(QuoteForShell)))}
-        {string.Concat(variables.Select(each => $"export {each.Name}={QuoteForShell(each.Value)}\n"))}respawn_delay=1
+        {string.Concat(variables.Select(Export))}respawn_delay=1
         respawn_max=0
         retry=TERM/60/KILL/5
         output_log={NodePaths.Machine.Log}
@@ -115,6 +115,10 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
 
     /// <summary>systemd expands % everywhere, and $ only in a command's arguments (systemd.service(5)).</summary>
     static string QuoteForSystemd(string word) => $"\"{word.Replace("\\", "\\\\").Replace("\"", "\\\"").Replace("%", "%%")}\"";
+
+    /// <summary>OpenRC finds its own helpers on the script's PATH, so ours is appended to it.</summary>
+    static string Export((string Name, string Value) variable) =>
+        $"export {variable.Name}={(variable.Name == "PATH" ? "\"$PATH\":" : "")}{QuoteForShell(variable.Value)}\n";
 
     static string QuoteForShell(string word) => $"'{word.Replace("'", "'\\''")}'";
 

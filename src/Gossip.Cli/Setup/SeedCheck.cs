@@ -40,9 +40,10 @@ sealed record SeedCheck(NodeAddress Seed, IPAddress Source, Keyring Key, string 
                     SeedStatus.ConnectionRefused => $"cannot reach seed {address}: connection refused. Is a node running there?",
                     SeedStatus.Unreachable =>
                         $"cannot reach seed {address}: {probe.Error}. Check the address, and open port {address.Port} for TCP and UDP",
-                    _ => $"seed {address} rejected the key from {keySource}. Use the key and the --cluster label of that cluster, "
-                        + "and the seed's gossip port, not its API port",
+                    _ => $"seed {address} rejected the key from {keySource}. Use the key and the --cluster label of that cluster",
                 });
+                if (address.Port != GossipOptions.DefaultPort)
+                    problems.Add($"A seed's port is its gossip port, by default {GossipOptions.DefaultPort}, and not its API port.");
             }
         }
         throw new CliFailure(problems[0], 1, problems.Skip(1));

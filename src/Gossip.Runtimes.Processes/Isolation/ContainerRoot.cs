@@ -86,7 +86,8 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     void AddProgram(ImmutableArray<MountPoint> machine, HiddenPaths hidden)
     {
         var program = VolumeCalls.RealPath(AppContext.BaseDirectory);
-        if ((IsOwn(program) || hidden.Cover(program)) && !hidden.Folders.Contains(program, StringComparer.Ordinal))
+        var isUnseen = HiddenPaths.MountOf(program, machine) is { Path: not "/" } mount && !Kept.Contains(mount.Type);
+        if ((isUnseen || IsOwn(program) || hidden.Cover(program)) && !hidden.Folders.Contains(program, StringComparer.Ordinal))
             AddPart(HiddenPaths.AsMount(program, machine), hidden);
     }
 

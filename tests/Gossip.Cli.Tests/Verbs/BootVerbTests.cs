@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Gossip.Cli.Setup;
 using Gossip.Cli.Verbs;
 using Gossip.Node.Sealing;
@@ -117,11 +116,11 @@ public sealed class BootVerbTests : IDisposable
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
         string[] command = ["/opt/my tools/gossip", "run", "--label", "a='b' \"c\" $HOME `id` \\"];
-        var script = BootService.OpenRc(command, ("TZ", "it's $late")).Content;
+        var script = BootService.OpenRc(command, ("TZ", "it's $late"), ("PATH", "/opt/bin")).Content;
+        const string Print = """eval "set -- $command $command_args"; printf '%s\n' "$@" "$TZ" "$PATH" """;
 
-        var words = await SystemCommand.RunAsync(
-            new ProcessStartInfo("sh", ["-c", script + """eval "set -- $command $command_args"; printf '%s\n' "$@" "$TZ" """]));
+        var words = await SystemCommand.RunAsync("sh", "-c", $"PATH=/lib/rc/bin\n{script}{Print}");
 
-        Assert.Equal([.. command, "it's $late"], words.TrimEnd('\n').Split('\n'));
+        Assert.Equal([.. command, "it's $late", "/lib/rc/bin:/opt/bin"], words.TrimEnd('\n').Split('\n'));
     }
 }

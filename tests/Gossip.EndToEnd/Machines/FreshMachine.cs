@@ -17,8 +17,8 @@ public sealed class FreshMachine : IAsyncDisposable
           mount -t overlay -o lowerdir=/$each,upperdir=/run/$each/upper,workdir=/run/$each/work none /$each
         done
         rm -rf /etc/gossip /etc/systemd/system/gossip.service /root/.kube /root/.config/gossip
-        mkdir -p "$0/lib/program" "$0/lib/ann" "$0/log" /run/bin
-        mount --bind "$1" "$0/lib/program"
+        mkdir -p "$0/lib/program" "$0/lib/ann" "$0/log" /run/bin /run/empty
+        mount -t overlay -o "ro,lowerdir=$1:/run/empty" none "$0/lib/program" # a file system that isolated pods do not see by default
         mount --rbind "$0/lib" /var/lib
         mount --bind "$0/log" /var/log
         echo ann:x:4242:4242::/var/lib/ann:/bin/sh >>/etc/passwd
