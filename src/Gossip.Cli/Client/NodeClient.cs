@@ -65,6 +65,8 @@ sealed class NodeClient : IDisposable
         http.DefaultRequestHeaders.Authorization = credentials.Header;
     }
 
+    public string Server => server;
+
     /// <summary>
     /// A URL of a node's API, with a folder or without. Its address is written in full: the platform's reader takes http://10.1 for
     /// 10.0.0.1.

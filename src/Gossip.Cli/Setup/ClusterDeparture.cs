@@ -6,14 +6,15 @@ using Gossip.Cli.Display;
 namespace Gossip.Cli.Setup;
 
 /// <summary>The cluster's side of <c>gossip leave</c>, done while the node still runs: the drain, and the handover of its vote.</summary>
-/// <param name="drainClient">Without a timeout: the response to an eviction comes when the pod is gone.</param>
 /// <param name="timeout">For the drain; zero for none.</param>
-sealed class ClusterDeparture(NodeClient client, NodeClient drainClient, string name, TimeSpan timeout)
+sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, string name, TimeSpan timeout)
 {
     const string VotersPath = "gossip/v1/voters";
 
     /// <summary>A change of the voters waits for a lease term of 15 s after the one before; this allows for several.</summary>
     static readonly TimeSpan HandoverTimeout = TimeSpan.FromMinutes(2);
+
+    static readonly TimeSpan ReplicationTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The cluster has no other member.</summary>
     public bool IsLast { get; private set; }
@@ -80,6 +81,8 @@ sealed class ClusterDeparture(NodeClient client, NodeClient drainClient, string 
         Output.Note($"draining {name}");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         if (timeout > TimeSpan.Zero) limit.CancelAfter(timeout);
+        // No timeout: the response to an eviction comes when the pod is gone.
+        using var drainClient = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
         var drain = new NodeDrain(drainClient, name);
         try
         {
@@ -97,7 +100,8 @@ sealed class ClusterDeparture(NodeClient client, NodeClient drainClient, string 
     async Task HandOverAsync(CancellationToken cancel)
     {
         var clock = Stopwatch.StartNew();
-        for (VoterStep? shown = null; await PlanAsync(cancel) is [var step, ..]; shown = step)
+        VoterStep? shown = null;
+        for (; await PlanAsync(cancel) is [var step, ..]; shown = step)
         {
             if (step != shown)
                 Output.Note(step.Action == "add" ? $"making {step.Node} a voter" : $"removing {name} from the voters (up to about 15 s)");
@@ -105,6 +109,32 @@ sealed class ClusterDeparture(NodeClient client, NodeClient drainClient, string 
             if (clock.Elapsed > HandoverTimeout)
                 throw new CliFailure($"cannot {step.Action} voter {step.Node}: {rejected?.Message}. {name} is drained and still a member");
             await Task.Delay(rejected is null ? 100 : 500, cancel);
+        }
+        if (shown is not null) await UntilReplicatedAsync(cancel);
+    }
+
+    /// <summary>
+    /// Until another node has the new list, only this one does. Where no other API can be reached from here, the timeout gives gossip
+    /// many rounds instead.
+    /// </summary>
+    async Task UntilReplicatedAsync(CancellationToken cancel)
+    {
+        var peers = (await client.MembersAsync(cancel))
+            .Where(member => member is { Self: false, State: "Alive" } && member.ApiUrl.StartsWith("https://", StringComparison.Ordinal));
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < ReplicationTimeout; await Task.Delay(200, cancel))
+        {
+            foreach (var peer in peers.Where(peer => !new Uri(peer.ApiUrl).IsLoopback).TakeWhile(_ => clock.Elapsed < ReplicationTimeout))
+            {
+                try
+                {
+                    using var other = new NodeClient(peer.ApiUrl, ReplicationTimeout, credentials);
+                    if (!(await other.GetAsync(VotersPath, cancel)).Texts("voters").Contains(name)) return;
+                }
+                catch (CliFailure)
+                {
+                    // Its API is closed to this machine.
+                }
+            }
         }
     }
 }

@@ -57,9 +57,8 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
         }
         var credentials = ApiCredentials.Of(ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring);
         using var client = new NodeClient(node.ApiUrl.ToString(), credentials: credentials);
-        using var drainClient = new NodeClient(node.ApiUrl.ToString(), Timeout.InfiniteTimeSpan, credentials);
         if (!service.IsRunning) await StartAsync(client, cancel);
-        var departure = new ClusterDeparture(client, drainClient, node.Name, DrainTimeout);
+        var departure = new ClusterDeparture(client, credentials, node.Name, DrainTimeout);
         await departure.RunAsync(IsForced, cancel);
         return departure;
     }
