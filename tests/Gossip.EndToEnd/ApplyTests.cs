@@ -73,7 +73,7 @@ public class ApplyTests
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(backup));
 
         string[] restore = ["restore", "--from", backup, "--server", ServerOf(other), "--key-file"];
-        Assert.Contains("sealed under another key", (await GossipProgram.RunAsync([.. restore, other[0].Setup.KeyFile])).Error);
+        Assert.Contains("encrypted with another key", (await GossipProgram.RunAsync([.. restore, other[0].Setup.KeyFile])).Error);
         Assert.Empty((await other[0].GetAsync("api/v1/pods"))["items"]!.AsArray());
         Assert.Contains("small created", (await RunAsync([.. restore, one[0].Setup.KeyFile])).Output);
         File.Delete(backup);

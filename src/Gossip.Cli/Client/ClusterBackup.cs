@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Core.Primitives;
+using Gossip.Core.Membership;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Sealing;
 
@@ -13,8 +13,13 @@ namespace Gossip.Cli.Client;
 /// </summary>
 sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 {
+    /// <summary>Raise it when an earlier version would restore a backup wrongly.</summary>
+    const int Format = 1;
+    const string FormatField = "formatVersion";
+
     static readonly string[] NotWanted = ["Endpoints", "Event", "Lease", "Node", "NodeMetrics", "PodMetrics"];
-    static readonly string[] NeededFirst = ["Namespace", "CustomResourceDefinition", "StorageClass", "PersistentVolume", "PriorityClass"];
+    internal static readonly string[] NeededFirst =
+        ["Namespace", "CustomResourceDefinition", "StorageClass", "PersistentVolume", "PriorityClass"];
     static readonly string[] OfThisCluster =
         ["uid", "resourceVersion", "generation", "creationTimestamp", "selfLink", "managedFields", "ownerReferences"];
 
@@ -31,42 +36,40 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     {
         ["apiVersion"] = "v1",
         ["kind"] = "List",
+        [FormatField] = Format,
         ["items"] = new JsonArray(
             [.. Documents.Select(one => keyring is not null && IsSecret(one) ? SealedSecrets.Close(one, keyring) : one.DeepClone())]),
     };
 
-    /// <summary>Reads a file of any size, and opens all its Secrets.</summary>
-    /// <exception cref="CliFailure">It is no backup, or the key does not open it.</exception>
+    /// <summary>Reads a file of any size and decrypts its Secrets.</summary>
+    /// <exception cref="CliFailure">It is not a backup, its format is newer, or the key does not decrypt it.</exception>
     public static ClusterBackup Read(string path, ClusterKey? key)
     {
         try
         {
             using var file = File.OpenRead(path);
-            return JsonNode.Parse(file).Below("items") is JsonArray items && items.All(item => item is JsonObject)
-                ? new ClusterBackup([.. items.Select(item => SealedSecrets.Open((JsonObject)item!, key))])
-                : throw new JsonException("it has no list of objects");
+            var list = JsonNode.Parse(file, documentOptions: new JsonDocumentOptions { AllowDuplicateProperties = false }) as JsonObject;
+            CheckFormat(path, list?[FormatField]);
+            if (list?["items"] is not JsonArray items) throw new JsonException("it has no list of items");
+            return new ClusterBackup([.. items.Select((item, index) =>
+                SealedSecrets.Open(item as JsonObject ?? throw new JsonException($"item {index + 1} is not an object"), key))]);
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or JsonException)
+        catch (Exception unreadable)
+            when (unreadable is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
         {
-            throw new CliFailure($"--from {path} is no file of 'gossip backup': {unreadable.Message}", 2);
+            throw new CliFailure($"cannot read {path} as a backup: {unreadable.Message.TrimEnd('.')}. Nothing was changed.", 2);
         }
     }
 
-    /// <summary>Writes each document. The node says where its kind is served, so that kinds which users defined come back too.</summary>
-    public async Task RestoreAsync(NodeClient node, Action<string> tell, CancellationToken cancel)
+    /// <param name="stated">Null in a backup of 0.1.0, which has format 1.</param>
+    static void CheckFormat(string path, JsonNode? stated)
     {
-        foreach (var alike in Documents.GroupBy(document => (Version: document.Text("apiVersion"), Kind: document.Text("kind"))))
-        {
-            var (root, kind) = (alike.Key.Version == "v1" ? "api/v1" : $"apis/{alike.Key.Version}", alike.Key.Kind);
-            var served = (await node.GetAsync(root, cancel)).Items("resources").FirstOrDefault(one => one.Text("kind") == kind)
-                ?? throw new CliFailure($"the node serves no {kind} in {alike.Key.Version}: restore with a later version");
-            foreach (var document in alike)
-            {
-                var (ns, name) = (document.Part("metadata").TextOrNone("namespace"), document.Part("metadata").Text("name"));
-                var collection = $"{root}/{(ns.Length > 0 ? $"namespaces/{ns}/" : "")}{served.Text("name")}";
-                tell($"{new ObjectName(kind, ns, name)} {await Applying.WriteAsync(node, collection, name, document, cancel)}");
-            }
-        }
+        if (stated is null) return;
+        if (stated.AsInteger() is not (>= 1 and var format)) throw new JsonException($"its {FormatField} is not a positive whole number");
+        if (format > Format)
+            throw new CliFailure(
+                $"{path} has backup format {format}, and Gossip {Releases.Current} reads formats up to {Format}. Nothing was changed. "
+                + "Restore it with a newer version.", 2);
     }
 
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";

@@ -32,7 +32,7 @@ static class SealedSecrets
         return (given ?? ClusterKey.FindKnown()) is { } key && Base64.TryRead(document["sealed"].AsText()) is { } closed
             && SealedBytes.TryOpen(key.Keyring, Purpose, closed) is { } text
             ? JsonNode.Parse(text).Fields()
-            : throw new CliFailure($"Secret {document.Below("metadata", "name").AsText()} is sealed under another key, or damaged, and "
-                + "nothing was changed. Give the key that the backup was made with: gossip restore --from FILE --key-file KEY", 2);
+            : throw new CliFailure($"Secret {document.Below("metadata", "name").AsText()} is damaged, or encrypted with another key. "
+                + "Nothing was changed. Pass the key that the backup was made with: gossip restore --from FILE --key-file KEY", 2);
     }
 }

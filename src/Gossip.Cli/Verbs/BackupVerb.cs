@@ -10,19 +10,19 @@ static class BackupVerb
 {
     public static Command Create()
     {
-        var to = new Option<string>("--to") { Description = "The file to write; it must not be there yet", Required = true };
+        var to = new Option<string>("--to") { Description = "The file to write; it must not exist yet", Required = true };
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = $"The file of the key that seals the Secrets; default: ${ClusterKey.Variable}, then your own",
+            Description = $"The key that encrypts the Secrets; default: ${ClusterKey.Variable}, then your own key file",
         };
-        var plain = new Option<bool>("--plain") { Description = "Leave Secrets readable, for a file that kubectl takes too" };
+        var plain = new Option<bool>("--plain") { Description = "Do not encrypt Secrets, so that kubectl can apply the file too" };
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("backup", """
             Save the cluster's objects to a file.
 
-            Writes all that somebody wanted of the cluster into a file that only you can read. 'gossip restore' brings it back, there
-            or in another cluster. Secrets are sealed. What the cluster derives (pods of workloads, status) is not in it, nor are nodes.
+            Only you can read the file, and Secrets in it are encrypted. It leaves out nodes and derived data, such as status and the
+            pods of workloads. Restore it with 'gossip restore'.
 
             Examples:
               gossip backup --to cluster.json --key-file cluster.key
@@ -36,11 +36,11 @@ static class BackupVerb
             var key = parsed.GetValue(plain) ? null : ClusterKey.ReadOrFindKnown(parsed.GetValue(keyFile));
             var backup = await ClusterBackup.OfAsync(node, cancel);
             if (backup.HasSecrets && key is null && !parsed.GetValue(plain))
-                throw new CliFailure("the cluster has Secrets: give --key-file to seal them, or --plain to leave them readable", 2);
+                throw new CliFailure("the cluster has Secrets. Pass --key-file to encrypt them, or --plain to leave them readable", 2);
             NewFile.Write("--to", path, backup.ToList(key?.Keyring).ToJsonString(NodeClient.Json) + "\n");
-            if (parsed.GetValue(plain)) Output.Note("Secrets are in it in plain: keep the file as you keep them");
+            if (parsed.GetValue(plain)) Output.Note("Secrets in this file are not encrypted. Store it as safely as you store them");
             else if (backup.HasSecrets)
-                Output.Note($"Secrets are sealed: keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, also when you rotate the key");
+                Output.Note($"Secrets are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
             var kinds = backup.Kinds;
             if (parsed.GetValue(json))
             {

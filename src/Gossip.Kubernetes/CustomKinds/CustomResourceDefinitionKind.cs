@@ -27,9 +27,11 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
     public override IReadOnlyList<Column> Columns { get; } = [Column.OfName, Column.At("Created At", "metadata.creationTimestamp")];
 
     /// <summary>The kinds that a definition adds, one for each version that it serves.</summary>
-    public static IEnumerable<CustomKind> KindsOf(ObjectView held)
+    public static IEnumerable<CustomKind> KindsOf(ObjectView held) => KindsOf(ManifestMapper.ToJson(held));
+
+    public static IEnumerable<CustomKind> KindsOf(JsonObject definition)
     {
-        var spec = ManifestMapper.ToJson(held)["spec"];
+        var spec = definition["spec"];
         return from version in (spec.Below("versions") as JsonArray ?? []).OfType<JsonObject>()
                where version["served"] is JsonValue served && served.GetValueKind() == System.Text.Json.JsonValueKind.True
                select new CustomKind(spec!, version);

@@ -49,6 +49,21 @@ sealed class PriorityClassKind : ServedKind
         return root;
     }
 
+    /// <summary>The policy cannot change, so a document that only spells out the default must keep the stored form.</summary>
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) =>
+        root["preemptionPolicy"].AsText() == DefaultPolicy
+        && cluster.Find(Name("", root.Below("metadata", "name").AsText())) is { } held && held["preemptionPolicy"] is null
+        && root.Remove("preemptionPolicy");
+
+    /// <summary>The core rejects these too, but a dry run does not reach it.</summary>
+    public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
+    {
+        const string Fixed = "cannot be changed: delete the object and create it again";
+        static string PolicyOf(JsonObject one) => one["preemptionPolicy"].AsText() is { Length: > 0 } policy ? policy : DefaultPolicy;
+        if (present["value"].AsInteger() != wanted["value"].AsInteger()) yield return new("value", FaultReason.Invalid, Fixed);
+        if (PolicyOf(present) != PolicyOf(wanted)) yield return new("preemptionPolicy", FaultReason.Invalid, Fixed);
+    }
+
     /// <summary>Whether one of the name is there.</summary>
     public static bool IsThere(string name, ClusterView view) =>
         PriorityClass.BuiltIn(name) is not null || view.Objects.Any(held => held.Name == Instance.Name("", name) && !held.Deleting);

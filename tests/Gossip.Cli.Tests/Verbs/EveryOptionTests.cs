@@ -103,6 +103,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            from option in (string[])["--name", "--bind", "--port", "--api", "--data", "--key-file", "--json"]
            select (verb, option, "InstallTests"),
         .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
+        ("restore", "--dry-run", "RestoreVerbTests"),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),
         ("demo", "--json", "DemoTests.The_demo_holds_every_step_and_leaves_nothing"),
         ("chaos", "--nodes", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),

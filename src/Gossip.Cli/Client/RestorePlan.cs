@@ -1,0 +1,154 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.CustomKinds;
+using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Cli.Client;
+
+/// <summary>
+/// Checks every item of a backup before the first is written. Each is validated here, and by a dry run on the node unless it needs a
+/// namespace or a definition that the backup has yet to create.
+/// </summary>
+sealed class RestorePlan
+{
+    /// <summary>A screenful. The check stops there, because a node that has gone away fails every item slowly.</summary>
+    const int MaxProblems = 20;
+
+    /// <summary>Written last: they would otherwise change or reject objects that existed before them.</summary>
+    static readonly string[] Limits = ["LimitRange", "ResourceQuota"];
+
+    /// <param name="Namespace">Empty for a kind without namespaces.</param>
+    sealed record Step(BackupItem Item, string Root, string Plural, string Namespace)
+    {
+        public string Collection => $"{Root}/{(Namespace.Length > 0 ? $"namespaces/{Uri.EscapeDataString(Namespace)}/" : "")}{Plural}";
+        public string Key => $"{Namespace}/{Item.Name}";
+        public string Path => $"{Collection}/{Uri.EscapeDataString(Item.Name)}";
+    }
+
+    readonly NodeClient node;
+    readonly List<Step> steps = [];
+    readonly HashSet<string> paths = new(StringComparer.Ordinal);
+    readonly List<string> problems = [];
+    readonly List<CustomKind> definedHere = [];
+    readonly Dictionary<string, JsonNode?> responses = new(StringComparer.Ordinal);
+
+    RestorePlan(NodeClient node) => this.node = node;
+
+    public int Count => steps.Count;
+
+    /// <summary>Changes nothing.</summary>
+    /// <exception cref="CliFailure">Items cannot be restored, a line each; or the node cannot be reached.</exception>
+    public static async Task<RestorePlan> CheckAsync(ClusterBackup backup, NodeClient node, CancellationToken cancel)
+    {
+        var plan = new RestorePlan(node);
+        var items = backup.Documents.Select((document, index) => new BackupItem(index + 1, document))
+            .OrderBy(item => ClusterBackup.NeededFirst.Contains(item.Kind) ? 0 : Limits.Contains(item.Kind) ? 2 : 1);
+        foreach (var item in items.TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.AddAsync(item, cancel);
+        await plan.CheckClaimsAsync(cancel);
+        foreach (var step in plan.steps.TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.DryRunAsync(step, cancel);
+        if (plan.problems.Count == 0) return plan;
+        var more = plan.problems.Count >= MaxProblems ? (string[])["There may be more."] : [];
+        throw new CliFailure(
+            "the backup cannot be restored, and nothing was changed. Correct or remove these items:", 2,
+            [.. plan.problems.Take(MaxProblems), .. more]);
+    }
+
+    /// <exception cref="CliFailure">A write failed. The message says how far the restore got.</exception>
+    public async Task PerformAsync(Action<string> report, CancellationToken cancel)
+    {
+        foreach (var (done, step) in steps.Index())
+            try
+            {
+                report($"{step.Item} {await Applying.WriteAsync(node, step.Collection, step.Item.Name, step.Item.Document, cancel)}");
+            }
+            catch (CliFailure failed)
+            {
+                throw new CliFailure(
+                    $"restored {done} of {Count} objects, then {step.Item} failed: {failed.Message}", 1,
+                    "It is safe to run the restore again.");
+            }
+    }
+
+    async Task AddAsync(BackupItem item, CancellationToken cancel)
+    {
+        if (item.ApiVersion.Length == 0 || item.Kind.Length == 0 || item.Name.Length == 0)
+        {
+            Reject(item, "it needs an apiVersion, a kind and a metadata.name");
+            return;
+        }
+        var escaped = string.Join('/', item.ApiVersion.Split('/', 2).Select(Uri.EscapeDataString));
+        var root = item.ApiVersion == "v1" ? "api/v1" : $"apis/{escaped}";
+        var custom = definedHere.Find(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind);
+        var served = custom is null ? await FindServedAsync(root, item.Kind, cancel) : (custom.Plural, custom.Namespaced);
+        if (served is not var (plural, isNamespaced))
+        {
+            Reject(item, $"the cluster has no kind {item.Kind} in {item.ApiVersion}. Create its definition first, or upgrade the cluster");
+            return;
+        }
+        var step = new Step(item, root, plural, !isNamespaced ? "" : item.Namespace.Length > 0 ? item.Namespace : NamespaceKind.Default);
+        if (!paths.Add(step.Path)) Reject(item, "it is in the backup twice");
+        else if (IsValid(item, custom ?? ServedKinds.Find(item.ApiVersion, item.Kind))) steps.Add(step);
+    }
+
+    /// <param name="kind">Null for a kind that only the node knows. The dry run checks it.</param>
+    bool IsValid(BackupItem item, ServedKind? kind)
+    {
+        var read = ManifestReader.Read("backup", item.Document.ToJsonString());
+        var faults = (kind is null ? read : ManifestValidator.Check(read, only: kind)).Faults;
+        foreach (var fault in faults) Reject(item, fault.Field.Length > 0 ? $"{fault.Field}: {fault.Message}" : fault.Message);
+        if (faults.IsEmpty && kind is CustomResourceDefinitionKind)
+            definedHere.AddRange(CustomResourceDefinitionKind.KindsOf(item.Document));
+        return faults.IsEmpty;
+    }
+
+    async Task<(string Plural, bool IsNamespaced)?> FindServedAsync(string root, string kind, CancellationToken cancel) =>
+        ((await FindAsync(root, cancel)).Below("resources") as JsonArray ?? [])
+            .FirstOrDefault(one => one.Below("kind").AsText() == kind && !one.Text("name").Contains('/')) is { } served
+            ? (served.Text("name"), served["namespaced"]?.ToJsonString() == "true")
+            : null;
+
+    /// <summary>A dry run does not notice that an address or a port is taken.</summary>
+    async Task CheckClaimsAsync(CancellationToken cancel)
+    {
+        foreach (var alike in steps.Where(step => step.Item.ExclusiveClaims().Any()).GroupBy(step => $"{step.Root}/{step.Plural}"))
+        {
+            var holders = new Dictionary<string, string>(StringComparer.Ordinal);
+            foreach (var present in (await node.GetAsync(alike.Key, cancel)).Items("items").OfType<JsonObject>())
+            {
+                present["kind"] = alike.First().Item.Kind;
+                var holder = new BackupItem(0, present);
+                foreach (var claim in holder.ExclusiveClaims()) holders[claim] = $"{holder.Namespace}/{holder.Name}";
+            }
+            foreach (var step in alike)
+                foreach (var claim in step.Item.ExclusiveClaims())
+                    if (!holders.TryAdd(claim, step.Key) && holders[claim] != step.Key)
+                        Reject(step.Item, $"{claim} is taken by {holders[claim].TrimStart('/')}");
+        }
+    }
+
+    async Task DryRunAsync(Step step, CancellationToken cancel)
+    {
+        var (item, itsNamespace) = (step.Item, $"api/v1/namespaces/{Uri.EscapeDataString(step.Namespace)}");
+        if (step.Namespace.Length > 0 && await FindAsync(itsNamespace, cancel) is null)
+        {
+            if (!paths.Contains(itsNamespace)) Reject(item, $"its namespace {step.Namespace} is neither in the backup nor in the cluster");
+            return;
+        }
+        if (definedHere.Exists(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind)) return;
+        try
+        {
+            if (await node.FindAsync(step.Path, cancel) is null)
+                await node.PostAsync($"{step.Collection}?dryRun=All", item.Document, cancel);
+            else await node.PutAsync($"{step.Path}?dryRun=All", item.Document, cancel);
+        }
+        catch (CliFailure rejected)
+        {
+            Reject(item, rejected.Message);
+        }
+    }
+
+    async Task<JsonNode?> FindAsync(string path, CancellationToken cancel) =>
+        responses.TryGetValue(path, out var known) ? known : responses[path] = await node.FindAsync(path, cancel);
+
+    void Reject(BackupItem item, string problem) => problems.Add($"item {item.Number} ({item}): {problem}");
+}
