@@ -124,7 +124,7 @@ sealed class NodeMachine
             new WorkloadKeeper(config, slots, swim, replicator, replicator),
             new VolumeKeeper(claims, slots.Objects, swim, replicator, replicator),
             new DiskEvacuation(slots, Placed, hearsay, swim, moves, evictor, disk),
-            new RangeMove(slots, ranges, swim, moves, evictor),
+            new RangeMove(slots, ranges, InheritedAddresses.Read(replicator.Own), swim, moves, evictor),
             new RangeKeeper(config, ranges, slots.Objects, replicator),
             new ServiceKeeper(services, slots.Objects, swim, replicator),
             new RequestHandler(slots, Gangs, services, replicator, replicator, workloads, views),
@@ -165,7 +165,8 @@ sealed class NodeMachine
     public bool HasGivenUp => disk.HasFailed && (keeper.HasNothing || !disk.HandsOver);
 
     /// <summary>Where those were whom an earlier life of this node had met, the first to try last.</summary>
-    public IEnumerable<NodeAddress> KnownAddresses => replicator.Peers.InOrder().Select(peer => peer.Address);
+    public IEnumerable<NodeAddress> KnownAddresses =>
+        replicator.Peers.InOrder().Select(peer => peer.Address).Where(address => address != NodeAddress.None);
 
     /// <summary>Members that live, this node among them.</summary>
     public int LiveMembers => swim.Live.Length;

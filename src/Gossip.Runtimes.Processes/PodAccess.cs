@@ -39,7 +39,8 @@ sealed class PodAccess(ProcessContext context)
         if (command.IsDefaultOrEmpty) throw new PodAccessException("no command was given to run");
         var isIsolated = running.Group is not null;
         if (isIsolated && running.Group!.First is null) throw DoesNotRun(pod, container); // it ends
-        var variables = isIsolated ? ContainerConfig.ReadVariables(running.Folder) : ProcessTable.Variables(running.First!.Value.Pid);
+        var hasRunc = isIsolated && !PreRuncContainer.Is(running);
+        var variables = hasRunc ? ContainerConfig.ReadVariables(running.Folder) : ProcessTable.Variables(running.First!.Value.Pid);
         // Below the container's own mark: it ends with the container, and can be told from it.
         var mark = $"{running.Folder.Path}/exec-{Interlocked.Increment(ref execs)}";
         try
@@ -49,8 +50,10 @@ sealed class PodAccess(ProcessContext context)
             command = [.. OwnProgram.Resolve(command)];
             var first = isIsolated ? command[0] : Executable.Find(command[0], variables.GetValueOrDefault("PATH", ""), directory);
             var clean = CleanStart.Of([first, .. command.Skip(1)], variables);
-            var words = isIsolated ? IsolatedContainer.Exec(clean, spec, running.Folder, pod.Folder, mark, console.IsTerminal) : [.. clean];
-            variables = isIsolated ? ContainerShell.Outside(mark) : variables;
+            var words = hasRunc ? IsolatedContainer.Exec(clean, spec, running.Folder, pod.Folder, mark, console.IsTerminal)
+                : isIsolated ? PreRuncContainer.Exec(clean, spec, running, pod.Launch.Template.FsGroup)
+                : [.. clean];
+            variables = hasRunc ? ContainerShell.Outside(mark) : variables;
             variables[PodEnvironment.Mark] = mark;
             return ExecSession.RunAsync(words, start =>
             {

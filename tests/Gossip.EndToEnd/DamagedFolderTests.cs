@@ -69,7 +69,7 @@ public sealed class DamagedFolderTests
             Flip(Path.Combine(data, "log"));
             var doctor = await GossipProgram.RunAsync("doctor", "--data", data, "--key-file", key);
             Assert.Equal(1, doctor.ExitCode);
-            Assert.Contains("next start  refuses", doctor.Output, StringComparison.Ordinal);
+            Assert.Contains("next start  fails", doctor.Output, StringComparison.Ordinal);
 
             await using (var refused = NodeProcess.Launch(setup))
             {
@@ -87,7 +87,7 @@ public sealed class DamagedFolderTests
             }
             var other = await GossipProgram.RunAsync([.. run[..2], "b", .. run[3..]]);
             Assert.Equal(1, other.ExitCode);
-            Assert.Contains("is of another node, 'a', and not of 'b'", other.Error, StringComparison.Ordinal);
+            Assert.Contains("belongs to another node, 'a', not to 'b'", other.Error, StringComparison.Ordinal);
         }
         finally
         {

@@ -51,6 +51,7 @@ public sealed class FailingDiskTests : IDisposable
         await LocalCluster.UntilAsync("the pods are where the disk is well", async () => await pair.PodsAsync() is (4, 0));
         Assert.Equal(1, await pair.Sick.UntilEndedAsync());
         // By the kernel's word: an input/output error for what was under way, a read-only file system after it.
-        Assert.Contains($"the data folder {Path.Combine(disk.Path, "sick")} cannot be used: ", pair.Sick.Said(), StringComparison.Ordinal);
+        Assert.Contains(
+            $"the data directory {Path.Combine(disk.Path, "sick")} cannot be used: ", pair.Sick.Said(), StringComparison.Ordinal);
     }
 }

@@ -26,6 +26,9 @@ public sealed record NodeSetup(string Name, string Data, string KeyFile, int Por
     /// <summary>All that it is started with, where the usual words do not fit; else null.</summary>
     public IReadOnlyList<string>? Words { get; init; }
 
+    /// <summary>The directory of an earlier release to run; null for this build.</summary>
+    public string? Release { get; init; }
+
     public IEnumerable<string> Arguments => Words ??
     [
         "run", "--name", Name, .. IsTemporary ? [] : (string[])["--data", Data],
@@ -68,6 +71,7 @@ public sealed class NodeProcess : IAsyncDisposable
     public static NodeProcess Launch(NodeSetup setup, Func<ProcessStartInfo, ProcessStartInfo>? around = null)
     {
         var start = GossipProgram.With(setup.Arguments);
+        if (setup.Release is not null) start.FileName = Path.Combine(setup.Release, "gossip");
         if (setup.Trusts is not null) start.Environment["SSL_CERT_FILE"] = setup.Trusts;
         if (setup.IsTemporary) start.Environment["TMPDIR"] = setup.Data;
         var node = new NodeProcess(setup, around is null ? start : around(start));

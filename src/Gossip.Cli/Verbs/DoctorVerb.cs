@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Core.Ports;
 using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 
@@ -16,17 +17,17 @@ static class DoctorVerb
 
     public static Command Create()
     {
-        var data = new Option<string>("--data") { Description = "The data folder of a node that does not run", Required = true };
+        var data = new Option<string>("--data") { Description = "The data directory of a stopped node", Required = true };
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = $"The file of the cluster's key, which opens the folder; default: ${ClusterKey.Variable}, then your own",
+            Description = $"The cluster key, which decrypts the directory; default: ${ClusterKey.Variable}, then your own key file",
         };
         var json = ServerOption.Json();
         var command = new Command("doctor", """
             Check a data directory without changing it.
 
-            Checks a data folder: its records, their checksums, and whether its files belong together. Changes nothing.
-            Ends with 0 when the folder is whole, 1 when something of it is damaged or missing, 2 when it is no data folder.
+            Verifies its format, its checksums and that its files belong together, and shows what the next start will do.
+            Exit code: 0 if it is intact, 1 if data is damaged or missing, 2 if it cannot be read as a data directory.
 
             Examples:
               gossip doctor --data /var/lib/gossip
@@ -57,10 +58,12 @@ static class DoctorVerb
 
     static IEnumerable<string> Lines(FolderCheck check)
     {
-        yield return $"folder      {check.Folder}";
-        yield return $"node        {check.Node ?? "unknown: the folder's card cannot be read"}";
+        yield return $"directory   {check.Folder}";
+        yield return $"format      {check.Format}";
+        yield return "node        "
+            + (check.Node ?? (check.Format == 1 ? "unknown: format 1 does not record it" : "unknown: the node file cannot be read"));
         yield return $"log         {Bytes(check.LogBytes)}, {Number(check.LogRecords)} records"
-            + (check.TornBytes > 0 ? $"; a torn end of {Bytes(check.TornBytes)}, never acknowledged, will be cut" : "");
+            + (check.TornBytes > 0 ? $"; an unfinished write of {Bytes(check.TornBytes)} at the end will be discarded" : "");
         yield return "snapshot    "
             + (check.SnapshotBytes is { } snapshot ? $"{Bytes(snapshot)}, generation {check.Generation}" : "none");
         var holds = check.Holds;
@@ -70,21 +73,26 @@ static class DoctorVerb
             + (holds.Uncovered == 0 ? "it covers every row" : $"{Number(holds.Uncovered)} rows are not covered: please report it");
         if (check.Damage.Length == 0) yield return "damage      none";
         foreach (var damage in check.Damage) yield return $"damage      {damage}";
-        yield return $"next start  {Words(check.Next)}";
+        foreach (var workload in check.RejectedWorkloads) yield return $"warning     this version will not run {workload}";
+        var migration = $"migrates to format {StoreFormat.Version} and keeps a copy of the old files";
+        yield return "next start  " + (check.Format != 1 ? Words(check.Next)
+            : check.Damage.Length == 0 ? migration
+            : $"{migration}, then {Words(check.Next)}");
     }
 
     static string Words(NextStart next) => next switch
     {
-        NextStart.GoesOn => "goes on where it ended",
-        NextStart.NewWriter => "goes on, under a new writer id: it did not end cleanly, or the folder is a copy",
-        NextStart.Resyncs => "keeps what can be read, declares nothing deleted, and waits for a node that has the rest",
-        _ => "refuses, unless it is told of a node that has the rest (gossip run --join HOST:PORT), or that the loss is accepted "
+        NextStart.GoesOn => "continues where it stopped",
+        NextStart.NewWriter => "continues with a new writer id: the node did not stop cleanly, or the directory is a copy",
+        NextStart.Resyncs => "keeps the readable data and waits for another node to supply the rest",
+        _ => "fails, unless you name a node that has the missing data (gossip run --join HOST:PORT) or accept the loss "
             + "(gossip run --accept-loss)",
     };
 
     static JsonObject ToJson(FolderCheck check) => new()
     {
         ["folder"] = check.Folder,
+        ["format"] = check.Format,
         ["node"] = check.Node,
         ["generation"] = check.Generation,
         ["logBytes"] = check.LogBytes,
@@ -101,6 +109,7 @@ static class DoctorVerb
         },
         ["writers"] = check.Holds.Writers,
         ["damage"] = new JsonArray([.. check.Damage.Select(damage => (JsonNode)damage)]),
+        ["rejectedWorkloads"] = new JsonArray([.. check.RejectedWorkloads.Select(workload => (JsonNode)workload)]),
         ["nextStart"] = check.Next.ToString(),
     };
 

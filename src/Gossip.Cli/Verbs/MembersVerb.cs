@@ -14,7 +14,7 @@ static class MembersVerb
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("members", """
-            Lists the nodes of the cluster, with their state and version.
+            List the nodes of the cluster, with their state and version.
 
             Examples:
               gossip members

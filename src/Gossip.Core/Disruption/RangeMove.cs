@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Pods.Departures;
@@ -11,7 +12,10 @@ namespace Gossip.Core.Disruption;
 /// Moves the pods of this node whose addresses belong to another node since a partition healed: one at a time and within their budgets.
 /// Other machines do not reach them any more; they come back with other addresses, here or elsewhere.
 /// </summary>
-sealed class RangeMove(SlotTable slots, RangeBook ranges, IMemberList members, MoveReasons reasons, Evictor evictor) : INodePart
+/// <param name="inherited">See <see cref="InheritedAddresses"/>. Their pods stay, unless another node's range has the address.</param>
+sealed class RangeMove(
+    SlotTable slots, RangeBook ranges, ImmutableArray<Ipv4> inherited, IMemberList members, MoveReasons reasons, Evictor evictor)
+    : INodePart
 {
     static readonly TimeSpan Between = TimeSpan.FromSeconds(1);
 
@@ -24,7 +28,7 @@ sealed class RangeMove(SlotTable slots, RangeBook ranges, IMemberList members, M
         next = turn.Monotonic + Between;
         foreach (var admission in slots.AdmissionsOf(members.Self))
             if (!admission.Status.HasEnded && Ipv4.TryParse(admission.Status.Ip) is { } address && AddressPlan.Pods.Contains(address)
-                && !own.Contains(address))
+                && !own.Contains(address) && (!inherited.Contains(address) || ranges.IsClaimed(address)))
             {
                 mover.Move(admission.Run, $"its address {address} belongs to another node", turn);
                 return;

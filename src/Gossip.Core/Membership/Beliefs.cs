@@ -23,6 +23,9 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     public RumourQueue Rumours { get; } = new();
     public RememberedAddresses RememberedAddresses { get; } = new();
 
+    /// <summary>See <see cref="IMemberList.IsExpected"/>. Never enumerated.</summary>
+    public HashSet<NodeId> Expected { get; } = [];
+
     public Member Own => Table.Find(self)!;
     public bool IsAlone => Table.Live.Length <= 1;
 
@@ -50,7 +53,9 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         foreach (var peer in inOrder)
         {
             if (peer.Node == self) continue;
-            RememberedAddresses.Add(new RememberedAddress(peer.Node, peer.Address));
+            // Data format 1 kept no addresses.
+            if (peer.Address != NodeAddress.None) RememberedAddresses.Add(new RememberedAddress(peer.Node, peer.Address));
+            else if (peer.Standing == PeerStanding.MayRunPods) Expected.Add(peer.Node);
             if (peer.Standing > PeerStanding.Forgotten) missed.Add(peer.Node);
         }
     }

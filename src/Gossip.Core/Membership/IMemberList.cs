@@ -17,6 +17,9 @@ interface IMemberList
     /// <summary>How many members of an earlier life of this node have not been heard of in this one.</summary>
     int Missed => 0;
 
+    /// <summary>Whether a node ran pods when this one was migrated from data format 1. It is probably being upgraded as well.</summary>
+    bool IsExpected(NodeId node) => false;
+
     /// <summary>The time by most members' clocks, for an order that one wrong clock must not turn round.</summary>
     WallTime AgreedTime(Now now) => now.Wall;
 }

@@ -66,6 +66,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public ReadOnlySpan<Member> All => beliefs.Table.All;
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;
     public int Missed => beliefs.Missed;
+    public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
     public WallTime AgreedTime(Now now) => clock.Agreed(now);
 

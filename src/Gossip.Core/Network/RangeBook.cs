@@ -33,6 +33,9 @@ sealed class RangeBook(string self) : ITableObserver
         return null;
     }
 
+    /// <summary>Whether any node's range has the address.</summary>
+    public bool IsClaimed(Ipv4 address) => claims.HolderOf(Ipv4Range.Around(address, AddressPlan.PodRangeBits)) is not null;
+
     public static ObjectName NameOf(string node) => new(PodRangeKind.Kind, "", node);
 
     public void OnObject(in ObjectChange change)

@@ -17,6 +17,9 @@ namespace Gossip.Core.Ports;
 /// </remarks>
 static class StoreFormat
 {
+    /// <summary>The last character of the magic numbers.</summary>
+    public const int Version = 3;
+
     public const int HeadSize = 2 * HeadCopy;
 
     /// <summary>Before each record.</summary>

@@ -68,19 +68,19 @@ sealed record StoreReading(
             }
             if (!StoreFormat.TryReadHead(log, StoreFormat.LogMagic, out var head, out var isWhole))
             {
-                damage.Add("the log's head is damaged, so none of its records can be read");
+                damage.Add("the log's header is damaged, so its records cannot be read");
                 return Begin(isLogDamaged: true);
             }
             if (head.Owner != owner)
             {
-                damage.Add("the log is another node's");
+                damage.Add("the log belongs to another node");
                 return Begin(isLogDamaged: true);
             }
             if (whole is not null && head.Generation < generation)
             {
                 // A crash came between the snapshot and its empty log: the snapshot holds all that this log says.
                 if (head.Generation + 1 < generation)
-                    damage.Add("the log is older than the snapshot: what was written after the snapshot is missing");
+                    damage.Add("the log is older than the snapshot: later writes are missing");
                 return Begin(isLogDamaged: false);
             }
             Compare(head);
@@ -107,10 +107,10 @@ sealed record StoreReading(
         {
             if (files.Card is not { } card)
             {
-                if (files.Log is not null || files.Snapshot is not null) damage.Add("the folder's card is missing or damaged");
+                if (files.Log is not null || files.Snapshot is not null) damage.Add("the node file is missing or damaged");
                 return;
             }
-            if (card.Owner != owner) damage.Add("the folder's card is another node's");
+            if (card.Owner != owner) damage.Add("the node file belongs to another node");
             else damage.AddRange(card.Damage);
         }
 
@@ -127,10 +127,10 @@ sealed record StoreReading(
             isSnapshotDamaged = !isWhole || head.Owner != owner;
             if (head.Owner != owner)
             {
-                damage.Add("the snapshot is another node's");
+                damage.Add("the snapshot belongs to another node");
                 return;
             }
-            if (!isWhole) damage.Add("the snapshot's head is damaged");
+            if (!isWhole) damage.Add("the snapshot's header is damaged");
             (generation, sum) = (head.Generation, head.Snapshot);
             whole = file.AsMemory(StoreFormat.HeadSize);
         }
@@ -139,8 +139,8 @@ sealed record StoreReading(
         void Compare(in StoreFormat.Head log)
         {
             if (whole is not null && log.Generation > generation)
-                damage.Add("the snapshot is older than the log: what was written between them is missing");
-            else if (whole is not null && log.Snapshot != sum) damage.Add("the snapshot is not the one that the log follows");
+                damage.Add("the snapshot is older than the log: writes in between are missing");
+            else if (whole is not null && log.Snapshot != sum) damage.Add("the snapshot does not match the log");
             if (files.Snapshot is null && log.Generation > 0) damage.Add("the snapshot is missing");
         }
 
@@ -149,7 +149,7 @@ sealed record StoreReading(
             var isEnd = files.End is { } closed && closed.Generation == head.Generation;
             var records = ReadRecords(log, head.Content, isEnd ? files.End!.Value.Length : 0, out var keeps, out var damaged);
             if (damaged is not null) damage.Add(damaged);
-            else if (!isWhole) damage.Add("the log's head is damaged");
+            else if (!isWhole) damage.Add("the log's header is damaged");
             var isClean = files.End is { IsUntouched: true } end && isEnd && end.Length == log.Length && damage.Count == 0;
             return new StoreReading(
                 new StoreContents(whole, records, isClean) { Damage = Damage }, head.Generation, head.Content, keeps, sum,

@@ -89,6 +89,8 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
         if (member is null)
         {
             if (!strangersSince.TryGetValue(node, out var since)) strangersSince.Add(node, since = now);
+            // Nodes of data format 1 did not announce that they were away.
+            if (members.IsExpected(node) && grace < timings.AwayGrace) grace = timings.AwayGrace;
             return IsBefore(since + timings.SyncWait + grace, now);
         }
         strangersSince.Remove(node);

@@ -77,7 +77,11 @@ public readonly record struct VolumeMount(string Volume, string Path, string Sub
     public bool IsExpanded { get; init; }
 
     /// <summary>What is mounted below it later is seen on the other side too: empty for no, <c>rslave</c> or <c>rshared</c>.</summary>
-    public string Propagation { get; init; } = "";
+    public string Propagation
+    {
+        get => field ?? ""; // a struct read from a pod file of format 1 runs no initializer
+        init => field = value.Length == 0 ? null : value;
+    }
 }
 
 /// <summary>As whom and with which rights a container runs; the container's own settings over the pod's.</summary>

@@ -56,11 +56,15 @@ sealed class RunningNode
         try
         {
             undo.Push(folder = new DataFolder(options.DataFolder, Name));
-            undo.Push(store = new SealedStore(new FileStore(folder.Path, Name), folder.Path, options.Keyring!));
+            var files = new FileStore(folder.Path, Name, options.Keyring);
+            undo.Push(store = new SealedStore(files, folder.Path, options.Keyring!));
             var contents = store.Open();
             undo.Push(meter = new NodeMeter(Name));
 
             var notes = new NoteLog(app.Logger);
+            if (files.MigrationCopy is { } copy)
+                notes.Write(new NodeNote(NoteLevel.Warning, "DataMigrated", folder.Path,
+                    $"migrated from format 1. The old files are in {copy}, unencrypted. Delete them when you no longer need to roll back"));
             var facts = new RuntimeFacts(
                 folder.Path, NodeId.Of(Name), Address, [folder.Path, .. options.HiddenFromPods], note => notes.Write(note));
             if (workloads.All.Count > 0)

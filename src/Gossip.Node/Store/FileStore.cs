@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
+using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Store;
 
@@ -18,7 +19,8 @@ namespace Gossip.Node.Store;
 /// forgotten.
 /// </remarks>
 /// <param name="node">The name of the node whose folder it is.</param>
-sealed class FileStore(string folder, string node) : IStore
+/// <param name="keyring">Encrypts the files that a <see cref="Migration"/> writes.</param>
+sealed class FileStore(string folder, string node, Keyring? keyring = null) : IStore
 {
     const string Aside = ".damaged";
 
@@ -35,16 +37,26 @@ sealed class FileStore(string folder, string node) : IStore
 
     public long LogBytes => isDamaged ? long.MaxValue : written + unwritten.Length - StoreFormat.HeadSize;
 
+    /// <summary>Where <see cref="Open"/> kept the files of an earlier format; null if it migrated nothing.</summary>
+    public string? MigrationCopy { get; private set; }
+
     /// <exception cref="StoreFault">
     /// Another node has the folder, or it is another node's, or it cannot be read or written, or another version wrote it.
     /// </exception>
     public StoreContents Open()
     {
         Check.That(held is null);
-        held = FolderLock.Take(folder);
+        held = Guard(() =>
+        {
+            files.RejectUnknownFormat(); // first, because taking the lock writes files
+            return FolderLock.Take(folder);
+        });
         return Guard(() =>
         {
             foreach (var path in files.All) OwnerOnly.Restrict(path);
+            var migration = Migration.Plan(files, node, keyring);
+            migration?.Run();
+            MigrationCopy = migration?.Copy;
             var contents = ReadBack();
             reserve.TryTake();
             return contents;
@@ -108,7 +120,7 @@ sealed class FileStore(string folder, string node) : IStore
         {
             Durable.Forget(files.Snapshot);
             Durable.Forget(files.Log);
-            throw new DiskFull($"the disk of the data folder {folder} has no room for a snapshot of {snapshot.Length} bytes", full);
+            throw new DiskFull($"the disk of the data directory {folder} has no space for a snapshot of {snapshot.Length} bytes", full);
         }
     }
 
@@ -165,9 +177,7 @@ sealed class FileStore(string folder, string node) : IStore
     StoreFault Foreign(NodeId other, FolderCard? card)
     {
         var name = card is not null && NodeId.Of(card.Node) == other ? $"'{card.Node}'" : $"with the id {other}";
-        return new StoreFault(
-            $"the data folder {folder} is of another node, {name}, and not of '{node}': two nodes that go on from one folder would undo "
-            + "each other's work; start the node under its own name, or choose another folder");
+        return StoreFault.OfOtherNode(folder, name, node);
     }
 
     /// <summary>Goes on with the log that is there. What was read from it is believed, so it has to be on the disk first.</summary>
@@ -196,7 +206,7 @@ sealed class FileStore(string folder, string node) : IStore
         written = synced = StoreFormat.HeadSize;
     }
 
-    static ulong DrawSalt()
+    internal static ulong DrawSalt()
     {
         Span<byte> drawn = stackalloc byte[sizeof(ulong)];
         RandomNumberGenerator.Fill(drawn);
@@ -213,7 +223,7 @@ sealed class FileStore(string folder, string node) : IStore
         }
         catch (IOException full) when (StoreFault.IsFull(full))
         {
-            if (!reserve.IsHeld) throw new DiskFull($"the disk of the data folder {folder} is full", full);
+            if (!reserve.IsHeld) throw new DiskFull($"the disk of the data directory {folder} is full", full);
             reserve.GiveBack();
             WithReserve(write);
         }

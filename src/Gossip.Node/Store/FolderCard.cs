@@ -17,7 +17,8 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
     /// <summary>So many sentences say enough, at each start again.</summary>
     const int DamageMost = 16;
 
-    const string Title = "gossip data folder 3", NodeIs = "node ", LogIs = "log", DamageIs = "damage ", SumIs = "sum ";
+    const string TitleStart = "gossip data folder ", Title = TitleStart + "3";
+    const string NodeIs = "node ", LogIs = "log", DamageIs = "damage ", SumIs = "sum ";
     const int LongestFile = 16 * 1024;
 
     public StoreCard ToStoreCard() => new(NodeId.Of(Node), HasLog, Damage);
@@ -33,6 +34,19 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
         return new FolderCard(
             lines[1][NodeIs.Length..], lines.Contains(LogIs),
             [.. lines.Where(line => line.StartsWith(DamageIs, StringComparison.Ordinal)).Select(line => line[DamageIs.Length..])]);
+    }
+
+    /// <summary>The format that the file names, if it is newer than today's and not just a damaged 3.</summary>
+    public static int? NewerFormat(string folder)
+    {
+        var path = Path.Combine(folder, FileName);
+        if (!File.Exists(path) || new FileInfo(path).Length > LongestFile) return null;
+        if (File.ReadAllText(path).Split('\n', StringSplitOptions.RemoveEmptyEntries) is not [var title, .. var rest]) return null;
+        if (rest is [.. var body, var sum] && sum == SumIs + SumOf([Title, .. body])) return null;
+        return title.StartsWith(TitleStart, StringComparison.Ordinal)
+            && int.TryParse(title.AsSpan(TitleStart.Length), CultureInfo.InvariantCulture, out var format) && format > StoreFormat.Version
+            ? format
+            : null;
     }
 
     public void Write(string folder)

@@ -35,37 +35,56 @@ sealed record FolderCheck(
     string Folder, string? Node, ulong Generation, long LogBytes, int LogRecords, long TornBytes, long? SnapshotBytes,
     FolderHolds Holds, ImmutableArray<string> Damage, NextStart Next)
 {
+    /// <summary>The data format. The next start migrates format 1.</summary>
+    public int Format { get; init; } = StoreFormat.Version;
+
+    /// <summary>See <see cref="Core.Upgrades.RejectedWorkloads"/>.</summary>
+    public ImmutableArray<string> RejectedWorkloads { get; init; } = [];
+
     /// <exception cref="StoreFault">There is no data folder, or it cannot be read, or another version wrote it.</exception>
     /// <param name="keyring">Opens what is sealed.</param>
     public static FolderCheck Of(string folder, Keyring? keyring = null)
     {
         folder = Path.GetFullPath(folder);
         var files = new FolderFiles(folder);
-        if (!files.All.Any(File.Exists)) throw new StoreFault($"{folder} is no data folder: it has none of {NamesOf(files)}");
+        if (!files.All.Any(File.Exists)) throw new StoreFault($"{folder} is not a data directory: it has none of {NamesOf(files)}");
         try
         {
+            files.RejectUnknownFormat();
+            if (FormatOneDirectory.Read(files) is { } old)
+                return Of(files, keyring, old.Contents, old.Generation, old.TornBytes) with { Format = 1 };
             var found = files.Read(out var card);
             var read = StoreReading.Of(found, OwnerOf(found, card));
-            using var seal = FolderSeal.Find(folder, keyring);
-            if (seal is not null) read = read with { Contents = seal.Open(read.Contents) };
-            var holds = StoreSummary.Of(read.Contents);
-            ImmutableArray<string> damage = [.. read.Contents.Damage];
-            if (holds.Unreadable > 0)
-                damage = damage.Add($"{holds.Unreadable} records or rows cannot be read: did a newer version write them?");
-            return new FolderCheck(
-                folder, card?.Node, read.Generation, found.Log?.Length ?? 0, read.Contents.Records.Count,
-                read.LogKeeps is { } keeps ? found.Log!.Length - keeps : 0, found.Snapshot?.Length,
-                new FolderHolds(holds.Objects, holds.Admissions, holds.Slots, holds.Summaries, holds.Writers, holds.UncoveredRows), damage,
-                NextOf(read, damage, holds));
+            return Of(files, keyring, read.Contents, read.Generation, read.LogKeeps is { } keeps ? found.Log!.Length - keeps : 0);
         }
         catch (Exception unreadable) when (unreadable is (IOException or UnauthorizedAccessException) and not StoreFault)
         {
-            throw new StoreFault($"the data folder {folder} cannot be read: {unreadable.Message}", unreadable);
+            throw new StoreFault($"the data directory {folder} cannot be read: {unreadable.Message}", unreadable);
         }
     }
 
-    static NextStart NextOf(StoreReading read, ImmutableArray<string> damage, StoreSummary holds) =>
-        damage.Length == 0 ? read.Contents.IsClean ? NextStart.GoesOn : NextStart.NewWriter
+    static FolderCheck Of(FolderFiles files, Keyring? keyring, StoreContents contents, ulong generation, long tornBytes)
+    {
+        using var seal = FolderSeal.Find(files.Folder, keyring);
+        contents = seal?.Open(contents) ?? contents;
+        var holds = StoreSummary.Of(contents);
+        ImmutableArray<string> damage = [.. contents.Damage];
+        if (holds.Unreadable > 0)
+            damage = damage.Add($"{holds.Unreadable} records or rows cannot be read: did a newer version write them?");
+        return new FolderCheck(
+            files.Folder, FolderCard.Read(files.Folder)?.Node, generation, SizeOf(files.Log) ?? 0, contents.Records.Count, tornBytes,
+            SizeOf(files.Snapshot),
+            new FolderHolds(holds.Objects, holds.Admissions, holds.Slots, holds.Summaries, holds.Writers, holds.UncoveredRows), damage,
+            NextOf(contents, damage, holds))
+        {
+            RejectedWorkloads = [.. Core.Upgrades.RejectedWorkloads.In(contents)],
+        };
+    }
+
+    static long? SizeOf(string path) => File.Exists(path) ? new FileInfo(path).Length : null;
+
+    static NextStart NextOf(StoreContents contents, ImmutableArray<string> damage, StoreSummary holds) =>
+        damage.Length == 0 ? contents.IsClean ? NextStart.GoesOn : NextStart.NewWriter
         : holds.MetOthers ? NextStart.Resyncs
         : NextStart.Refuses;
 

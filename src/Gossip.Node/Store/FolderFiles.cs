@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 
 namespace Gossip.Node.Store;
@@ -15,13 +16,24 @@ sealed record FolderFiles(string Folder)
 
     public IEnumerable<string> All => [Log, Snapshot, Clean, Card];
 
+    public bool HasFormatOneHeader => FormatOf(Log, StoreFormat.LogMagic) == 1 || FormatOf(Snapshot, StoreFormat.SnapshotMagic) == 1;
+
+    /// <summary>Reads only the headers, and needs no lock.</summary>
+    /// <exception cref="StoreFault">A file has a format that this version can neither read nor migrate.</exception>
+    public void RejectUnknownFormat()
+    {
+        foreach (var format in (ReadOnlySpan<int?>)[
+            FormatOf(Log, StoreFormat.LogMagic), FormatOf(Snapshot, StoreFormat.SnapshotMagic), FolderCard.NewerFormat(Folder)])
+            if (format is { } other and not 1) throw Unsupported(other);
+    }
+
     /// <summary>Changes nothing.</summary>
     /// <exception cref="StoreFault">Another version of this program wrote them.</exception>
     public StoreFiles Read(out FolderCard? card)
     {
-        var (snapshot, log) = (Read(Snapshot), Read(Log));
-        RefuseOtherVersion(snapshot, StoreFormat.SnapshotMagic);
-        RefuseOtherVersion(log, StoreFormat.LogMagic);
+        var (snapshot, log) = (ReadAll(Snapshot), ReadAll(Log));
+        var other = StoreFormat.OtherFormat(snapshot, StoreFormat.SnapshotMagic) ?? StoreFormat.OtherFormat(log, StoreFormat.LogMagic);
+        if (other is { } digit) throw Unsupported(digit - '0');
         card = FolderCard.Read(Folder);
         return new StoreFiles(snapshot, log, card?.ToStoreCard(), ReadMarker());
     }
@@ -40,7 +52,7 @@ sealed record FolderFiles(string Folder)
 
     CleanEnd? ReadMarker()
     {
-        var marker = Read(Clean);
+        var marker = ReadAll(Clean);
         if (marker is not { Length: MarkerSize } || !File.Exists(Log)) return null;
         var (identity, change) = Posix.IdentityOf(Log);
         if (BinaryPrimitives.ReadUInt64LittleEndian(marker.AsSpan(16)) != identity) return null;
@@ -49,23 +61,30 @@ sealed record FolderFiles(string Folder)
             BinaryPrimitives.ReadUInt64LittleEndian(marker.AsSpan(24)) == change);
     }
 
-    static byte[]? Read(string path)
+    /// <summary>Null if there is no such file.</summary>
+    public static byte[]? ReadAll(string path)
     {
         if (!File.Exists(path)) return null;
         // Also while a node writes to it: then the end may look torn.
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
         if (file.Length > Array.MaxLength)
-            throw new StoreFault($"{path} has {file.Length} bytes, more than this program ever writes: choose another folder");
+            throw new StoreFault($"{path} has {file.Length} bytes, more than Gossip ever writes. Check the path of the data directory");
         var bytes = new byte[file.Length];
         file.ReadExactly(bytes);
         return bytes;
     }
 
-    void RefuseOtherVersion(byte[]? file, ulong magic)
+    /// <summary>Null for today's format, and for what is no store file.</summary>
+    static int? FormatOf(string path, ulong magic)
     {
-        if (StoreFormat.OtherFormat(file, magic) is { } format)
-            throw new StoreFault(
-                $"another version of this program wrote the data folder {Folder} (format {format}); "
-                + "start that version, or choose another folder");
+        if (!File.Exists(path)) return null;
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        Span<byte> header = stackalloc byte[sizeof(ulong)];
+        return StoreFormat.OtherFormat(header[..RandomAccess.Read(file, header, 0)], magic) - '0';
     }
+
+    StoreFault Unsupported(int format) => new(
+        $"the data directory {Folder} has format {format}, written by another version of Gossip. Version {Releases.Current} reads formats "
+        + $"1 and {StoreFormat.Version}. Nothing was changed. Run {(format > StoreFormat.Version ? "a newer version" : "that version")}, "
+        + "or choose another directory");
 }

@@ -28,7 +28,7 @@ sealed class FolderLock : IDisposable
         catch (IOException fault) when (file is null && fault.HResult is TakenOnLinux or TakenOnMac or TakenOnWindows)
         {
             throw new StoreFault(
-                $"another node runs on the data folder {folder} (pid {OwnerOf(path)}); stop it, or choose another folder", fault);
+                $"another node is using the data directory {folder} (pid {OwnerOf(path)}). Stop it, or choose another directory", fault);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

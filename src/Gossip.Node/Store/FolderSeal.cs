@@ -23,6 +23,8 @@ sealed class FolderSeal : IDisposable
 
     FolderSeal(string path, byte[] key) => (this.path, this.key, cipher) = (path, key, new AesGcm(key, TagLength));
 
+    public static string PathIn(string folder) => Path.Combine(folder, FileName);
+
     /// <summary>That of a folder; made when it has none.</summary>
     /// <exception cref="StoreFault">No key of the ring opens it.</exception>
     public static FolderSeal Open(string folder, Keyring keyring)
@@ -32,7 +34,7 @@ sealed class FolderSeal : IDisposable
             known.Use(keyring);
             return known;
         }
-        var made = new FolderSeal(Path.Combine(folder, FileName), RandomNumberGenerator.GetBytes(KeyLength));
+        var made = new FolderSeal(PathIn(folder), RandomNumberGenerator.GetBytes(KeyLength));
         made.Use(keyring);
         return made;
     }
@@ -41,12 +43,12 @@ sealed class FolderSeal : IDisposable
     /// <exception cref="StoreFault">No key of the ring opens it, or there is no ring.</exception>
     public static FolderSeal? Find(string folder, Keyring? keyring)
     {
-        var path = Path.Combine(folder, FileName);
+        var path = PathIn(folder);
         if (!File.Exists(path)) return null;
-        if (keyring is null) throw new StoreFault($"the data folder {folder} is sealed: the cluster's key opens it (--key-file)");
+        if (keyring is null) throw new StoreFault($"the data directory {folder} is encrypted. Pass the cluster key with --key-file");
         if (SealedBytes.TryOpen(keyring, Purpose, File.ReadAllBytes(path)) is { Length: KeyLength } key) return new FolderSeal(path, key);
-        throw new StoreFault($"the data folder {folder} is sealed under a key of the cluster that this node was not given: it was rotated "
-            + "away while the node was down. Put the old key behind the new one into the key file, separated by a comma, and start again");
+        throw new StoreFault($"the data directory {folder} is encrypted with another cluster key. If the key was rotated while the node "
+            + "was down, add the old key after the new one in the key file, separated by a comma, and start again");
     }
 
     /// <summary>From now on the folder opens with the primary key of this ring.</summary>
@@ -74,7 +76,7 @@ sealed class FolderSeal : IDisposable
         {
             if (!record.Span.StartsWith(SealedBytes.Mark)) return record;
             if (SealedBytes.TryOpen(cipher, record.Span) is { } text) return text;
-            damage.Add("a record is sealed under another folder's key");
+            damage.Add("a record is encrypted with the key of another data directory");
             return default;
         }
     }

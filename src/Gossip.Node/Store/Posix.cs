@@ -31,7 +31,7 @@ static partial class Posix
     {
         if (OperatingSystem.IsWindows()) return; // NTFS journals its folders
         using var folder = open(path, OperatingSystem.IsLinux() ? CloseOnExec : 0);
-        if (folder.IsInvalid) throw new IOException($"cannot open the folder {path}", Marshal.GetLastPInvokeError());
+        if (folder.IsInvalid) throw new IOException($"cannot open the directory {path}", Marshal.GetLastPInvokeError());
         Sync(folder);
     }
 

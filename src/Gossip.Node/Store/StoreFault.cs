@@ -13,8 +13,12 @@ public sealed class StoreFault(string message, Exception? cause = null) : IOExce
 
     internal static StoreFault Writing(string folder, Exception fault) => new(
         IsFull(fault)
-            ? $"the disk of the data folder {folder} is full; free some space and start the node again"
-            : $"the data folder {folder} cannot be used: {fault.Message}. "
-                + "A node acknowledges nothing that may be lost; look at the disk and its file system, "
-                + "and start the node again when they are well", fault);
+            ? $"the disk of the data directory {folder} is full. Free some space and start the node again"
+            : $"the data directory {folder} cannot be used: {fault.Message.TrimEnd('.')}. "
+                + "Check the disk, its file system and the directory's permissions, then start the node again", fault);
+
+    /// <param name="other">The owner: its name in quotes, or its id.</param>
+    internal static StoreFault OfOtherNode(string folder, string other, string node) => new(
+        $"the data directory {folder} belongs to another node, {other}, not to '{node}'. Two nodes that start from one directory would "
+        + "undo each other's writes. Start the node under its original name, or choose another directory");
 }

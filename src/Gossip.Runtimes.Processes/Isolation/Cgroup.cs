@@ -13,7 +13,7 @@ sealed class Cgroup(CgroupTree tree, string name)
     /// <summary>Below the root of each hierarchy.</summary>
     public string Path => tree.PathOf(name);
 
-    IEnumerable<string> Folders => tree.Folders(name);
+    public IEnumerable<string> Folders => tree.Folders(name);
 
     public void Create()
     {

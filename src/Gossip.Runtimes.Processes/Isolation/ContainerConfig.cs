@@ -23,6 +23,8 @@ static class ContainerConfig
 
     static string PathIn(ContainerFolder folder) => Path.Combine(folder.Path, "config.json");
 
+    public static bool IsIn(ContainerFolder folder) => File.Exists(PathIn(folder));
+
     /// <param name="first">The words of the container's first process.</param>
     /// <param name="shared">The namespaces that it enters; it gets others of its own.</param>
     /// <param name="group">Its control group below the root of each hierarchy.</param>

@@ -106,7 +106,7 @@ static class IsolatedContainer
             yield return ("pid", string.Create(CultureInfo.InvariantCulture, $"/proc/{target}/ns/pid"));
     }
 
-    static string DirectoryOf(ContainerSpec spec, ContainerFolder folder) => spec.WorkingDirectory switch
+    public static string DirectoryOf(ContainerSpec spec, ContainerFolder folder) => spec.WorkingDirectory switch
     {
         "" => folder.WorkPath,
         ['/', ..] given => given,

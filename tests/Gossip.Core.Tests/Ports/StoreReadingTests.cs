@@ -171,8 +171,8 @@ public sealed class StoreReadingTests
     [InlineData(null, 1, true, "the snapshot is missing")]
     [InlineData(3, 3, true, "")]
     [InlineData(3, 2, false, "")] // a crash between the snapshot and its log
-    [InlineData(3, 1, false, "the log is older than the snapshot: what was written after the snapshot is missing")]
-    [InlineData(3, 4, true, "the snapshot is older than the log: what was written between them is missing")]
+    [InlineData(3, 1, false, "the log is older than the snapshot: later writes are missing")]
+    [InlineData(3, 4, true, "the snapshot is older than the log: writes in between are missing")]
     [InlineData(3, null, false, "the log is missing")]
     [InlineData(null, null, false, "the log and the snapshot are missing")]
     public void Files_that_do_not_belong_together_are_found(int? snapshot, int? log, bool believesLog, string damage)
@@ -198,7 +198,7 @@ public sealed class StoreReadingTests
     public void A_snapshot_that_was_swapped_for_another_of_its_generation_is_found()
     {
         var read = Of(Snapshot(3, "another"), Log(3, ["a"]), null);
-        Assert.Equal(["the snapshot is not the one that the log follows"], read.Contents.Damage);
+        Assert.Equal(["the snapshot does not match the log"], read.Contents.Damage);
         Assert.NotNull(read.Contents.Snapshot); // its rows are this node's, so they are no harm
     }
 
@@ -206,17 +206,17 @@ public sealed class StoreReadingTests
     public void Nothing_is_read_of_a_file_of_another_node()
     {
         var read = Of(SnapshotOf(Other, 3), Log(3, ["a"]), null);
-        Assert.Equal(["the snapshot is another node's"], read.Contents.Damage);
+        Assert.Equal(["the snapshot belongs to another node"], read.Contents.Damage);
         Assert.Null(read.Contents.Snapshot);
         Assert.Equal(["a"], Texts(read));
 
         read = Of(Snapshot(3), LogOf(Other, 3, "whole", ["a"]), null);
-        Assert.Equal(["the log is another node's"], read.Contents.Damage);
+        Assert.Equal(["the log belongs to another node"], read.Contents.Damage);
         Assert.Empty(read.Contents.Records);
         Assert.Null(read.LogKeeps);
 
         read = Of(SnapshotOf(Other, 3), LogOf(Other, 3, "whole", ["a"]), null); // under this node's card
-        Assert.Equal(["the snapshot is another node's", "the log is another node's"], read.Contents.Damage);
+        Assert.Equal(["the snapshot belongs to another node", "the log belongs to another node"], read.Contents.Damage);
         Assert.Null(read.Foreign);
         Assert.Null(read.Contents.Snapshot);
     }
@@ -233,7 +233,7 @@ public sealed class StoreReadingTests
     public void Without_its_card_nobody_knows_what_was_wrong_before()
     {
         var read = StoreReading.Of(new StoreFiles(null, Log(0, ["a"]), null, null), Owner);
-        Assert.Equal(["the folder's card is missing or damaged"], read.Contents.Damage);
+        Assert.Equal(["the node file is missing or damaged"], read.Contents.Damage);
         Assert.Equal(["a"], Texts(read));
     }
 
@@ -254,7 +254,7 @@ public sealed class StoreReadingTests
             var read = Of(null, log, null);
             Assert.Null(read.LogKeeps);
             Assert.True(read.IsLogDamaged);
-            Assert.Equal(["the log's head is damaged, so none of its records can be read"], read.Contents.Damage);
+            Assert.Equal(["the log's header is damaged, so its records cannot be read"], read.Contents.Damage);
         }
     }
 

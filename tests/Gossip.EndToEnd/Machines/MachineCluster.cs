@@ -24,8 +24,10 @@ public sealed class MachineCluster : IAsyncDisposable
 
     /// <param name="more">Further arguments of the node on that machine.</param>
     /// <param name="apart">Names of nodes that cannot meet yet; null for nodes that do.</param>
+    /// <param name="earlier">Changes each node's setup, to run an earlier release.</param>
     public static async Task<MachineCluster> StartAsync(
-        Link link, Func<int, string[]>? more = null, string network = "kernel", string[]? apart = null)
+        Link link, Func<int, string[]>? more = null, string network = "kernel", string[]? apart = null,
+        Func<NodeSetup, NodeSetup>? earlier = null)
     {
         var cluster = new MachineCluster(link);
         try
@@ -41,7 +43,8 @@ public sealed class MachineCluster : IAsyncDisposable
                     "--bind", link.Machines[i].Address, "--join", $"{link.Machines[0].Address}:7373", "--cpu", "4", "--memory", "8Gi",
                     "--network", network, "--insecure-api", .. more?.Invoke(i) ?? ["--docker", "none"],
                 ];
-                await cluster.StartAsync(i, new NodeSetup(name, data, key, 7373, 7373, []) { Words = words });
+                var setup = new NodeSetup(name, data, key, 7373, 7373, []) { Words = words };
+                await cluster.StartAsync(i, earlier?.Invoke(setup) ?? setup);
             }
             await LocalCluster.UntilAsync("every node knows the others", async () => apart is not null
                 || (await cluster.GetAsync(cluster.nodes.Length - 1, "api/v1/nodes"))["items"]!.AsArray().Count == cluster.nodes.Length);
@@ -62,6 +65,13 @@ public sealed class MachineCluster : IAsyncDisposable
     {
         await nodes[node].StopAsync();
         await StartAsync(node, nodes[node].Setup with { Words = [.. words(nodes[node].Setup.Words!)] });
+    }
+
+    /// <summary>Stops a node of an earlier release and starts this build on its data.</summary>
+    public async Task UpgradeAsync(int node, params string[] moreWords)
+    {
+        await nodes[node].StopAsync();
+        await StartAsync(node, nodes[node].Setup with { Release = null, Words = [.. nodes[node].Setup.Words!, .. moreWords] });
     }
 
     async Task StartAsync(int node, NodeSetup setup)

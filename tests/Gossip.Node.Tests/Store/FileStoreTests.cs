@@ -138,7 +138,7 @@ public sealed class FileStoreTests : StoreContract, IDisposable
         Forget();
 
         File.Delete(Path.Combine(folder, FolderCard.FileName));
-        Assert.Equal(["the folder's card is missing or damaged"], Reopen().Damage);
+        Assert.Equal(["the node file is missing or damaged"], Reopen().Damage);
     }
 
     void Forget()
@@ -158,7 +158,7 @@ public sealed class FileStoreTests : StoreContract, IDisposable
         {
             whole[at] ^= 4;
             File.WriteAllBytes(path, whole);
-            Assert.Equal(["the folder's card is missing or damaged"], Reopen().Damage);
+            Assert.Equal(["the node file is missing or damaged"], Reopen().Damage);
             whole[at] ^= 4;
         }
     }
@@ -171,7 +171,7 @@ public sealed class FileStoreTests : StoreContract, IDisposable
         using (var other = new FileStore(folder, "b"))
         {
             var refused = Assert.Throws<StoreFault>(other.Open);
-            Assert.Contains("is of another node, 'a', and not of 'b'", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("belongs to another node, 'a', not to 'b'", refused.Message, StringComparison.Ordinal);
         }
         Assert.Equal(bytes, File.ReadAllBytes(Log));
         Assert.Equal(["a"], Texts(Reopen()));
@@ -260,7 +260,7 @@ public sealed class FileStoreTests : StoreContract, IDisposable
         first.Open();
         using var second = Create();
         var fault = Assert.Throws<StoreFault>(second.Open);
-        Assert.Contains("another node runs on the data folder", fault.Message, StringComparison.Ordinal);
+        Assert.Contains("another node is using the data directory", fault.Message, StringComparison.Ordinal);
         Assert.Contains(Environment.ProcessId.ToString(CultureInfo.InvariantCulture), fault.Message, StringComparison.Ordinal);
     }
 
@@ -332,7 +332,7 @@ public sealed class FileStoreTests : StoreContract, IDisposable
         store.Sync();
         File.CreateSymbolicLink(Path.Combine(folder, file), "/dev/null");
         var fault = Assert.Throws<StoreFault>(() => store.Compact(Record("whole")));
-        Assert.Contains($"the data folder {folder} cannot be used: fsync: ", fault.Message, StringComparison.Ordinal);
+        Assert.Contains($"the data directory {folder} cannot be used: fsync: ", fault.Message, StringComparison.Ordinal);
         Assert.ThrowsAny<Exception>(store.Sync);
         Assert.ThrowsAny<Exception>(() => store.Compact(Record("whole")));
     }

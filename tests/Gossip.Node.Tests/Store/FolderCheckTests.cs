@@ -63,7 +63,7 @@ public sealed class FolderCheckTests : IDisposable
         Write(cleanly: false);
         Stored.Flip(Log);
         var check = Look();
-        Assert.Contains("the log's head is damaged", check.Damage); // the middle of so small a file
+        Assert.Contains("the log's header is damaged", check.Damage); // the middle of so small a file
         Assert.Equal(NextStart.Refuses, check.Next);
     }
 
@@ -71,6 +71,6 @@ public sealed class FolderCheckTests : IDisposable
     public void What_is_no_data_folder_is_told_so()
     {
         var fault = Assert.Throws<StoreFault>(() => FolderCheck.Of(folder));
-        Assert.Contains("is no data folder: it has none of log, snapshot, clean, node", fault.Message, StringComparison.Ordinal);
+        Assert.Contains("is not a data directory: it has none of log, snapshot, clean, node", fault.Message, StringComparison.Ordinal);
     }
 }

@@ -43,7 +43,7 @@ public sealed class SealedStoreTests : IDisposable
             store.CloseCleanly();
         }
         var refused = Assert.Throws<StoreFault>(() => Open(old).Dispose());
-        Assert.Contains("Put the old key behind the new one", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("add the old key after the new one", refused.Message, StringComparison.Ordinal);
         using var again = new SealedStore(new FileStore(folder.FullName, "a"), folder.FullName, next);
         Assert.Equal("kept"u8, Assert.Single(again.Open().Records).Span);
     }

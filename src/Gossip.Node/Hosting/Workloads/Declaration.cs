@@ -67,6 +67,30 @@ sealed class Declaration
         return held is null ? own : [.. own, .. held.Fields.Where(field => own.All(mine => mine.Path != field.Path))];
     }
 
+    /// <summary>
+    /// Claims a Deployment that a host app of data format 1 created, which had no declaration annotations. With default options only
+    /// the annotations are added, so its pods and its replica count stay. Null if the Deployment is anybody else's.
+    /// </summary>
+    public ImmutableArray<ObjectField>? TryClaim(DeclarationStamp stamp, ObjectView held)
+    {
+        var original = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["labels"] = new JsonObject { ["app"] = Name } },
+            ["spec"] = new JsonObject
+            {
+                ["runtimeClassName"] = RuntimeNames.InProcess,
+                ["containers"] = new JsonArray(new JsonObject { ["name"] = Name, ["image"] = Name }),
+            },
+        };
+        // Byte for byte, and without annotations: a manifest of the same meaning that a user applied stays the user's.
+        if (held[Fields.Annotations] is not null || held[Fields.Template] is not { } template
+            || !template.Span.SequenceEqual(Field(Fields.Template, original).Json.Span)) return null;
+        var declared = ToFields(stamp, held);
+        return new Declaration(workload with { Options = new WorkloadOptions() }).Text == Text
+            ? [.. held.Fields, declared.First(field => field.Path == Fields.Annotations)]
+            : declared;
+    }
+
     JsonObject Template(JsonObject labels)
     {
         var options = workload.Options;

@@ -124,7 +124,9 @@ sealed partial class WorkloadDeclarer
         if (Declaration.Read(held) is not { } found)
         {
             stamps.TryAdd(declaration.Name, started);
-            Say(declaration.Name, "foreign", () => Foreign(declaration.Name));
+            if (declaration.TryClaim(started, held) is { } claimed)
+                await loop.AskAsync(new ReplaceObject(held.Name, held.Version, claimed), cancel).ConfigureAwait(false);
+            else Say(declaration.Name, "foreign", () => Foreign(declaration.Name));
             return;
         }
         if (!stamps.TryGetValue(declaration.Name, out var mine))

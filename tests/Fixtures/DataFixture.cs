@@ -1,0 +1,39 @@
+using System.Text.Json.Nodes;
+using Gossip.Node.Sealing;
+
+namespace Gossip.Fixtures;
+
+/// <summary>A temporary copy of a data directory that an earlier release wrote. See README.md.</summary>
+sealed class DataFixture : IDisposable
+{
+    public const string NodeName = "fixture";
+
+    public static readonly string Key = Convert.ToBase64String("gossip fixture key, not a secret"u8);
+
+    /// <param name="name">Such as <c>format-1/node</c>.</param>
+    public DataFixture(string name)
+    {
+        foreach (var file in Directory.GetFiles(Original(name))) File.Copy(file, this[Path.GetFileName(file)]);
+    }
+
+    public static Keyring Keyring => Keyring.Parse(Key);
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("gossip-fixture-").FullName;
+
+    /// <summary>The path of a file in the copy.</summary>
+    public string this[string file] => Path.Combine(Folder, file);
+
+    public static string Original(string name) => Path.Combine(AppContext.BaseDirectory, "Fixtures", name);
+
+    /// <summary>What the earlier release's API listed, by the path of each list.</summary>
+    public static JsonObject Objects(int format) => JsonNode.Parse(File.ReadAllText(Original($"format-{format}/objects.json")))!.AsObject();
+
+    /// <summary>Every file with its contents, to show that nothing changed.</summary>
+    public string[] Files() =>
+    [
+        .. Directory.GetFiles(Folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+            .Select(path => $"{path} {Convert.ToHexString(File.ReadAllBytes(path))}"),
+    ];
+
+    public void Dispose() => Directory.Delete(Folder, recursive: true);
+}

@@ -1,0 +1,60 @@
+using System.Text.Json.Nodes;
+using Gossip.Cli.Client;
+using Gossip.Core.Membership;
+using Gossip.Fixtures;
+using Gossip.Kubernetes.Api;
+using Gossip.Node;
+using Microsoft.Extensions.Options;
+
+namespace Gossip.Cli.Tests;
+
+/// <summary>A real node and its API in this process, with the fixtures' name and key. It has no runtime, so it starts no pod.</summary>
+sealed class ServedNode : IAsyncDisposable
+{
+    readonly GossipNode node;
+    readonly ApiServer server;
+
+    ServedNode(GossipNode node, ApiServer server) => (this.node, this.server, Client) = (node, server, new NodeClient($"{server.Url}"));
+
+    public NodeClient Client { get; }
+
+    /// <param name="data">Null for an empty node.</param>
+    public static async Task<ServedNode> StartAsync(DataFixture? data = null)
+    {
+        var node = new GossipNode(Options.Create(new GossipOptions
+        {
+            Name = DataFixture.NodeName,
+            Keyring = DataFixture.Keyring,
+            DataFolder = data?.Folder,
+            BindAddress = "127.0.0.1",
+            Port = 0,
+            Timings = NodeTimings.Local with { SyncWait = TimeSpan.FromMilliseconds(100) },
+        }));
+        await node.StartAsync(default);
+        return new ServedNode(node, await ApiServer.StartAsync(new KubernetesApi(node.AskAsync, changes: node.ChangesSinceAsync)));
+    }
+
+    public Task<JsonNode> GetAsync(string path) => Client.GetAsync(path, default);
+
+    public Task<VerbRun> RunAsync(params string[] arguments) => VerbRun.RunAsync($"{server.Url}", arguments);
+
+    /// <summary>Each object that users stored, with its version.</summary>
+    public async Task<string[]> StoredAsync() =>
+    [
+        .. (await node.LookAsync()).Objects.Where(stored => stored.Name.Kind != "Voters")
+            .Select(stored => $"{stored.Name} {stored.Version}"),
+    ];
+
+    public static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!await condition()) await Task.Delay(20, timeout.Token);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        await server.DisposeAsync();
+        await node.DisposeAsync();
+    }
+}

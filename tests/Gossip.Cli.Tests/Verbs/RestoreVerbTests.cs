@@ -1,0 +1,120 @@
+using System.Text.Json.Nodes;
+using Gossip.Fixtures;
+
+namespace Gossip.Cli.Tests.Verbs;
+
+/// <summary>A restore writes everything or, if the file has a problem, nothing. The backup is one that b0fb3bb wrote.</summary>
+public sealed class RestoreVerbTests : IDisposable
+{
+    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-restore-");
+    readonly JsonNode backup = JsonNode.Parse(File.ReadAllText(DataFixture.Original("format-3/backup.json")))!;
+
+    public RestoreVerbTests()
+    {
+        File.WriteAllText(KeyFile, DataFixture.Key);
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(KeyFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+
+    string KeyFile => Path.Combine(folder.FullName, "key");
+
+    public void Dispose() => folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_backup_without_a_format_version_restores_twice_and_a_new_one_has_the_version()
+    {
+        await using var node = await ServedNode.StartAsync();
+        var count = backup["items"]!.AsArray().Count;
+        Assert.StartsWith($"{count} objects can be restored", (await RestoreAsync(node, $"{backup}", "--dry-run")).Output);
+        Assert.Empty(await node.StoredAsync());
+
+        foreach (var _ in Enumerable.Range(0, 2))
+        {
+            var run = await RestoreAsync(node, $"{backup}");
+            Assert.Equal(("", count), (run.Error, run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length));
+        }
+        var secret = await node.GetAsync("api/v1/namespaces/shop/secrets/password");
+        Assert.Equal("Y29ycmVjdCBob3JzZQ==", (string?)secret["data"]!["password"]);
+        Assert.Equal(1, (int)(await node.GetAsync("apis/example.com/v1/namespaces/shop/widgets/small"))["spec"]!["size"]!);
+
+        var again = Path.Combine(folder.FullName, "again.json");
+        await node.RunAsync("backup", "--to", again, "--key-file", KeyFile);
+        var written = JsonNode.Parse(File.ReadAllText(again))!;
+        Assert.Equal((1, count), ((int)written["formatVersion"]!, written["items"]!.AsArray().Count));
+        Assert.Equal("", (await RestoreAsync(node, $"{written}")).Error);
+    }
+
+    [Fact]
+    public async Task A_backup_restores_into_the_cluster_that_it_came_from()
+    {
+        using var data = new DataFixture("format-3/node");
+        await using var node = await ServedNode.StartAsync(data);
+        var run = await RestoreAsync(node, $"{backup}");
+        Assert.True(run.ExitCode == 0, run.Error);
+
+        backup["items"]!.AsArray().Single(item => (string?)item!["kind"] == "PriorityClass")!["value"] = 7;
+        await AssertRejectedAsync(node, $"{backup}", "cannot be changed");
+    }
+
+    [Theory]
+    [InlineData("""{"apiVersion":"future.dev/v1","kind":"Gadget","metadata":{"name":"a"}}""", "has no kind Gadget")]
+    [InlineData("""{"apiVersion":"v1","kind":"Gadget","metadata":{"name":"a"}}""", "has no kind Gadget")]
+    [InlineData("""{"apiVersion":"v1","kind":"ConfigMap"}""", "needs an apiVersion, a kind and a metadata.name")]
+    [InlineData("""{"apiVersion":"v1","kind":7,"metadata":[]}""", "needs an apiVersion, a kind and a metadata.name")]
+    [InlineData("7", "is not an object")]
+    [InlineData("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"../A b","namespace":"shop"}}""", "metadata.name")]
+    [InlineData("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a","namespace":"nowhere"}}""", "namespace nowhere is neither")]
+    [InlineData("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings","namespace":"shop"}}""", "in the backup twice")]
+    [InlineData("""{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a","namespace":"shop"}}""", "spec")]
+    [InlineData("""{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"a"},"spec":{"size":"big"}}""", "spec.size")]
+    [InlineData("""{"apiVersion":"gossip.dev/v1","kind":"SealedSecret","metadata":{"name":"a"},"sealed":"AAAA"}""", "is damaged")]
+    [InlineData("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"frozen"},"data":{"a":"2"}}""", "immutable")]
+    [InlineData(
+        """{"apiVersion":"v1","kind":"Service","metadata":{"name":"a"},"spec":{"type":"NodePort","ports":[{"port":1,"nodePort":30001}]}}""",
+        "node port 30001 is taken by default/taken")]
+    public async Task A_bad_last_item_changes_nothing(string item, string problem)
+    {
+        await using var node = await ServedNode.StartAsync();
+        await node.Client.PostAsync("api/v1/namespaces/default/configmaps",
+            JsonNode.Parse("""{"metadata":{"name":"frozen"},"immutable":true,"data":{"a":"1"}}""")!, default);
+        await node.Client.PostAsync("api/v1/namespaces/default/services",
+            JsonNode.Parse("""{"metadata":{"name":"taken"},"spec":{"type":"NodePort","ports":[{"port":1,"nodePort":30001}]}}""")!, default);
+        backup["items"]!.AsArray().Add(JsonNode.Parse(item));
+        await AssertRejectedAsync(node, $"{backup}", problem);
+    }
+
+    [Theory]
+    [InlineData("2", "has backup format 2")]
+    [InlineData("0", "formatVersion is not a positive whole number")]
+    [InlineData("\"two\"", "formatVersion is not a positive whole number")]
+    public async Task A_newer_or_invalid_format_version_changes_nothing(string version, string problem)
+    {
+        await using var node = await ServedNode.StartAsync();
+        backup["formatVersion"] = JsonNode.Parse(version);
+        await AssertRejectedAsync(node, $"{backup}", problem);
+    }
+
+    [Fact]
+    public async Task A_truncated_or_malformed_file_changes_nothing()
+    {
+        await using var node = await ServedNode.StartAsync();
+        foreach (var text in (string[])[$"{backup}"[..^40], "", "[]", """{"items":[{"kind":"a","kind":"b"}]}"""])
+            await AssertRejectedAsync(node, text, "as a backup");
+    }
+
+    async Task AssertRejectedAsync(ServedNode node, string text, string problem)
+    {
+        var before = await node.StoredAsync();
+        var run = await RestoreAsync(node, text);
+        Assert.True(run.Error.Contains(problem, StringComparison.Ordinal), run.Error);
+        Assert.Contains("nothing was changed", run.Error, StringComparison.OrdinalIgnoreCase);
+        Assert.Equal((2, ""), (run.ExitCode, run.Output));
+        Assert.Equal(before, await node.StoredAsync());
+    }
+
+    Task<VerbRun> RestoreAsync(ServedNode node, string text, params string[] more)
+    {
+        var file = Path.Combine(folder.FullName, "backup.json");
+        File.WriteAllText(file, text);
+        return node.RunAsync(["restore", "--from", file, "--key-file", KeyFile, .. more]);
+    }
+}
