@@ -69,7 +69,7 @@ sealed class SetupOptions
         if (report.Kubeconfigs.Count > 0) Output.Line($"  kubeconfig: {string.Join(", ", report.Kubeconfigs)}");
         Output.Line("  at boot:    " + (report.Service != ServiceKind.None
             ? $"started by {(report.Service == ServiceKind.Systemd ? "systemd" : "OpenRC")}"
-            : $"not started ({(Environment.IsPrivilegedProcess ? "no systemd or OpenRC" : "not root")}); repeat this command after a reboot"));
+            : $"not started ({(Environment.IsPrivilegedProcess ? "no systemd or OpenRC" : "not root")}); run this again after a reboot"));
         if (joined) return;
         Output.Line();
         Output.Line("To add a machine, run this on it:");

@@ -22,7 +22,8 @@ public sealed class InstallTests
           terminationGracePeriodSeconds: 0
           containers:
           - name: main
-            command: [sh, -ec, 'gossip --version; export HOME=/tmp; until kubectl get pods -o name; do sleep 0.2; done; exec tail -f /dev/null']
+            command: [sh, -ec]
+            args: ['gossip --version; export HOME=/tmp; until kubectl get pods -o name; do sleep 0.2; done; exec tail -f /dev/null']
         END
         """;
 
