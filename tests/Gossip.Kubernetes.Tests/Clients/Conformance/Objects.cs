@@ -71,7 +71,7 @@ static class Objects
         new("update it in the removed version", "apply -f -", "configured", Former.Replace("80", "81", StringComparison.Ordinal)),
         new("get it in the current version", "get ingress old -o jsonpath={..service.port.number}", "^81$"),
         new("delete it in the removed version", "delete -f -", "deleted", Former),
-        new("get defaulted fields", "get deployment made -o jsonpath={.spec.strategy.type},{..imagePullPolicy}", "^RollingUpdate,IfNotPresent$"),
+        new("get defaults", "get deployment made -o jsonpath={.spec.strategy.type},{..imagePullPolicy}", "^RollingUpdate,IfNotPresent$"),
         new("delete -l", "delete deployment -l tier=front", "deleted"),
         new("delete namespace", "delete namespace shop", "deleted"),
     ];
