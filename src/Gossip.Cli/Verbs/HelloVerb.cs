@@ -59,7 +59,8 @@ static class HelloVerb
         var ip = IPAddress.Loopback;
         if (Environment.GetEnvironmentVariable("POD_IP") is { Length: > 0 } given && !IPAddress.TryParse(given, out ip!))
             throw new CliFailure($"$POD_IP '{given}' is not an IP address");
-        var pod = Environment.GetEnvironmentVariable("POD_NAME") ?? Environment.MachineName;
+        var pod = Environment.GetEnvironmentVariable("POD_NAME") ?? Environment.GetEnvironmentVariable("HOSTNAME")
+            ?? Environment.MachineName;
         var node = Environment.GetEnvironmentVariable("NODE_NAME") ?? "";
         using var listener = new Socket(ip.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         listener.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
