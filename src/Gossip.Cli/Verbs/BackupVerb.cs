@@ -13,7 +13,7 @@ static class BackupVerb
         var to = new Option<string>("--to") { Description = "The file to write; it must not exist yet", Required = true };
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = $"The key that encrypts the Secrets; default: ${ClusterKey.Variable}, then your own key file",
+            Description = $"The key that encrypts the Secrets; default: ${ClusterKey.Variable}, then the installed or local key",
         };
         var plain = new Option<bool>("--plain") { Description = "Do not encrypt Secrets, so that kubectl can apply the file too" };
         var server = ServerOption.Create();
@@ -21,8 +21,9 @@ static class BackupVerb
         var command = new Command("backup", """
             Save the cluster's objects to a file.
 
-            Only you can read the file, and Secrets in it are encrypted. It leaves out nodes and derived data, such as status and the
-            pods of workloads. Restore it with 'gossip restore'.
+            Only you can read the file, and Secrets in it are encrypted. It leaves out nodes
+            and derived data, such as status and the pods of workloads. Restore it with
+            'gossip restore'.
 
             Examples:
               gossip backup --to cluster.json --key-file cluster.key

@@ -20,14 +20,16 @@ static class DoctorVerb
         var data = new Option<string>("--data") { Description = "The data directory of a stopped node", Required = true };
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = $"The cluster key, which decrypts the directory; default: ${ClusterKey.Variable}, then your own key file",
+            Description = $"The cluster key, which decrypts the directory; default: ${ClusterKey.Variable}, then the installed or local key",
         };
         var json = ServerOption.Json();
         var command = new Command("doctor", """
             Check a data directory without changing it.
 
-            Verifies its format, its checksums and that its files belong together, and shows what the next start will do.
-            Exit code: 0 if it is intact, 1 if data is damaged or missing, 2 if it cannot be read as a data directory.
+            Verifies its format, its checksums and that its files belong together, and
+            shows what the next start will do.
+            Exit code: 0 if it is intact, 1 if data is damaged or missing, 2 if it
+            cannot be read as a data directory.
 
             Examples:
               gossip doctor --data /var/lib/gossip

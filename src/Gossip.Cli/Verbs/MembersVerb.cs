@@ -18,7 +18,7 @@ static class MembersVerb
 
             Examples:
               gossip members
-              gossip members --server http://127.0.0.1:8081 --json
+              gossip members --server https://127.0.0.1:8081 --json
             """) { server, json };
         command.SetAction(async (parsed, cancel) =>
         {

@@ -12,14 +12,15 @@ static class RestoreVerb
         var from = new Option<string>("--from") { Description = "A file written by 'gossip backup'", Required = true };
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = $"The key that the backup was made with; default: ${ClusterKey.Variable}, then your own key file",
+            Description = $"The key that the backup was made with; default: ${ClusterKey.Variable}, then the installed or local key",
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Check the backup against the cluster and change nothing" };
         var server = ServerOption.Create();
         var command = new Command("restore", """
             Create or replace the objects in a backup.
 
-            Checks the whole file first. If any item is invalid, nothing is changed. Creates or replaces each object, and deletes none.
+            Checks the whole file first. If any item is invalid, nothing is changed.
+            Creates or replaces each object, and deletes none.
 
             Examples:
               gossip restore --from cluster.json --key-file cluster.key
