@@ -20,7 +20,7 @@ static class DoctorVerb
         var data = new Option<string>("--data") { Description = "The data directory of a stopped node", Required = true };
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = $"The cluster key, which decrypts the directory; default: ${ClusterKey.Variable}, then the installed or local key",
+            Description = $"The key that decrypts the directory; default: ${ClusterKey.Variable}, then the installed or local key",
         };
         var json = ServerOption.Json();
         var command = new Command("doctor", """
