@@ -72,7 +72,7 @@ public sealed partial class SickDiskTests
             }
             Assert.Equal(1, await node.UntilEndedAsync());
             Assert.Contains($"the data directory {data} cannot be used: fsync: Input/output error", node.Said(), StringComparison.Ordinal);
-            Assert.Contains("look at the disk", node.Said(), StringComparison.Ordinal);
+            Assert.Contains("Check the disk", node.Said(), StringComparison.Ordinal);
             Assert.InRange(acknowledged, 1, Synced().Count(Trace(trace)));
         }
         finally

@@ -20,7 +20,8 @@ public sealed class HostingTests(Workshop workshop)
     public async Task Hosts_start_spread_stop_and_follow_their_code_with_the_packed_library()
     {
         var app = await workshop.NewAppAsync("web", Name, "global using Xunit;");
-        var sources = Suites.Concat(Helpers).Select(file => $"tests/{Name}/Hosting/{file}.cs").Append("src/Gossip.Cli/Demo/FreePorts.cs");
+        var sources = Suites.Concat(Helpers).Select(file => $"tests/{Name}/Hosting/{file}.cs")
+            .Concat(["src/Gossip.Cli/Demo/FreePorts.cs", "tests/Shared/SystemTestAttribute.cs"]);
         foreach (var source in sources) File.Copy(Path.Combine(Repository.Root, source), Path.Combine(app, Path.GetFileName(source)));
         await workshop.DotnetAsync(app, "add", "package", "xunit.v3", "--version", VersionOf("xunit.v3"), "--no-restore");
         await workshop.DotnetAsync(app, "build", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers);

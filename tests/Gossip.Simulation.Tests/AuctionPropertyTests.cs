@@ -10,6 +10,7 @@ namespace Gossip.Simulation.Tests;
 /// A1 to A9 with every rule of placement mixed at random. Every run watches every law; what differs is the trouble that tries
 /// the one in the name. The cases are the same each time: <c>gossip sim --any-rules --nodes 6 --pods 14 --seeds 1000</c> looks at others.
 /// </summary>
+[SystemTest]
 public class AuctionPropertyTests
 {
     const int Few = 5;

@@ -3,6 +3,7 @@ using Gossip.Simulation.Time;
 namespace Gossip.Simulation.Tests;
 
 /// <summary>Bursts of alike pods, which share their rounds.</summary>
+[SystemTest]
 public class BatchTests
 {
     /// <summary>

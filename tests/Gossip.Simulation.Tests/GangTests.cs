@@ -15,6 +15,7 @@ public class GangTests
     /// <summary>
     /// Fifty machines of four places each, at whose end every place left looks taken by what the gang's own losing bids held.
     /// </summary>
+    [SystemTest]
     [Theory, InlineData(150), InlineData(200)]
     public void A_gang_fills_a_cluster_to_the_last_place(int pods)
     {

@@ -3,6 +3,7 @@ using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
 
+[SystemTest]
 public class PreemptionTests
 {
     const string Evicted = "a pod is evicted for one of greater priority";

@@ -57,6 +57,7 @@ public class RandomScenarioTests
     /// One that must be apart from others, with only a full node left for it; gangs that were lost whole with the power; and a pod that had
     /// that one evicted which it depends on, and waited for it.
     /// </summary>
+    [SystemTest]
     [Theory, InlineData(1015UL), InlineData(1123UL), InlineData(2172UL)]
     public void What_was_found_once_stays_away(ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(Nodes: 8, Pods: 30, Seeds: 1, FirstSeed: seed)).Violations);
@@ -67,6 +68,7 @@ public class RandomScenarioTests
     /// which
     /// waited as well. And a grace that ended while a second admission stood: the view showed the first for ever.
     /// </summary>
+    [SystemTest]
     [Theory, InlineData(10, 40, 900024UL), InlineData(10, 40, 4083UL), InlineData(5, 20, 4098UL), InlineData(10, 40, 4001UL)]
     [InlineData(3, 6, 99UL)] // a finished pod stayed for ever in an engine that was away when its node started
     [InlineData(3, 6, 214UL), InlineData(3, 6, 146UL)] // a crash, and a stop, that such an engine had kept to itself

@@ -5,7 +5,14 @@ public class RatchetTests
 {
     const int Named = 40; // More would hide the sentence above them.
 
-    public static TheoryData<string> Columns { get; } = [.. Measure.All.Select(each => each.Column)];
+    const string Undocumented = "undocumented";
+
+    public static TheoryData<string> Columns { get; } = [.. Measure.All.Select(each => each.Column).Except([Undocumented])];
+
+    /// <summary>This one compiles every package, which takes long.</summary>
+    [SystemTest]
+    [Fact]
+    public void Undocumented_members_only_go_down() => Only_goes_down(Undocumented);
 
     [Theory]
     [MemberData(nameof(Columns))]

@@ -113,6 +113,7 @@ public sealed class NodeDrainTests
         Assert.Equal(["evict bad", "evict good"], cluster.Log[1..].Order(StringComparer.Ordinal)); // a final refusal is not asked again
     }
 
+    [SystemTest]
     [Theory]
     [InlineData("Dead")]
     [InlineData("Left")]

@@ -11,8 +11,8 @@ public sealed class CommandLineTests
     {
         var (released, current) = (RootOf(await Releases.DirectoryAsync(Releases.Latest)), RootOf(AppContext.BaseDirectory));
 
-        ReleasedFacts.AssertKept(Describe(released, "gossip"), Describe(current, "gossip"));
-        Assert.Contains("gossip run --cluster defaults to gossip", Describe(released, "gossip"));
+        ReleasedFacts.AssertKept(Describe(released, released, "gossip"), Describe(current, released, "gossip"));
+        Assert.Contains("gossip run --cluster defaults to gossip", Describe(released, released, "gossip"));
     }
 
     [Theory]
@@ -27,7 +27,7 @@ public sealed class CommandLineTests
         static Option<string> Profile(string fallback = "lan", string alias = "-p", params string[] values) =>
             new Option<string>("--profile", alias) { DefaultValueFactory = _ => fallback }
                 .AcceptOnlyFromAmong(values is [] ? ["lan", "local"] : values);
-        static IEnumerable<string> Facts(Command command) => Describe(command, "run");
+        static IEnumerable<string> Facts(Command command) => Describe(command, new("run") { Profile() }, "run");
 
         Command changed = change switch
         {
@@ -46,11 +46,10 @@ public sealed class CommandLineTests
     static Command RootOf(string directory) =>
         (Command)new BuildAssemblies(directory)["gossip"].GetType("Gossip.Cli.CommandLine")!.GetMethod("Root")!.Invoke(null, null)!;
 
-    static IEnumerable<string> Describe(Command command, string path)
+    /// <param name="released">The same command in the release. What that required may have become optional.</param>
+    static IEnumerable<string> Describe(Command command, Command released, string path)
     {
-        var required = command.Options.Where(option => option.Required && !option.HasDefaultValue).Select(option => option.Name);
-        yield return $"{path} requires [{string.Join(' ', required.Order(StringComparer.Ordinal))}] "
-            + $"and {command.Arguments.Sum(argument => argument.Arity.MinimumNumberOfValues)} arguments";
+        if (!Required(command).Except(Required(released)).Any()) yield return $"{path} requires no new flag or argument";
 
         foreach (var (index, argument) in command.Arguments.Index())
             yield return $"{path} argument {index} takes {Values(argument.ValueType, argument.Arity)}";
@@ -66,9 +65,17 @@ public sealed class CommandLineTests
 
         foreach (var subcommand in command.Subcommands)
             foreach (var name in subcommand.Aliases.Prepend(subcommand.Name))
-                foreach (var fact in Describe(subcommand, $"{path} {name}"))
-                    yield return fact;
+            {
+                var before = released.Subcommands.FirstOrDefault(one => one.Name == name || one.Aliases.Contains(name)) ?? subcommand;
+                foreach (var fact in Describe(subcommand, before, $"{path} {name}")) yield return fact;
+            }
     }
+
+    static IEnumerable<string> Required(Command command) =>
+    [
+        .. command.Options.Where(option => option.Required && !option.HasDefaultValue).Select(option => option.Name),
+        .. command.Arguments.Index().Where(at => at.Item.Arity.MinimumNumberOfValues > 0).Select(at => $"argument {at.Index}"),
+    ];
 
     static string Values(Type type, ArgumentArity arity) => $"{arity.MinimumNumberOfValues} to {arity.MaximumNumberOfValues} of {type}";
 

@@ -45,6 +45,7 @@ public sealed class RollingUpgradeTests
         await using var link = await Link.CreateAsync(3);
         await using var cluster = await MachineCluster.StartAsync(link, earlier: setup => setup with { Release = release });
         await cluster.CreateAsync(Web);
+        await UntilOnePodOnEachNodeAsync(cluster);
         var pages = await PagesAsync(link.Machines[0]);
         foreach (var machine in link.Machines.Skip(1)) Assert.Equal(pages, await PagesAsync(machine));
         var pods = await PodsAsync(cluster);
@@ -75,6 +76,19 @@ public sealed class RollingUpgradeTests
     }
 
     static string CurrentVersion => Core.Membership.Releases.Current;
+
+    /// <summary>Pods that are placed at the same moment can share a node at first. One of them then moves, which is no restart.</summary>
+    static Task UntilOnePodOnEachNodeAsync(MachineCluster cluster) => LocalCluster.UntilAsync("each node runs one ready pod", async () =>
+    {
+        for (var observer = 0; observer < 3; observer++)
+        {
+            HashSet<string> names = [];
+            for (var node = 1; node <= 3; node++)
+                if ((await cluster.GetAsync(observer, $"gossip/v1/nodes/node-{node}/pods"))["pods"]!.AsArray() is not [{ } pod]
+                    || !(bool)pod["ready"]! || (bool)pod["leaves"]! || !names.Add((string)pod["name"]!)) return false;
+        }
+        return true;
+    });
 
     /// <summary>Each start of a container serves a page of its own.</summary>
     static async Task<SortedSet<string>> PagesAsync(NetworkNamespace machine)

@@ -53,7 +53,7 @@ public class StoredKindTests
         await using var served = await ServedCluster.StartAsync();
         var made = await served.Kubectl!.RunAsync("create ingress shop --rule=shop.example/*=web:80");
         Assert.True(made.Code == 0, made.Error);
-        Assert.Contains("Warning: no node answers for Ingresses", made.Error, StringComparison.Ordinal);
+        Assert.Contains("Warning: no node serves Ingresses", made.Error, StringComparison.Ordinal);
         Assert.Matches(@"shop\s+<none>\s+shop.example\s+80\s+5m", await served.Kubectl.OkAsync("get ing"));
     }
 }

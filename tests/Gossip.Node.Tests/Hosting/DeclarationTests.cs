@@ -55,6 +55,7 @@ public sealed class DeclarationTests
         Assert.Equal(4, copies.Count);
     }
 
+    [SystemTest]
     [Fact]
     public async Task What_was_scaled_by_hand_stays_until_the_code_says_something_else()
     {
@@ -71,6 +72,7 @@ public sealed class DeclarationTests
         await copies.UntilAsync(now => now.Count == 1);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_renamed_workload_runs_under_its_new_name_and_the_old_one_is_retired()
     {

@@ -117,6 +117,7 @@ public sealed class WorkloadTests
     [Fact]
     public async Task Once_is_once_also_when_it_throws() => Assert.Equal(1, await RunsAsync(RestartPolicy.Once, 5, runs => runs >= 1));
 
+    [SystemTest]
     [Fact]
     public async Task Always_runs_again_also_when_it_returns() =>
         Assert.InRange(await RunsAsync(RestartPolicy.Always, 0, runs => runs >= 3), 3, int.MaxValue);
