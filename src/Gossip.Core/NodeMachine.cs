@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Gossip.Core.Disk;
 using Gossip.Core.Disruption;
 using Gossip.Core.Leases;
@@ -48,6 +49,7 @@ sealed class NodeMachine
     readonly Proposer strong;
     readonly DiskWatch disk;
     readonly AloneWatch alone;
+    VoterFounder founder;
     readonly NewerDataWatch newer;
     readonly ViewBuilder views;
     readonly NodeParts parts;
@@ -88,7 +90,7 @@ sealed class NodeMachine
         var ranges = new RangeBook(self.Name);
         var claims = new ClaimBook(slots.Objects, swim);
         slots.Load(Placed, Budgets, Gangs, Typical, Voters, services, ranges, claims);
-        views = new ViewBuilder(slots, Budgets, swim, notesEvents: shared is null);
+        views = new ViewBuilder(slots, Budgets, swim, notesEvents: shared is null) { Voters = Voters };
         room = new OwnRoom(config, Placed, swim);
         if (replicator.IsDamaged) room.Capacity.BeginDamaged(replicator.Damage, replicator.NeedsPeer);
         if (replicator.NeedsPeer && !KnowsOthers(config))
@@ -245,6 +247,7 @@ sealed class NodeMachine
             case NodeInputKind.SeedsReported:
                 swim.OnSeeds(input.Seeds!, turn);
                 alone.OnSeeds(input.Seeds!, turn);
+                founder.OnSeeds(input.Seeds!);
                 break;
             case NodeInputKind.LeaveRequested:
                 parts.Leave(turn);
@@ -261,6 +264,7 @@ sealed class NodeMachine
     }
 
     /// <summary>What most voters must agree about: this node's vote, and how it asks the others.</summary>
+    [MemberNotNull(nameof(founder))]
     INodePart[] VoterParts(NodeConfig config)
     {
         var changes = new VoterChange(Voters, swim, replicator, outbox);
@@ -273,7 +277,8 @@ sealed class NodeMachine
             new RegisterKeeper(Registers, slots, Voters, swim, strong),
             new Consent(config, Voters, Registers, swim, replicator, replicator, outbox),
             changes,
-            new VoterKeeper(config, founds: !KnowsOthers(config), Voters, swim, changes),
+            founder = new VoterFounder(config, HasMetOthers(config), Voters, swim, replicator, changes),
+            new VoterKeeper(config, Voters, swim, changes),
         ];
     }
 
@@ -284,9 +289,9 @@ sealed class NodeMachine
     public void WriteSnapshot(IBufferWriter<byte> into) => replicator.WriteSnapshot(into);
 
     /// <summary>It was told of others, or what is left of its tables tells of some: they know it, too, and look for it.</summary>
-    bool KnowsOthers(NodeConfig config) =>
-        config.Seeds.Any(seed => seed != self.Address) || config.Acquainted.Length > 1
-        || replicator.MetOthers || slots.TellsOfOthers(self.Id);
+    bool KnowsOthers(NodeConfig config) => config.Seeds.Any(seed => seed != self.Address) || HasMetOthers(config);
+
+    bool HasMetOthers(NodeConfig config) => config.Acquainted.Length > 1 || replicator.MetOthers || slots.TellsOfOthers(self.Id);
 
     void Read(NodeAddress from, ReadOnlyMemory<byte> payload, Turn turn)
     {

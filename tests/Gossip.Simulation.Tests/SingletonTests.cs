@@ -1,3 +1,7 @@
+using Gossip.Core.Explain;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -17,6 +21,22 @@ public class SingletonTests
     [Fact]
     public void Without_a_majority_on_any_side_it_ends_everywhere_and_comes_back_with_the_heal() =>
         Five(4).LoseMachine(1).Partition(0..1).For(60.Seconds()).Restart(1).Heal().ExpectRest();
+
+    [Fact]
+    public void Without_a_majority_why_and_a_rejected_lease_name_the_lost_voters_and_the_remedy()
+    {
+        const string Remedy = "start or reconnect n00, n01; if that is impossible, run 'gossip voters found NODE'";
+        var cluster = Five(4).LoseMachine(0).LoseMachine(1).For(60.Seconds());
+        var node = cluster.World.Nodes[4];
+        Reply? reply = null;
+
+        node.Ask(new CreateObject(new ObjectName("Lease", "default", "leader"), "coordination.k8s.io/v1", []), given => reply = given);
+        cluster.For(6.Seconds());
+
+        Assert.Contains(Remedy, Assert.IsType<Refused>(reply).Message);
+        var view = node.Machine!.View(node.Now);
+        Assert.Contains(view.Pods, pod => pod.Template.IsSingleton && Why.Explain(pod, view).ToText().Contains(Remedy));
+    }
 
     [Fact]
     public void The_voters_change_one_name_at_a_time_and_only_with_a_majority()

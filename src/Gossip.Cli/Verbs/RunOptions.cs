@@ -56,6 +56,10 @@ sealed class RunOptions
         Description = "Get Ingress certificates from this ACME directory URL. This accepts the authority's terms",
     };
     readonly Option<string?> data = new("--data") { Description = "The data directory; default: a temporary one, deleted on exit" };
+    readonly Option<int?> expect = new("--expect")
+    {
+        Description = "For nodes that all have the same --join: how many must meet before they create the first voter list",
+    };
     readonly Option<bool> acceptLoss = new("--accept-loss")
     {
         Description = "Start with a damaged data directory even if no other node can repair it; see 'gossip doctor'",
@@ -116,7 +120,7 @@ sealed class RunOptions
 
     public IEnumerable<Option> All =>
     [
-        name, cluster, bind, port, advertise, join, api, apiName, insecureApi, tokenFile, podSecurity, auditLog,
+        name, cluster, bind, port, advertise, join, expect, api, apiName, insecureApi, tokenFile, podSecurity, auditLog,
         ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
         docker, podman, isolation, network, encrypt, untilInputEnds,
@@ -141,6 +145,8 @@ sealed class RunOptions
         var options = new GossipOptions();
         if (parsed.GetValue(name) is { } given) options.Name = given;
         options.Cluster = parsed.GetValue(cluster)!;
+        options.ExpectedHosts = parsed.GetValue(expect) ?? 0;
+        if (options.ExpectedHosts < 0) throw new CliFailure($"--expect {options.ExpectedHosts}: must not be negative", 2);
         options.AcceptLoss = parsed.GetValue(acceptLoss);
         if (!AddressReader.TryReadIp(parsed.GetValue(bind)!, out var address, out var problem)) throw Wrong("--bind", problem);
         options.BindAddress = address.ToString();

@@ -10,7 +10,7 @@ namespace Gossip.Cli.Verbs;
 sealed class SetupOptions
 {
     /// <summary>Options of <c>gossip run</c> that an installed node must not have, or gets in another way.</summary>
-    static readonly string[] Excluded = ["--join", "--key", "--insecure-api", "--accept-loss", "--until-input-ends"];
+    static readonly string[] Excluded = ["--join", "--expect", "--key", "--insecure-api", "--accept-loss", "--until-input-ends"];
 
     readonly Option[] options = [.. new RunOptions().All.Where(option => !Excluded.Contains(option.Name))];
     readonly Option<bool> json = ServerOption.Json();

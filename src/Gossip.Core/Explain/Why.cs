@@ -115,9 +115,15 @@ static class Why
         : diagnosis.Fit > 0 ? $"{pod.PendingBecause}; {diagnosis.Words}"
         : diagnosis.Words;
 
+    /// <summary>What keeps the containers of a placed pod from starting.</summary>
+    static IEnumerable<string> Waits(PodView pod) => (pod.Standing?.Status.Containers ?? [])
+        .Where(container => container is { Stage: ContainerStage.Waiting, Message.Length: > 0 })
+        .Select(container => $"{container.Reason}: {container.Message}").Distinct(StringComparer.Ordinal);
+
     static IEnumerable<string> Remarks(PodView pod, ClusterView view, Func<NodeId, string> nameOf)
     {
         if (Eviction(pod, view) is { } eviction) yield return eviction;
+        foreach (var wait in Waits(pod)) yield return wait;
         if (pod.Gang.Length > 0) yield return pod.Gang;
         if (pod.Summary is { } round)
         {

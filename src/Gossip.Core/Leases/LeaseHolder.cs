@@ -98,7 +98,7 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
     /// <summary>For people: what is missing.</summary>
     public string Describe(Lease lease, Now now) => voters.List is not { } list
         ? PendingReason.LacksVoters
-        : string.Create(CultureInfo.InvariantCulture,
+        : list.WhyNoMajority(voter => members.Find(voter) is { IsLive: true }) ?? string.Create(CultureInfo.InvariantCulture,
         $"{lease.GrantsOf(list, now.Monotonic - term)} of {list.Names.Length} voters granted the lease, "
         + $"{list.Majority} needed{(lease.Why.Length > 0 ? $"; {lease.Why}" : "")}");
 

@@ -19,6 +19,12 @@ sealed record NodeConfig(
     /// <summary>It founds the voters' list where it founds the cluster, and helps to keep it; else people name the voters.</summary>
     public bool KeepsVoters { get; init; }
 
+    /// <summary>How many nodes must have met before they create the first voter list; 0 if a node without seeds creates it.</summary>
+    public int ExpectedHosts { get; init; }
+
+    /// <summary>Some seed's name did not resolve, so <see cref="Seeds"/> lacks its addresses.</summary>
+    public bool HasUnresolvedSeeds { get; init; }
+
     /// <summary>The version of Gossip that it reports; empty to report none, as 0.1.0 does.</summary>
     public string Release { get; init; } = "";
 

@@ -15,6 +15,9 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     /// <summary>Remembered addresses that a lone node asks at each try, beside all its seeds; the next time it asks the next.</summary>
     const int AskedAtOnce = 4;
 
+    /// <summary>About this many members retry a lost seed in each probe period, however large the cluster is.</summary>
+    const int SeedRetries = 3;
+
     readonly NodeAddress address = config.Card.Address;
     ImmutableArray<NodeAddress> seeds = config.Seeds;
     ulong joins;
@@ -55,6 +58,17 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     public void OnJoinRetry(NodeTimer due, Turn turn)
     {
         if (due.Epoch == joins && beliefs.IsAlone) Join(turn);
+    }
+
+    /// <summary>
+    /// A seed that restarts without its data knows nobody, and would soon create a second voter list. The members have to find it first.
+    /// </summary>
+    public void RetryLostSeeds(Turn turn)
+    {
+        if (!config.KeepsVoters || beliefs.IsAlone) return;
+        foreach (var seed in seeds)
+            if (seed != address && beliefs.Table.LiveAt(seed) is null && random.Below(beliefs.Table.Live.Length) < SeedRetries)
+                Exchange(seed, asks: true, turn);
     }
 
     public void OnDeadRetry(Turn turn)

@@ -188,6 +188,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         {
             case NodeTimerKind.ProbePeriod:
                 OnProbePeriod(turn);
+                if (!beliefs.HasLeft) reunion.RetryLostSeeds(turn);
                 break;
             case NodeTimerKind.ProbeTimeout:
                 probe.OnTimeout(timer, turn);

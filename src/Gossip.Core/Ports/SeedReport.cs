@@ -6,4 +6,5 @@ namespace Gossip.Core.Ports;
 /// <summary>What the driver found out about the seeds that it was given; it looks again for as long as the node is alone.</summary>
 /// <param name="Addresses">Every address that their names stand for now.</param>
 /// <param name="Trouble">Why none of them answers, for people; empty while that is not known.</param>
-sealed record SeedReport(ImmutableArray<NodeAddress> Addresses, string Trouble);
+/// <param name="HasUnresolved">Some seed's name does not resolve.</param>
+sealed record SeedReport(ImmutableArray<NodeAddress> Addresses, string Trouble, bool HasUnresolved = false);

@@ -277,6 +277,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
                 missing.Add($"{list.Names[i]} {(asked.Objections.TryGetValue(list.Ids[i], out var why) ? why : "does not respond")}");
         return string.Create(CultureInfo.InvariantCulture,
             $"{list.Majority} of the {list.Names.Length} voters must agree on {asked.Name}: {string.Join(", ", missing)}")
-            + (asked.Proposed > 0 ? "; the write may still have been applied" : "");
+            + (asked.Proposed > 0 ? "; the write may still have been applied" : "")
+            + (list.WhyNoMajority(voter => members.Find(voter) is { IsLive: true }) is { } lost ? $"; {lost}" : "");
     }
 }

@@ -50,6 +50,9 @@ interface ITables
     /// </summary>
     bool NeedsPeer => false;
 
+    /// <summary>The tables have been compared with a peer's since this node started.</summary>
+    bool HasSynced => false;
+
     /// <summary>Every live row of a kind, in order of uid.</summary>
     IEnumerable<Row> Rows(RowKind kind);
 

@@ -91,6 +91,9 @@ sealed class Slot
     /// </summary>
     public NodeId? Home { get; internal set; }
 
+    /// <summary>The files of its claims are on one node.</summary>
+    public bool IsPinned => Claims is not null && Home is not null;
+
     public bool HasHomeOtherThan(NodeId node) => Home is { } home && home != node;
 
     /// <summary>Its home and its claims allow that node. The filters see only the template, so whoever moves a pod asks this too.</summary>

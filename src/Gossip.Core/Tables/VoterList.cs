@@ -24,6 +24,19 @@ sealed record VoterList(Uid Row, uint Version, ImmutableArray<string> Names)
 
     internal bool Has(NodeId node) => Ids.Contains(node);
 
+    /// <summary>How many voters a cluster of that many live nodes should have.</summary>
+    internal static int SizeFor(int nodes) => nodes switch { >= 5 => 5, >= 3 => 3, _ => 1 };
+
+    /// <summary>The cause and the remedy if too few voters are alive; else null.</summary>
+    internal string? WhyNoMajority(Func<NodeId, bool> isAlive)
+    {
+        string[] lost = [.. Names.Where((_, at) => !isAlive(Ids[at]))];
+        return Names.Length - lost.Length >= Majority
+            ? null
+            : $"no majority of the voters is alive: start or reconnect {string.Join(", ", lost)}; "
+                + "if that is impossible, run 'gossip voters found NODE'";
+    }
+
     internal bool Says(VoterList other) =>
         Version == other.Version && Row == other.Row && Names.AsSpan().SequenceEqual(other.Names.AsSpan());
 

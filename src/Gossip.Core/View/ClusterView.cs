@@ -24,6 +24,9 @@ public sealed record ClusterView(
 {
     /// <summary>How each disruption budget stands.</summary>
     public ImmutableArray<BudgetView> Budgets { get; init; } = [];
+
+    /// <summary>Null while the cluster has none.</summary>
+    internal VoterList? Voters { get; init; }
 }
 
 /// <summary>A PodDisruptionBudget as this node's tables fulfil it.</summary>
@@ -125,6 +128,9 @@ public sealed record PodView(
 
     /// <summary>The template's ephemeral containers as they were sent; see <see cref="EphemeralReader"/>.</summary>
     internal ImmutableArray<ReadOnlyMemory<byte>> Added { get; init; } = [];
+
+    /// <summary>The files of its claims are on one node, so it cannot run anywhere else.</summary>
+    internal bool IsPinned { get; init; }
 
     /// <summary>It ended for good.</summary>
     public bool HasEnded => Phase is PodPhase.Succeeded or PodPhase.Failed;

@@ -24,6 +24,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     Instant? turnsAt;
     ulong plain; // changes since then that say nothing of pods
 
+    public VoterBook? Voters { get; init; }
+
     /// <summary>Notes events (Scheduled, Started, NodeNotReady …). Called after the slot table took the change.</summary>
     public void OnRow(in RowChange change, Turn turn)
     {
@@ -62,6 +64,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             slots.Version, now.Wall, members.Self, Nodes(), objects.Build(arePlain), pods, endpoints, events.ToArray())
         {
             Budgets = [.. budgets.All.Select(budget => new BudgetView(budget.Uid, budget.Status, budget.Says.Problem))],
+            Voters = Voters?.List,
         };
     }
 
@@ -162,6 +165,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// </summary>
     static bool IsSame(PodView before, PodView now) =>
         before.Standing?.Uid == now.Standing?.Uid && before.Priority == now.Priority && before.Deleting == now.Deleting
+        && before.IsPinned == now.IsPinned
         && string.Equals(before.NodeName, now.NodeName, StringComparison.Ordinal)
         && string.Equals(before.Gang, now.Gang, StringComparison.Ordinal)
         && string.Equals(before.PendingBecause, now.PendingBecause, StringComparison.Ordinal);
@@ -184,6 +188,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         {
             Gang = gang?.ToString() ?? "",
             Priority = standing?.Priority ?? slots.PriorityOf(slot),
+            IsPinned = slot.IsPinned,
             Added = slot.Facts?.AddedTo(epoch) ?? [],
         };
     }

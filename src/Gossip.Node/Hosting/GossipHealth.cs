@@ -1,3 +1,4 @@
+using Gossip.Core.View;
 using Gossip.Node;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -5,7 +6,7 @@ namespace Gossip.Node
 {
     /// <summary>
     /// Whether this host is a working part of the cluster. Unhealthy: its node does not run or does not answer. Degraded: it has seeds, and
-    /// found nobody.
+    /// found nobody; or no majority of the voters exists, so that Leases and singletons wait.
     /// </summary>
     sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
     {
@@ -26,6 +27,7 @@ namespace Gossip.Node
                     ["members"] = members,
                     ["pods"] = view.Pods.Count(pod => pod.Standing?.Node == view.Self),
                 };
+                if (VoterProblem(view, members) is { } problem) return HealthCheckResult.Degraded(problem, data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
                 return node.HasSeeds ? HealthCheckResult.Degraded("alone: no seed responds", data: data)
                     : HealthCheckResult.Healthy("alone, without seeds", data);
@@ -40,6 +42,13 @@ namespace Gossip.Node
             }
         }
 
+        static string? VoterProblem(ClusterView view, int members) =>
+            view.Voters is { } voters
+                ? voters.WhyNoMajority(voter => view.Nodes.Any(seen => seen.Member.Id == voter && seen.Member.IsLive))
+            : members > 1 ? $"the cluster has no voters yet: start as many hosts as {nameof(GossipOptions.ExpectedHosts)} says, "
+                + "set that option on every host, or run 'gossip voters add NODE'"
+            : null;
+
         static HealthCheckResult Bad(HealthCheckContext context, string why) => new(context.Registration.FailureStatus, why);
     }
 }
@@ -50,7 +59,8 @@ namespace Microsoft.Extensions.DependencyInjection
     public static class GossipHealth
     {
         /// <summary>
-        /// Adds the check <c>gossip</c>: unhealthy while the node does not run or answer, degraded while it has seeds and is alone.
+        /// Adds the check <c>gossip</c>: unhealthy while the node does not run or answer, degraded while it has seeds and is alone,
+        /// or while no majority of the voters exists.
         /// </summary>
         public static IHealthChecksBuilder AddGossip(this IHealthChecksBuilder checks, IEnumerable<string>? tags = null) =>
             checks.Add(

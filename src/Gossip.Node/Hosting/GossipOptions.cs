@@ -56,6 +56,13 @@ public sealed class GossipOptions
     public IList<string> Seeds { get; } = [];
 
     /// <summary>
+    /// For hosts that all have the same configuration: how many must have met before they create the cluster's first list of voters,
+    /// which Leases and singletons need. Use more than half of the hosts that you start with. It has no effect once a list exists.
+    /// 0, the default: the list is created by the host that has no seed but itself.
+    /// </summary>
+    public int ExpectedHosts { get; set; }
+
+    /// <summary>
     /// Where the node remembers; null for a temporary folder, removed at the end. When the process is killed, the next node that this user
     /// starts on this machine ends the pods that it left and removes the folder.
     /// </summary>

@@ -35,6 +35,8 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
             yield return $"BindAddress: {noAddress}";
         if (options.Advertise is { } advertise && !AddressReader.TryReadAdvertised(advertise, out _, out var unreachable))
             yield return $"Advertise: {unreachable}";
+        if (options.ExpectedHosts < 0)
+            yield return $"ExpectedHosts: {options.ExpectedHosts} must not be negative";
         if (options.Seeds.Count > MostSeeds)
             yield return $"Seeds: {options.Seeds.Count}; the limit is {MostSeeds}, and a few are enough";
         foreach (var seed in options.Seeds)

@@ -77,9 +77,12 @@ sealed class RunningNode
             });
             abandoned = new AbandonedNodes(
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
-            var machine = new NodeMachine(
-                Config([.. seeds.SelectMany(seed => seed.Addresses)], own), contents, options.Scheduling.ToRules());
-            if (machine.Refusal is { } refusal && seeds.All(seed => seed.Addresses.Length > 0)) // a name may be known in a moment
+            var config = Config([.. seeds.SelectMany(seed => seed.Addresses)], own) with
+            {
+                HasUnresolvedSeeds = seeds.Any(seed => seed.Addresses.IsEmpty),
+            };
+            var machine = new NodeMachine(config, contents, options.Scheduling.ToRules());
+            if (machine.Refusal is { } refusal && !config.HasUnresolvedSeeds) // a name may be known in a moment
                 throw new GossipStartException(nameof(GossipOptions.AcceptLoss),
                     $"{folder.Path}: {refusal}. Add a node that has the data to Seeds, or set AcceptLoss "
                     + "to continue with what could be read");
@@ -223,6 +226,7 @@ sealed class RunningNode
         {
             AcceptsLoss = options.AcceptLoss,
             KeepsVoters = true,
+            ExpectedHosts = options.ExpectedHosts,
             Release = Releases.Current,
             Network = network?.Terms,
             Credentials = options.Credentials,

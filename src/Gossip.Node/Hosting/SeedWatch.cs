@@ -24,6 +24,7 @@ sealed partial class SeedWatch(
     bool hasTold;
 
     bool IsAlone => loop.LiveMembers <= 1;
+    bool HasUnresolved => seeds.Any(seed => seed.Addresses.IsEmpty);
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -50,7 +51,7 @@ sealed partial class SeedWatch(
         ImmutableArray<NodeAddress> found = [.. seeds.SelectMany(seed => seed.Addresses)];
         if (found.SequenceEqual(told)) return;
         told = found;
-        loop.Leave(NodeInput.SeedsReported(new SeedReport(found, "")));
+        loop.Leave(NodeInput.SeedsReported(new SeedReport(found, "", HasUnresolved)));
     }
 
     async Task TellAsync(CancellationToken cancel)
@@ -58,7 +59,7 @@ sealed partial class SeedWatch(
         var silent = seeds.Where(seed => !hasTold || !seed.IsGuess).Select(seed => DiagnoseAsync(seed, cancel));
         var troubles = (await Task.WhenAll(silent).ConfigureAwait(false)).Where(trouble => trouble.Length > 0);
         hasTold = true;
-        if (IsAlone) loop.Leave(NodeInput.SeedsReported(new SeedReport(told, string.Join("; ", troubles))));
+        if (IsAlone) loop.Leave(NodeInput.SeedsReported(new SeedReport(told, string.Join("; ", troubles), HasUnresolved)));
     }
 
     /// <summary>Why nobody answers for a seed, told to the log; empty for a guess, and for the node itself.</summary>

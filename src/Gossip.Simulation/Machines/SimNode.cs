@@ -49,7 +49,14 @@ internal sealed class SimNode : NodeEffects
     public int Index { get; }
     public NodeId Id { get; }
     public NodeAddress Address { get; private set; }
-    public NodeConfig Config => template;
+
+    /// <summary>A change takes effect at its next start.</summary>
+    public NodeConfig Config
+    {
+        get => template;
+        set => template = value;
+    }
+
     public SimClock Clock { get; }
     public SimStore Store { get; }
     public SimRuntime Runtime { get; }

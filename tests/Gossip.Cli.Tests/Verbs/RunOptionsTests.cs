@@ -66,6 +66,7 @@ public sealed class RunOptionsTests : IDisposable
             ["--data"] = (["/data"], settings => settings.Options.DataFolder ?? ""),
             ["--network"] = (["none"], settings => (settings.Options.Network is null).ToString()),
             ["--encrypt"] = ([], settings => settings.Options.Network!.Method.Name), // another way to make one
+            ["--expect"] = (["3"], settings => settings.Options.ExpectedHosts.ToString()),
             ["--accept-loss"] = ([], settings => settings.Options.AcceptLoss.ToString()),
             ["--key"] = ([Key], settings => settings.Options.Keyring!.Reveal()),
             ["--key-file"] = ([keyFile], settings => settings.Options.Keyring!.Reveal()),

@@ -27,6 +27,8 @@ static class OptionsReader
         [nameof(GossipOptions.Port)] = Whole((options, number) => options.Port = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
         [nameof(GossipOptions.Advertise)] = Text((options, text) => options.Advertise = text),
         [nameof(GossipOptions.Seeds)] = List((options, text) => Set(() => options.Seeds.Add(text))),
+        [nameof(GossipOptions.ExpectedHosts)] =
+            Whole((options, number) => options.ExpectedHosts = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
         [nameof(GossipOptions.DataFolder)] = Text((options, text) => options.DataFolder = text),
         [nameof(GossipOptions.Labels)] = (options, section) => EachOf(section, (key, text) => Set(() => options.Labels[key] = text)),
         [nameof(GossipOptions.Taints)] = List((options, text) =>

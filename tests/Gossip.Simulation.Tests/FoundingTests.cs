@@ -1,0 +1,123 @@
+using Gossip.Core;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Simulation.Checkers;
+using Gossip.Simulation.Machines;
+using Gossip.Simulation.Scenarios;
+using Gossip.Simulation.Time;
+
+namespace Gossip.Simulation.Tests;
+
+/// <summary>However hosts start and restart, a cluster gets one voter list and never a second.</summary>
+public sealed class FoundingTests
+{
+    readonly HashSet<Uid> everFounded = [];
+    World world = null!;
+
+    public static TheoryData<ulong> Seeds => [1, 2, 3, 4, 5, 6];
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Hosts_whose_seed_name_resolves_late_found_one_list(ulong seed)
+    {
+        StartAll(3, seed, config => config with { Seeds = [], HasUnresolvedSeeds = true });
+        Run(20.Seconds());
+        Assert.Empty(everFounded);
+
+        Resolve(world.Nodes[0]);
+        Run(60.Seconds());
+
+        AssertOneList(voters: 3);
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Hosts_with_the_same_configuration_found_together_once_enough_have_met(ulong seed)
+    {
+        Create(5, seed, config => config with { Seeds = [], HasUnresolvedSeeds = true, ExpectedHosts = 3 });
+        foreach (var node in world.Nodes[..2]) node.Start();
+        Resolve(world.Nodes);
+        Run(20.Seconds());
+        Assert.Empty(everFounded);
+
+        // The others arrive around the moment of the founding, and may come first on the ring.
+        var random = world.RandomStream.For("starts");
+        foreach (var node in world.Nodes[2..])
+        {
+            node.Start();
+            Resolve(world.Nodes);
+            Run(random.Between(3.Seconds(), 7.Seconds()));
+        }
+        Run(60.Seconds());
+
+        AssertOneList(voters: 5);
+    }
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void The_small_side_of_a_partition_founds_nothing(ulong seed)
+    {
+        StartAll(5, seed, config => config with { ExpectedHosts = 3, Seeds = [.. world.Nodes.Select(node => node.Address)] });
+        world.Cut(0..2);
+
+        Run(60.Seconds());
+
+        Assert.Single(everFounded);
+        Assert.All(world.Nodes[..2], node => Assert.Null(node.Machine!.Voters.List));
+    }
+
+    [Theory, MemberData(nameof(Restarts))]
+    public void A_seed_host_that_restarts_without_its_data_joins_the_cluster_it_had(ulong seed, int secondsOff, bool isOwnSeed)
+    {
+        StartAll(3, seed, config => config.Card.Id == world.Nodes[0].Id && !isOwnSeed ? config with { Seeds = [] } : config);
+        Run(45.Seconds());
+        AssertOneList(voters: 3);
+
+        world.Nodes[0].LosePower();
+        world.Nodes[0].LoseDisk();
+        Run(secondsOff.Seconds());
+        world.Nodes[0].Start();
+        Run(40.Seconds());
+
+        AssertOneList(voters: 3);
+    }
+
+    public static MatrixTheoryData<ulong, int, bool> Restarts => new([1, 2, 3], [0, 3, 20], [true, false]);
+
+    void Create(int nodes, ulong seed, Func<NodeConfig, NodeConfig> configure)
+    {
+        var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = true };
+        world = new World(nodes, seed, NodeTimings.Lan, index => Manifests.Node(index, 4), () => $"seed {seed}", faults);
+        world.Check(CheckerSet.For(world));
+        foreach (var node in world.Nodes) node.Config = configure(node.Config);
+    }
+
+    void StartAll(int nodes, ulong seed, Func<NodeConfig, NodeConfig> configure)
+    {
+        Create(nodes, seed, configure);
+        foreach (var node in world.Nodes) node.Start();
+    }
+
+    /// <summary>The seed name now stands for these nodes.</summary>
+    void Resolve(params SimNode[] seeds)
+    {
+        var report = new SeedReport([.. seeds.Where(node => node.IsUp).Select(node => node.Address)], "");
+        foreach (var node in world.Nodes.Where(node => node.IsUp)) world.Handle(node, NodeInput.SeedsReported(report));
+    }
+
+    void Run(TimeSpan time)
+    {
+        world.RunUntil(
+            () =>
+            {
+                everFounded.UnionWith(world.Nodes.SelectMany(node => node.Machine?.Voters.Rows ?? []));
+                return false;
+            },
+            time, 100.Milliseconds());
+        Assert.Empty(world.Violations);
+    }
+
+    void AssertOneList(int voters)
+    {
+        Assert.Single(everFounded);
+        Assert.All(world.Nodes, node => Assert.Equal(voters, node.Machine!.Voters.List?.Names.Length));
+    }
+}
