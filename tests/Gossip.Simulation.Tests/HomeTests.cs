@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -93,11 +95,65 @@ public sealed class HomeTests
         Assert.Equal(3, cluster.For(8.Seconds()).RunningNow.Count());
     }
 
-    void Create(string kind, ObjectField template) => Ask(new CreateObject(new ObjectName(kind, "default", "app"), "apps/v1",
+    [Theory, InlineData(1), InlineData(60)]
+    public void A_pod_of_a_set_restarts_after_a_power_cut_although_a_lower_ordinal_is_on_a_dead_machine(int secondsOff)
+    {
+        Create("StatefulSet", Template(NodeCpu, Claim));
+        var (first, second) = (cluster.Running("app-0").Single(), cluster.Running("app-1").Single());
+
+        cluster.LoseMachine(first).For(30.Seconds()).LoseMachine(second).For(secondsOff.Seconds()).Restart(second).For(30.Seconds());
+
+        Assert.Equal([second], cluster.Running("app-1"));
+    }
+
+    [Fact]
+    public void A_new_pod_of_a_set_waits_for_the_lower_ordinal_and_why_says_so()
+    {
+        Create("StatefulSet", Template(NodeCpu / 2, Claim));
+        var lost = cluster.Running("app-2").Single();
+        var node = cluster.LoseMachine(lost).For(30.Seconds()).World.Nodes[(lost + 1) % 3];
+
+        var scaled = FieldsOf(Template(NodeCpu / 2, Claim), 4);
+        node.Ask(new ReplaceObject(new ObjectName("StatefulSet", "default", "app"), 0, scaled), _ => { });
+
+        Assert.Empty(cluster.For(30.Seconds()).Running("app-3"));
+        var view = node.Machine!.View(node.Now);
+        Assert.Contains("app-2 is not ready yet", Why.Explain(view.Pods.Single(pod => pod.Name == "app-3"), view).ToText());
+    }
+
+    /// <summary>Each side of a partition places one of two pods that may not share a zone. The one with a claim comes later.</summary>
+    [Fact]
+    public void Anti_affinity_moves_the_pod_that_can_move_and_not_the_one_with_a_claim()
+    {
+        const string Apart = """
+            "affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":
+            [{"topologyKey":"rack","labelSelector":{"matchLabels":{"app":"app"}}}]}},
+            """;
+        for (var at = 0; at < 3; at++)
+            cluster.World.Nodes[0].Ask(
+                new CreateObject(
+                    new ObjectName("Node", "", $"n0{at}"), "v1", [Field(Fields.Labels, $$"""{"rack":"{{(at == 1 ? "b" : "a")}}"}""")]),
+                _ => { });
+        cluster.Taint(1).For(5.Seconds()).Partition(2..3).For(30.Seconds());
+        Ask(new CreateObject(new ObjectName("Deployment", "default", "free"), "apps/v1", FieldsOf(Template(more: Apart), 1)));
+        var withClaim = FieldsOf(Template(more: Apart + Claim), 1);
+        cluster.World.Nodes[2].Ask(new CreateObject(new ObjectName("StatefulSet", "default", "db"), "apps/v1", withClaim), _ => { });
+        var pinned = cluster.For(30.Seconds()).TakeBack(1).For(5.Seconds()).World.Nodes[2].Runtime.Pods.Keys.Single();
+
+        cluster.Heal().For(2.Minutes());
+
+        Assert.Equal([pinned], cluster.World.Nodes[2].Runtime.Pods.Keys);
+        Assert.Equal([0, 1, 1], cluster.World.Nodes.Select(node => node.Runtime.Pods.Count));
+    }
+
+    void Create(string kind, ObjectField template) =>
+        Ask(new CreateObject(new ObjectName(kind, "default", "app"), "apps/v1", FieldsOf(template, 3)));
+
+    static ImmutableArray<ObjectField> FieldsOf(ObjectField template, int replicas) =>
     [
-        Field(Fields.Selector, """{"matchLabels":{"app":"app"}}"""), Field(Fields.Replicas, "3"), template,
+        Field(Fields.Selector, """{"matchLabels":{"app":"app"}}"""), Field(Fields.Replicas, $"{replicas}"), template,
         Field("spec.volumeClaimTemplates", """[{"metadata":{"name":"data"},"spec":{}}]"""),
-    ]));
+    ];
 
     void Ask(Request request)
     {

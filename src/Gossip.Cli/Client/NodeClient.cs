@@ -124,6 +124,7 @@ sealed class NodeClient : IDisposable
     public async Task<JsonNode> PatchAsync(string path, JsonNode patch, CancellationToken cancel)
     {
         using var response = await SendAsync(HttpMethod.Patch, path, patch, cancel, type: "application/merge-patch+json");
+        foreach (var warning in response.Headers.Warning) Display.Output.Note($"warning: {warning.Text.Trim('"')}");
         return await ReadAsync(response, cancel);
     }
 

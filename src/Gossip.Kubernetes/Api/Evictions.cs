@@ -39,6 +39,8 @@ static class Evictions
         var warnings = options.Grace is null
             ? (string[])[]
             : ["evicted pods use their own terminationGracePeriodSeconds: the given grace period is ignored"];
+        if (pod is { IsPinned: true, Standing: { } placed } && cluster.Node(placed.Node) is { Unschedulable: true })
+            warnings = [.. warnings, Kinds.NodeKind.CannotMove(pod)];
         return await node.AskAsync(new EvictPod(path.Kind.Name(path.Namespace, path.Name), options.Uid, options.DryRun), ct) switch
         {
             Evicted { Run: { } run } when !options.DryRun => await AwaitEndAsync(pod, run, node, ct) with { Warnings = warnings },

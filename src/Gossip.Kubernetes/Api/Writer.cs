@@ -98,7 +98,7 @@ sealed class Writer(ClusterAccess node)
                 $"{StrongWrites.Annotation} cannot be changed: delete the object and create it again");
         (submission, var refused) = Bound(submission, wanted, present, cluster);
         if (refused is not null) return refused;
-        submission = submission with { Warnings = [.. submission.Warnings, .. kind.ChangeWarnings(present, wanted)] };
+        submission = submission with { Warnings = [.. submission.Warnings, .. kind.ChangeWarnings(present, wanted, cluster.View)] };
         var managers = ManagersAfter(submission, present, wanted);
         if (submission.DryRun) return submission.Answer(200, WouldBecome(wanted, present, managers, submission.OfStatus));
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)

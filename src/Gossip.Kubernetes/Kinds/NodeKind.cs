@@ -15,6 +15,9 @@ namespace Gossip.Kubernetes.Kinds;
 /// <summary>Nodes: what each says of itself, overlaid with the operator's settings.</summary>
 sealed class NodeKind : ServedKind
 {
+    /// <summary>Each warning is a header of about 200 bytes, and proxies often limit all headers to 8 kB.</summary>
+    const int PinnedPodsNamed = 20;
+
     public static readonly NodeKind Instance = new()
     {
         Kind = "Node",
@@ -36,6 +39,20 @@ sealed class NodeKind : ServedKind
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"node {name} cannot be created or deleted through the API: start or stop the node itself";
+
+    /// <summary>A drain begins with a cordon, so this warning reaches the user before any pod is evicted.</summary>
+    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster)
+    {
+        var name = present.Below("metadata", "name").AsText();
+        return wanted.Below("spec", "unschedulable")?.GetValueKind() == System.Text.Json.JsonValueKind.True
+            ? cluster.Pods.Where(pod => pod is { IsPinned: true, HasEnded: false } && pod.NodeName == name).Take(PinnedPodsNamed)
+                .Select(CannotMove)
+            : [];
+    }
+
+    public static string CannotMove(PodView pod) =>
+        $"pod {pod.Namespace}/{pod.Name} has a volume on node {pod.NodeName} and cannot move: "
+        + "if it is evicted, it stays down until the node is uncordoned";
 
     public override IReadOnlyList<Column> Columns { get; } =
     [

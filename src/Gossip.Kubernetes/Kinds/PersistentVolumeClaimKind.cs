@@ -44,7 +44,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
             yield return new ForbiddenChange("spec.resources.requests.storage", FaultReason.Forbidden, "a bound claim can only grow");
     }
 
-    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted) =>
+    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) =>
         NodeOf(present).Length > 0 && SizeOf(wanted) > SizeOf(present)
             ? ["the volume is resized when it is next mounted: restart its pods"]
             : [];

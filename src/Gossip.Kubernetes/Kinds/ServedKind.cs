@@ -105,7 +105,7 @@ abstract class ServedKind
 
     /// <summary>What an update does that Kubernetes would do otherwise, in sentences for whoever sent it.</summary>
     /// <param name="wanted">As <see cref="AsShown"/> makes it.</param>
-    public virtual IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted) => [];
+    public virtual IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) => [];
 
     /// <summary>What would become of a document, in sentences for a reader.</summary>
     /// <param name="view">What a node knows; null when none was asked.</param>

@@ -71,7 +71,7 @@ abstract class WorkloadKind : ServedKind
     /// <summary>A change of its template reaches its pods step by step.</summary>
     protected virtual bool IsRolledOut => false;
 
-    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted)
+    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster)
     {
         if (!IsRolledOut && !JsonNode.DeepEquals(present.Below("spec", "template"), wanted.Below("spec", "template")))
             yield return $"spec.template has changed: all pods of the old template stop at once. A Deployment changes them step by step";

@@ -1,0 +1,43 @@
+using Gossip.Kubernetes.Tests.Api;
+
+namespace Gossip.EndToEnd;
+
+[SystemTest]
+public sealed class PinnedPodTests
+{
+    const string Warning = "pod default/db-0 has a volume on node node-1 and cannot move";
+
+    const string Set = """
+        apiVersion: apps/v1
+        kind: StatefulSet
+        metadata: {name: db}
+        spec:
+          selector: {matchLabels: {app: db}}
+          volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi}}}}]
+          template:
+            metadata: {labels: {app: db}}
+            spec:
+              runtimeClassName: process
+              terminationGracePeriodSeconds: 1
+              containers: [{name: main, command: [sleep, "1000"], volumeMounts: [{name: data, mountPath: /data}]}]
+        """;
+
+    [Fact]
+    public async Task A_drain_warns_before_it_evicts_a_pod_that_its_claim_ties_to_the_node()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        await using var cluster = await LocalCluster.StartAsync(1);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        await kubectl.OkAsync("create -f -", Set);
+        await LocalCluster.UntilAsync("the pod runs", async () => (await kubectl.OkAsync("get pods")).Contains("Running"));
+
+        // kubectl drain begins with this cordon.
+        Assert.Contains(Warning, (await kubectl.RunAsync("cordon node-1")).Error);
+        Assert.Contains("Running", await kubectl.OkAsync("get pods"));
+        Assert.DoesNotContain(Warning, (await kubectl.RunAsync("uncordon node-1")).Error);
+
+        var drain = await GossipProgram.RunAsync("drain", "node-1", "--server", cluster[0].Api.BaseAddress!.ToString());
+        Assert.True(drain.ExitCode == 0, drain.Error);
+        Assert.Contains(Warning, drain.Error);
+    }
+}
