@@ -44,7 +44,7 @@ sealed class RealCluster : IAsyncDisposable
             await node.StartAsync(default);
             var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync);
             cluster.members.Add((node, await ApiServer.StartAsync(api)));
-            // A node that meets another before it has founded the voters' list founds none.
+            // Leases need the voter list, which the first node creates shortly after its start.
             await cluster.UntilAsync("it knows the voters", views => views.All(view => view.Objects.Any(IsVoters)));
         }
         return cluster;
