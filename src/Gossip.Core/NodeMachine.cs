@@ -118,7 +118,7 @@ sealed class NodeMachine
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper,
             Auctioneer,
-            .. VoterParts(config),
+            leases, .. VoterParts(config),
             budgetKeeper,
             evictor,
             Rebalancer,
@@ -267,15 +267,18 @@ sealed class NodeMachine
     [MemberNotNull(nameof(founder))]
     INodePart[] VoterParts(NodeConfig config)
     {
-        var changes = new VoterChange(Voters, swim, replicator, outbox);
+        var voter = new Voter(config, Voters, swim, outbox);
+        var grants = new GrantTransfer(voter, Voters, swim, outbox);
+        var changes = new VoterChange(voter, Voters, swim, replicator, outbox);
         return
         [
-            new Voter(config, Voters, swim, outbox),
+            voter,
+            grants,
             new Takeover(Registers, Voters, slots.Objects, replicator, swim, outbox),
             new Acceptor(Registers, Voters, swim, outbox),
             strong,
             new RegisterKeeper(Registers, slots, Voters, swim, strong),
-            new Consent(config, Voters, Registers, swim, replicator, replicator, outbox),
+            new Consent(config, Voters, Registers, swim, replicator, replicator, outbox, grants),
             changes,
             founder = new VoterFounder(config, HasMetOthers(config), Voters, swim, replicator, changes),
             new VoterKeeper(config, Voters, swim, changes),

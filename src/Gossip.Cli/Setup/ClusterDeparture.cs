@@ -11,7 +11,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 {
     const string VotersPath = "gossip/v1/voters";
 
-    /// <summary>A change of the voters waits for a lease term of 15 s after the one before; this allows for several.</summary>
+    /// <summary>With a voter of release 0.1.0, a change waits for 15 s after the one before; this allows for several.</summary>
     static readonly TimeSpan HandoverTimeout = TimeSpan.FromMinutes(2);
 
     static readonly TimeSpan ReplicationTimeout = TimeSpan.FromSeconds(5);
@@ -104,7 +104,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         for (; await PlanAsync(cancel) is [var step, ..]; shown = step)
         {
             if (step != shown)
-                Output.Note(step.Action == "add" ? $"making {step.Node} a voter" : $"removing {name} from the voters (up to about 15 s)");
+                Output.Note(step.Action == "add" ? $"making {step.Node} a voter" : $"removing {name} from the voters");
             var rejected = await client.TryPostAsync(VotersPath, new JsonObject { [step.Action] = new JsonArray(step.Node) }, cancel);
             if (clock.Elapsed > HandoverTimeout)
                 throw new CliFailure($"cannot {step.Action} voter {step.Node}: {rejected?.Message}. {name} is drained and still a member");

@@ -22,18 +22,10 @@ static class SimVerb
         {
             Description = "Inject only these of the seed's faults, such as 2,7 or none. Used to replay a shrunk run",
         };
-        var anyRules = new Option<bool>("--any-rules")
-        {
-            Description = "Mix all scheduling rules at random. --pods then counts workloads; try --nodes 6 --pods 14",
-        };
-        var registers = new Option<bool>("--registers")
-        {
-            Description = "Simulate five nodes whose clients elect a leader with Leases",
-        };
-        var rotten = new Option<bool>("--rotten-disks")
-        {
-            Description = "Also corrupt disks: flip bits in logs and snapshots, and delete files",
-        };
+        var anyRules = Flag("--any-rules", "Mix all scheduling rules at random. --pods then counts workloads; try --nodes 6 --pods 14");
+        var registers = Flag("--registers", "Simulate five nodes whose clients elect a leader with Leases");
+        var deployments = Flag("--deployments", "Simulate hosts that are all replaced, one at a time, under Leases and singletons");
+        var rotten = Flag("--rotten-disks", "Also corrupt disks: flip bits in logs and snapshots, and delete files");
         var json = ServerOption.Json();
         var command = new Command("sim", """
             Simulate whole clusters under faults, in virtual time.
@@ -47,7 +39,7 @@ static class SimVerb
             Examples:
               gossip sim --nodes 50 --pods 500 --seeds 200
               gossip sim --nodes 50 --pods 500 --seed 17
-            """) { nodes, pods, seeds, seed, from, only, anyRules, registers, rotten, json };
+            """) { nodes, pods, seeds, seed, from, only, anyRules, registers, deployments, rotten, json };
         command.SetAction((parsed, cancel) =>
         {
             var wantsJson = parsed.GetValue(json);
@@ -55,6 +47,7 @@ static class SimVerb
             {
                 AnyRules = parsed.GetValue(anyRules),
                 Registers = parsed.GetValue(registers),
+                Deployments = parsed.GetValue(deployments),
                 RottenDisks = parsed.GetValue(rotten),
                 FirstSeed = parsed.GetValue(from),
                 Only = parsed.GetValue(only) is { } some ? Numbers(some) : null,
@@ -66,10 +59,13 @@ static class SimVerb
             Refuse(parsed, "--seed", seed, seeds, from);
             Refuse(parsed, "--any-rules", anyRules, rotten, only);
             Refuse(parsed, "--registers", registers, nodes, pods, anyRules, rotten, only);
+            Refuse(parsed, "--deployments", deployments, nodes, pods, anyRules, registers, rotten, only);
             return Task.FromResult(Run(options, wantsJson, cancel));
         });
         return command;
     }
+
+    static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
     static ImmutableArray<int> Numbers(string text)
     {

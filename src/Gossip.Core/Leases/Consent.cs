@@ -21,8 +21,8 @@ namespace Gossip.Core.Leases;
 /// </summary>
 /// <remarks>Inputs: <see cref="VoteAsk"/>. Outputs: <see cref="VoteReply"/>, its cell.</remarks>
 sealed class Consent(
-    NodeConfig config, VoterBook voters, RegisterBook registers, IMemberList members, ITables tables, IRowWriter writer, Outbox outbox)
-    : INodePart
+    NodeConfig config, VoterBook voters, RegisterBook registers, IMemberList members, ITables tables, IRowWriter writer, Outbox outbox,
+    GrantTransfer grants) : INodePart
 {
     sealed record State(uint Version, Ballot Promised, Ballot Accepted, ImmutableArray<string> Names);
 
@@ -30,19 +30,19 @@ sealed class Consent(
     bool isRead;
     bool hasSynced;
     (Uid Row, uint Version) seen;
-    Instant seenAt;
+    Instant settledAt;
 
     string Field => Fields.VoterPrefix + config.Card.Name;
 
     /// <summary>The tables may be believed: what this node consented to in an earlier life is in them.</summary>
     public void OnSynced(Turn turn) => hasSynced = true;
 
-    /// <summary>At the end of a turn: since when has the list been what it is?</summary>
+    /// <summary>At the end of a turn: since when has a majority been known to use this list?</summary>
     public void OnSettled(Turn turn)
     {
-        if (voters.List is not { } list || seen == (list.Row, list.Version)) return;
+        if (voters.List is not { } list || seen == (list.Row, list.Version) || !registers.IsSettled(list)) return;
         seen = (list.Row, list.Version);
-        seenAt = turn.Monotonic;
+        settledAt = turn.Monotonic;
     }
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.VoteAsk];
@@ -70,13 +70,12 @@ sealed class Consent(
         if (!hasSynced) return "has restarted and is still syncing";
         if (list.Version + 1 != ask.Version)
             return string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voter list, not {ask.Version}");
-        if (!registers.IsSettled(list)) return "is a new voter and is still catching up";
-        // Grants that were counted by the list before the present one must be over before there is a next one: their majority
-        // need not meet that one's.
-        if (list.Version > 1 && now < seenAt + config.Timings.LeaseTerm)
+        if (!registers.IsSettled(list) || seen != (list.Row, list.Version)) return "is a new voter and is still catching up";
+        // The majority of the previous list need not meet that of the next, so its grants must be copied here, or have expired.
+        if (list.Version > 1 && !grants.IsComplete(list) && now < settledAt + config.Timings.LeaseTerm)
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"waits {(seenAt + config.Timings.LeaseTerm - now).TotalSeconds:0.#} s more after the last change");
+                $"waits {(settledAt + config.Timings.LeaseTerm - now).TotalSeconds:0.#} s more after the last change");
         if (!ask.Names.IsEmpty && !VoterList.IsOneStep(list.Names, ask.Names)) return "accepts only one added or removed voter at a time";
         if (!isRead && tables.Find(list.Row)?[Field] is { IsNull: false } cell) state = Read(cell.Value) ?? state;
         isRead = true;

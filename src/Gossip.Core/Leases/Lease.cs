@@ -11,8 +11,8 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
 {
     const int AsksMost = 16;
 
-    readonly List<(ulong Number, Instant Sent)> asks = [];
-    readonly SortedDictionary<NodeId, Instant> granted = [];
+    readonly List<(ulong Number, Instant Sent, uint List)> asks = [];
+    readonly SortedDictionary<NodeId, (Instant Sent, uint List)> granted = [];
 
     public PodRun Run => run;
 
@@ -46,10 +46,10 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
 
     public IEnumerable<NodeId> Granters => granted.Keys;
 
-    public void Asked(ulong number, Instant at)
+    public void Asked(ulong number, Instant at, uint list)
     {
         if (asks.Count == AsksMost) asks.RemoveAt(0);
-        asks.Add((number, at));
+        asks.Add((number, at, list));
     }
 
     /// <summary>False for an ask that was given up meanwhile.</summary>
@@ -58,7 +58,7 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
         foreach (var ask in asks)
         {
             if (ask.Number != number) continue;
-            if (!granted.TryGetValue(voter, out var before) || before < ask.Sent) granted[voter] = ask.Sent;
+            if (!granted.TryGetValue(voter, out var before) || before.Sent < ask.Sent) granted[voter] = (ask.Sent, ask.List);
             return true;
         }
         return false;
@@ -76,7 +76,7 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
     {
         var count = 0;
         foreach (var voter in list.Ids)
-            if (granted.TryGetValue(voter, out var from) && from > after) count++;
+            if (GrantedAt(voter, list) is { } from && from > after) count++;
         return count;
     }
 
@@ -86,9 +86,13 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
         if (list is null) return null;
         var each = new List<Instant>(list.Ids.Length);
         foreach (var voter in list.Ids)
-            if (granted.TryGetValue(voter, out var from)) each.Add(from);
+            if (GrantedAt(voter, list) is { } from) each.Add(from);
         if (each.Count < list.Majority) return null;
         each.Sort();
         return each[^list.Majority];
     }
+
+    /// <summary>Two versions on, the voter may have left the list, restarted and come back without waiting out its grants.</summary>
+    Instant? GrantedAt(NodeId voter, VoterList list) =>
+        granted.TryGetValue(voter, out var grant) && grant.List + 1 >= list.Version ? grant.Sent : null;
 }

@@ -14,9 +14,11 @@ namespace Gossip.Core.Leases;
 /// <remarks>
 /// Inputs: <see cref="LeaseReply"/>. Outputs: <see cref="LeaseAsk"/>, <see cref="LeaseEnd"/>; what it means for pods is <c>PodKeeper</c>'s.
 /// </remarks>
-sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList members, Outbox outbox)
+sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList members, Outbox outbox) : INodePart
 {
     readonly Dictionary<PodRun, Lease> held = []; // looked up only
+    readonly Queue<(LeaseEnd End, Instant At)> released = [];
+    VoterList? seen;
     readonly TimeSpan term = config.Timings.LeaseTerm;
     ulong numbers = outbox.Boot << 20; // no life of this node uses one twice
 
@@ -79,6 +81,17 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
         held.Remove(lease.Run);
     }
 
+    /// <summary>A new voter may have copied a grant just before it was released, so it is sent the recent releases.</summary>
+    public void OnSettled(Turn turn)
+    {
+        while (released.TryPeek(out var oldest) && oldest.At + term <= turn.Monotonic) released.Dequeue();
+        if (ReferenceEquals(seen, voters.List)) return;
+        foreach (var id in voters.List?.Ids ?? [])
+            if (seen?.Has(id) != true && members.Find(id) is { } added)
+                foreach (var (end, _) in released) outbox.Send(added.Address, end, turn);
+        seen = voters.List;
+    }
+
     /// <summary>The run whose lease may have changed; null for an answer that nobody waits for.</summary>
     public PodRun? OnReply(ReadOnlyMemory<byte> body, NodeId sender)
     {
@@ -105,14 +118,18 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
     void Ask(Lease lease, ulong place, VoterList list, Turn turn)
     {
         lease.IsHeldElsewhere = false;
-        lease.Asked(++numbers, turn.Monotonic);
+        lease.Asked(++numbers, turn.Monotonic, list.Version);
         lease.Inquiry.Ask(list.Ids.AsSpan(), new LeaseAsk(numbers, lease.Run, list.Version, place), turn);
     }
 
     void GiveBack(Lease lease, Turn turn)
     {
         if (lease.LastNumber != 0 && voters.List is { } list)
-            lease.Inquiry.Tell(list.Ids.AsSpan(), new LeaseEnd(lease.LastNumber, lease.Run), turn);
+        {
+            var end = new LeaseEnd(lease.LastNumber, lease.Run);
+            lease.Inquiry.Tell(list.Ids.AsSpan(), end, turn);
+            released.Enqueue((end, turn.Monotonic));
+        }
         lease.Forget();
     }
 }

@@ -19,15 +19,38 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
     /// <summary>A cluster of more singletons than this wants another scheduler.</summary>
     const int GrantsMost = 65_536;
 
-    readonly record struct Grant(NodeId Holder, PodRun Run, ulong Place, ulong Number, Instant Until);
-
     readonly Dictionary<PodId, Grant> grants = []; // looked up, and cleared of what is over
     readonly Dictionary<ulong, PodId> places = []; // of the same grants; looked up only
-    Instant silentUntil;
+    readonly InheritedGrants inherited = new(config.Timings.LeaseTerm);
+    Instant silentUntil, inheritedSilence;
+
+    /// <summary>Until when grants may exist that it should honour and does not know.</summary>
+    public Instant SilentUntil => silentUntil > inheritedSilence ? silentUntil : inheritedSilence;
+
+    /// <summary>Its own grants and those that it inherited. Some may have expired.</summary>
+    public IEnumerable<Grant> Honoured => grants.Values.Concat(inherited.All);
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.LeaseAsk, MessageKind.LeaseEnd];
 
     public void Start(Turn turn) => silentUntil = turn.Monotonic + config.Timings.LeaseTerm;
+
+    public void Inherit(in Grant grant) => inherited.Add(grant);
+
+    public void InheritSilence(Instant until)
+    {
+        if (until > inheritedSilence) inheritedSilence = until;
+    }
+
+    /// <summary>
+    /// This node is not on the latest list. So an earlier life can have granted only under lists whose leases the other voters must
+    /// know of, or outwait, before they add it. A holder of release 0.1.0 could still count such a grant.
+    /// </summary>
+    public void OnOutsideLatestList(Instant now)
+    {
+        foreach (var member in members.All)
+            if (member.Release.Length == 0 && (member.IsLive || now < member.Since + config.Timings.LeaseTerm)) return;
+        silentUntil = default;
+    }
 
     public void OnMessage(in Message message, Turn turn)
     {
@@ -45,6 +68,7 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
                 var end = LeaseEnd.Read(ref reader);
                 if (grants.TryGetValue(end.Run.Pod, out var ended) && IsOf(ended, end.Run, message.Sender) && ended.Number <= end.Number)
                     Forget(end.Run.Pod);
+                inherited.Release(message.Sender, end, turn.Monotonic);
                 break;
         }
     }
@@ -56,23 +80,26 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
             return (
                 LeaseVerdict.OtherList,
                 string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voter list, not {ask.List}"));
-        if (now < silentUntil)
+        if (now < SilentUntil)
             return (
                 LeaseVerdict.Silent,
                 string.Create(
-                    CultureInfo.InvariantCulture, $"has restarted, and grants no lease for {(silentUntil - now).TotalSeconds:0.#} s"));
+                    CultureInfo.InvariantCulture, $"grants no lease for {(SilentUntil - now).TotalSeconds:0.#} s, after a voter's start"));
         foreach (var pod in (ReadOnlySpan<PodId>)[ask.Run.Pod, places.GetValueOrDefault(ask.Place, ask.Run.Pod)])
             if (grants.TryGetValue(pod, out var held) && now < held.Until && !IsOf(held, ask.Run, sender))
-                return (
-                    LeaseVerdict.Held,
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"has granted it to {members.Find(held.Holder)?.Name ?? held.Holder.ToString()}, run {held.Run.Epoch}, "
-                        + $"for {(held.Until - now).TotalSeconds:0.#} s"));
+                return HeldBy(held, now);
+        if (inherited.Conflict(sender, ask, now) is { } earlier) return HeldBy(earlier, now);
         if (grants.Count >= GrantsMost && !grants.ContainsKey(ask.Run.Pod) && !MakeRoom(now))
             return (LeaseVerdict.Held, "has reached its limit of leases");
         return (LeaseVerdict.Granted, "");
     }
+
+    (LeaseVerdict Verdict, string Why) HeldBy(in Grant held, Instant now) => (
+        LeaseVerdict.Held,
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"has granted it to {members.Find(held.Holder)?.Name ?? held.Holder.ToString()}, run {held.Run.Epoch}, "
+            + $"for {(held.Until - now).TotalSeconds:0.#} s"));
 
     void Give(in Grant grant)
     {

@@ -22,7 +22,7 @@ namespace Gossip.Core.Leases;
 /// Inputs: <see cref="ChangeVoters"/>, <see cref="VoteReply"/>, the timer VoteDue. Outputs: <see cref="VoteAsk"/>, the list's cell,
 /// replies.
 /// </remarks>
-sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter writer, Outbox outbox) : INodePart
+sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRowWriter writer, Outbox outbox) : INodePart
 {
     const int TriesMost = 10;
 
@@ -54,6 +54,8 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
     ulong rounds;
     ulong numbers;
 
+    public bool IsBusy => open is not null;
+
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.VoteReply];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.VoteDue];
@@ -62,6 +64,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
+        if (open is { Request: null, IsDecided: false } && question is not ChangeVoters { Add: [], Remove: [] }) open = null; // users first
         if (question is ChangeVoters change) Change(change, id, turn);
         else if (((FoundVoters)question).Names is var names && !IsRefused(names, id, turn)) Found(id, new ChangeVoters(names, []), turn);
     }
@@ -85,12 +88,12 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
     /// <param name="id">Null when nobody waits for an answer.</param>
     public void Change(ChangeVoters change, RequestId? id, Turn turn)
     {
-        if (IsRefused(change.Add, id, turn)) return;
         if (change.Add.IsEmpty && change.Remove.IsEmpty)
         {
             Reply(id, voters.List is { } present ? new VotersAre(present.Version, present.Names) : new VotersAre(0, []), turn);
             return;
         }
+        if (IsRefused(change.Add, id, turn)) return;
         if (voters.List is not { } list)
         {
             Found(id, change, turn);
@@ -109,6 +112,19 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
             Ask(turn);
         }
     }
+
+    /// <summary>Nobody responds about a version that is decided, so a try ends as soon as another list arrives.</summary>
+    public void OnSettled(Turn turn)
+    {
+        if (open is not { IsDecided: false } || voters.List is not { } list || list.Says(open.Old)) return;
+        End(Outcome(list.Version, list.Names, open.Wanted), turn);
+    }
+
+    static Reply Outcome(uint version, ImmutableArray<string> names, ImmutableArray<string> wanted) =>
+        names.AsSpan().SequenceEqual(wanted.AsSpan())
+            ? new VotersAre(version, names)
+            : new Refused(
+                RefusedBecause.Conflict, $"another change came first, and the voters are now {string.Join(", ", names)}: try again");
 
     public void OnTimer(NodeTimer timer, Turn turn)
     {
@@ -145,6 +161,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
         if (!open.Consents.Add(message.Sender) || open.Consents.Count < open.Old.Majority) return;
         if (open.Names.IsEmpty)
         {
+            if (open.AcceptedNames.IsEmpty && !open.Old.Has(members.Self)) voter.OnOutsideLatestList(turn.Monotonic);
             open.Names = open.AcceptedNames.IsEmpty ? open.Wanted : open.AcceptedNames;
             open.Consents.Clear();
             Ask(turn);
@@ -181,12 +198,8 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
             return;
         }
         var version = decided.Old.Version + 1;
-        writer.Raise(list.Row, Fields.Voters, version, VoterList.Write(decided.Names), turn, (_, later) => End(
-            decided.Names.AsSpan().SequenceEqual(decided.Wanted.AsSpan())
-                ? new VotersAre(version, decided.Names)
-                : new Refused(
-                    RefusedBecause.Conflict,
-                    $"another change came first, and the voters are now {string.Join(", ", decided.Names)}: try again"), later));
+        writer.Raise(list.Row, Fields.Voters, version, VoterList.Write(decided.Names), turn,
+            (_, later) => End(Outcome(version, decided.Names, decided.Wanted), later));
     }
 
     void End(Reply reply, Turn turn)
@@ -206,7 +219,7 @@ sealed class VoterChange(VoterBook voters, IMemberList members, IRowWriter write
     void Ask(Turn turn)
     {
         var asked = open!;
-        NodeId[] silent = [.. asked.Old.Ids.Where(voter => !asked.Consents.Contains(voter))];
+        NodeId[] silent = [.. asked.Old.Ids.Where(id => !asked.Consents.Contains(id))];
         asked.Inquiry.Ask(silent, new VoteAsk(asked.Old.Version + 1, asked.Ballot, asked.Names), turn);
         asked.Inquiry.Wake(NodeTimerKind.VoteDue, asked.Number, turn);
     }

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
@@ -7,50 +8,101 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Leases;
 
 /// <summary>
-/// Maintains the list that <see cref="VoterFounder"/> created. The list grows to three and to five of the members that have been up
-/// longest, as soon as there are that many, and a voter that has been gone for ten minutes is replaced.
+/// Maintains the list that <see cref="VoterFounder"/> created, by the moves of <see cref="VoterPlan"/>. A candidate adds itself, which
+/// proves that it works. A voter that stays makes the removals, so a stopping voter that sees itself removed is not the only one to know.
 /// </summary>
-sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList members, VoterChange changes) : INodePart
+/// <remarks>Inputs: <see cref="HandOverVote"/>, the timer HandoverDue. Outputs: changes through <see cref="VoterChange"/>.</remarks>
+sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList members, VoterChange changes) : INodePart, IMemberObserver
 {
-    static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), GoneAfter = TimeSpan.FromMinutes(10);
+    static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), HandoverPause = TimeSpan.FromMilliseconds(50);
 
-    Instant next;
+    /// <summary>How long each node that could make a move waits for the one before it.</summary>
+    static readonly TimeSpan Stagger = TimeSpan.FromSeconds(2);
+
+    readonly List<RequestId> waiting = [];
+    Instant next, started, changedAt, pendingSince;
+    Instant? stoppingSince;
     bool hasSynced;
     VoterList? seen;
+    NodeId? removed;
+    VoterMove? pending;
 
-    public void OnSynced(Turn turn) => hasSynced = true;
+    public ReadOnlySpan<Type> Questions => new[] { typeof(HandOverVote) };
+
+    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.HandoverDue];
+
+    public void Start(Turn turn) => started = turn.Monotonic;
+
+    public void OnSynced(Turn turn) => (hasSynced, next) = (true, default);
+
+    public void OnStop(Turn turn) => stoppingSince ??= turn.Monotonic;
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (change.ChangesLiveness || change.Before?.Capacity.IsStopping != change.After?.Capacity.IsStopping) next = default;
+    }
+
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        waiting.Add(id);
+        OnTimer(default, turn);
+    }
+
+    public void OnTimer(NodeTimer timer, Turn turn)
+    {
+        if (!IsHandedOver(turn.Monotonic))
+        {
+            turn.Wake(new NodeTimer(NodeTimerKind.HandoverDue), HandoverPause);
+            return;
+        }
+        foreach (var id in waiting) turn.Reply(id, new VotersAre(voters.List?.Version ?? 0, voters.List?.Names ?? []));
+        waiting.Clear();
+    }
 
     public void OnSettled(Turn turn)
     {
-        if (!config.KeepsVoters || !hasSynced || turn.Monotonic < next) return;
-        next = turn.Monotonic + Pause;
-        if (voters.List is not { } list) return;
+        if (!config.KeepsVoters || voters.List is not { } list) return;
+        var now = turn.Monotonic;
         if (!ReferenceEquals(seen, list))
         {
-            seen = list;
-            if (list.Version > 1) next = turn.Monotonic + config.Timings.LeaseTerm + Pause; // earlier nobody consents
+            removed = seen?.Ids.Where(id => !list.Has(id)).Select(id => (NodeId?)id).FirstOrDefault();
+            (seen, changedAt, pending, next) = (list, now, null, default);
         }
-        else if (IsFirst(list) && Change(list, turn.Monotonic) is { } change) changes.Change(change, null, turn);
+        if (!hasSynced || now < next || changes.IsBusy) return;
+        next = now + Pause;
+        var plan = Plan(list, now);
+        var move = plan.Next();
+        if (move != pending) (pending, pendingSince) = (move, now);
+        if (move is null || stoppingSince is not null) return;
+
+        // A candidate of release 0.1.0 does not add itself.
+        var addsItself = move.Remove is null && plan.Candidates[0].Release.Length > 0;
+        var rank = addsItself
+            ? Array.FindIndex(plan.Candidates, member => member.Id == members.Self)
+            : Array.IndexOf(plan.Staying, members.Self);
+        if (rank < 0 || now < pendingSince + rank * Stagger) return;
+        var change = move.Remove is { } name
+            ? new ChangeVoters([], [name])
+            : new ChangeVoters([addsItself ? config.Card.Name : plan.Candidates[0].Name], []);
+        changes.Change(change, null, turn);
     }
 
-    /// <summary>What is to change next; null when all is well, or nothing can be done.</summary>
-    ChangeVoters? Change(VoterList list, Instant now)
-    {
-        Member? newcomer = null;
-        foreach (var member in members.Live)
-            if (!list.Has(member.Id) && (newcomer is null || member.Incarnation.Boot < newcomer.Incarnation.Boot)) newcomer = member;
-        if (newcomer is null) return null;
-        for (var i = 0; i < list.Ids.Length; i++)
-            if (members.Find(list.Ids[i]) is not { } voter || !voter.IsLive && now >= voter.Since + GoneAfter)
-                return new ChangeVoters([], [list.Names[i]]); // first: meanwhile as few may fail as before
-        return list.Names.Length < VoterList.SizeFor(members.Live.Length) ? new ChangeVoters([newcomer.Name], []) : null;
-    }
+    VoterPlan Plan(VoterList list, Instant now) => new(list, members, removed, changedAt, started, now);
 
-    /// <summary>One of the voters acts for all: the first that lives.</summary>
-    bool IsFirst(VoterList list)
+    bool IsHandedOver(Instant now)
     {
-        foreach (var voter in list.Ids)
-            if (members.Find(voter) is { IsLive: true }) return voter == members.Self;
-        return false;
+        if (!config.KeepsVoters || voters.List is not { } list || stoppingSince is not { } since) return true;
+        if (!list.Has(members.Self)) return !changes.IsBusy; // it may be adding itself
+        if (Plan(list, now).Next() is not null || members.ExpectsNewcomer(now)) return false;
+
+        // Two voters that stop at the same moment must hear of each other, or each would count on the other.
+        var hasPeers = list.Ids.Any(id => id != members.Self && members.Find(id) is { IsLive: true });
+        return !hasPeers || now >= since + 2 * config.Timings.GossipInterval;
     }
 }
+
+/// <summary>
+/// Follows the input StopRequested. Answered by <see cref="VotersAre"/> when the node is no voter any more, or when no
+/// change of the list would help.
+/// </summary>
+sealed record HandOverVote : Request;

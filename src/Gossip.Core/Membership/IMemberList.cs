@@ -20,6 +20,9 @@ interface IMemberList
     /// <summary>Whether a node ran pods when this one was migrated from data format 1. It is probably being upgraded as well.</summary>
     bool IsExpected(NodeId node) => false;
 
+    /// <summary>Whether a node has just checked its name here, as it does before it joins.</summary>
+    bool ExpectsNewcomer(Instant now) => false;
+
     /// <summary>The time by most members' clocks, for an order that one wrong clock must not turn round.</summary>
     WallTime AgreedTime(Now now) => now.Wall;
 }

@@ -111,6 +111,11 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary>What the node writes does not reach its rows now, so they may be stale.</summary>
     internal bool CannotWrite => Disk is DiskState.Slow or DiskState.Failing;
 
+    /// <summary>The value of <see cref="Unready"/> from the start of a shutdown until the node says goodbye.</summary>
+    internal const string Stopping = "stopping";
+
+    internal bool IsStopping => Unready == Stopping;
+
     /// <summary>What the node's machine is short of.</summary>
     public Pressures Pressures { get; init; }
 

@@ -39,6 +39,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
 
     /// <summary>When a sender was last told how it is spoken of.</summary>
     readonly Dictionary<NodeId, Instant> told = [];
+    (NodeId Node, Instant Until) newcomer;
     int mismatches;
     bool gossips;
 
@@ -67,6 +68,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;
     public int Missed => beliefs.Missed;
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
+
+    public bool ExpectsNewcomer(Instant now) => now < newcomer.Until && Find(newcomer.Node) is not { IsLive: true };
 
     public WallTime AgreedTime(Now now) => clock.Agreed(now);
 
@@ -282,6 +285,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     void OnNameQuery(in NameQuery query, NodeAddress from, Turn turn)
     {
         if (beliefs.HasLeft) return;
+        newcomer = (query.Node, turn.Monotonic + config.Timings.Comeback);
         var holder = Find(query.Node) is { IsLive: true } member ? member.Address : NodeAddress.None;
         outbox.Send(from, new NameAnswer(query.Node, holder, query.Node == Self, query.Nonce), turn);
     }

@@ -25,6 +25,11 @@ sealed class Takeover(
     /// </summary>
     static readonly TimeSpan Forgiven = Proposer.Patience * 1.1;
 
+    /// <summary>
+    /// A list that replaces a lost one skips this many versions, for writes whose copies never arrived: 55 hours of renewals every 2 s.
+    /// </summary>
+    const uint UnseenWrites = 100_000;
+
     sealed class Source
     {
         public uint Settled { get; set; }
@@ -159,7 +164,7 @@ sealed class Takeover(
         var floor = all.Select(source => source.Floor).Aggregate(Ballot.Max);
         var least = all.Max(source => source.LeastVersion);
         // The copies may be of registers that went with all their voters.
-        if (latest == 0) least = objects.All.Select(held => held.Count).Append(least).Max();
+        if (latest == 0) least = objects.All.Select(held => held.Count).Append(least).Max() + (list.Version > 1 ? UnseenWrites : 0);
         book.Settle(list, registers, floor, least, turn);
         sources.Clear();
         taking = null;

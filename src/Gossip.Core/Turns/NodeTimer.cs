@@ -14,7 +14,7 @@ enum NodeTimerKind : byte
     // Disruption
     EvictionDue, RebalanceDue,
     // Singletons
-    VoteDue,
+    VoteDue, GrantsDue, HandoverDue,
     /// <summary>To see whether pods that spread first are even.</summary>
     SpreadDue,
     /// <summary>The grace of a partition is over.</summary>

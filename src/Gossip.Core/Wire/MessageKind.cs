@@ -16,7 +16,7 @@ enum MessageKind : byte
     // Disruption
     EvictionAsk = 60, EvictionReply = 61,
     // Singletons
-    LeaseAsk = 70, LeaseReply = 71, LeaseEnd = 72, VoteAsk = 73, VoteReply = 74,
+    LeaseAsk = 70, LeaseReply = 71, LeaseEnd = 72, VoteAsk = 73, VoteReply = 74, GrantPull = 75, GrantPage = 76,
     // Registers
     RegisterAsk = 80, RegisterReply = 81, RegisterPull = 82, RegisterPage = 83,
 }

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Gossip.Core;
+using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -10,8 +11,8 @@ using Gossip.Node.Runtimes;
 namespace Gossip.Node;
 
 /// <summary>
-/// How a node goes: first its host app's code ends, while the node is still a member, so that nobody starts a copy before the one here has
-/// ended; then it leaves, or says that it is away. Both together take as long as <see cref="GossipOptions.LeaveWithin"/> at most.
+/// How a node goes: first its host app's code ends and its vote moves, while the node is still a member, so that nobody starts a copy
+/// before the one here has ended; then it leaves, or says that it is away. All of it takes <see cref="GossipOptions.LeaveWithin"/> at most.
 /// </summary>
 /// <param name="inProcess">Null for a node without code of its host app.</param>
 sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inProcess)
@@ -26,11 +27,26 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
 
     TimeSpan Left => end - Clocks.Read().Monotonic is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
+    /// <summary>Hands over the node's vote and its host app's workloads, at the same time.</summary>
+    public Task HandOverAsync(CancellationToken hurry)
+    {
+        loop.Leave(NodeInput.StopRequested());
+        return Task.WhenAll(HandOverVoteAsync(hurry), HandOverWorkloadsAsync(hurry));
+    }
+
+    /// <summary>A quarter of the time is kept for the node's other pods to stop in.</summary>
+    async Task HandOverVoteAsync(CancellationToken hurry)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(hurry);
+        timeout.CancelAfter(Left * 0.75);
+        Task handover = loop.AskAsync(new HandOverVote(), timeout.Token);
+        await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Ends the host app's code, and waits until others have its places, where there are any who may.</summary>
-    public async Task HandOverAsync(CancellationToken hurry)
+    async Task HandOverWorkloadsAsync(CancellationToken hurry)
     {
         if (inProcess is null) return;
-        loop.Leave(NodeInput.StopRequested());
         HashSet<PodId> had = [];
         var reserve = TellWithin < options.LeaveWithin / 4 ? TellWithin : options.LeaveWithin / 4;
         var mayTake = Left - reserve;

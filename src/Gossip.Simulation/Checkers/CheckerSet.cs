@@ -15,6 +15,7 @@ internal static class CheckerSet
         new GangChecker(world),
         new LastCopyChecker(world),
         new SingletonChecker(world),
+        new VoterListChecker(world),
         new MakingWayChecker(world),
         new BudgetChecker(world),
         new RolloutChecker(world),

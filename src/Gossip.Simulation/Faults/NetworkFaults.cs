@@ -8,13 +8,14 @@ internal sealed class NetworkFaults(World world, Fleet fleet)
     /// <summary>Those whose addresses all nodes are started with; they keep them, for that is what a seed is.</summary>
     const int Seeds = 3;
 
-    public FaultKind[] Kinds =>
+    public FaultKind[] Kinds => [.. LinkKinds, new("a machine comes back at another address", 2, Move)];
+
+    public FaultKind[] LinkKinds =>
     [
         new("the network splits", 2, Split),
         new("two parts reach only a third", 1, Bridge),
         new("a node is deaf or mute", 1, OneWay),
         new("a node's links lose much", 1, Lose),
-        new("a machine comes back at another address", 2, Move),
     ];
 
     void Split(RandomStream random)

@@ -28,9 +28,15 @@ internal sealed class Elector(World world, string name, RandomStream random)
     /// <summary>Somebody may have begun to lead.</summary>
     public required Action Changed { get; init; }
 
+    /// <summary>The nodes that it may send a request to.</summary>
+    public IReadOnlyList<Machines.SimNode> Hosts { get; init; } = world.Nodes;
+
+    /// <summary>A write of it got a version that was not above one it had seen before: that version was no fencing token.</summary>
+    public bool SawVersionFall { get; private set; }
+
     public void Start()
     {
-        var node = world.Nodes[random.Below(world.Nodes.Length)];
+        var node = Hosts[random.Below(Hosts.Count)];
         if (node.IsUp) node.Ask(new ReadObject(lease), reply => OnRead(node, reply));
         world.After(Retry * (0.8 + 0.4 * random.Unit()), Start);
     }
@@ -46,7 +52,7 @@ internal sealed class Elector(World world, string name, RandomStream random)
     void Write(Machines.SimNode node, ulong version)
     {
         if (!node.IsUp) return;
-        var since = world.Elapsed;
+        var (since, before) = (world.Elapsed, seen);
         System.Collections.Immutable.ImmutableArray<ObjectField> fields =
         [
             new(Holder, Json(name)), new(Renewed, Json((++tries).ToString(CultureInfo.InvariantCulture))),
@@ -57,6 +63,7 @@ internal sealed class Elector(World world, string name, RandomStream random)
         node.Ask(write, answer =>
         {
             if (answer is not ObjectStored stored) return;
+            SawVersionFall |= stored.Object.Version <= (version == 0 ? before : version);
             (seen, seenAt) = (stored.Object.Version, world.Elapsed);
             if (since + Deadline > ledUntil) ledUntil = since + Deadline;
             Changed();

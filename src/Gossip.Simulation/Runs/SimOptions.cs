@@ -15,6 +15,9 @@ public sealed record SimOptions(int Nodes, int Pods, int Seeds, ulong FirstSeed 
     /// <summary>Five nodes without pods, whose clients elect a leader and write Leases. Their number is not asked for.</summary>
     public bool Registers { get; init; }
 
+    /// <summary>Up to five hosts that find each other late and are all replaced three times. Their number is not asked for.</summary>
+    public bool Deployments { get; init; }
+
     /// <summary>Beside all other faults disks forget: bits of logs and snapshots turn, files are gone.</summary>
     public bool RottenDisks { get; init; }
 

@@ -22,6 +22,7 @@ public static class SimulationRun
         ArgumentOutOfRangeException.ThrowIfNegative(options.Pods);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Pods, SimOptions.PodsMax);
         if (options.Registers) options = options with { Nodes = RegisterScenario.Nodes, Pods = 0 };
+        if (options.Deployments) options = options with { Nodes = DeploymentScenario.UsualHosts, Pods = 0, Shrinks = false };
         var outcomes = new SeedOutcome[options.Seeds];
         var clock = Stopwatch.StartNew();
         var gate = new Lock();
@@ -63,6 +64,7 @@ public static class SimulationRun
     static SeedOutcome RunOne(SimOptions options, ulong seed)
     {
         IScenario scenario = options.Registers ? new RegisterScenario(seed)
+            : options.Deployments ? new DeploymentScenario(seed)
             : options.AnyRules ? new RulesScenario(options.Nodes, options.Pods, seed)
             : new RandomScenario(options, seed);
         scenario.Run();

@@ -37,7 +37,11 @@ public class ConsentTests
     }
 
     /// <summary>The registers are here as well.</summary>
-    void TakeOver() => registers.Settle(cluster.Voters.List!, new Dictionary<ObjectName, Register>(), default, 0, Turn);
+    void TakeOver()
+    {
+        registers.Settle(cluster.Voters.List!, new Dictionary<ObjectName, Register>(), default, 0, Turn);
+        consent.OnSettled(Turn);
+    }
 
     Turn Turn => new(cluster.Now, cluster.Effects);
 
@@ -46,7 +50,8 @@ public class ConsentTests
     Consent Restart()
     {
         var config = new NodeConfig(cluster.Members.Find(NodeId.Of("n0"))!.Card, [], NodeTimings.Lan, 1, 1);
-        return consent = new Consent(config, cluster.Voters, registers, cluster.Members, cluster.Tables, cluster.Tables, outbox);
+        var grants = new GrantTransfer(new Voter(config, cluster.Voters, cluster.Members, outbox), cluster.Voters, cluster.Members, outbox);
+        return consent = new Consent(config, cluster.Voters, registers, cluster.Members, cluster.Tables, cluster.Tables, outbox, grants);
     }
 
     void Ask(Ballot ballot, ImmutableArray<string> names, uint version = 2)
@@ -113,6 +118,7 @@ public class ConsentTests
         Restart();
         Assert.Equal("has restarted and is still syncing", Answer(Ballot(9)).Why);
         consent.OnSynced(Turn);
+        consent.OnSettled(Turn);
         Assert.False(Answer(Ballot(2)).Consents);
         Assert.Equal(two, Answer(Ballot(4)).Names);
     }

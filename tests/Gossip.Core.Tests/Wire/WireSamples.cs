@@ -82,6 +82,8 @@ static class WireSamples
         Of(new LeaseEnd(9, Run)),
         Of(new VoteAsk(4, new Ballot(2, Node, 5), ["a", "b"])),
         Of(new VoteReply(4, new Ballot(2, Node, 5), true, new Ballot(3, Node, 6), new Ballot(1, Node, 4), ["a"], "is no voter")),
+        Of(new GrantPull(new Uid(0x11, 1), 4)),
+        Of(new GrantPage(new GrantPull(new Uid(0x11, 1), 4), TimeSpan.FromSeconds(2), [new(Node, Run, 21, 9, TimeSpan.FromSeconds(7))])),
         Of(new RegisterAsk(9, RegisterStep.Accept, 4, new Ballot(2, Node, 5), Lease, State, 3)),
         Of(new RegisterReply(9, new Ballot(2, Node, 5), new Ballot(1, Node, 4), State, "is no voter")),
         Of(new RegisterPull(new Uid(0x11, 1), 4, Lease)),

@@ -1,4 +1,6 @@
 using Gossip.Cli.Demo;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -14,7 +16,7 @@ public sealed class VoterTests
         var ports = FreePorts.Take(3);
         Task<GossipNode> StartAsync(int at) => cluster.StartAsync($"host-{at}", options =>
         {
-            (options.Port, options.ExpectedHosts) = (ports[at], 3);
+            (options.Port, options.ExpectedHosts, options.LeaveOnStop) = (ports[at], 3, false);
             options.Seeds.Clear();
             foreach (var port in ports) options.Seeds.Add($"127.0.0.1:{port}");
         });
@@ -28,10 +30,39 @@ public sealed class VoterTests
         Assert.Single(views.Select(view => view.Voters!.Row).Distinct());
         Assert.Equal(["host-0", "host-1", "host-2"], views[0].Voters!.Names.ToArray());
 
-        await cluster.StopAsync("host-1");
-        await cluster.StopAsync("host-2");
+        foreach (var host in hosts[1..]) await host.DisposeAsync(); // at once, with no time to hand over a vote
         await TestCluster.UntilAsync(hosts[0], view => Alive(view) == 1);
         Assert.Contains("start or reconnect host-1, host-2", await DegradedAsync(hosts[0]));
+    }
+
+    [SystemTest]
+    [Theory, InlineData(1, 3, true), InlineData(3, 3, false)]
+    public async Task A_lease_survives_the_replacement_of_every_host(int hosts, int replacements, bool startsFirst)
+    {
+        await using var cluster = new TestCluster();
+        var (running, started) = (new Queue<GossipNode>(), 0);
+        async Task StartAsync() => running.Enqueue(await cluster.StartAsync($"host-{started++}", options =>
+        {
+            options.Seeds.Clear();
+            foreach (var host in running) options.Seeds.Add(host.Address.ToString());
+        }));
+        for (var i = 0; i < hosts; i++) await StartAsync();
+        await TestCluster.UntilAsync(running.Peek(), view => view.Voters?.Names.Length == hosts);
+        var name = new ObjectName("Lease", "default", "leader");
+        var cancel = TestContext.Current.CancellationToken;
+        var created = await running.Peek().AskAsync(new CreateObject(name, "coordination.k8s.io/v1", []), cancel);
+
+        for (var i = 0; i < replacements; i++)
+        {
+            if (startsFirst) await StartAsync();
+            await running.Dequeue().StopAsync(cancel);
+            if (!startsFirst) await StartAsync();
+        }
+
+        string[] names = [.. running.Select(host => host.Name)];
+        await TestCluster.UntilAsync(running.Peek(), view => view.Voters?.Names.SequenceEqual(names) == true);
+        var read = await running.Peek().AskAsync(new ReadObject(name), cancel);
+        Assert.Equal(Assert.IsType<ObjectStored>(created).Object.Uid, Assert.IsType<ObjectStored>(read).Object.Uid);
     }
 
     static int Alive(ClusterView view) => view.Nodes.Count(node => node.Member.IsLive);

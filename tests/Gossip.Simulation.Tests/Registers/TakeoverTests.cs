@@ -48,7 +48,7 @@ public class TakeoverTests
         Assert.IsType<VotersAre>(Ask(cluster, 3, new FoundVoters(["n02", "n03", "n04"])));
         Assert.Equal(RefusedBecause.NotFound, Assert.IsType<Refused>(Ask(cluster, 4, new ReadObject(lease))).Because);
         var made = Assert.IsType<ObjectStored>(Ask(cluster, 4, new CreateObject(lease, "coordination.k8s.io/v1", [])));
-        Assert.Equal(2UL, made.Object.Version); // no version comes twice
+        Assert.Equal(100_002UL, made.Object.Version); // no version comes twice, even after writes that no survivor saw
         cluster.Restart(0).Restart(1).For(20.Seconds());
         Assert.Equal(["n02", "n03", "n04"], cluster.VotersOn(0));
     }

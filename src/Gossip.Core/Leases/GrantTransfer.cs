@@ -1,0 +1,99 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+
+namespace Gossip.Core.Leases;
+
+/// <summary>
+/// Lets the voter list change again before the leases of earlier lists have expired. Each voter of a new list copies the grants of a
+/// majority of that list, which includes a voter that knows each live lease. (ALGORITHM.md, Singletons.)
+/// </summary>
+/// <remarks>Inputs and outputs: <see cref="GrantPull"/>, <see cref="GrantPage"/>. Timer: GrantsDue.</remarks>
+sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, Outbox outbox) : INodePart
+{
+    static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>For each voter that has responded: until when it may have forgotten grants.</summary>
+    readonly SortedDictionary<NodeId, Instant> sources = [];
+    VoterList? current;
+    bool isComplete;
+    ulong round;
+
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.GrantPull, MessageKind.GrantPage];
+
+    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.GrantsDue];
+
+    /// <summary>Whether this voter honours every lease that was granted under a list before this one.</summary>
+    public bool IsComplete(VoterList list) => isComplete && ReferenceEquals(list, current);
+
+    /// <summary>Release 0.1.0 copies no grants, and relies on every change of the list waiting for a lease term.</summary>
+    public static bool IsPossible(VoterList list, IMemberList members) =>
+        list.Ids.All(id => members.Find(id) is { Release.Length: > 0 });
+
+    public void OnSettled(Turn turn)
+    {
+        if (ReferenceEquals(current, voters.List)) return;
+        (current, isComplete) = (voters.List, false);
+        sources.Clear();
+        round++;
+        if (current is { Version: > 1 } list && list.Has(members.Self)) Pull(list, turn);
+    }
+
+    public void OnTimer(NodeTimer timer, Turn turn)
+    {
+        if (timer.Subject == round && !isComplete) Pull(current!, turn);
+    }
+
+    public void OnMessage(in Message message, Turn turn)
+    {
+        if (message.Kind == MessageKind.GrantPull) Respond(Codec.Read<GrantPull>(message.Body), message.From, turn);
+        else Receive(Codec.Read<GrantPage>(message.Body), message.Sender, turn.Monotonic);
+    }
+
+    void Pull(VoterList list, Turn turn)
+    {
+        if (!IsPossible(list, members))
+        {
+            turn.Wake(new NodeTimer(NodeTimerKind.GrantsDue, round), 5 * Retry); // a member's release may not be known yet
+            return;
+        }
+        if (TryComplete(list)) return;
+        foreach (var id in list.Ids)
+            if (!sources.ContainsKey(id) && members.Find(id) is { IsLive: true } source)
+                outbox.Send(source.Address, new GrantPull(list.Row, list.Version), turn);
+        turn.Wake(new NodeTimer(NodeTimerKind.GrantsDue, round), Retry);
+    }
+
+    void Respond(in GrantPull pull, NodeAddress to, Turn turn)
+    {
+        // Under an earlier list this voter could still add grants.
+        if (voters.List is not { } list || pull != new GrantPull(list.Row, list.Version)) return;
+        var now = turn.Monotonic;
+        SentGrant[] grants = [.. voter.Honoured.Where(grant => now < grant.Until)
+            .Select(grant => new SentGrant(grant.Holder, grant.Run, grant.Place, grant.Number, grant.Until - now))];
+        if (grants.Length > GrantPage.MaxGrants) return; // the next change waits for a lease term instead
+        outbox.Send(to, new GrantPage(pull, now < voter.SilentUntil ? voter.SilentUntil - now : TimeSpan.Zero, [.. grants]), turn);
+    }
+
+    void Receive(in GrantPage page, NodeId sender, Instant now)
+    {
+        if (isComplete || current is not { } list || page.Pull != new GrantPull(list.Row, list.Version) || !list.Has(sender)) return;
+        foreach (var sent in page.Grants) voter.Inherit(new Grant(sent.Holder, sent.Run, sent.Place, sent.Number, now + sent.Remaining));
+        sources[sender] = page.Silence > TimeSpan.Zero ? now + page.Silence : default;
+        TryComplete(list);
+    }
+
+    /// <summary>
+    /// A restarted voter has forgotten its grants. If every majority needs one, its silence is inherited in place of them.
+    /// </summary>
+    bool TryComplete(VoterList list)
+    {
+        if (sources.Count < list.Majority) return false;
+        var silentUntil = sources.Values.OrderBy(until => until).ElementAt(list.Majority - 1);
+        if (silentUntil != default && list.Ids.Any(id => !sources.ContainsKey(id) && members.Find(id) is { IsLive: true })) return false;
+        voter.InheritSilence(silentUntil);
+        return isComplete = true;
+    }
+}

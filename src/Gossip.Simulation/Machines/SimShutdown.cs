@@ -1,0 +1,34 @@
+using Gossip.Core;
+using Gossip.Core.Leases;
+
+namespace Gossip.Simulation.Machines;
+
+/// <summary>A host's graceful shutdown, with the steps and default timeouts of Gossip.Node. Then its machine is switched off.</summary>
+internal static class SimShutdown
+{
+    static readonly TimeSpan HandoverTimeout = TimeSpan.FromSeconds(7.5);
+
+    /// <param name="leaves">It leaves the cluster, as a host without a data directory does. Otherwise it says that it is away.</param>
+    public static void Begin(SimNode node, bool leaves)
+    {
+        if (!node.IsUp) return;
+        var (world, life, isHandedOver) = (node.World, node.Life, false);
+        node.Resume();
+        world.Handle(node, NodeInput.StopRequested());
+        node.Ask(new HandOverVote(), _ => world.After(TimeSpan.Zero, SayGoodbye));
+        world.After(HandoverTimeout, SayGoodbye);
+
+        void SayGoodbye()
+        {
+            if (isHandedOver || !node.IsUp || node.Life != life) return;
+            isHandedOver = true;
+            if (!node.IsPaused) world.Handle(node, leaves ? NodeInput.LeaveRequested() : NodeInput.AwayRequested());
+            world.After(4 * world.Timings.GossipInterval, () =>
+            {
+                if (!node.IsUp || node.Life != life) return;
+                node.Store.CloseCleanly();
+                node.LosePower();
+            });
+        }
+    }
+}

@@ -1,0 +1,24 @@
+namespace Gossip.Mutants.Lists;
+
+/// <summary>Founding the voter list, and changing it.</summary>
+internal static class VoterMutants
+{
+    public static readonly Mutant[] List =
+    [
+        new("a node founds while its seed does not resolve", "Leases/VoterFounder.IsEligible",
+            "!hasUnresolvedSeeds", "true", "FoundingTests"),
+        new("every expected host founds", "Leases/VoterFounder.IsEligible", "members.Live[0].Id == members.Self", "true", "FoundingTests"),
+        new("too few hosts found", "Leases/VoterFounder.IsEligible",
+            "members.Live.Length >= config.ExpectedHosts", "true", "FoundingTests"),
+        new("a lost seed is not retried", "Membership/Reunion.RetryLostSeeds", "!config.KeepsVoters", "true", "FoundingTests"),
+        new("a new voter ignores the grants that it copied", "Leases/InheritedGrants.Conflict",
+            "now < grant.Until", "false", "VoterChangeTests"),
+        new("a restarted voter's silence is not passed on", "Leases/Voter.InheritSilence",
+            "until > inheritedSilence", "false", "VoterChangeTests"),
+        new("changes do not wait for voters that copy no grants", "Leases/GrantTransfer.Pull",
+            "!IsPossible(list, members)", "false", "VoterChangeTests"),
+        new("a stopping voter keeps its vote", "Leases/VoterKeeper.IsHandedOver", "!config.KeepsVoters", "true", "VoterChangeTests"),
+        new("voters that stop together count on each other", "Leases/VoterKeeper.IsHandedOver", "!hasPeers", "true", "VoterChangeTests"),
+        new("a dead voter stays", "Leases/VoterPlan.IsLost", "now >= member.Since + GoneAfter", "false", "VoterChangeTests"),
+    ];
+}
