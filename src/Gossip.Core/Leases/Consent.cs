@@ -27,12 +27,15 @@ sealed class Consent(
     sealed record State(uint Version, Ballot Promised, Ballot Accepted, ImmutableArray<string> Names);
 
     State state = new(0, default, default, []);
-    bool isRead;
+    uint generation;
     bool hasSynced;
     (Uid Row, uint Version) seen;
     Instant settledAt;
 
-    string Field => Fields.VoterPrefix + config.Card.Name;
+    /// <summary>
+    /// A cell is never removed, so it is named by the voter's position: cells named after hosts would pile up with every deployment.
+    /// </summary>
+    string FieldIn(VoterList list) => string.Create(CultureInfo.InvariantCulture, $"{Fields.VoterPrefix}#{list.Ids.IndexOf(members.Self)}");
 
     /// <summary>The tables may be believed: what this node consented to in an earlier life is in them.</summary>
     public void OnSynced(Turn turn) => hasSynced = true;
@@ -58,7 +61,10 @@ sealed class Consent(
             var before = state;
             state = ask.Names.IsEmpty ? before with { Promised = ask.Ballot } : new State(ask.Version, ask.Ballot, ask.Ballot, ask.Names);
             var reply = new VoteReply(ask.Version, ask.Ballot, !ask.Names.IsEmpty, ask.Ballot, before.Accepted, before.Names, "");
-            writer.Edit(list.Row, [(Field, Write(state))], turn, (_, later) => outbox.Send(from, reply, later));
+
+            // A later version's voter in this position overrides an earlier one's, whichever of them writes last.
+            generation = Math.Max(Math.Max(generation, tables.Find(list.Row)![FieldIn(list)]?.Generation ?? 0) + 1, ask.Version << 10);
+            writer.Raise(list.Row, FieldIn(list), generation, Write(state), turn, (_, later) => outbox.Send(from, reply, later));
             return;
         }
         outbox.Send(from, new VoteReply(ask.Version, ask.Ballot, !ask.Names.IsEmpty, state.Promised, default, [], why), turn);
@@ -77,9 +83,14 @@ sealed class Consent(
                 CultureInfo.InvariantCulture,
                 $"waits {(settledAt + config.Timings.LeaseTerm - now).TotalSeconds:0.#} s more after the last change");
         if (!ask.Names.IsEmpty && !VoterList.IsOneStep(list.Names, ask.Names)) return "accepts only one added or removed voter at a time";
-        if (!isRead && tables.Find(list.Row)?[Field] is { IsNull: false } cell) state = Read(cell.Value) ?? state;
-        isRead = true;
-        if (state.Version != ask.Version) state = new State(ask.Version, default, default, []);
+        State? Stored(string field) => tables.Find(list.Row)?[field] is { IsNull: false } cell ? Read(cell.Value) : null;
+        var (stored, version) = (Stored(FieldIn(list)), ask.Version);
+        if (stored?.Version > version) return "has heard of a later version of the voter list";
+        if (state.Version == version) return "";
+        var ofFirstRelease = Stored(Fields.VoterPrefix + config.Card.Name);
+        state = ((State?[])[stored, ofFirstRelease]).Where(one => one?.Version == version).MaxBy(one => (one!.Promised, one.Accepted))
+            ?? new State(version, default, default, []);
+        generation = 0;
         return "";
     }
 

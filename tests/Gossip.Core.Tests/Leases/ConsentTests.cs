@@ -150,6 +150,24 @@ public class ConsentTests
     }
 
     [Fact]
+    public void A_promise_that_the_first_release_stored_under_the_voters_name_is_kept()
+    {
+        var stored = """{"version":2,"promised":[5,1,1],"accepted":[0,0,0],"names":[]}"""u8.ToArray();
+        cluster.Tables.Edit(list, [(Fields.VoterPrefix + "n0", stored)], Turn);
+        cluster.Settle();
+        Assert.False(Answer(Ballot(4)).Consents);
+    }
+
+    [Fact]
+    public void A_voter_whose_cell_was_taken_over_for_a_later_version_consents_to_nothing()
+    {
+        var stored = """{"version":3,"promised":[1,1,1],"accepted":[0,0,0],"names":[]}"""u8.ToArray();
+        cluster.Tables.Edit(list, [(Fields.VoterPrefix + "#0", stored)], Turn);
+        cluster.Settle();
+        Assert.Equal("has heard of a later version of the voter list", Answer(Ballot(4)).Why);
+    }
+
+    [Fact]
     public void A_cell_that_a_later_build_wrote_is_taken_for_none()
     {
         cluster.Tables.Edit(list, [(Fields.VoterPrefix + "n0", "{\"version\":\"two\"}"u8.ToArray())], Turn);
