@@ -14,11 +14,12 @@ using Gossip.Bench.PodStart;
 using Gossip.Bench.ProcessPods;
 using Gossip.Bench.Rollouts;
 using Gossip.Bench.Scale;
+using Gossip.Bench.Size;
 
 var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: BenchmarkDotNet's own options, such as --filter '*'.")
 {
     IdleBench.Create(), ProcessPodsBench.Create(), PodStartBench.Create(), OpenbBench.Create(), PlacementBench.Create(),
-    ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(),
+    ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(), SizeBench.Create(),
     DiskBench.Create(), ChurnBench.Create(), DoorBench.Create(), LeaseBench.Create(), ApiBench.Create(), NetworkBench.Create(),
 };
 if (args is ["-h" or "--help"] || args is [var verb, ..] && verbs.Subcommands.Any(known => known.Name == verb))
