@@ -24,7 +24,8 @@ sealed class Board
     readonly Func<ObjectName, string?> nodeOfClaim;
     readonly TypicalPods typical = new();
 
-    public Board(ClusterView view)
+    /// <param name="pods">Null for all of the view.</param>
+    public Board(ClusterView view, IEnumerable<PodView>? pods = null)
     {
         placed = new PlacedPods(NodeId.None, slots);
         nodeOfClaim = NodesOfClaims(view).GetValueOrDefault;
@@ -35,17 +36,17 @@ sealed class Board
             byId.Add(node.Member.Id, new BoardNode(node.Member, settings));
             placed.OnNode(node.Member.Id, new PlacedNode(node.Member.Name, settings), []);
         }
-        foreach (var held in view.Objects)
-            if (ObjectKinds.RoleOf(held.Name) == KindRole.NamespaceLabels && !held.Deleting && !held.NameConflict)
+        foreach (var held in view.ObjectIndex.OfRole(KindRole.NamespaceLabels))
+            if (!held.Deleting && !held.NameConflict)
                 placed.SetNamespace(held.Name.Name, NodeBook.ReadLabels(held[Fields.Labels] ?? default));
         Nodes = [.. byId.Values];
         Budget[] budgets =
         [
-            .. view.Objects.Where(held => ObjectKinds.RoleOf(held.Name) == KindRole.Budget && !held.Deleting && !held.NameConflict)
+            .. view.ObjectIndex.OfRole(KindRole.Budget).Where(held => !held.Deleting && !held.NameConflict)
                 .Select(held => new Budget(held.Uid, held.Name, DisruptionBudget.Read(path => held[path] ?? default))),
         ];
         HasBudgets = budgets.Length > 0;
-        foreach (var pod in view.Pods)
+        foreach (var pod in pods ?? view.PodIndex.All)
         {
             var slot = SlotOf(pod);
             slot.Home = ClaimBook.HomeOf(slot, nodeOfClaim);
@@ -139,8 +140,8 @@ sealed class Board
     static Dictionary<ObjectName, string?> NodesOfClaims(ClusterView view)
     {
         Dictionary<ObjectName, string?> nodes = [];
-        foreach (var held in view.Objects)
-            if (ObjectKinds.RoleOf(held.Name) == KindRole.Claim && !held.Deleting && !held.NameConflict
+        foreach (var held in view.ObjectIndex.OfRole(KindRole.Claim))
+            if (!held.Deleting && !held.NameConflict
                 && JsonTexts.TryParse(held[Fields.Annotations] ?? default) is { } annotations)
                 nodes[held.Name] = JsonTexts.Text(annotations, ClaimBinding.NodeAnnotation);
         return nodes;
@@ -156,6 +157,14 @@ sealed class Board
             budget.Expected += slot.Budgets.IsExpected ? 1 : 0;
             budget.Healthy += slot.Budgets.IsHealthy ? 1 : 0;
         }
+    }
+
+    /// <summary>A pod that is not on the board, to be added.</summary>
+    public Slot Outside(PodView pod)
+    {
+        var slot = SlotOf(pod);
+        slot.Home = ClaimBook.HomeOf(slot, nodeOfClaim);
+        return slot;
     }
 
     static Slot SlotOf(PodView pod)

@@ -18,32 +18,63 @@ sealed class Diagnoses(ClusterView view)
 {
     sealed record Found(Diagnosis Diagnosis, HashSet<NodeId> Fitting);
 
-    readonly Dictionary<(Uid Workload, ulong Template, NodeId? Home), Found> known = [];
     readonly Lock gate = new();
-    Board? board;
+    Survey? placed, waiting;
+
+    /// <summary>A board, and what was found on it for each template.</summary>
+    sealed record Survey(Board Board, Dictionary<(Uid Workload, ulong Template, NodeId? Home), Found> Known);
 
     /// <summary>Null for a pod that runs, has run, or waits for its gates, its PriorityClass, or the node that has its volumes.</summary>
     public Diagnosis? Of(PodView pod)
+    {
+        if (Find(pod) is not var (found, board) || IsBound(pod.Summary, board)) return null;
+        // of a gang, what refused may have been held for its other pods
+        return pod.HasFailedScheduling && pod.Gang.Length == 0 ? Correct(found, pod.Summary!) : found.Diagnosis;
+    }
+
+    /// <summary>Whether two views have the same nodes, placed pods and objects that a diagnosis reads.</summary>
+    public static bool HaveSameInputs(ClusterView one, ClusterView other) =>
+        one.PodIndex.Placed == other.PodIndex.Placed
+        && one.Nodes.Select(node => (node.Member, node.Version)).SequenceEqual(other.Nodes.Select(node => (node.Member, node.Version)))
+        && !one.ObjectIndex.Since(other.ObjectIndex).Any(pair =>
+            ObjectKinds.RoleOf((pair.Before ?? pair.After)!.Name) is KindRole.NamespaceLabels or KindRole.Claim or KindRole.Priority);
+
+    /// <summary>Whether the nodes look the same to a pod, and so to all of its template and home, in another view.</summary>
+    public bool Agrees(Diagnoses other, PodView pod) => (Find(pod), other.Find(pod)) switch
+    {
+        (null, null) => true,
+        (var (one, _), var (two, _)) => one.Diagnosis.Line == two.Diagnosis.Line && one.Fitting.SetEquals(two.Fitting),
+        _ => false,
+    };
+
+    (Found Found, Board Board)? Find(PodView pod)
     {
         if (pod.Standing is not null || pod.Phase != PodPhase.Pending || !pod.Template.SchedulingGates.IsEmpty || LacksClass(pod.Template))
             return null;
         lock (gate)
         {
-            board ??= new Board(view);
-            if (board.Find(pod.Id) is not { } slot || IsBound(pod.Summary, board)) return null;
+            // Other Pending pods matter only to a pod that needs a neighbour, and then one of each template will do.
+            var (board, known) = pod.Template.PodAffinity.Required.IsEmpty
+                ? placed ??= SurveyOf(view.PodIndex.Placed)
+                : waiting ??= SurveyOf(view.PodIndex.Placed.Concat(view.PodIndex.All
+                    .Where(one => one is { Admissions.IsEmpty: true, Standing: null, Phase: PodPhase.Pending })
+                    .DistinctBy(one => (one.OwnerUid, one.Id.Template))));
+            var slot = board.Find(pod.Id) ?? board.Outside(pod);
             var alike = (slot.Id.Workload, slot.Id.Template, slot.Home);
-            if (!known.TryGetValue(alike, out var found)) known.Add(alike, found = Look(slot, board));
-            // of a gang, what refused may have been held for its other pods
-            return pod.HasFailedScheduling && pod.Gang.Length == 0 ? Correct(found, pod.Summary!) : found.Diagnosis;
+            if (known.TryGetValue(alike, out var found)) return (found, board);
+            if (board.Find(pod.Id) is null) board.Add(slot);
+            return (known[alike] = Look(slot, board), board);
         }
     }
+
+    Survey SurveyOf(IEnumerable<PodView> pods) => new(new Board(view, pods), []);
 
     /// <summary>Only a node that is gone may have it, with its volumes: what others say of it does not matter.</summary>
     static bool IsBound(RoundSummary? round, Board board) => round is { Asked: 0, Answers.Length: > 0 }
         && !round.Answers.Any(answer => board.Nodes.Any(node => node.Member.Id == answer.Node));
 
     bool LacksClass(PodTemplate pod) => pod.PriorityClassName.Length > 0 && PriorityClass.BuiltIn(pod.PriorityClassName) is null
-        && !view.Objects.Any(held => held.Name == new ObjectName(PriorityClassKind.Kind, "", pod.PriorityClassName) && !held.Deleting);
+        && !view.ObjectIndex.Named(new ObjectName(PriorityClassKind.Kind, "", pod.PriorityClassName)).Any(held => !held.Deleting);
 
     /// <summary>The nodes that refuse a pod as the board stands.</summary>
     internal static Diagnosis Of(Slot slot, Board board) => Look(slot, board).Diagnosis;

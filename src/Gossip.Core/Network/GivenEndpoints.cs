@@ -42,9 +42,9 @@ sealed class GivenEndpoints
     {
         var kept = new Dictionary<Uid, (ulong, ImmutableArray<GivenEndpoint>)>();
         var given = new List<(ObjectName Service, ImmutableArray<GivenEndpoint> Endpoints)>();
-        foreach (var one in view.Objects)
+        foreach (var one in view.ObjectIndex.OfRole(KindRole.GivenEndpoints))
         {
-            if (ObjectKinds.RoleOf(one.Name) != KindRole.GivenEndpoints || one.NameConflict || one.Deleting) continue;
+            if (one.NameConflict || one.Deleting) continue;
             var endpoints = read.TryGetValue(one.Uid, out var known) && known.Version == one.Version ? known.Endpoints : [.. Read(one)];
             kept[one.Uid] = (one.Version, endpoints);
             var service = one[Subsets] is not null ? one.Name.Name : NodeBook.ReadLabels(one[Fields.Labels] ?? default)[OfService];

@@ -31,7 +31,7 @@ sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
                 var at = new Frontend(only, port);
                 return plan.Balancers.FirstOrDefault(balancer => balancer.At.Contains(at))?.To ?? [];
             }
-        var copies = view.Pods.Where(pod => pod.Namespace == @namespace && pod.Owner.Name == host).ToArray();
+        var copies = view.PodIndex.InNamespace(@namespace).Where(pod => pod.Owner.Name == host).ToArray();
         if (copies.Length == 0) return null;
         return
         [

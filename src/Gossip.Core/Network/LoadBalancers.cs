@@ -21,7 +21,8 @@ static class LoadBalancers
     {
         var verdicts = new Dictionary<ObjectName, string>();
         Dictionary<int, string>? taken = null;
-        foreach (var service in view.Objects.Where(IsOne).OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
+        var services = view.ObjectIndex.OfKind(ServiceKind.Kind).Where(IsOne);
+        foreach (var service in services.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
             taken ??= OfNodes(view);
             int[] ports = [.. ServiceSpec.Read(path => service[path] ?? default).Ports.Select(port => port.Number)];
@@ -35,8 +36,9 @@ static class LoadBalancers
         return verdicts;
     }
 
-    static bool IsOne(ObjectView held) => held is { Deleting: false, NameConflict: false }
-        && ObjectKinds.RoleOf(held.Name) == KindRole.Service && held["spec.type"]?.Span.SequenceEqual("\"LoadBalancer\""u8) == true;
+    /// <summary>Whether a Service is of that type, and counts.</summary>
+    public static bool IsOne(ObjectView service) =>
+        service is { Deleting: false, NameConflict: false } && service["spec.type"]?.Span.SequenceEqual("\"LoadBalancer\""u8) == true;
 
     static Dictionary<int, string> OfNodes(ClusterView view)
     {

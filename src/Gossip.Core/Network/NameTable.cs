@@ -30,7 +30,11 @@ sealed class NameTable
     readonly Dictionary<string, NameAnswer> names = new(StringComparer.OrdinalIgnoreCase); // looked up only
     readonly HashSet<string> parents = new(StringComparer.OrdinalIgnoreCase) { AddressPlan.Domain, Services, Pods[1..] };
 
-    public NameTable(ImmutableArray<ServiceName> services)
+    readonly Lazy<NameTable> filled; // at the first query: most plans of a burst never get one
+
+    public NameTable(ImmutableArray<ServiceName> services) => filled = new(() => Fill(services));
+
+    NameTable Fill(ImmutableArray<ServiceName> services)
     {
         foreach (var service in services)
         {
@@ -57,6 +61,7 @@ sealed class NameTable
                     : [.. service.Hosts.Select(host => new NameTarget($"{host.Host}.{called}", host.Address, port.Number))]);
             }
         }
+        return this;
     }
 
     /// <summary>Whether the cluster answers for a name; others know the rest.</summary>
@@ -71,7 +76,7 @@ sealed class NameTable
     /// <returns>Null when there is no such name.</returns>
     public NameAnswer? Find(string name)
     {
-        if (names.TryGetValue(name, out var known)) return known;
+        if (filled.Value.names.TryGetValue(name, out var known)) return known;
         if (parents.Contains(name)) return NameAnswer.Nothing;
         // 100-64-5-2.default.pod.cluster.local is 100.64.5.2, whoever has it.
         if (!name.EndsWith(Pods, StringComparison.OrdinalIgnoreCase)) return null;

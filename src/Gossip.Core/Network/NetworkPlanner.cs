@@ -10,14 +10,21 @@ using Gossip.Core.View;
 namespace Gossip.Core.Network;
 
 /// <summary>
-/// What a machine is to do for the network: a pure function of what its node knows. Objects of it are only there to read a service once.
+/// What a machine is to do for the network: a pure function of what its node knows. An instance remembers its last plan, and plans
+/// again only the services that changed since.
 /// </summary>
 sealed class NetworkPlanner
 {
     readonly PolicyPlanner policies = new();
-    Dictionary<Uid, (ulong Version, ServiceSpec Spec)> read = []; // looked up only
-
     readonly GivenEndpoints given = new();
+    SortedChunks<Planned> planned = new((one, other) => one.Service.CompareTo(other.Service));
+    ClusterView last = new(0, default, default, [], [], [], [], []);
+    IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> written = new Dictionary<ObjectName, ImmutableArray<GivenEndpoint>>();
+    Dictionary<ObjectName, string> balanced = [];
+    ImmutableArray<Ipv4> running = [];
+
+    /// <summary>One service's part of a plan.</summary>
+    sealed record Planned(ObjectName Service, ImmutableArray<Balancer> Balancers, ServiceName Name);
 
     /// <summary>Who is behind a service: a ready pod, or an address that somebody gave to it.</summary>
     /// <param name="Host">Its own name below the service's.</param>
@@ -34,14 +41,21 @@ sealed class NetworkPlanner
 
     public NetworkPlan Plan(ClusterView view)
     {
-        var kept = new Dictionary<Uid, (ulong, ServiceSpec)>();
-        var endpoints = view.Endpoints.ToDictionary(one => one.Service);
-        var pods = view.Pods.ToDictionary(pod => (pod.Namespace, pod.Name, pod.Uid));
         var nodes = view.Nodes.ToDictionary(node => node.Member.Name, node => node.Member, StringComparer.Ordinal);
-        var (written, balanced) = (given.Read(view), LoadBalancers.Judge(view));
-        var self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Name;
-        var balancers = ImmutableArray.CreateBuilder<Balancer>();
-        var names = ImmutableArray.CreateBuilder<ServiceName>();
+        var nodesMoved = view.Self != last.Self || !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs));
+        var changed = Changed(view, nodesMoved);
+        planned = planned.With(
+            changed.Select(name => planned.Find(name, static (one, key) => one.Service.CompareTo(key))).OfType<Planned>(),
+            changed.Select(name => PlanService(name, view, nodes)).OfType<Planned>());
+        if (nodesMoved || view.PodIndex.Placed != last.PodIndex.Placed)
+            running =
+            [
+                .. view.PodIndex.Placed.Where(pod => nodes.GetValueOrDefault(pod.NodeName) is { HasPods: true })
+                    .Select(pod => Ipv4.TryParse(pod.Ip)).OfType<Ipv4>().Distinct().OrderBy(address => address),
+            ];
+        last = view;
+        var balancers = ImmutableArray.CreateBuilder<Balancer>(planned.Count + 1);
+        var names = ImmutableArray.CreateBuilder<ServiceName>(planned.Count + 1);
         if (ApisOf(view) is { IsEmpty: false } apis)
         {
             balancers.Add(new Balancer(
@@ -49,43 +63,69 @@ sealed class NetworkPlanner
                 ShowsCaller: true));
             names.Add(new ServiceName("default", "kubernetes", AddressPlan.Api, "", [new NamedPort("https", PortProtocol.Tcp, 443)], []));
         }
-        foreach (var service in view.Objects)
+        foreach (var service in planned)
         {
-            if (ObjectKinds.RoleOf(service.Name) != KindRole.Service || service.NameConflict || service.Deleting) continue;
-            var spec = read.TryGetValue(service.Uid, out var known) && known.Version == service.Version
-                ? known.Spec
-                : ServiceSpec.Read(path => service[path] ?? default);
-            kept[service.Uid] = (service.Version, spec);
-            Endpoint[] behind = endpoints.TryGetValue(service.Name, out var all)
-                ? [
-                    .. (spec.ShowsUnready ? all.Ready.Concat(all.NotReady) : all.Ready).Select(one => Find(one, service.Name))
-                        .OfType<Endpoint>().OrderBy(one => one.Address),
-                ]
-                : [.. written.GetValueOrDefault(service.Name, []).Where(one => one.IsReady || spec.ShowsUnready).Select(Take)];
-            // Who does not answer gets no new connection, as long as others are there.
-            if (behind.Any(one => !one.IsSuspected)) behind = [.. behind.Where(one => !one.IsSuspected)];
-            foreach (var port in spec.Ports)
-                balancers.AddRange(BalancersOf(service.Name, spec, port, behind, balanced.GetValueOrDefault(service.Name) is ""));
-            names.Add(NameOf(service.Name, spec, behind));
+            balancers.AddRange(service.Balancers);
+            names.Add(service.Name);
         }
-        read = kept;
         var (routes, home) = RoutesOf(view);
-        return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes,
-        [
-            .. view.Pods.Where(pod => nodes.GetValueOrDefault(pod.NodeName) is { HasPods: true })
-                .Select(pod => Ipv4.TryParse(pod.Ip)).OfType<Ipv4>().Distinct().OrderBy(address => address),
-        ])
+        return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes, running)
         {
             Gossip = GossipOf(view),
             Home = home,
-            HasPolicies = view.Objects.Any(one => ObjectKinds.RoleOf(one.Name) == KindRole.NetworkPolicy),
+            HasPolicies = view.ObjectIndex.OfRole(KindRole.NetworkPolicy).Any(),
             Isolated = policies.Plan(view),
         };
 
-        Endpoint? Find(EndpointView one, ObjectName service) =>
-            Ipv4.TryParse(one.Ip) is { } address && pods.TryGetValue((service.Namespace, one.PodName, one.PodUid), out var pod)
+        static (NodeId, MemberState, NodeAddress) WhereIs(NodeView node) => (node.Member.Id, node.Member.State, node.Member.Address);
+    }
+
+    /// <summary>The services whose plan may differ from the last one.</summary>
+    HashSet<ObjectName> Changed(ClusterView view, bool nodesMoved)
+    {
+        HashSet<ObjectName> changed = nodesMoved ? [.. planned.Select(one => one.Service)] : [];
+        var isWritten = false;
+        foreach (var (before, after) in view.ObjectIndex.Since(last.ObjectIndex))
+        {
+            var name = (before ?? after)!.Name;
+            if (ObjectKinds.RoleOf(name) == KindRole.Service) changed.Add(name);
+            isWritten |= ObjectKinds.RoleOf(name) == KindRole.GivenEndpoints;
+        }
+        changed.UnionWith(view.EndpointIndex.All.Since(last.EndpointIndex.All).Select(pair => (pair.Before ?? pair.After)!.Service));
+        if (isWritten)
+        {
+            changed.UnionWith(written.Keys);
+            written = given.Read(view);
+            changed.UnionWith(written.Keys);
+        }
+        var verdicts = LoadBalancers.Judge(view);
+        changed.UnionWith(verdicts.Where(one => balanced.GetValueOrDefault(one.Key) != one.Value).Select(one => one.Key));
+        balanced = verdicts;
+        return changed;
+    }
+
+    /// <summary>Null for a service that is gone, or being deleted.</summary>
+    Planned? PlanService(ObjectName name, ClusterView view, Dictionary<string, Member> nodes)
+    {
+        if (view.ObjectIndex.Named(name).FirstOrDefault(one => !one.NameConflict && !one.Deleting) is not { } service) return null;
+        var self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Name;
+        var spec = ServiceSpec.Read(path => service[path] ?? default);
+        Endpoint[] behind = view.EndpointIndex.Find(name) is { } all
+            ? [
+                .. (spec.ShowsUnready ? all.Ready.Concat(all.NotReady) : all.Ready).Select(Find).OfType<Endpoint>()
+                    .OrderBy(one => one.Address),
+            ]
+            : [.. written.GetValueOrDefault(name, []).Where(one => one.IsReady || spec.ShowsUnready).Select(Take)];
+        // Who does not answer gets no new connection, as long as others are there.
+        if (behind.Any(one => !one.IsSuspected)) behind = [.. behind.Where(one => !one.IsSuspected)];
+        var isAtNodes = balanced.GetValueOrDefault(name) is "";
+        return new Planned(
+            name, [.. spec.Ports.SelectMany(port => BalancersOf(name, spec, port, behind, isAtNodes))], NameOf(name, spec, behind));
+
+        Endpoint? Find(EndpointView one) => Ipv4.TryParse(one.Ip) is { } address
+            && view.PodIndex.Named(name.Namespace, one.PodName).FirstOrDefault(pod => pod.Uid == one.PodUid) is { } pod
                 ? new Endpoint(
-                    address, pod.Template, null, HostOf(pod, address, service.Name), pod.Standing?.Node == view.Self,
+                    address, pod.Template, null, HostOf(pod, address, name.Name), pod.Standing?.Node == view.Self,
                     nodes.GetValueOrDefault(one.NodeName)?.State == MemberState.Suspect) { Far = FarOf(pod, address, nodes, self) }
                 : null;
 
@@ -134,8 +174,8 @@ sealed class NetworkPlanner
         Ipv4? home = null;
         var nodes = view.Nodes.Where(node => node.Member.HasPods).ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
         var routes = ImmutableArray.CreateBuilder<PodRoute>();
-        var claims = view.Objects
-            .Where(one => ObjectKinds.RoleOf(one.Name) == KindRole.PodRange && !one.NameConflict && !one.Deleting)
+        var claims = view.ObjectIndex.OfRole(KindRole.PodRange)
+            .Where(one => !one.NameConflict && !one.Deleting)
             .Select(one => (one.Name, one.CreatedAt, Range: RangeBook.Read(one[PodRangeKind.RangeField] ?? default)))
             .Where(claim => claim.Range is not null);
         foreach (var range in claims.GroupBy(claim => claim.Range!.Value).OrderBy(range => range.Key))

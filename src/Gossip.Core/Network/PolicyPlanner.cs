@@ -96,9 +96,9 @@ sealed class PolicyPlanner
     {
         var kept = new Dictionary<Uid, (ulong, Policy)>();
         var policies = new List<Policy>();
-        foreach (var one in view.Objects)
+        foreach (var one in view.ObjectIndex.OfRole(KindRole.NetworkPolicy))
         {
-            if (ObjectKinds.RoleOf(one.Name) != KindRole.NetworkPolicy || one.NameConflict || one.Deleting) continue;
+            if (one.NameConflict || one.Deleting) continue;
             var policy = read.TryGetValue(one.Uid, out var known) && known.Version == one.Version
                 ? known.Policy
                 : new Policy(one.Name, PolicySpec.Read(path => one[path] ?? default));
@@ -118,7 +118,7 @@ sealed class PolicyPlanner
         var nodes = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member);
         var here = nodes.TryGetValue(view.Self, out var self) ? self.Card.Address.Host : "";
         var parties = new List<Party> { Party.NameServer };
-        foreach (var pod in view.Pods)
+        foreach (var pod in view.PodIndex.Placed)
         {
             if (pod.Template.HostNetwork) continue;
             foreach (var run in pod.Admissions)
@@ -134,7 +134,7 @@ sealed class PolicyPlanner
 
     static List<(string Name, Labels Labels)> NamespacesOf(ClusterView view) =>
     [
-        .. view.Objects.Where(one => ObjectKinds.RoleOf(one.Name) == KindRole.NamespaceLabels && !one.NameConflict)
+        .. view.ObjectIndex.OfRole(KindRole.NamespaceLabels).Where(one => !one.NameConflict)
             .Select(one => (one.Name.Name, NodeBook.ReadLabels(one[Fields.Labels] ?? default))),
     ];
 }

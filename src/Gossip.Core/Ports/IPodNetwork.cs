@@ -105,7 +105,8 @@ sealed record Balancer(
     string Name, PortProtocol Protocol, ImmutableArray<Frontend> At, ImmutableArray<Backend> To, bool KeepsClients, bool ShowsCaller)
 {
     /// <inheritdoc/>
-    public bool Equals(Balancer? other) => other is not null && Name == other.Name && Protocol == other.Protocol
+    public bool Equals(Balancer? other) => ReferenceEquals(this, other) || other is not null && Name == other.Name
+        && Protocol == other.Protocol
         && KeepsClients == other.KeepsClients && ShowsCaller == other.ShowsCaller
         && At.AsSpan().SequenceEqual(other.At.AsSpan()) && To.AsSpan().SequenceEqual(other.To.AsSpan());
 
@@ -135,8 +136,8 @@ sealed record ServiceName(
     string Namespace, string Name, Ipv4? Address, string Alias, ImmutableArray<NamedPort> Ports, ImmutableArray<NamedHost> Hosts)
 {
     /// <inheritdoc/>
-    public bool Equals(ServiceName? other) => other is not null && Namespace == other.Namespace && Name == other.Name
-        && Address == other.Address && Alias == other.Alias
+    public bool Equals(ServiceName? other) => ReferenceEquals(this, other) || other is not null && Namespace == other.Namespace
+        && Name == other.Name && Address == other.Address && Alias == other.Alias
         && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan()) && Hosts.AsSpan().SequenceEqual(other.Hosts.AsSpan());
 
     /// <inheritdoc/>

@@ -22,6 +22,20 @@ public sealed record ClusterView(
     ImmutableArray<EndpointsView> Endpoints,
     ImmutableArray<EventView> Events)
 {
+    /// <summary>Every object. The array is made when it is first read.</summary>
+    public ImmutableArray<ObjectView> Objects { get => ObjectIndex.ToArray(); init => ObjectIndex = ObjectIndex.Of(value); }
+
+    /// <summary>Every pod. The array is made when it is first read.</summary>
+    public ImmutableArray<PodView> Pods { get => PodIndex.ToArray(); init => PodIndex = PodIndex.Of(value); }
+
+    /// <summary>The endpoints of every Service with a selector. The array is made when it is first read.</summary>
+    public ImmutableArray<EndpointsView> Endpoints { get => EndpointIndex.ToArray(); init => EndpointIndex = EndpointIndex.Of(value); }
+
+    // Code that runs for every change or request reads these, which one view shares with the next, and not the arrays.
+    internal ObjectIndex ObjectIndex { get; init; } = ObjectIndex.Of(Objects);
+    internal PodIndex PodIndex { get; init; } = PodIndex.Of(Pods);
+    internal EndpointIndex EndpointIndex { get; init; } = EndpointIndex.Of(Endpoints);
+
     /// <summary>How each disruption budget stands.</summary>
     public ImmutableArray<BudgetView> Budgets { get; init; } = [];
 

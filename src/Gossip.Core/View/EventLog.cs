@@ -13,9 +13,11 @@ sealed class EventLog
     readonly LinkedList<EventView> events = []; // oldest first
     readonly Dictionary<Key, LinkedListNode<EventView>> known = [];
     ulong numbers;
+    ImmutableArray<EventView> latest; // default once it is out of date
 
     public void Note(ObjectName about, string uid, bool warning, string reason, string message, WallTime at, int times = 1)
     {
+        latest = default;
         var key = new Key(about, uid, reason, message);
         var noted = new EventView(++numbers, about, uid, warning, reason, message, at, at, times);
         if (known.TryGetValue(key, out var before))
@@ -30,5 +32,5 @@ sealed class EventLog
         events.RemoveFirst();
     }
 
-    public ImmutableArray<EventView> ToArray() => [.. events];
+    public ImmutableArray<EventView> ToArray() => latest.IsDefault ? latest = [.. events] : latest;
 }

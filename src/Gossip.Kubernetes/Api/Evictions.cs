@@ -33,7 +33,7 @@ static class Evictions
         (var options, refused) = DeleteOptions.Read(root["deleteOptions"] as JsonObject ?? [], call.Query);
         if (options is null) return refused!;
         var cluster = await node.LookAsync(ct);
-        if (cluster.View.Pods.FirstOrDefault(pod => pod.Namespace == path.Namespace && pod.Name == path.Name) is not { } pod)
+        if (cluster.View.PodIndex.Named(path.Namespace, path.Name).FirstOrDefault() is not { } pod)
             return Statuses.NotFound(path.Kind, path.Name);
         if (pod.Phase is PodPhase.Succeeded or PodPhase.Failed) return await DeleteAsync(call, options);
         var warnings = options.Grace is null

@@ -30,7 +30,7 @@ static class GossipDocuments
         ["incarnation"] = node.Member.Incarnation.ToString(),
         ["apiUrl"] = node.Member.Card.ApiUrl,
         ["self"] = node.Member.Id == view.Self,
-        ["pods"] = view.Pods.Count(pod => pod.Standing is { } standing && standing.Node == node.Member.Id),
+        ["pods"] = view.PodIndex.Placed.Count(pod => pod.Standing is { } standing && standing.Node == node.Member.Id),
         ["freeMilliCpu"] = node.Member.Capacity.Free.Cpu.Value,
         ["freeMemory"] = node.Member.Capacity.Free.Memory.Value,
         ["conditions"] = new JsonArray([.. NodeConditions.Troubles(node).Select(trouble => (JsonNode)trouble)]),
@@ -70,7 +70,7 @@ static class GossipDocuments
     /// <summary><c>GET /gossip/v1/why/NAMESPACE/POD</c>: null when there is no such pod.</summary>
     public static JsonObject? Explain(ClusterIndex cluster, string ns, string name)
     {
-        if (cluster.View.Pods.FirstOrDefault(pod => pod.Namespace == ns && pod.Name == name) is not { } pod) return null;
+        if (cluster.View.PodIndex.Named(ns, name).FirstOrDefault() is not { } pod) return null;
         var report = Why.Explain(pod, cluster.View, cluster.Diagnoses);
         return new JsonObject
         {

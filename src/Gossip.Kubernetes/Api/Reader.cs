@@ -17,5 +17,5 @@ sealed class Reader(Histories histories, ClusterIndex cluster, DateTimeOffset no
     /// <summary>A copy to take apart.</summary>
     public JsonObject? Find(ServedKind kind, string @namespace, string name) => Look(kind, @namespace, name)?.Parse();
 
-    public IEnumerable<Shown> Choose(ServedKind kind, Choice choice) => All(kind).Items.Where(choice.Sees);
+    public IEnumerable<Shown> Choose(ServedKind kind, Choice choice) => All(kind).Choose(choice);
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Watching;
 
 namespace Gossip.Kubernetes.Api;
@@ -41,22 +42,44 @@ static class Reads
                 ? Statuses.Expired("the provided continue parameter is too old: start a new list without the continue parameter")
                 : ReadOptions.TooOld(history.Life.Text(options.Version));
         var metadata = new JsonObject { ["resourceVersion"] = all.Version };
-        var chosen = new List<Shown>();
-        var place = options.From;
-        for (; place < all.Items.Count && (options.Limit == 0 || chosen.Count < options.Limit); place++)
-            if (choice.Sees(all.Items[place])) chosen.Add(all.Items[place]);
-        var left = options.Limit == 0 ? 0 : all.Items.Skip(place).Count(choice.Sees);
-        if (left > 0)
+        var candidates = all.Candidates(choice).Skip(options.From);
+        if (options.Limit > 0 && EndOfPage(all, candidates, choice, options.Limit) is var (length, left))
         {
             history.Keep(all);
-            metadata["continue"] = ReadOptions.TokenOf(all.Version, place);
+            metadata["continue"] = ReadOptions.TokenOf(all.Version, options.From + length);
             if (!choice.HasSelectors) metadata["remainingItemCount"] = left;
+            candidates = candidates.Take(length);
         }
-        return new ApiAnswer(200, form.Head(metadata), form.ItemsField, chosen.Select(shown => form.Item(shown, reader.Now)))
+        // The items are rendered while they are sent. Only a list that fits the cache is held whole, to be compressed.
+        var chosen = all.Choose(candidates, choice);
+        var kept = form.Form == AnswerForm.Json ? Whole(chosen) : null;
+        var items = kept?.Select(json => (ReadOnlyMemory<byte>)json) ?? chosen.Select(shown => form.Item(shown, reader.Now));
+        return new ApiAnswer(200, form.Head(metadata), form.ItemsField, items) { ContentType = form.ContentType, Kept = kept };
+    }
+
+    /// <summary>How many candidates make a page, and without selectors how many follow it; null for the last page.</summary>
+    static (int Length, int Left)? EndOfPage(KindSnapshot all, IEnumerable<Entry> candidates, Choice choice, int limit)
+    {
+        if (!choice.HasSelectors) return candidates.Count() - limit is > 0 and var left ? (limit, left) : null;
+        var (length, seen) = (0, 0);
+        foreach (var entry in candidates)
         {
-            ContentType = form.ContentType,
-            Kept = form.Form == AnswerForm.Json ? chosen.ConvertAll(shown => shown.Json) : null,
-        };
+            if (choice.Sees(all.History.Show(entry, all)) && ++seen > limit) return (length, 0);
+            length++;
+        }
+        return null;
+    }
+
+    /// <summary>Null if it is too long.</summary>
+    static List<byte[]>? Whole(IEnumerable<Shown> chosen)
+    {
+        var (items, bytes) = (new List<byte[]>(), 0L);
+        foreach (var shown in chosen)
+        {
+            if ((bytes += shown.Json.Length) > ShownCache.MaxBytes) return null;
+            items.Add(shown.Json);
+        }
+        return items;
     }
 
     static async Task<bool> HasStrongAsync(ApiCall call) =>

@@ -41,7 +41,7 @@ sealed class CustomKind : ServedKind
     /// <summary>Other groups may have a kind of the same name: what the tables call it names the group too.</summary>
     public override string TableKind => $"{Kind}.{Group}";
 
-    public override bool IsShownAlone => true;
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<string> ShortNames => shortNames;
 

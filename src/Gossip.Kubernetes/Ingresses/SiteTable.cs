@@ -53,7 +53,7 @@ sealed class SiteTable
 
     public static SiteTable Of(ClusterView view)
     {
-        var ingresses = view.Objects.Where(held => held.Name.Kind == IngressKind.Instance.Kind && !held.Deleting && !held.NameConflict);
+        var ingresses = view.ObjectIndex.OfKind(IngressKind.Instance.Kind).Where(held => !held.Deleting && !held.NameConflict);
         var table = new SiteTable();
         var cluster = new ClusterIndex(view);
         var sites = new Dictionary<string, Site?>(StringComparer.Ordinal);
@@ -150,7 +150,7 @@ sealed class SiteTable
         var port = Items(ports).FirstOrDefault(port => asked.Below("number").AsInteger() is { } number
             ? port.Below("port").AsInteger() == number
             : port.Below("name").AsText() == asked.Below("name").AsText());
-        var endpoints = cluster.View.Endpoints.FirstOrDefault(one => one.Service == name);
+        var endpoints = cluster.View.EndpointIndex.Find(name);
         if (port is null) return new Site(called, [], IsHttp2: false);
         var isHttp2 = port.Below("appProtocol").AsText() == "kubernetes.io/h2c";
         if (endpoints is null)

@@ -17,6 +17,11 @@ abstract class AccessKind : ServedKind
             ? $"'{(name.Length <= 80 ? name : name[..80])}' cannot be part of a path: use at most 253 characters without '/' and '%'"
             : null;
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        DefaultRoles.Of(Kind).FirstOrDefault(one => Name("", Roles.NameOf(one)) == name) is { } builtIn
+            ? Default(builtIn)
+            : base.Find(name, cluster);
+
     public override IEnumerable<Entry> List(ClusterIndex cluster) => DefaultRoles.Of(Kind).Select(Default).Concat(base.List(cluster));
 
     public override string WhyNotWritten(string name, JsonObject shown) =>

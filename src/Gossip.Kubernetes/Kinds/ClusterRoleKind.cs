@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -22,6 +23,9 @@ sealed class ClusterRoleKind : AccessKind
 
     public override IReadOnlyList<Column> Columns { get; } =
         [Column.OfName, new("Created At", (role, _) => role.Below("metadata", "creationTimestamp").AsText())];
+
+    /// <summary>Aggregated roles follow the others.</summary>
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Touches(Kind) ? null : [];
 
     /// <summary>An aggregated one changes with others.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) =>

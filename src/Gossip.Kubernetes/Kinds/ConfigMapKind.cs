@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests.Rules;
 using k8s.Models;
@@ -17,7 +18,7 @@ sealed class ConfigMapKind : ServedKind
         Model = typeof(V1ConfigMap),
     };
 
-    public override bool IsShownAlone => true;
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new ConfigDataRule()];
 

@@ -26,6 +26,11 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
         Column.OfAge,
     ];
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.Touches(DaemonSetKind.Instance.Kind, StatefulSetKind.Instance.Kind) ? null : change.Names(Kind);
+
     public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
         from kind in (WorkloadKind[])[DaemonSetKind.Instance, StatefulSetKind.Instance]
         from workload in cluster.ObjectsOf(kind.Kind)

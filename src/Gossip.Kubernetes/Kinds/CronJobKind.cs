@@ -42,6 +42,12 @@ sealed class CronJobKind : ServedKind
         Column.OfAge,
     ];
 
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+        from owner in change.Objects(JobKind.Instance.Kind).SelectMany(ClusterIndex.OwnersOf)
+        let cron = Uid.TryParse(owner) is { } uid ? change.After.Object(uid) : null
+        where cron?.Name.Kind == Kind
+        select cron.Name);
+
     /// <summary>Its status follows from its Jobs.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => ActiveOf(held, cluster).Aggregate(
         StableHash.Mix(ShownObject.StampOf(held), (ulong)(held.LastTick?.UnixMilliseconds ?? 0)),
@@ -63,6 +69,5 @@ sealed class CronJobKind : ServedKind
         return root;
     }
 
-    static IEnumerable<ObjectView> ActiveOf(ObjectView cron, ClusterIndex cluster) =>
-        cluster.DependentsOf(cron.Uid.ToString()).Where(job => job is { Job: { EndedAt: null }, NameConflict: false });
+    static IEnumerable<ObjectView> ActiveOf(ObjectView cron, ClusterIndex cluster) => cluster.ActiveJobsOf(cron.Uid.ToString());
 }

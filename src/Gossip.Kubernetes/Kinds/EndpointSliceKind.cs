@@ -30,6 +30,17 @@ sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
         Column.OfAge,
     ];
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        SlicesOf(ServiceKind.Instance.Name(name.Namespace, DerivedName.OwnerOf(name)), cluster).Where(entry => entry.Name == name)
+            .Cast<Entry?>().FirstOrDefault() ?? base.Find(name, cluster);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+        change.Services.SelectMany(service => SlicesOf(service, change.Before).Concat(SlicesOf(service, change.After)))
+            .Select(entry => entry.Name));
+
+    IEnumerable<Entry> SlicesOf(ObjectName service, ClusterIndex cluster) =>
+        cluster.View.EndpointIndex.Find(service) is { } endpoints ? Slices(endpoints, cluster) : [];
+
     public override IEnumerable<Entry> List(ClusterIndex cluster) => cluster.View.Endpoints
         .SelectMany(endpoints => Slices(endpoints, cluster)).Concat(base.List(cluster));
 

@@ -31,6 +31,14 @@ sealed class EndpointsKind : ServedKind
         Column.OfAge,
     ];
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        cluster.View.EndpointIndex.Find(ServiceKind.Instance.Name(name.Namespace, name.Name)) is { } derived
+            ? new Entry(name, () => Show(derived, cluster))
+            : base.Find(name, cluster);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.Names(Kind).Concat(change.Services.Select(service => Name(service.Namespace, service.Name)));
+
     public override IEnumerable<Entry> List(ClusterIndex cluster)
     {
         var derived = cluster.View.Endpoints.Select(one => one.Service).ToHashSet();

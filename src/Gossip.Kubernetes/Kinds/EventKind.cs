@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using k8s.Models;
@@ -43,6 +45,27 @@ sealed class EventKind : ServedKind
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
         cluster.View.Events.Select(seen => new Entry(NameOf(seen), () => Show(seen, cluster))).Concat(base.List(cluster));
 
+    /// <summary>Events are read for one object, by <c>kubectl describe</c>, more often than all of them.</summary>
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => cluster.View.Events
+        .Where(seen => choice.Fields.Allows("involvedObject.name", seen.About.Name))
+        .Select(seen => new Entry(NameOf(seen), () => Show(seen, cluster))).Concat(base.List(cluster)).DistinctBy(entry => entry.Name);
+
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        ulong.TryParse(name.Name.AsSpan(name.Name.LastIndexOf('.') + 1), NumberStyles.AllowHexSpecifier, null, out var number)
+        && cluster.View.Events.FirstOrDefault(one => one.Number == number) is { } seen && NameOf(seen) == name
+            ? new Entry(name, () => Show(seen, cluster))
+            : base.Find(name, cluster);
+
+    /// <summary>An event about a pod shows the pod's present uid, and why it waits now.</summary>
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change)
+    {
+        HashSet<EventView> differing = new(change.Before.View.Events, ReferenceEqualityComparer.Instance);
+        differing.SymmetricExceptWith(change.After.View.Events);
+        HashSet<ObjectName> pods = [.. PodKind.Instance.Changed(change)!];
+        return differing.Concat(change.After.View.Events.Where(seen => pods.Contains(seen.About))).Select(NameOf)
+            .Concat(change.Names(Kind));
+    }
+
     /// <summary>Events of what belongs to no namespace lie in the default one, as Kubernetes has it.</summary>
     ObjectName NameOf(EventView seen) =>
         Name(seen.About.Namespace.Length == 0 ? NamespaceKind.Default : seen.About.Namespace, $"{seen.About.Name}.{seen.Number:x}");
@@ -61,7 +84,8 @@ sealed class EventKind : ServedKind
         };
         root["reason"] = seen.Reason;
         // As long as the pod waits it is told of the whole cluster as it is, as the pod's condition does; later, of the round that it was.
-        root["message"] = seen.Reason == EventRules.FailedScheduling && cluster.Pending(seen.AboutUid) is { } pod
+        root["message"] = seen.Reason == EventRules.FailedScheduling && cluster.Pod(seen.About) is { PendingBecause.Length: > 0 } pod
+            && pod.Uid == seen.AboutUid
             ? cluster.WhyPending(pod)
             : seen.Message;
         root["type"] = seen.Warning ? "Warning" : "Normal";

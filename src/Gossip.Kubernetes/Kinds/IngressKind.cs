@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -27,6 +28,12 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         new("Ports", (ingress, _) => ingress.Below("spec", "tls") is null ? "80" : "80, 443"),
         Column.OfAge,
     ];
+
+    /// <summary>Its status follows the nodes and the IngressClasses.</summary>
+    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.MovesNodes || change.Touches(IngressClassKind.Instance.Kind) ? null : change.Names(Kind);
 
     /// <summary>It is found at every node that answers for Ingresses, unless a controller of the user's own says where.</summary>
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using k8s.Models;
 
@@ -10,7 +11,7 @@ sealed class LeaseKind() : StoredKind(typeof(V1Lease))
 {
     public static readonly LeaseKind Instance = new();
 
-    public override bool IsShownAlone => true;
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<Column> Columns { get; } = [Column.OfName, Column.At("Holder", "spec.holderIdentity"), Column.OfAge];
 }

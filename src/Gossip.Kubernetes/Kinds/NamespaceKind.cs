@@ -43,6 +43,9 @@ sealed class NamespaceKind : ServedKind
         Column.OfAge,
     ];
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        base.Find(name, cluster) ?? (name.Name == Default ? new Entry(name, ShowDefault) : null);
+
     public override IEnumerable<Entry> List(ClusterIndex cluster)
     {
         var name = Name("", Default);
@@ -55,7 +58,7 @@ sealed class NamespaceKind : ServedKind
     public override string? WhyNotDeleted(string name) => name == Default ? "this namespace may not be deleted" : null;
 
     public override IEnumerable<ObjectName> DeletedWith(string name, ClusterIndex cluster) =>
-        cluster.View.Objects.Where(held => held.Name.Namespace == name && !held.Deleting).Select(held => held.Name).Distinct();
+        cluster.View.ObjectIndex.InNamespace(name).Where(held => !held.Deleting).Select(held => held.Name).Distinct();
 
     /// <summary>It has no row, so no birth: it is as old as the cluster.</summary>
     JsonObject ShowDefault()

@@ -68,6 +68,10 @@ sealed class NodeKind : ServedKind
         new("Container-Runtime", (node, _) => Info(node, "containerRuntimeVersion"), Wide: true),
     ];
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => Search(name, cluster);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => null;
+
     public override IEnumerable<Entry> List(ClusterIndex cluster)
     {
         var members = cluster.View.Nodes.Select(node => node.Member.Name).ToHashSet(StringComparer.Ordinal);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
@@ -68,6 +69,11 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var fields = ManifestMapper.ToFields(claim, this);
         return ClaimTerms.Read(path => ObjectRules.Json(fields, path)).Storage;
     }
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.MovesNodes || change.Touches(PersistentVolumeKind.Instance.Kind, StorageClassKind.Instance.Kind, NodeKind.Instance.Kind)
+            ? null
+            : change.Names(Kind);
 
     /// <summary>Its status follows from volumes and nodes.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;

@@ -35,6 +35,9 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
         Column.OfAge,
     ];
 
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+        change.Touches(PersistentVolumeClaimKind.Instance.Kind) ? change.After.ObjectsOf(Kind).Select(held => held.Name) : []);
+
     /// <summary>Its phase follows from its claim.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
 

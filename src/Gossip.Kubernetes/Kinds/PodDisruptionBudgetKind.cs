@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -31,6 +32,10 @@ sealed class PodDisruptionBudgetKind : ServedKind
         new("Allowed Disruptions", (budget, _) => Cells.Number(budget.Below("status", "disruptionsAllowed")), Type: "integer"),
         Column.OfAge,
     ];
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+        change.After.View.Budgets.Except(change.Before.View.Budgets).Select(budget => change.After.Object(budget.Uid)?.Name)
+            .OfType<ObjectName>());
 
     /// <summary>How it stands follows from pods.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;

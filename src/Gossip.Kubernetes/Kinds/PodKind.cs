@@ -70,8 +70,53 @@ sealed class PodKind : ServedKind
     ];
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        cluster.View.Pods.SelectMany(pod => EndingOf(pod, cluster).Prepend(pod)).Select(pod =>
-            new Entry(Name(pod.Namespace, pod.Name), () => Show(pod, cluster)) { Stamp = StampOf(pod, cluster) });
+        WithEnding(cluster.View.PodIndex.All, cluster).Select(pod => EntryOf(pod, cluster));
+
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
+        WithEnding(choice.Namespace.Length == 0 ? cluster.View.PodIndex.All : cluster.View.PodIndex.InNamespace(choice.Namespace), cluster)
+            .Where(pod => !choice.HasSelectors || MayMatch(pod, choice, cluster)).Select(pod => EntryOf(pod, cluster));
+
+    public override Entry? Find(ObjectName name, ClusterIndex cluster)
+    {
+        var pods = cluster.View.PodIndex;
+        return WithEnding(pods.Named(name.Namespace, DerivedName.OwnerOf(name)).Concat(pods.Named(name.Namespace, name.Name)), cluster)
+            .FirstOrDefault(pod => pod.Name == name.Name) is { } found ? EntryOf(found, cluster) : null;
+    }
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        PodChanges.Of(change).SelectMany(pod => pod.Admissions.Select(held => RunName(pod, held)).Prepend(pod.Name)
+            .Select(name => Name(pod.Namespace, name)));
+
+    Entry EntryOf(PodView pod, ClusterIndex cluster) => new(Name(pod.Namespace, pod.Name), () => Show(pod, cluster));
+
+    /// <summary>Each name once, without remembering all of them: pods of one name are neighbours.</summary>
+    static IEnumerable<PodView> WithEnding(IEnumerable<PodView> pods, ClusterIndex cluster)
+    {
+        PodView? last = null;
+        foreach (var pod in pods)
+        {
+            if (last?.Name == pod.Name && last.Namespace == pod.Namespace) continue;
+            yield return last = pod;
+            if (pod.Admissions.IsEmpty) continue;
+            foreach (var ending in EndingOf(pod, cluster).DistinctBy(one => one.Name)) yield return ending;
+        }
+    }
+
+    /// <summary>Checks the labels and the most used fields, which takes a hundredth of the time that rendering does.</summary>
+    bool MayMatch(PodView pod, Choice choice, ClusterIndex cluster)
+    {
+        if (!choice.Fields.Allows("status.phase", pod.Phase.ToString()) || !choice.Fields.Allows("status.podIP", pod.Ip)) return false;
+        // A template may name a node, which is then shown before that node has the pod.
+        if (!choice.Fields.Allows("spec.nodeName", pod.NodeName.Length > 0 ? pod.NodeName : pod.Template.NodeName)) return false;
+        if (choice.Labels.IsEmpty) return true;
+        if (pod.Owner.Kind == Kind)
+            return cluster.Object(pod.OwnerUid) is not { } held || choice.Labels.Matches(ShownObject.LabelsOf(held));
+        var metadata = new JsonObject();
+        (ServedKinds.Of(pod.Owner.Kind) as WorkloadKind)?.Label(metadata, pod);
+        return choice.Labels.Matches(pod.Template.Labels.With(Labels.Of(metadata["labels"].AsTexts())));
+    }
+
+    static string RunName(PodView pod, Admission held) => $"{pod.Name}-run{held.Run.Epoch.Value}";
 
     /// <summary>
     /// Runs that somebody ended, and that still have their grace while the next one is there already: a pod keeps its name, so each is
@@ -85,7 +130,7 @@ sealed class PodKind : ServedKind
                 && cluster.Node(held.Node) is { Member.IsLive: true } node)
                 yield return pod with
                 {
-                    Name = $"{pod.Name}-run{held.Run.Epoch.Value}",
+                    Name = RunName(pod, held),
                     Uid = held.Run.Uid,
                     Standing = held,
                     NodeName = node.Member.Name,
@@ -93,17 +138,6 @@ sealed class PodKind : ServedKind
                     PendingBecause = "",
                     Deleting = true,
                 };
-    }
-
-    /// <summary>Of one that runs: by its own row, its owner's and its node's. Why one waits follows from the whole cluster.</summary>
-    static ulong? StampOf(PodView pod, ClusterIndex cluster)
-    {
-        if (pod.Standing is not { } standing) return null;
-        var stamp = StableHash.Mix(StableHash.Of(pod.Uid), pod.Version);
-        if (cluster.Object(pod.OwnerUid) is { } owner) stamp = StableHash.Mix(stamp, owner.Version);
-        if (cluster.Node(standing.Node) is { } node) stamp = StableHash.Mix(stamp, node.Version);
-        var flags = ((ulong)pod.Phase << 2) | (pod.Ready ? 2u : 0u) | (pod.Deleting ? 1u : 0u);
-        return StableHash.Mix(stamp, (flags << 32) | (uint)pod.Priority);
     }
 
     public override bool DeletesDerived => true;

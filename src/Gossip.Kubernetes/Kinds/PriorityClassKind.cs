@@ -36,6 +36,8 @@ sealed class PriorityClassKind : ServedKind
         new("PreemptionPolicy", (one, _) => one["preemptionPolicy"].AsText()),
     ];
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
+
     public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster)
         .Append(BuiltIn(
             PriorityClass.ClusterCritical,
@@ -66,7 +68,7 @@ sealed class PriorityClassKind : ServedKind
 
     /// <summary>Whether one of the name is there.</summary>
     public static bool IsThere(string name, ClusterView view) =>
-        PriorityClass.BuiltIn(name) is not null || view.Objects.Any(held => held.Name == Instance.Name("", name) && !held.Deleting);
+        PriorityClass.BuiltIn(name) is not null || view.ObjectIndex.Named(Instance.Name("", name)).Any(held => !held.Deleting);
 
     Entry BuiltIn(PriorityClass one, string description) => new(Name("", one.Name), () =>
     {

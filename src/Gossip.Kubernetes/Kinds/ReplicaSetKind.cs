@@ -26,15 +26,24 @@ sealed class ReplicaSetKind : WorkloadKind
 
     public override IReadOnlyList<Column> Columns => SetColumns;
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
-        from deployment in cluster.ObjectsOf(DeploymentKind.Instance.Kind)
-        from revision in Revisions.Of(deployment, cluster)
-        select new Entry(
+    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
+        base.List(cluster).Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)));
+
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
+        ?? RevisionsOf(cluster.Find(DeploymentKind.Instance.Name(name.Namespace, DerivedName.OwnerOf(name))), cluster)
+            .Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => base.Changed(change)!.Concat(
+        from deployment in DeploymentKind.Instance.Changed(change)!.Distinct()
+        from cluster in (ClusterIndex[])[change.Before, change.After]
+        from entry in RevisionsOf(cluster.Find(deployment), cluster)
+        select entry.Name);
+
+    IEnumerable<Entry> RevisionsOf(ObjectView? deployment, ClusterIndex cluster) => deployment is null
+        ? []
+        : Revisions.Of(deployment, cluster).Select(revision => new Entry(
             Name(deployment.Name.Namespace, Revisions.NameOf(deployment.Name, revision.Template)),
-            () => Show(deployment, revision, cluster))
-        {
-            Stamp = StableHash.Mix(DeploymentKind.Instance.Stamp(deployment, cluster), revision.Template),
-        });
+            () => Show(deployment, revision, cluster)));
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"replicaset {name} is a revision of a Deployment, which manages its pods: change or scale that, or roll back to this revision "

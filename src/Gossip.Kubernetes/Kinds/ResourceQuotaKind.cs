@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -25,6 +26,8 @@ sealed class ResourceQuotaKind() : StoredKind(typeof(V1ResourceQuota), "quota")
         new("Limit", (quota, _) => Used(quota, isLimit: true)),
         Column.OfAge,
     ];
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => null;
 
     /// <summary>What is used follows from the other objects of the namespace.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -18,7 +19,7 @@ sealed class SecretKind : ServedKind
         Model = typeof(V1Secret),
     };
 
-    public override bool IsShownAlone => true;
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new SecretDataRule(), new SecretTypeRule()];
 

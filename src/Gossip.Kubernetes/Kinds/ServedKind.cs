@@ -132,14 +132,29 @@ abstract class ServedKind
     /// <summary>As kubectl prints them; names and order are Kubernetes' own.</summary>
     public abstract IReadOnlyList<Column> Columns { get; }
 
-    /// <summary>What there is of it.</summary>
+    /// <summary>What there is of it. Of several entries of one name the first is shown.</summary>
     public virtual IEnumerable<Entry> List(ClusterIndex cluster) => cluster.ObjectsOf(TableKind).Select(held => EntryOf(held, cluster));
 
+    /// <summary>The same, each name once. It may leave out what a choice cannot see, which then need not be rendered.</summary>
+    public virtual IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => List(cluster).DistinctBy(entry => entry.Name);
+
+    /// <summary>The entry that <see cref="List"/> has for a name.</summary>
+    public virtual Entry? Find(ObjectName name, ClusterIndex cluster) => cluster.Find(name) is { } held ? EntryOf(held, cluster) : null;
+
     /// <summary>
-    /// What is shown of it are its objects, each made of nothing but itself. Then a change of one costs nothing for the others: for kinds
-    /// of which there may be many.
+    /// The names that may be shown differently after a change; null for any. A kind that shows more than its own objects overrides it.
     /// </summary>
-    public virtual bool IsShownAlone => false;
+    public virtual IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(TableKind);
+
+    /// <summary><see cref="Find"/> for a kind with few entries.</summary>
+    protected Entry? Search(ObjectName name, ClusterIndex cluster) =>
+        List(cluster).Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
+
+    /// <summary><see cref="Candidates"/> for a kind that shows its objects, and only those, with the labels that they were given.</summary>
+    protected IEnumerable<Entry> Labelled(ClusterIndex cluster, Choice choice) =>
+        (choice.Namespace.Length == 0 ? cluster.ObjectsOf(TableKind) : cluster.View.ObjectIndex.OfKind(TableKind, choice.Namespace))
+        .Where(held => !held.NameConflict).DistinctBy(held => held.Name)
+        .Where(held => choice.Labels.IsEmpty || choice.Labels.Matches(ShownObject.LabelsOf(held))).Select(held => EntryOf(held, cluster));
 
     /// <summary>Of an object that somebody sent.</summary>
     public Entry EntryOf(ObjectView held, ClusterIndex cluster) =>

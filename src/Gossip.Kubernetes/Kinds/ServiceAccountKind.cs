@@ -36,6 +36,12 @@ sealed class ServiceAccountKind : ServedKind
     /// <summary>The default one may be given an object, such as for labels.</summary>
     public override bool TakesSettings => true;
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        base.Find(name, cluster) ?? (name.Name == Default ? Search(name, cluster) : null);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.Names(Kind).Concat(change.Names(NamespaceKind.Instance.Kind).Select(@namespace => Name(@namespace.Name, Default)));
+
     public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
         from @namespace in cluster.ObjectsOf(NamespaceKind.Instance.Kind).Select(held => held.Name.Name)
             .Prepend(NamespaceKind.Default).Distinct(StringComparer.Ordinal)

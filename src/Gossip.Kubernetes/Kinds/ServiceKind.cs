@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Network;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -50,15 +51,20 @@ sealed class ServiceKind : ServedKind
         new("Selector", (service, _) => Cells.Pairs(service.Below("spec", "selector")), Wide: true),
     ];
 
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+        change.MovesNodes || change.Touches(Core.Kinds.PodRangeKind.Kind) || change.Objects(Kind).Any(LoadBalancers.IsOne)
+            ? change.After.ObjectsOf(Kind).Where(LoadBalancers.IsOne).Select(held => held.Name)
+            : []);
+
     /// <summary>A load balancer's status follows the nodes.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) =>
-        cluster.WhyNotBalanced(held.Name) is null ? base.StampOf(held, cluster) : null;
+        cluster.WhyNotBalanced(held) is null ? base.StampOf(held, cluster) : null;
 
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
         var status = root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject() };
-        if (cluster.WhyNotBalanced(held.Name) is not { } why) return root;
+        if (cluster.WhyNotBalanced(held) is not { } why) return root;
         var hosts = from node in cluster.View.Nodes
                     where node.Member.HasPods && cluster.Find(RangeBook.NameOf(node.Member.Name)) is not null // it has a network
                     select node.Member.Address.Host;

@@ -25,6 +25,8 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
         Column.OfAge,
     ];
 
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
+
     /// <summary>Every cluster has the class <c>local</c>. An object of that name takes its place.</summary>
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
         cluster.Find(Local) is null ? base.List(cluster).Append(new Entry(Local, ShowLocal)) : base.List(cluster);

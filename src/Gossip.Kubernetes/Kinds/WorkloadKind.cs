@@ -79,9 +79,9 @@ abstract class WorkloadKind : ServedKind
 
     /// <summary>Kubernetes adopts pods without an owner that the selector chooses. Here a pod derives from one object for life.</summary>
     public override string CaveatOf(JsonObject root, ClusterView cluster) =>
-        LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector && cluster.Pods.FirstOrDefault(pod =>
-            pod.Owner.Kind == PodKind.Instance.Kind && pod.Namespace == root.Below("metadata", "namespace").AsText()
-            && selector.Matches(pod.Template.Labels)) is { } bare
+        LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector
+        && cluster.ObjectIndex.OfKind(PodKind.Instance.Kind, root.Below("metadata", "namespace").AsText())
+            .SelectMany(held => cluster.PodIndex.OfOwner(held.Uid)).FirstOrDefault(pod => selector.Matches(pod.Template.Labels)) is { } bare
             ? $"pod {bare.Name} matches the selector and is not adopted: it runs beside the pods of this {Kind} until you delete it"
             : "";
 
@@ -95,20 +95,11 @@ abstract class WorkloadKind : ServedKind
     public override IEnumerable<string> Outlook(Manifest manifest, ClusterView? view, IEnumerable<Manifest> all) =>
         PodOutlook.Of((int)(manifest.Spec.Below("replicas").AsInteger() ?? 1), PodOf(manifest.Root)?.Spec, view, all);
 
-    /// <summary>Of an object with its pods.</summary>
-    internal ulong Stamp(ObjectView held, ClusterIndex cluster) => StampOf(held, cluster)!.Value;
-
     /// <summary>Its status counts its pods.</summary>
-    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster)
-    {
-        var stamp = ShownObject.StampOf(held);
-        foreach (var pod in cluster.PodsOf(held.Uid))
-        {
-            var counted = StableHash.Mix(pod.Id.Hash(), (pod.Ready ? 1u : 0u) | (pod.Deleting ? 2u : 0u));
-            stamp = StableHash.Mix(StableHash.Mix(stamp, pod.Version), counted);
-        }
-        return stamp;
-    }
+    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.Names(Kind).Concat(change.Pods.Select(pod => pod.Owner).Where(owner => owner.Kind == Kind));
 
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {

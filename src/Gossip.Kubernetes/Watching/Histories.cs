@@ -14,11 +14,13 @@ sealed class Histories(ClusterAccess node)
 
     static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);
 
+    static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(15);
+
     readonly Dictionary<string, KindHistory> all = new(StringComparer.Ordinal); // by where the kind is served
 
     readonly Lock gate = new();
     int watchers;
-    bool isRunning;
+    bool isRunning, isSweeping;
 
     /// <summary>A client that has taken nothing for so long is gone, or never reads: it is cut off.</summary>
     public TimeSpan ReadWithin { get; set; } = TimeSpan.FromSeconds(30);
@@ -30,6 +32,8 @@ sealed class Histories(ClusterAccess node)
         lock (gate)
         {
             if (!all.TryGetValue(place, out var history) || history.Kind != kind) all[place] = history = new KindHistory(kind);
+            if (!isSweeping) _ = Task.Run(SweepAsync);
+            isSweeping = true;
             return history;
         }
     }
@@ -83,6 +87,26 @@ sealed class Histories(ClusterAccess node)
                 seen = 0;
                 await Task.Delay(AgainAfter);
             }
+        }
+    }
+
+    /// <summary>Until the node does not respond; the next request starts it again.</summary>
+    async Task SweepAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(SweepEvery);
+                var cluster = await node.LookAsync(CancellationToken.None);
+                KindHistory[] histories;
+                lock (gate) histories = [.. all.Values];
+                foreach (var history in histories) history.Sweep(cluster);
+            }
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            lock (gate) isSweeping = false;
         }
     }
 

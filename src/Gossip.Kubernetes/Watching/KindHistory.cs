@@ -1,33 +1,35 @@
+using System.Globalization;
 using Gossip.Core.Primitives;
-using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Kubernetes.Watching;
 
 /// <summary>
-/// What is shown of one kind, and the latest changes that led there. Everybody who reads the kind brings it up to date with the view that
-/// they have: only what may have changed is rendered, and only what a reader would see is a change. Watchers read the changes by their
-/// numbers and have no queues of their own; who is too slow finds its place gone. Thread-safe.
+/// The latest changes of one kind. Everybody who reads the kind brings it up to date with the view that they have: only what may have
+/// changed is rendered, and only what a reader would see is a change. Watchers read the changes by their numbers and have no queues of
+/// their own; who is too slow finds its place gone. Thread-safe.
 /// </summary>
 sealed class KindHistory(ServedKind kind)
 {
     /// <summary>What a client that lost its connection can catch up with: 2,048 changes, of 16 MiB of JSON at most.</summary>
     internal const int ChangesMax = 2048, BytesMax = 16 << 20;
 
-    /// <summary>Objects in two views that are compared one by one, of a kind whose objects are each shown by itself.</summary>
-    const int EditsMax = 512;
-
     /// <summary>Lists of which somebody has read the first part, and may ask for the rest.</summary>
     const int KeptMax = 8;
+
+    /// <summary>What nobody has needed for so many sweeps, about a minute, is released.</summary>
+    internal const int IdleSweeps = 4;
 
     readonly Lock gate = new();
     readonly Change?[] ring = new Change?[ChangesMax];
     readonly Queue<KindSnapshot> kept = new();
+    readonly ShownCache cache = new();
     KindSnapshot? now;
     TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     ulong first = 2, number = 1;
     long bytes;
+    int sweepsSinceRead, sweepsSinceChange;
 
     public ServedKind Kind => kind;
 
@@ -49,14 +51,36 @@ sealed class KindHistory(ServedKind kind)
     {
         lock (gate)
         {
-            var view = cluster.View;
-            if (now is { } known && (ReferenceEquals(known.View, view) || view.Version < known.View.Version)) return known;
-            var before = number;
-            now = Compare(cluster, now);
-            if (number == before) return now;
-            changed.SetResult();
-            changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return now;
+            sweepsSinceRead = 0;
+            return Follow(cluster);
+        }
+    }
+
+    /// <summary>Called now and then. Releases an old view, changes that clients have had time to read, and an idle cache.</summary>
+    public void Sweep(ClusterIndex cluster)
+    {
+        lock (gate)
+        {
+            if (now is null) return;
+            Follow(cluster);
+            if (++sweepsSinceChange >= IdleSweeps) ForgetAll();
+            if (++sweepsSinceRead < IdleSweeps) return;
+            kept.Clear();
+            if (Watchers == 0) cache.Clear(); // a watcher's next change is found by comparing with what it was sent
+        }
+    }
+
+    /// <summary>An entry of a snapshot, rendered or from the cache.</summary>
+    public Shown Show(in Entry entry, KindSnapshot snapshot)
+    {
+        lock (gate)
+        {
+            var isPresent = snapshot.Number == number || snapshot.ChangeOf(entry.Name) == now!.ChangeOf(entry.Name)
+                && kind.Find(entry.Name, now.Cluster) is not null;
+            if (isPresent && cache.Find(entry.Name) is { } cached) return cached;
+            var shown = Render(entry, snapshot);
+            if (isPresent) cache.Put(shown);
+            return shown;
         }
     }
 
@@ -89,91 +113,96 @@ sealed class KindHistory(ServedKind kind)
         }
     }
 
-    KindSnapshot Compare(ClusterIndex cluster, KindSnapshot? before)
-    {
-        if (kind.IsShownAlone && before is not null && Edit(cluster, before) is { } edited) return edited;
-        var items = new List<Shown>(before?.Items.Count ?? 0);
-        var places = new Dictionary<ObjectName, int>(items.Capacity);
-        var isSame = before is not null;
-        foreach (var entry in kind.List(cluster))
-        {
-            if (!places.TryAdd(entry.Name, items.Count)) continue; // what a name stands for is one object
-            // Most stand where they stood.
-            var was = items.Count < before?.Items.Count && before.Items[items.Count] is { } same && same.Name == entry.Name
-                ? same
-                : before?.Find(entry.Name);
-            items.Add(Look(entry, was, isFirst: before is null));
-            isSame &= ReferenceEquals(items[^1], was);
-        }
-        if (isSame && items.Count == before!.Items.Count) return before with { View = cluster.View };
-        foreach (var gone in before?.Items ?? [])
-            if (!places.ContainsKey(gone.Name)) End(gone);
-        return new KindSnapshot(number, Life.Text(number), cluster.View, items, kind.IsShownAlone ? null : places);
-    }
-
-    /// <summary>
-    /// Looks only at what stands between the objects that two views have in common, at their beginning and at their end. Null when that is
-    /// much: then all is compared.
-    /// </summary>
-    KindSnapshot? Edit(ClusterIndex cluster, KindSnapshot before)
-    {
-        var was = before.View.Objects.AsSpan();
-        var now = cluster.View.Objects.AsSpan();
-        var same = 0;
-        while (same < was.Length && same < now.Length && ReferenceEquals(was[same], now[same])) same++;
-        was = was[same..];
-        now = now[same..];
-        while (!was.IsEmpty && !now.IsEmpty && ReferenceEquals(was[^1], now[^1]))
-        {
-            was = was[..^1];
-            now = now[..^1];
-        }
-        if (was.Length + now.Length > EditsMax) return null;
-
-        var held = new SortedDictionary<ObjectName, ObjectView?>();
-        foreach (var old in was)
-            if (old.Name.Kind == kind.TableKind && !old.NameConflict) held[old.Name] = null;
-        foreach (var one in now)
-            if (one.Name.Kind == kind.TableKind && !one.NameConflict) held[one.Name] = one;
-        if (held.Count == 0) return before with { View = cluster.View };
-        var items = new List<Shown>(before.Items);
-        foreach (var (name, one) in held)
-        {
-            var place = KindSnapshot.Search(items, name);
-            var shown = place < 0 ? null : items[place];
-            if (one is null)
-            {
-                if (shown is null) continue;
-                End(shown);
-                items.RemoveAt(place);
-            }
-            else if (place < 0) items.Insert(~place, Look(kind.EntryOf(one, cluster), null, isFirst: false));
-            else items[place] = Look(kind.EntryOf(one, cluster), shown, isFirst: false);
-        }
-        return new KindSnapshot(number, Life.Text(number), cluster.View, items, null);
-    }
-
-    /// <summary>What is shown now, and a change if a reader sees one.</summary>
-    Shown Look(in Entry entry, Shown? was, bool isFirst)
+    KindSnapshot Follow(ClusterIndex cluster)
     {
         // The first state is one: its objects came at the same moment, and nobody has watched.
-        var shown = Shown.Of(kind, entry, was, Life.Text(isFirst ? number : number + 1));
-        return !isFirst && !ReferenceEquals(shown.Json, was?.Json) ? Note(was, shown) : shown;
+        if (now is null) return now = new KindSnapshot(this, number, cluster, KindSnapshot.NoChanges);
+        if (ReferenceEquals(now.Cluster.View, cluster.View) || cluster.View.Version < now.Cluster.View.Version) return now;
+        var before = now;
+        List<LastChange> removed = [], added = [];
+        foreach (var (name, was, entry) in Differences(new ClusterChange(before.Cluster, cluster)))
+        {
+            var version = number - before.Number < ChangesMax || cache.Find(name) is { } cached && ShownCache.IsIrreplaceable(cached)
+                ? Compare(name, was, entry, before)
+                : Skip(name, entry);
+            if (entry is null) removed.Add(new LastChange(name, 0));
+            else if (version is { } next) added.Add(new LastChange(name, next));
+        }
+        now = new KindSnapshot(this, number, cluster, before.Changes.With(removed, added));
+        if (number == before.Number) return now;
+        sweepsSinceChange = 0;
+        changed.SetResult();
+        changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return now;
     }
 
-    Shown Note(Shown? was, Shown shown)
+    /// <summary>The entries before and after a change, of each name that it may concern.</summary>
+    IEnumerable<(ObjectName Name, Entry? Was, Entry? Now)> Differences(ClusterChange change)
     {
+        if (kind.Changed(change) is { } names)
+        {
+            foreach (var name in names.Distinct()) yield return (name, kind.Find(name, change.Before), kind.Find(name, change.After));
+            yield break;
+        }
+        var earlier = kind.List(change.Before).DistinctBy(entry => entry.Name).ToDictionary(entry => entry.Name);
+        foreach (var entry in kind.List(change.After).DistinctBy(entry => entry.Name))
+            yield return (entry.Name, earlier.Remove(entry.Name, out var was) ? was : null, entry);
+        foreach (var (name, gone) in earlier) yield return (name, gone, null);
+    }
+
+    /// <summary>Adds the change that a reader would see, if any, and returns the object's new version.</summary>
+    ulong? Compare(ObjectName name, Entry? earlier, Entry? later, KindSnapshot before)
+    {
+        if (earlier?.Stamp is { } stamp && later?.Stamp == stamp) return null;
+        var was = earlier is { } old ? cache.Find(name) ?? Render(old, before) : null;
+        if (later is not { } entry)
+        {
+            cache.Remove(name);
+            if (was is not null) End(was);
+            return null;
+        }
+        var version = NextVersion();
+        var shown = Shown.Of(kind, entry, was, ShownObject.Text(version));
+        if (ReferenceEquals(shown.Json, was?.Json))
+        {
+            cache.Put(shown);
+            return null;
+        }
         if (was is not null && was.Uid != shown.Uid)
         {
             // Another object took the name: the first one's end is a change of its own.
             End(was);
-            (was, shown) = (null, shown.At(kind, Life.Text(number + 1)));
+            (was, shown) = (null, shown.At(kind, ShownObject.Text(version = NextVersion())));
         }
+        cache.Put(shown);
         Add(new Change(was, shown, IsEnd: false));
-        return shown;
+        return version;
     }
 
-    void End(Shown gone) => Add(new Change(gone, gone.At(kind, Life.Text(number + 1)), IsEnd: true));
+    /// <summary>
+    /// More has changed at once than the ring holds, so every watcher must list again. The rest gets new versions without being rendered.
+    /// </summary>
+    ulong? Skip(ObjectName name, Entry? later)
+    {
+        var version = NextVersion();
+        cache.Remove(name);
+        ForgetAll();
+        first = ++number + 1;
+        return later is null ? null : version;
+    }
+
+    Shown Render(in Entry entry, KindSnapshot snapshot) =>
+        Shown.Of(kind, entry, null, snapshot.ChangeOf(entry.Name) is { } last ? ShownObject.Text(last.Version) : Life.Text(1));
+
+    /// <summary>The resourceVersion that an object gets with the next change.</summary>
+    ulong NextVersion() => ulong.Parse(Life.Text(number + 1), CultureInfo.InvariantCulture);
+
+    void End(Shown gone) => Add(new Change(gone, gone.At(kind, ShownObject.Text(NextVersion())), IsEnd: true));
+
+    void ForgetAll()
+    {
+        while (first <= number) Forget();
+    }
 
     void Add(Change change)
     {

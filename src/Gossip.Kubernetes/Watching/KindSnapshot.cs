@@ -1,34 +1,42 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Kubernetes.Watching;
 
-/// <summary>All objects of a kind at one moment, in the order in which they are listed. Immutable.</summary>
-/// <param name="Number">Of the last change that is in it.</param>
-/// <param name="Version">The same as a resourceVersion.</param>
-/// <param name="View">What it was made of.</param>
-/// <param name="Places">By name, where each stands in the list; null when that is in order of namespace and name.</param>
-sealed record KindSnapshot(
-    ulong Number, string Version, ClusterView View, IReadOnlyList<Shown> Items, IReadOnlyDictionary<ObjectName, int>? Places)
-{
-    public Shown? Find(ObjectName name)
-    {
-        if (Places is not null) return Places.TryGetValue(name, out var place) ? Items[place] : null;
-        return Search(Items, name) is >= 0 and var at ? Items[at] : null;
-    }
+/// <summary>When an object last changed.</summary>
+/// <param name="Version">Its resourceVersion.</param>
+sealed record LastChange(ObjectName Name, ulong Version);
 
-    /// <summary>Where a name is in a list in that order; else the complement of where it belongs.</summary>
-    public static int Search(IReadOnlyList<Shown> items, ObjectName name)
+/// <summary>All objects of a kind at one moment. Each is rendered from the view when it is read. Immutable.</summary>
+/// <param name="Number">Of the last change that is in it.</param>
+/// <param name="Changes">Of the objects that changed since the history's first snapshot, in order of name.</param>
+sealed record KindSnapshot(KindHistory History, ulong Number, ClusterIndex Cluster, SortedChunks<LastChange> Changes)
+{
+    public static readonly SortedChunks<LastChange> NoChanges = new((one, other) => one.Name.CompareTo(other.Name));
+
+    /// <summary>The number as a resourceVersion.</summary>
+    public string Version => History.Life.Text(Number);
+
+    public LastChange? ChangeOf(ObjectName name) => Changes.Find(name, static (change, key) => change.Name.CompareTo(key));
+
+    public Shown? Find(ObjectName name) => History.Kind.Find(name, Cluster) is { } entry ? History.Show(entry, this) : null;
+
+    public IEnumerable<Shown> Choose(Choice choice) => Choose(Candidates(choice), choice);
+
+    public IEnumerable<Shown> Choose(IEnumerable<Entry> candidates, Choice choice) =>
+        candidates.Select(entry => History.Show(entry, this)).Where(choice.Sees);
+
+    /// <summary>What a choice may see, in the order of the list and not yet rendered. Without selectors it sees all of them.</summary>
+    public IEnumerable<Entry> Candidates(Choice choice)
     {
-        var (from, to) = (0, items.Count);
-        while (from < to)
-        {
-            var middle = (from + to) / 2;
-            var order = items[middle].Name.CompareTo(name);
-            if (order == 0) return middle;
-            if (order < 0) from = middle + 1;
-            else to = middle;
-        }
-        return ~from;
+        var kind = History.Kind;
+        var name = choice.Name.Length > 0 ? choice.Name : choice.Fields.Required("metadata.name");
+        if (name is not null && (choice.Namespace.Length > 0 || !kind.Namespaced))
+            return kind.Find(kind.Name(choice.Namespace, name), Cluster) is { } only ? [only] : [];
+        return kind.Candidates(Cluster, choice).Where(entry =>
+            (choice.Namespace.Length == 0 || entry.Name.Namespace == choice.Namespace) && (name is null || entry.Name.Name == name)
+            && choice.Fields.Allows("metadata.namespace", entry.Name.Namespace));
     }
 }

@@ -25,19 +25,12 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
     /// <summary>Always null: what refuses it is an event, too.</summary>
     public async Task<ApiAnswer?> AnswerAsync()
     {
-        var cluster = await call.Cluster.LookAsync(call.Gone);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(call.Gone);
         end.CancelAfter(options.Span);
         call.Cluster.Histories.Join(history);
         try
         {
-            var state = history.Advance(cluster);
-            call.Context.Response.ContentType = "application/json";
-            call.Context.Response.Headers.CacheControl = "no-cache, private";
-            await call.Context.Response.StartAsync(end.Token);
-            if (options.Version is not { } version) await RefuseAsync(ReadOptions.Foreign(options.Text), end.Token);
-            else if (version > state.Number) await RefuseAsync(ReadOptions.TooOld(options.Text), end.Token);
-            else await FollowAsync(state, version, end.Token);
+            if (await TryBeginAsync(end.Token)) await FollowAsync(end.Token);
         }
         catch (OperationCanceledException)
         {
@@ -54,14 +47,30 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
         return null;
     }
 
-    async Task FollowAsync(KindSnapshot state, ulong version, CancellationToken ct)
+    /// <summary>A method of its own, so that a watch does not hold its first view for as long as it lasts.</summary>
+    async Task<bool> TryBeginAsync(CancellationToken ct)
+    {
+        var state = history.Advance(await call.Cluster.LookAsync(ct));
+        call.Context.Response.ContentType = "application/json";
+        call.Context.Response.Headers.CacheControl = "no-cache, private";
+        await call.Context.Response.StartAsync(ct);
+        if (options.Version is not { } version) await RefuseAsync(ReadOptions.Foreign(options.Text), ct);
+        else if (version > state.Number) await RefuseAsync(ReadOptions.TooOld(options.Text), ct);
+        else await BeginAsync(state, version, ct);
+        return options.Version <= state.Number;
+    }
+
+    async Task BeginAsync(KindSnapshot state, ulong version, CancellationToken ct)
     {
         told = options.TellsState || version == 0 ? state.Number : version;
         if (options.TellsState)
-            foreach (var shown in state.Items)
-                if (choice.Sees(shown)) await WriteAsync("ADDED", form.Alone(shown, call.Cluster.Clock.GetUtcNow()), ct);
+            foreach (var shown in state.Choose(choice)) await WriteAsync("ADDED", form.Alone(shown, call.Cluster.Clock.GetUtcNow()), ct);
         if (options.MarksState) await WriteAsync("BOOKMARK", form.Bookmark(state.Version, endsInitial: true), ct);
         await FlushAsync(ct);
+    }
+
+    async Task FollowAsync(CancellationToken ct)
+    {
         while (true)
         {
             var changed = history.NextChange;

@@ -20,6 +20,7 @@ sealed class Connections
     public IEnumerable<ImmutableArray<string>> Outdated(NetworkPlan before, NetworkPlan now)
     {
         var running = now.Running.ToHashSet();
+        (before, now) = WithoutCommonEnds(before, now);
         var balancers = now.Balancers.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
         foreach (var old in before.Balancers)
         {
@@ -48,6 +49,15 @@ sealed class Connections
                     "-D", "-p", "udp", .. address is { } at ? (string[])["--orig-dst", at.ToString()] : [], "--orig-port-dst", Text(port),
                 ];
         }
+    }
+
+    /// <summary>Only the balancers between those that both plans begin and end with: mostly the few of one service.</summary>
+    static (NetworkPlan Before, NetworkPlan Now) WithoutCommonEnds(NetworkPlan before, NetworkPlan now)
+    {
+        var (was, next) = (before.Balancers, now.Balancers);
+        var (head, tail) = (was.AsSpan().CommonPrefixLength(next.AsSpan()), 0);
+        while (head + tail < Math.Min(was.Length, next.Length) && was[^(tail + 1)] == next[^(tail + 1)]) tail++;
+        return (before with { Balancers = was[head..^tail] }, now with { Balancers = next[head..^tail] });
     }
 
     static string Text(ushort port) => port.ToString(CultureInfo.InvariantCulture);

@@ -29,8 +29,11 @@ sealed class RuleSet
     /// <summary>By set or map, each element and where it leads; nowhere for one of a set.</summary>
     public SortedDictionary<string, Dictionary<string, string>> Elements { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The text of a balancer's rule, which is most of the work.</summary>
-    readonly Dictionary<Balancer, string> texts = []; // looked up only
+    /// <summary>The texts of each balancer, which are most of the work.</summary>
+    readonly Dictionary<Balancer, Texts> texts = new(ReferenceEqualityComparer.Instance); // looked up only
+
+    /// <param name="Rules">None for a balancer without pods.</param>
+    sealed record Texts(string Chain, ImmutableArray<string> Rules, List<(string Set, string Key, string Chain)> Elements);
 
     /// <param name="before">What it is like, mostly: of what did not change the text is taken from there.</param>
     public static RuleSet Of(NetworkPlan plan, RuleSet? before = null)
@@ -39,20 +42,9 @@ sealed class RuleSet
         foreach (var balancer in plan.Balancers)
         {
             if (balancer.Protocol == PortProtocol.Sctp) continue;
-            var protocol = balancer.Protocol == PortProtocol.Udp ? "udp" : "tcp";
-            var isServed = !balancer.To.IsEmpty;
-            var chain = ChainOf(ToService, balancer.Name);
-            if (isServed)
-                rules.Chains[chain] = [rules.texts[balancer] = before?.texts.GetValueOrDefault(balancer) ?? RuleOf(balancer, protocol)];
-            foreach (var (address, port) in balancer.At)
-            {
-                var (set, key) = address is { } at
-                    ? (isServed ? "services" : "unserved", string.Create(CultureInfo.InvariantCulture, $"{at} . {protocol} . {port}"))
-                    : (isServed ? "ports" : "unservedports", string.Create(CultureInfo.InvariantCulture, $"{protocol} . {port}"));
-                rules.Add(set, key, isServed ? chain : "");
-            }
-            // A pod that calls itself by way of a service would not know its own address as a caller's.
-            foreach (var backend in balancer.To) rules.Add("loops", $"{backend.Address} . {backend.Address}", "");
+            var texts = rules.texts[balancer] = before?.texts.GetValueOrDefault(balancer) ?? TextsOf(balancer);
+            if (!texts.Rules.IsEmpty) rules.Chains[texts.Chain] = texts.Rules;
+            foreach (var (set, key, chain) in texts.Elements) rules.Add(set, key, chain);
         }
         foreach (var (address, port) in plan.Gossip)
             foreach (var protocol in (string[])["tcp", "udp"])
@@ -67,6 +59,23 @@ sealed class RuleSet
             foreach (var pod in alike.Pods) rules.Add(alike.Way == Traffic.Ingress ? "ingress" : "egress", pod.ToString(), chain);
         }
         return rules;
+    }
+
+    static Texts TextsOf(Balancer balancer)
+    {
+        var protocol = balancer.Protocol == PortProtocol.Udp ? "udp" : "tcp";
+        var isServed = !balancer.To.IsEmpty;
+        var texts = new Texts(ChainOf(ToService, balancer.Name), isServed ? [RuleOf(balancer, protocol)] : [], []);
+        foreach (var (address, port) in balancer.At)
+        {
+            var (set, key) = address is { } at
+                ? (isServed ? "services" : "unserved", string.Create(CultureInfo.InvariantCulture, $"{at} . {protocol} . {port}"))
+                : (isServed ? "ports" : "unservedports", string.Create(CultureInfo.InvariantCulture, $"{protocol} . {port}"));
+            texts.Elements.Add((set, key, isServed ? texts.Chain : ""));
+        }
+        // A pod that calls itself by way of a service would not know its own address as a caller's.
+        foreach (var backend in balancer.To) texts.Elements.Add(("loops", $"{backend.Address} . {backend.Address}", ""));
+        return texts;
     }
 
     /// <summary>Whether it follows the plan; other chains are the table's fixed part.</summary>

@@ -25,7 +25,7 @@ namespace Gossip.Node
                 var data = new Dictionary<string, object>(StringComparer.Ordinal)
                 {
                     ["members"] = members,
-                    ["pods"] = view.Pods.Count(pod => pod.Standing?.Node == view.Self),
+                    ["pods"] = view.PodIndex.Placed.Count(pod => pod.Standing?.Node == view.Self),
                 };
                 if (VoterProblem(view, members) is { } problem) return HealthCheckResult.Degraded(problem, data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);

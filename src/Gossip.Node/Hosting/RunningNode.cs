@@ -202,7 +202,8 @@ sealed class RunningNode
             : throw new PodAccessException("the node has stopped");
 
     async Task<string> AddressOfAsync(PodRun run, CancellationToken cancel) =>
-        (await LookAsync(cancel).ConfigureAwait(false)).Pods.FirstOrDefault(pod => pod.Standing?.Run == run) is { Ip.Length: > 0 } found
+        (await LookAsync(cancel).ConfigureAwait(false)).PodIndex.Placed.FirstOrDefault(pod => pod.Standing?.Run == run)
+            is { Ip.Length: > 0 } found
             ? found.Ip
             : throw new PodAccessException("the pod has no address: it is not running");
 

@@ -101,7 +101,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, IPodCredentials? 
             var trouble = Codec.Cut(network.Trouble, Longest);
             if (trouble == told) continue;
             var view = await loop.ChangesSinceAsync(0, stop).ConfigureAwait(false);
-            if (view.Objects.FirstOrDefault(held => held.Name == RangeBook.NameOf(node) && !held.NameConflict) is not { } range) continue;
+            if (view.ObjectIndex.Find(RangeBook.NameOf(node)) is not { } range) continue;
             var fields = range.Fields.RemoveAll(field => field.Path == PodRangeKind.TroubleField);
             if (trouble.Length > 0)
                 fields = fields.Add(new(PodRangeKind.TroubleField, Encoding.UTF8.GetBytes($"\"{JsonEncodedText.Encode(trouble)}\"")));
@@ -111,7 +111,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, IPodCredentials? 
     }
 
     static bool HasAddress(ClusterView view, PodRun pod) =>
-        view.Pods.Any(one => one.Id == pod.Pod && one.Admissions.Any(run => run.Run == pod && run.Status.Ip.Length > 0));
+        view.PodIndex.Find(pod.Pod)?.Admissions.Any(run => run.Run == pod && run.Status.Ip.Length > 0) == true;
 
     async Task KeepAsync(Task done, ulong version)
     {

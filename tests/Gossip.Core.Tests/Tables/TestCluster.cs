@@ -190,8 +190,10 @@ sealed class TestCluster
     public void Member(string name, MemberState state, Labels? labels = null, params Taint[] taints)
     {
         var change = Members.Set(name, state, Now.Monotonic, labels, taints);
+        var known = Slots.Dirty.Count;
         Slots.Apply(change, Now);
         Views.OnMember(change, new Turn(Now, Effects));
+        foreach (var pod in Slots.Dirty[known..]) Views.OnSlot(pod, new Turn(Now, Effects));
     }
 
     /// <summary>Lets the log confirm what waits, as often as the confirmed leads to more, as a machine's turns would.</summary>
@@ -201,8 +203,10 @@ sealed class TestCluster
         {
             foreach (var change in Tables.Commit(new Turn(Now, Effects)))
             {
+                var known = Slots.Dirty.Count;
                 Slots.Apply(change, Now);
                 Views.OnRow(change, new Turn(Now, Effects));
+                foreach (var pod in Slots.Dirty[known..]) Views.OnSlot(pod, new Turn(Now, Effects));
             }
             RequestHandler.OnSettled(new Turn(Now, Effects));
             Pass(TimeSpan.FromSeconds(1));

@@ -18,7 +18,7 @@ sealed class FieldSelector
     FieldSelector(IReadOnlyList<Term> terms) => this.terms = terms;
 
     /// <param name="At">Its place in <see cref="FieldsOf"/>.</param>
-    sealed record Term(int At, string Value, bool Equal);
+    sealed record Term(int At, string Name, string Value, bool Equal);
 
     public bool IsEmpty => terms.Count == 0;
 
@@ -58,10 +58,21 @@ sealed class FieldSelector
                 problem = $"field label not supported: {name}";
                 return null;
             }
-            terms.Add(new Term(place, part[(at + sign.Length)..], sign != "!="));
+            terms.Add(new Term(place, name, part[(at + sign.Length)..], sign != "!="));
         }
         return new FieldSelector(terms);
     }
+
+    /// <summary>Whether an object with this value in one field may match.</summary>
+    public bool Allows(string field, string value)
+    {
+        for (var i = 0; i < terms.Count; i++)
+            if (terms[i].Name == field && string.Equals(value, terms[i].Value, StringComparison.Ordinal) != terms[i].Equal) return false;
+        return true;
+    }
+
+    /// <summary>The one value that a field must have; null if several will do.</summary>
+    public string? Required(string field) => terms.FirstOrDefault(term => term.Equal && term.Name == field)?.Value;
 
     /// <param name="values">As <see cref="ValuesOf"/> made them.</param>
     public bool Matches(IReadOnlyList<string> values)

@@ -15,15 +15,13 @@ namespace Gossip.Kubernetes.Kinds.Showing;
 /// <summary>A view with the look-ups that showing it needs, made when first asked for.</summary>
 sealed class ClusterIndex(ClusterView view)
 {
+    /// <summary>Pods are listed by name, so those of one workload come together, and a list needs few parsed templates at a time.</summary>
+    const int MaxTemplates = 64;
+
     readonly Dictionary<Uid, (ulong Hash, JsonObject Template)?> templates = [];
     Dictionary<NodeId, NodeView>? nodes;
-    ILookup<Uid, PodView>? podsByOwner;
-    Dictionary<Uid, ObjectView>? objects;
-    Dictionary<string, PodView>? pending;
-    ILookup<string, ObjectView>? dependents;
-    readonly ConcurrentDictionary<string, ObjectView[]> byKind = new(StringComparer.Ordinal);
+    ILookup<string, ObjectView>? dependents, jobs;
     Dictionary<ObjectName, string>? balanced;
-    ILookup<ObjectName, PodView>? podsByName;
     readonly ConcurrentDictionary<string, ResourceUse> uses = new(StringComparer.Ordinal);
 
     public ClusterView View => view;
@@ -37,28 +35,21 @@ sealed class ClusterIndex(ClusterView view)
             ? diagnosis.Line
             : pod.PendingBecause;
 
-    /// <summary>The pod that has a uid now, if it is pending.</summary>
-    public PodView? Pending(string uid)
-    {
-        pending ??= view.Pods.Where(pod => pod.PendingBecause.Length > 0).ToDictionary(pod => pod.Uid, StringComparer.Ordinal);
-        return pending.GetValueOrDefault(uid);
-    }
-
     public NodeView? Node(NodeId id) => (nodes ??= view.Nodes.ToDictionary(node => node.Member.Id)).GetValueOrDefault(id);
 
-    public ObjectView? Object(Uid uid) => (objects ??= view.Objects.ToDictionary(held => held.Uid)).GetValueOrDefault(uid);
+    public ObjectView? Object(Uid uid) => view.ObjectIndex.Find(uid);
 
     public PodView? Pod(ObjectName name) =>
-        (podsByName ??= view.Pods.ToLookup(pod => PodKind.Instance.Name(pod.Namespace, pod.Name)))[name].LastOrDefault();
+        name.Kind == PodKind.Instance.Kind ? view.PodIndex.Named(name.Namespace, name.Name).LastOrDefault() : null;
 
-    public IEnumerable<PodView> PodsOf(Uid owner) => (podsByOwner ??= view.Pods.ToLookup(pod => pod.OwnerUid))[owner];
+    public IEnumerable<PodView> PodsOf(Uid owner) => view.PodIndex.OfOwner(owner);
 
     /// <summary>What the objects of a namespace take, by the names of ResourceQuotas. Pods that have ended take nothing.</summary>
     public ResourceUse UseOf(string @namespace) => uses.GetOrAdd(@namespace, _ =>
     {
         var use = new ResourceUse();
-        foreach (var held in view.Objects)
-            if (held.Name.Namespace == @namespace && held is { Deleting: false, NameConflict: false }
+        foreach (var held in view.ObjectIndex.InNamespace(@namespace))
+            if (held is { Deleting: false, NameConflict: false }
                 && ServedKinds.Of(held.Name.Kind) is { } kind
                 && !PodsOf(held.Uid).Any(pod => pod.Phase is PodPhase.Succeeded or PodPhase.Failed))
                 use.Add(kind, ManifestMapper.ToJson(held));
@@ -66,7 +57,8 @@ sealed class ClusterIndex(ClusterView view)
     });
 
     /// <summary>As <see cref="LoadBalancers.Judge"/> says; null for a service of another type.</summary>
-    public string? WhyNotBalanced(ObjectName service) => (balanced ??= LoadBalancers.Judge(view)).GetValueOrDefault(service);
+    public string? WhyNotBalanced(ObjectView service) =>
+        LoadBalancers.IsOne(service) ? (balanced ??= LoadBalancers.Judge(view)).GetValueOrDefault(service.Name) : null;
 
     public BudgetView? Budget(Uid uid)
     {
@@ -76,30 +68,22 @@ sealed class ClusterIndex(ClusterView view)
     }
 
     /// <summary>Those that count; of two objects of one name only the one that does.</summary>
-    public IEnumerable<ObjectView> ObjectsOf(string kind) =>
-        byKind.GetOrAdd(kind, _ => [.. view.Objects.Where(held => held.Name.Kind == kind && !held.NameConflict)]);
+    public IEnumerable<ObjectView> ObjectsOf(string kind) => view.ObjectIndex.OfKind(kind).Where(held => !held.NameConflict);
 
     /// <summary>Those that name a uid among their owners.</summary>
-    public IEnumerable<ObjectView> DependentsOf(string uid) => (dependents ??= view.Objects
-        .SelectMany(OwnersOf, (held, owner) => (held, owner)).ToLookup(pair => pair.owner, pair => pair.held))[uid];
+    public IEnumerable<ObjectView> DependentsOf(string uid) => (dependents ??= ByOwner(view.ObjectIndex.All))[uid];
+
+    /// <summary>The Jobs among them that have not ended.</summary>
+    public IEnumerable<ObjectView> ActiveJobsOf(string uid) =>
+        (jobs ??= ByOwner(ObjectsOf(JobKind.Instance.Kind).Where(job => job.Job is { EndedAt: null })))[uid];
+
+    static ILookup<string, ObjectView> ByOwner(IEnumerable<ObjectView> objects) =>
+        objects.SelectMany(OwnersOf, (held, owner) => (held, owner)).ToLookup(pair => pair.owner, pair => pair.held);
 
     public static IEnumerable<string> OwnersOf(ObjectView held) =>
         held[Fields.OwnerReferences] is { } json ? Cells.Texts(JsonNode.Parse(json.Span), "uid") : [];
 
-    /// <summary>By binary search: a view's objects are in <see cref="ObjectViews.ByName"/> order.</summary>
-    public ObjectView? Find(ObjectName name)
-    {
-        var (low, high) = (0, view.Objects.Length);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (ObjectViews.ByName.Compare(view.Objects[middle].Name, name) < 0) low = middle + 1;
-            else high = middle;
-        }
-        for (; low < view.Objects.Length && view.Objects[low].Name == name; low++)
-            if (!view.Objects[low].NameConflict) return view.Objects[low];
-        return null;
-    }
+    public ObjectView? Find(ObjectName name) => view.ObjectIndex.Find(name);
 
     /// <summary>The owner's template that the pod was made of, as it was sent; null when the owner does not keep it.</summary>
     public JsonObject? TemplateOf(PodView pod) =>
@@ -118,9 +102,9 @@ sealed class ClusterIndex(ClusterView view)
     {
         lock (templates)
         {
-            if (!templates.TryGetValue(workload, out var known))
-                templates[workload] = known = Object(workload)?[Fields.Template] is { } json ? Read(json) : null;
-            return known;
+            if (templates.TryGetValue(workload, out var known)) return known;
+            if (templates.Count == MaxTemplates) templates.Clear();
+            return templates[workload] = Object(workload)?[Fields.Template] is { } json ? Read(json) : null;
         }
     }
     static (ulong Hash, JsonObject Template)? Read(ReadOnlyMemory<byte> json) =>

@@ -10,12 +10,10 @@ static class EndpointSubsets
     /// <param name="ports">The service's; null when it is gone.</param>
     public static JsonArray Of(EndpointsView endpoints, JsonArray? ports, ClusterIndex cluster)
     {
-        var pods = cluster.View.Pods
-            .Where(pod => pod.Namespace == endpoints.Service.Namespace).ToLookup(pod => pod.Name, StringComparer.Ordinal);
         var subsets = new SortedDictionary<string, (JsonArray Ports, JsonArray Ready, JsonArray NotReady)>(StringComparer.Ordinal);
         foreach (var (one, isReady) in endpoints.Ready.Select(one => (one, true)).Concat(endpoints.NotReady.Select(one => (one, false))))
         {
-            var resolved = Resolve(ports, pods[one.PodName].FirstOrDefault());
+            var resolved = Resolve(ports, cluster.View.PodIndex.Named(endpoints.Service.Namespace, one.PodName).FirstOrDefault());
             var key = resolved.ToJsonString();
             if (!subsets.TryGetValue(key, out var subset)) subsets[key] = subset = (resolved, [], []);
             (isReady ? subset.Ready : subset.NotReady).Add(Address(one, endpoints.Service.Namespace));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
@@ -13,6 +14,9 @@ static class ShownObject
     /// <summary>Differs when the object does.</summary>
     public static ulong StampOf(ObjectView held) =>
         StableHash.Mix(StableHash.Mix(held.Uid.Birth.Writer.Value, held.Uid.Birth.Seq), (held.Version << 1) | (held.Deleting ? 1u : 0u));
+
+    public static Labels LabelsOf(ObjectView held) =>
+        held[Fields.Labels] is { IsEmpty: false } json ? Labels.Of(JsonNode.Parse(json.Span).AsTexts()) : Labels.Empty;
 
     public static JsonObject Of(ObjectView held)
     {

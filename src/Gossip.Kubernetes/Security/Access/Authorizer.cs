@@ -1,7 +1,6 @@
-using Gossip.Core.Primitives;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
-using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Kubernetes.Security.Access;
 
@@ -21,7 +20,7 @@ sealed class Authorizer(ClusterAccess cluster)
 
     /// <param name="Writes">How many there had been when the node was asked.</param>
     /// <param name="At">When that was, in milliseconds of <see cref="Environment.TickCount64"/>.</param>
-    sealed record Known(long Writes, long At, ulong Stamp, AccessTable Table);
+    sealed record Known(long Writes, long At, ObjectIndex Objects, AccessTable Table);
 
     /// <summary>Something was written: what is known may be old.</summary>
     public void Forget() => Interlocked.Increment(ref writes);
@@ -39,18 +38,12 @@ sealed class Authorizer(ClusterAccess cluster)
     {
         var before = Interlocked.Read(ref writes);
         var seen = await cluster.LookAsync(ct);
-        var (known, stamp) = (Volatile.Read(ref latest), StampOf(seen));
-        var table = known is not null && known.Stamp == stamp ? known.Table : new AccessTable(seen);
-        Volatile.Write(ref latest, new Known(before, now, stamp, table));
+        var (known, objects) = (Volatile.Read(ref latest), seen.View.ObjectIndex);
+        var table = known is not null && !HasChanged(known.Objects, objects) ? known.Table : new AccessTable(seen);
+        Volatile.Write(ref latest, new Known(before, now, objects, table));
         return table;
     }
 
-    static ulong StampOf(ClusterIndex cluster)
-    {
-        var stamp = 0UL;
-        foreach (var held in cluster.View.Objects)
-            if (Kinds.AsSpan().Contains(held.Name.Kind))
-                stamp = StableHash.Mix(stamp, ShownObject.StampOf(held) + (held.NameConflict ? 1u : 0u));
-        return stamp;
-    }
+    static bool HasChanged(ObjectIndex before, ObjectIndex now) =>
+        now.Since(before).Any(pair => Kinds.AsSpan().Contains((pair.Before ?? pair.After)!.Name.Kind));
 }

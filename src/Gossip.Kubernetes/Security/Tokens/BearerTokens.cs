@@ -59,7 +59,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (token.AccountUid.Length > 0 && account?.Uid.ToString() != token.AccountUid)
             return $"the service account {token.Namespace}/{token.Account} was deleted and recreated";
         if (token.Pod.Length == 0) return null;
-        foreach (var pod in cluster.View.Pods)
+        foreach (var pod in cluster.View.PodIndex.Named(token.Namespace, token.Pod))
             if (pod.Uid == token.PodUid) return null;
         return $"its pod {token.Pod} is gone";
     }

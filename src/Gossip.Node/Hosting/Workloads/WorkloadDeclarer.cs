@@ -150,11 +150,9 @@ sealed partial class WorkloadDeclarer
     async Task RetireAsync(ClusterView view, CancellationToken cancel)
     {
         var now = Clocks.Read().Monotonic;
-        foreach (var held in view.Objects)
+        foreach (var held in view.ObjectIndex.OfKind(Declaration.Kind, Declaration.Namespace))
         {
-            if (held.Name is not { Kind: Declaration.Kind, Namespace: Declaration.Namespace } || held.Deleting
-                || Declaration.Read(held) is null)
-                continue;
+            if (held.Deleting || Declaration.Read(held) is null) continue;
             if (held.NameConflict)
             {
                 // Hosts that started apart made one each. The one that counts has all the copies; this one is of no more use.
@@ -178,13 +176,7 @@ sealed partial class WorkloadDeclarer
         }
     }
 
-    static ObjectView? Find(ClusterView view, string workload)
-    {
-        var name = Declaration.NameOf(workload);
-        foreach (var held in view.Objects)
-            if (held.Name == name && !held.NameConflict) return held;
-        return null;
-    }
+    static ObjectView? Find(ClusterView view, string workload) => view.ObjectIndex.Find(Declaration.NameOf(workload));
 
     /// <summary>The live node of least id with a runtime.</summary>
     static NodeId FirstWith(ClusterView view, string runtime)

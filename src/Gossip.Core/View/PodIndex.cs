@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.View;
+
+/// <summary>The pods of a view, by namespace and name, and by owner. Immutable.</summary>
+sealed class PodIndex
+{
+    public static readonly PodIndex Empty = new(
+        new(ByName),
+        new((one, other) => one.OwnerUid.CompareTo(other.OwnerUid) is not 0 and var order ? order : one.Id.CompareTo(other.Id)),
+        new(ByName), new(ByName));
+
+    readonly SortedChunks<PodView> byOwner;
+    ImmutableArray<PodView> flat;
+
+    PodIndex(SortedChunks<PodView> all, SortedChunks<PodView> byOwner, SortedChunks<PodView> placed, SortedChunks<PodView> needNeighbours) =>
+        (All, this.byOwner, Placed, NeedNeighbours) = (all, byOwner, placed, needNeighbours);
+
+    /// <summary>In order of namespace and name.</summary>
+    public SortedChunks<PodView> All { get; }
+
+    /// <summary>Those that some node has admitted, in the same order. Nodes bound their number, and nothing bounds the rest.</summary>
+    public SortedChunks<PodView> Placed { get; }
+
+    /// <summary>Those without a node that have a required pod affinity, in the same order.</summary>
+    public SortedChunks<PodView> NeedNeighbours { get; }
+
+    public static PodIndex Of(ImmutableArray<PodView> pods)
+    {
+        if (pods.IsDefaultOrEmpty) return Empty;
+        var index = Empty.With([], pods);
+        index.flat = pods;
+        return index;
+    }
+
+    public static int ByName(PodView one, PodView other) =>
+        Compare(one, (other.Namespace, other.Name)) is not 0 and var order ? order : one.Id.CompareTo(other.Id);
+
+    /// <summary>The first call costs as much as there are pods.</summary>
+    public ImmutableArray<PodView> ToArray() => flat.IsDefault ? flat = [.. All] : flat;
+
+    /// <param name="removed">Also the earlier states of those that are added.</param>
+    public PodIndex With(IReadOnlyCollection<PodView> removed, IReadOnlyCollection<PodView> added) => removed.Count + added.Count == 0
+        ? this
+        : new(
+            All.With(removed, added), byOwner.With(removed, added), Placed.With(removed.Where(IsPlaced), added.Where(IsPlaced)),
+            NeedNeighbours.With(removed.Where(NeedsNeighbour), added.Where(NeedsNeighbour)));
+
+    public PodView? Find(PodId id) => byOwner.Find(id, static (pod, key) => pod.Id.CompareTo(key));
+
+    public IEnumerable<PodView> Named(string @namespace, string name) => All.Range((@namespace, name), Compare);
+
+    public IEnumerable<PodView> InNamespace(string @namespace) => All.Range(@namespace, CompareNamespace);
+
+    public IEnumerable<PodView> PlacedIn(string @namespace) => Placed.Range(@namespace, CompareNamespace);
+
+    /// <summary>In order of id.</summary>
+    public IEnumerable<PodView> OfOwner(Uid owner) => byOwner.Range(owner, static (pod, key) => pod.OwnerUid.CompareTo(key));
+
+    static bool IsPlaced(PodView pod) => pod.Standing is not null || !pod.Admissions.IsDefaultOrEmpty;
+
+    static bool NeedsNeighbour(PodView pod) => pod.Standing is null && !pod.Template.PodAffinity.Required.IsEmpty;
+
+    static int CompareNamespace(PodView pod, string @namespace) => string.CompareOrdinal(pod.Namespace, @namespace);
+
+    static int Compare(PodView pod, (string Namespace, string Name) key) =>
+        CompareNamespace(pod, key.Namespace) is not 0 and var order ? order : string.CompareOrdinal(pod.Name, key.Name);
+}

@@ -1,0 +1,153 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+
+namespace Gossip.Core.View;
+
+/// <summary>Keeps the pods as readers see them. Only those are made anew that a change, or the passing of time, may concern.</summary>
+sealed class PodViews(SlotTable slots, IMemberList members)
+{
+    readonly HashSet<PodId> transient = []; // a grace runs, or an award is on its way: they change without a row of their own
+    readonly HashSet<PodId> unwanted = []; // shown only while no other pod has their name
+    readonly HashSet<PodId> claimants = [];
+    readonly Dictionary<Gang, GangState> gangs = []; // of the build under way; looked up only
+    PodIndex index = PodIndex.Empty;
+    HashSet<PodId>? changed; // null: any may have
+    bool claimsChanged;
+    string lastReason = "";
+
+    /// <summary>When time alone next changes a pod; null for never.</summary>
+    public Instant? TurnsAt { get; private set; }
+
+    public void Note(PodId pod)
+    {
+        changed?.Add(pod);
+        if (changed?.Count > 64 + index.All.Count) changed = null; // nobody may look for days
+    }
+
+    /// <summary>For a change that may concern any pod.</summary>
+    public void NoteAll() => changed = null;
+
+    public void NoteClaims() => claimsChanged = true;
+
+    public void Note(IEnumerable<PodId> pods)
+    {
+        if (changed is null) return;
+        foreach (var pod in pods) Note(pod);
+    }
+
+    public PodIndex Build(Instant now)
+    {
+        var due = changed ?? [.. index.All.Select(pod => pod.Id), .. slots.Slots.Select(slot => slot.Id)];
+        due.UnionWith(transient);
+        if (claimsChanged) due.UnionWith(claimants);
+        due.UnionWith(unwanted.Where(pod => slots.Find(pod) is { } slot && IsShown(slot) != index.Find(pod) is not null));
+        AddGangs(due);
+        (changed, claimsChanged, TurnsAt) = ([], false, null);
+        List<PodView> removed = [], added = [];
+        foreach (var pod in due)
+        {
+            var before = index.Find(pod);
+            var view = Renew(pod, before, now);
+            if (ReferenceEquals(view, before)) continue;
+            if (before is not null) removed.Add(before);
+            if (view is not null) added.Add(view);
+        }
+        gangs.Clear();
+        return index = index.With(removed, added);
+    }
+
+    /// <summary>Each pod of a gang shows how the whole gang does.</summary>
+    void AddGangs(HashSet<PodId> due)
+    {
+        HashSet<Gang> concerned = [];
+        var hasLostMember = false;
+        foreach (var pod in due)
+        {
+            if (slots.Find(pod) is { } slot)
+            {
+                if (slot.Gang is { } gang) concerned.Add(gang);
+            }
+            else hasLostMember |= index.Find(pod) is { Gang.Length: > 0 };
+        }
+        // A slot that is gone no longer says which gang it was part of.
+        if (hasLostMember) due.UnionWith(index.All.Where(pod => pod.Gang.Length > 0).Select(pod => pod.Id));
+        foreach (var gang in concerned) due.UnionWith(gang.Members.Values.Select(member => member.Id));
+    }
+
+    PodView? Renew(PodId pod, PodView? before, Instant now)
+    {
+        var slot = slots.Find(pod);
+        slots.Nodes.ForgetTurn();
+        var view = slot is not null && IsShown(slot) ? View(slot, now) : null;
+        var turnsAt = slots.Nodes.TurnsAt;
+        if (turnsAt is not null && !(TurnsAt < turnsAt)) TurnsAt = turnsAt;
+        var isAwarded = view is { Standing: null, Phase: PodPhase.Pending } && slot!.LastRound is { } round
+            && round.Winner != NodeId.None && round.Run.Epoch >= slot.NextEpoch;
+        Track(transient, pod, turnsAt is not null || isAwarded);
+        Track(unwanted, pod, slot is { IsDesired: false });
+        Track(claimants, pod, slot?.Claims is not null);
+        if (view is null || before is null || before.Version < view.Version) return view;
+        if (IsSame(before, view)) return before.CreatedAt == view.CreatedAt ? before : view;
+        slots.Turned(slot!);
+        return view with { Version = slot!.Version };
+    }
+
+    static void Track(HashSet<PodId> set, PodId pod, bool belongs)
+    {
+        if (belongs) set.Add(pod);
+        else if (set.Count > 0 && set.Remove(pod) && set.Count == 0) set.TrimExcess();
+    }
+
+    /// <summary>Of two pods of one name the wanted one is shown; what only dead nodes ran is not shown at all.</summary>
+    bool IsShown(Slot slot) => slot.IsDesired || slots.Find(slot.Workload.Namespace, slot.Name) == slot && slot.Admissions.Any(HasItsPods);
+
+    /// <summary>
+    /// Of one version of a slot: whether its owner, its gang and what it waits for are what they were. Only these can turn without it.
+    /// </summary>
+    static bool IsSame(PodView before, PodView now) =>
+        before.Standing?.Uid == now.Standing?.Uid && before.Priority == now.Priority && before.Deleting == now.Deleting
+        && before.IsPinned == now.IsPinned
+        && string.Equals(before.NodeName, now.NodeName, StringComparison.Ordinal)
+        && string.Equals(before.Gang, now.Gang, StringComparison.Ordinal)
+        && string.Equals(before.PendingBecause, now.PendingBecause, StringComparison.Ordinal);
+
+    bool HasItsPods(Admission admission) => members.Find(admission.Node) is { HasPods: true };
+
+    string NameOf(NodeId node) => members.Find(node)?.Name ?? node.ToString();
+
+    PodView View(Slot slot, Instant now)
+    {
+        var standing = slots.Standing(slot, now) ?? (slot.IsDesired ? null : slot.Admissions.FirstOrDefault(HasItsPods));
+        var epoch = standing?.Run.Epoch ?? slot.NextEpoch;
+        var workload = slots.Objects.Find(slot.Id.Workload);
+        var created = standing?.AdmittedAt ?? workload?.Row[Fields.Replicas]?.Stamp ?? workload?.CreatedAt ?? Stamp.Zero;
+        var gang = slot.Gang is null ? default(GangState?) : StateOf(slot.Gang, now);
+        var phase = standing?.Status.Phase ?? (slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
+        return new PodView(
+            slot.Id, slot.Name, slot.Workload.Namespace, new PodRun(slot.Id, epoch).Uid, slot.Workload, slot.Id.Workload,
+            slot.TemplateOf(epoch), new WallTime(created.UnixMilliseconds), slot.Version, !slot.IsDesired, standing,
+            standing is null ? "" : NameOf(standing.Node), phase,
+            standing is null && !slot.Succeeded ? Shared(Pending(slot, gang)) : "", slot.Summary, slot.Admissions)
+        {
+            Gang = gang?.ToString() ?? "",
+            Priority = standing?.Priority ?? slots.PriorityOf(slot),
+            IsPinned = slot.IsPinned,
+            Added = slot.Facts?.AddedTo(epoch) ?? [],
+        };
+    }
+
+    GangState StateOf(Gang gang, Instant now) =>
+        gangs.TryGetValue(gang, out var state) ? state : gangs[gang] = GangState.Of(gang, slots, members, now);
+
+    /// <summary>Pods that wait in a row mostly do so for one reason, and keep one string.</summary>
+    string Shared(string reason) => string.Equals(reason, lastReason, StringComparison.Ordinal) ? lastReason : lastReason = reason;
+
+    string Pending(Slot slot, GangState? gang) =>
+        slots.LacksClass(slot) ? PendingReason.LacksClass(slot.Template)
+        : slot.LacksVoters ? PendingReason.LacksVoters
+        : !slot.IsGated && gang is { } state && PendingReason.Of(slot.Gang!, state) is { } together
+        ? together
+        : PendingReason.Of(slot, NameOf);
+}

@@ -1,0 +1,54 @@
+using Gossip.Core.Explain;
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+
+namespace Gossip.Kubernetes.Kinds.Showing;
+
+/// <summary>A pod is shown from its own state, its owner's template, its node's address, and its diagnosis while it waits.</summary>
+static class PodChanges
+{
+    /// <summary>The pods that may be shown differently, some more than once.</summary>
+    public static IEnumerable<PodView> Of(ClusterChange change) =>
+        change.Pods.Concat(OfOwners(change)).Concat(change.MovesNodes ? OfNodes(change) : []).Concat(Rediagnosed(change));
+
+    static IEnumerable<PodView> OfOwners(ClusterChange change) =>
+        from pair in change.After.View.ObjectIndex.Since(change.Before.View.ObjectIndex)
+        let owner = (pair.Before ?? pair.After)!
+        where ObjectKinds.RoleOf(owner.Name) == KindRole.Workload
+            && (owner.Name.Kind == PodKind.Instance.Kind || pair is not ({ } before, { } after) || !HasSameTemplates(before, after))
+        from pod in change.After.PodsOf(owner.Uid)
+        select pod;
+
+    static bool HasSameTemplates(ObjectView before, ObjectView after) => before.Deletion == after.Deletion
+        && before.Revisions.Select(revision => revision.Template).SequenceEqual(after.Revisions.Select(revision => revision.Template))
+        && before[Core.Replication.Fields.Template].GetValueOrDefault().Span
+            .SequenceEqual(after[Core.Replication.Fields.Template].GetValueOrDefault().Span);
+
+    static IEnumerable<PodView> OfNodes(ClusterChange change) => change.After.View.PodIndex.Placed.Where(pod =>
+        pod.Admissions.Any(held => WhereIs(change.Before.Node(held.Node)) != WhereIs(change.After.Node(held.Node))));
+
+    static (NodeAddress?, bool?) WhereIs(NodeView? node) => (node?.Member.Address, node?.Member.IsLive);
+
+    /// <summary>Pods of one template get one diagnosis, unless each has a node of its own.</summary>
+    static IEnumerable<PodView> Rediagnosed(ClusterChange change)
+    {
+        var hasSameInputs = Diagnoses.HaveSameInputs(change.Before.View, change.After.View);
+        var pods = change.After.View.PodIndex;
+        // Whether the neighbour that a pod needs can ever come depends on the other Pending pods.
+        if (hasSameInputs && (pods == change.Before.View.PodIndex || pods.NeedNeighbours.Count == 0)) yield break;
+        var (last, agrees) = (default(PodView), true);
+        foreach (var pod in hasSameInputs ? pods.NeedNeighbours : pods.All)
+        {
+            if (pod.Standing is not null) continue;
+            if (last is null || !last.Id.IsLike(pod.Id) || HasOwnNode(pod))
+                agrees = change.After.Diagnoses.Agrees(change.Before.Diagnoses, pod);
+            last = pod;
+            if (!agrees) yield return pod;
+        }
+    }
+
+    static bool HasOwnNode(PodView pod) =>
+        pod.Owner.Kind == DaemonSetKind.Instance.Kind || pod.Template.Volumes.Any(volume => volume is ClaimVolume);
+}
