@@ -102,7 +102,7 @@ public class PolicyPlannerTests
         Assert.True(world.Passes("frontend > db", "tcp/6379"));
         Assert.False(world.Passes("db > frontend", "tcp/80"));
         Assert.Equal(
-            ["Ingress default/deny, default/example", "Ingress default/deny", "Egress default/example"],
+            ["Ingress default/deny", "Ingress default/deny, default/example", "Egress default/example"],
             world.Plan().Select(one => $"{one.Way} {one.Policies}"));
     }
 

@@ -20,15 +20,18 @@ public class ServedKindsTests
             ServedKinds.All.Select(kind => kind.GetType().Name).Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Else a change of what else it shows would go unseen: only its changed objects are looked at.</summary>
+    /// <summary>Otherwise only its own objects are looked at, and a change of what else it shows goes unseen.</summary>
     [Fact]
-    public void What_is_shown_alone_lists_its_objects_and_nothing_else()
+    public void A_kind_that_shows_more_than_its_objects_says_how_to_find_it_and_when_it_changes()
     {
-        foreach (var kind in ServedKinds.All.Where(kind => kind.IsShownAlone))
-            foreach (var name in (string[])["List", "StampOf"])
-                Assert.Equal(
-                    typeof(ServedKind),
-                    kind.GetType().GetMethod(name, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)!.DeclaringType);
+        foreach (var kind in ServedKinds.All)
+        {
+            Assert.True(!Overrides(kind, "List") || Overrides(kind, "Find"), $"{kind.Kind} overrides List, but not Find");
+            Assert.True(!Overrides(kind, "StampOf") || Overrides(kind, "Changed"), $"{kind.Kind} overrides StampOf, but not Changed");
+        }
+
+        static bool Overrides(ServedKind kind, string method) => typeof(ServedKind)
+            != kind.GetType().GetMethod(method, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)!.DeclaringType;
     }
 
     [Fact]
