@@ -94,6 +94,8 @@ internal sealed class World
 
     public void Check(IEnumerable<Checker> those) => checkers = [.. those];
 
+    public void Add(Checker checker) => checkers = [.. checkers, checker];
+
     public SimNode? NodeOf(NodeId id) => byId.GetValueOrDefault(id);
 
     /// <summary>Whoever has the address now.</summary>

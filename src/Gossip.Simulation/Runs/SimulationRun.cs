@@ -69,6 +69,8 @@ public static class SimulationRun
             : new RandomScenario(options, seed);
         scenario.Run();
         var world = scenario.World;
+        // The clients of the other scenarios renew Leases to the end.
+        if (scenario is RandomScenario or RulesScenario && world.Violations.Count == 0) RestPhase.Run(world, seed);
         return new SeedOutcome(
             world.Hash, world.Events, world.Elapsed, world.Violations, world.Sometimes, scenario.ConvergedAfter ?? TimeSpan.Zero,
             (scenario as RandomScenario)?.Faults ?? []);
