@@ -1,22 +1,27 @@
+using System.Runtime.InteropServices;
+
 namespace Gossip.Cli;
 
 /// <summary>
 /// Gives memory back that a burst of requests left behind. A heap is collected when somebody allocates, so a node that has become quiet
 /// keeps what it grew to. docs/benchmarks.md has the figures.
 /// </summary>
-sealed class IdleMemory : IDisposable
+sealed partial class IdleMemory : IDisposable
 {
     static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(15);
 
     /// <summary>Between two looks; what a quiet node allocates for its gossip is a tenth of it.</summary>
     const long QuietBytes = 8 << 20;
 
-    /// <summary>Less is not worth a collection, which stops the process for some tens of milliseconds.</summary>
+    /// <summary>Allocated since the last collection. Less is not worth one, which stops the process for up to some 100 ms.</summary>
     const long WorthBytes = 32 << 20;
 
+    /// <summary>The API releases its caches about a minute after their last use, which allocates nothing.</summary>
+    const int LooksUntilSecond = 5;
+
     readonly Timer timer;
-    long allocated;
-    long least; // bytes that the heap had after the last collection of ours
+    long allocated, collectedAt;
+    int looksLeft;
 
     public IdleMemory() => timer = new Timer(_ => Look(), null, LookEvery, LookEvery);
 
@@ -27,8 +32,27 @@ sealed class IdleMemory : IDisposable
         var total = GC.GetTotalAllocatedBytes();
         var isQuiet = total - allocated < QuietBytes;
         allocated = total;
-        if (!isQuiet || GC.GetGCMemoryInfo().TotalCommittedBytes - least < WorthBytes) return;
+        if (!isQuiet) return;
+        if (total - collectedAt >= WorthBytes) looksLeft = LooksUntilSecond;
+        else if (looksLeft == 0 || --looksLeft > 0) return;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        least = GC.GetGCMemoryInfo().TotalCommittedBytes;
+        collectedAt = total;
+        if (OperatingSystem.IsLinux()) TrimNativeHeap();
     }
+
+    /// <summary>The C library keeps what the JIT compiler and TLS have freed. Only glibc can be told to return it.</summary>
+    static void TrimNativeHeap()
+    {
+        try
+        {
+            _ = MallocTrim(0);
+        }
+        catch (Exception missing) when (missing is EntryPointNotFoundException or DllNotFoundException)
+        {
+            // Another C library.
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "malloc_trim")]
+    private static partial int MallocTrim(nuint keep);
 }

@@ -24,11 +24,16 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     /// <summary>Bytes of uids and marks in a list: half a frame, 22,000 rows; the context has the other half.</summary>
     const int ListBytes = Limits.FramePayload / 2 / ShardList.EntryBytes * ShardList.EntryBytes;
 
+    /// <summary>A session is a bulk transfer if it asks for so many rows, or if so many of the peer's shards are empty here.</summary>
+    const int BulkRows = 256, BulkShards = 100;
+
     readonly SortedDictionary<NodeId, Session> opened = [];
     readonly SortedDictionary<NodeId, Session> answering = [];
     readonly byte[] hashes = new byte[Digest.HashesBytes];
 
     RowTable Table => replica.Table;
+
+    bool IsReceivingBulk => HasBulk(opened) || HasBulk(answering);
 
     /// <summary>True once the tables were found equal to a peer's, or made so.</summary>
     public bool HasSynced { get; private set; }
@@ -39,7 +44,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     {
         WakeForDigest(turn);
         var live = members.Live;
-        if (live.Length < 2) return;
+        if (live.Length < 2 || IsReceivingBulk) return;
         var peer = live[random.Below(live.Length)];
         if (peer.Id == members.Self) peer = live[(live.IndexOf(peer) + 1) % live.Length];
         SendDigest(peer.Address, wantsAnswer: !HasSynced, turn);
@@ -61,17 +66,37 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
             if (digest.WantsAnswer) SendDigest(AddressOf(sender, from), wantsAnswer: false, turn);
             return;
         }
-        if (opened.ContainsKey(sender)) return; // one at a time
-        var session = new Session(sender, AddressOf(sender, from), random.Next(), WireContext.Of(Table.Context));
-        opened[sender] = session;
-        WakeForEnd(session, turn);
-        outbox.SendFrame(session.To, ListShards(session, digest.Hashes.Span), turn);
+        if (opened.ContainsKey(sender) || IsReceivingBulk) return; // one at a time
+        Open(sender, AddressOf(sender, from), digest.Hashes.ToArray(), LacksMostShards(digest.Hashes.Span), turn);
     }
+
+    void Open(NodeId peer, NodeAddress to, byte[] theirs, bool isBulk, Turn turn)
+    {
+        var session = new Session(peer, to, random.Next(), WireContext.Of(Table.Context)) { IsBulk = isBulk, PeerHashes = theirs };
+        opened[peer] = session;
+        WakeForEnd(session, turn);
+        outbox.SendFrame(to, ListShards(session, theirs), turn);
+    }
+
+    bool LacksMostShards(ReadOnlySpan<byte> theirs)
+    {
+        var lacked = 0;
+        for (var shard = 0; shard < RowTable.Shards; shard++)
+            if (Table.CountOf(shard) == 0 && BinaryPrimitives.ReadUInt64LittleEndian(theirs[(8 * shard)..]) != 0) lacked++;
+        return lacked >= BulkShards;
+    }
+
+    static bool HasBulk(SortedDictionary<NodeId, Session> sessions) => sessions.Count > 0 && sessions.Values.Any(one => one.IsBulk);
 
     public void OnShardList(in ShardList list, NodeId sender, NodeAddress from, Turn turn)
     {
         var plan = RepairPlan.Of(Table, list);
-        var session = new Session(sender, AddressOf(sender, from), list.Session, WireContext.Of(Table.Context));
+        if (plan.Wants.Count > 0 && IsReceivingBulk) plan.Postpone();
+        var session = new Session(sender, AddressOf(sender, from), list.Session, WireContext.Of(Table.Context))
+        {
+            IsBulk = plan.Wants.Count >= BulkRows,
+            PeerHashes = list.Hashes.ToArray(),
+        };
         RepairSender.Send(
             session.To, session.Id, session.OwnContext, plan.Send, plan.Wants, plan.Removed, plan.IsPartial,
             RepairFlags.None, Table, outbox, turn);
@@ -129,9 +154,12 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
             if (!session.IsDamaged && session.Theirs is { } theirs) replica.Join(theirs, turn);
             HasSynced = true;
         }
-        if (isAnswer) return;
-        if (session.Wanted.Count > 0 || session.Dead.Count > 0) Answer(session, turn);
-        if (!isComplete && session.Changed > 0) SendDigest(session.To, wantsAnswer: false, turn); // go on at once
+        var goesOn = !isComplete && session.Changed > 0;
+        if (!isAnswer && (session.Wanted.Count > 0 || session.Dead.Count > 0)) Answer(session, turn);
+        // Who lacks rows opens the next session itself: its list of the differing shards is short, and the peer's would be long.
+        if (goesOn && session.Changed >= BulkRows && !opened.ContainsKey(session.Peer) && !IsReceivingBulk)
+            Open(session.Peer, session.To, session.PeerHashes, isBulk: true, turn);
+        else if (goesOn && !isAnswer) SendDigest(session.To, wantsAnswer: false, turn);
     }
 
     /// <summary>Sends what the peer asked for, and says what of it, and of what it sent, is gone.</summary>

@@ -16,6 +16,13 @@ sealed class RepairPlan
     /// <summary>A shard differs that the peer did not list: the session cannot end in equal tables.</summary>
     public bool IsPartial { get; private set; }
 
+    /// <summary>Asks for nothing now, so the session cannot end in equal tables.</summary>
+    public void Postpone()
+    {
+        Wants.Clear();
+        IsPartial = true;
+    }
+
     public static RepairPlan Of(RowTable table, in ShardList list)
     {
         var plan = new RepairPlan();

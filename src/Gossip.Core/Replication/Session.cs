@@ -11,6 +11,13 @@ sealed class Session(NodeId peer, NodeAddress to, ulong id, ReadOnlyMemory<byte>
     public NodeAddress To { get; } = to;
     public ulong Id { get; } = id;
     public ReadOnlyMemory<byte> OwnContext { get; } = ownContext;
+
+    /// <summary>Many rows are expected from the peer. Other sessions would bring the same ones, so they wait.</summary>
+    public bool IsBulk { get; init; }
+
+    /// <summary>What the peer's shards hashed to when the session began.</summary>
+    public byte[] PeerHashes { get; init; } = [];
+
     public int NextFrame { get; set; }
 
     /// <summary>What the peer covered when it said what it holds; from its first frame.</summary>

@@ -161,6 +161,9 @@ sealed class Auction(PodId pod, ulong point, GangAuction? gang)
         Stage = AuctionStage.Waiting;
     }
 
+    /// <summary>A parked auction does not hold the responses of its last round.</summary>
+    public void ForgetRound() => Round = Round.None;
+
     /// <summary>It gives up the bid that it had, if any.</summary>
     public void DropAward() => Awarded = null;
 

@@ -8,7 +8,7 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>
 /// All auctions that this node knows of: which of them are due, whose turn each is, and when somebody is to look again. One timer
-/// serves them all.
+/// serves them all, and a tick looks only at those that are under way or whose time has come.
 /// </summary>
 sealed class AuctionQueue(AuctionContext context)
 {
@@ -18,10 +18,19 @@ sealed class AuctionQueue(AuctionContext context)
     /// <summary>The longest time between two looks while there are auctions.</summary>
     public static readonly TimeSpan TickMost = TimeSpan.FromSeconds(1);
 
+    /// <summary>Parked pods that one tick resumes for a template: about what a new node takes.</summary>
+    const int MaxResumed = 128;
+
     static readonly TimeSpan TickInGrace = TimeSpan.FromMilliseconds(100);
 
     readonly Dictionary<PodId, Auction> auctions = [];
     readonly PriorityQueue<Auction, (long Priority, ulong Order)> due = new(); // the greater priority first, then who came first
+    readonly HashSet<Auction> awake = []; // called and not yet considered again, or of a gang: every tick looks at them
+    readonly SortedSet<Auction> sleeping = new(Comparer<Auction>.Create((one, other) =>
+        one.SleepsUntil == other.SleepsUntil ? one.Pod.CompareTo(other.Pod) : one.SleepsUntil < other.SleepsUntil ? -1 : 1));
+    readonly HashSet<Auction> ruled = []; // those of the sleeping that other pods may let in
+    readonly AlikeAuctions alike = new();
+    readonly List<Auction> looked = [];
     readonly List<NodeId> moved = []; // nodes that may take more since the last tick
     ulong queued;
     ulong ticks;
@@ -41,24 +50,41 @@ sealed class AuctionQueue(AuctionContext context)
 
     public Auction? Find(PodId pod) => auctions.GetValueOrDefault(pod);
 
-    public void Add(Auction auction) => auctions.Add(auction.Pod, auction);
+    public void Add(Auction auction)
+    {
+        auctions.Add(auction.Pod, auction);
+        if (auction.Gang is not null) awake.Add(auction);
+    }
 
-    public void Remove(Auction auction) => auctions.Remove(auction.Pod);
+    public void Remove(Auction auction)
+    {
+        Unlist(auction);
+        alike.Leave(auction);
+        auctions.Remove(auction.Pod);
+        if (auctions.Count == 0 && auctions.Capacity > 1024) auctions.TrimExcess();
+    }
 
     /// <summary>Queues a single pod's auction when it is time and this node's turn. Else sees to it that somebody looks again.</summary>
     public void Consider(Auction auction, Slot slot, Turn turn)
     {
         if (auction.IsQueued || auction.IsInRound) return;
+        if (auction.Gang is null) Unlist(auction);
         if (!context.Slots.IsOpen(slot, turn.Monotonic))
         {
-            WakeBy(turn.Monotonic + TickInGrace, turn);
+            alike.Leave(auction);
+            Sleep(auction, slot, turn.Monotonic + TickInGrace, turn);
             return;
         }
         auction.Open(turn.Monotonic);
-        auction.SleepUntil(TurnOf(auction, slot) ?? turn.Monotonic + context.Timings.AuctioneerSilence);
-        if (auction.SleepsUntil > turn.Monotonic)
+        if (TurnOf(auction, slot) is not { } at)
         {
-            WakeBy(auction.SleepsUntil, turn);
+            alike.Leave(auction); // only a change of its slot or of the ring makes it this node's
+            return;
+        }
+        if (auction.Gang is null && alike.TryPark(auction, slot)) return;
+        if (at > turn.Monotonic)
+        {
+            Sleep(auction, slot, at, turn);
             return;
         }
         auction.Queue();
@@ -68,8 +94,11 @@ sealed class AuctionQueue(AuctionContext context)
     /// <summary>The next auction that is due and may still be called, with its slot; null when none is.</summary>
     public (Auction Auction, Slot Slot)? TakeDue(Turn turn)
     {
+        while (alike.Resumed.TryDequeue(out var resumed))
+            if (Find(resumed.Pod) == resumed && context.Slots.Find(resumed.Pod) is { } its) Consider(resumed, its, turn);
         while (due.TryDequeue(out var auction, out _))
         {
+            if (Find(auction.Pod) == auction) awake.Add(auction);
             if (!auction.IsQueued) continue; // it went with another
             auction.Unqueue();
             if (Find(auction.Pod) != auction || auction.IsInRound) continue;
@@ -120,22 +149,53 @@ sealed class AuctionQueue(AuctionContext context)
     /// <summary>The timer AuctionRound is the one that was set last.</summary>
     public bool IsWokenBy(NodeTimer timer) => timer.Epoch == ticks;
 
-    /// <summary>Looks at every single pod's auction: whose time has come, whose turn, who may fit somewhere now.</summary>
+    /// <summary>Looks at the auctions whose time has come, whose turn it may be, or who may fit somewhere now.</summary>
     public void BeginTick(Turn turn)
     {
         nextTick = null;
-        foreach (var auction in auctions.Values)
+        if (ringTurned) looked.AddRange(auctions.Values);
+        else
         {
-            var mayHasten = auction.EmptyRounds > 0 && (AnyMoved || NeighboursMoved(auction));
-            if (!ringTurned && !mayHasten && auction.SleepsUntil > turn.Monotonic)
+            looked.AddRange(awake);
+            foreach (var auction in sleeping)
             {
-                WakeBy(auction.SleepsUntil, turn);
-                continue; // a burst's slots are watched by every node, and are one node's business each
+                if (!AnyMoved && auction.SleepsUntil > turn.Monotonic) break;
+                looked.Add(auction);
             }
-            if (context.Slots.Find(auction.Pod) is not { } slot) continue;
-            if (mayHasten && (NeighboursMoved(auction) || MayFitMoved(slot))) Hasten(auction, turn.Now);
-            if (auction.Gang is null) Consider(auction, slot, turn);
+            if (!AnyMoved) looked.AddRange(ruled.Where(NeighboursMoved));
         }
+        foreach (var auction in looked) Look(auction, turn);
+        looked.Clear();
+        if (looked.Capacity > 1024) looked.Capacity = 0;
+        if (sleeping.Min is { } next) WakeBy(next.SleepsUntil, turn);
+    }
+
+    void Look(Auction auction, Turn turn)
+    {
+        if (context.Slots.Find(auction.Pod) is not { } slot) return;
+        if (auction.EmptyRounds > 0)
+        {
+            var room = RoomOnMoved(slot);
+            if (room > 0 || NeighboursMoved(auction)) Hasten(auction, turn.Now);
+            alike.Resume(auction, room);
+        }
+        if (auction.Gang is null) Consider(auction, slot, turn);
+    }
+
+    void Sleep(Auction auction, Slot slot, Instant until, Turn turn)
+    {
+        WakeBy(until, turn);
+        if (auction.Gang is not null) return; // it stays awake
+        auction.SleepUntil(until);
+        sleeping.Add(auction);
+        if (auction.EmptyRounds > 0 && slot.Rules is { IsHard: true }) ruled.Add(auction);
+    }
+
+    void Unlist(Auction auction)
+    {
+        awake.Remove(auction);
+        sleeping.Remove(auction);
+        ruled.Remove(auction);
     }
 
     /// <summary>Everybody has looked at what moved.</summary>
@@ -167,11 +227,18 @@ sealed class AuctionQueue(AuctionContext context)
     bool NeighboursMoved(Auction auction) =>
         context.Slots.Find(auction.Pod)?.Rules is { IsHard: true } rules && rules.Version != auction.SeenNeighbours;
 
-    bool MayFitMoved(Slot slot)
+    /// <summary>How many pods like this one seem to fit on the nodes that moved.</summary>
+    int RoomOnMoved(Slot slot)
     {
+        var room = 0;
         foreach (var node in moved)
-            if (context.Members.Find(node) is { IsLive: true } member
-                && Filtering.Passes(slot.Template, context.Hearsay.Of(member, context.Placed.Around(slot)))) return true;
-        return false;
+        {
+            if (room >= MaxResumed || context.Members.Find(node) is not { IsLive: true } member) continue;
+            var facts = context.Hearsay.Of(member, context.Placed.Around(slot));
+            if (!Filtering.Passes(slot.Template, facts)) continue;
+            var (free, requests) = (facts.Free, slot.Template.Requests);
+            for (room++; room < MaxResumed && ResourceFilter.Fits(requests, free -= requests);) room++;
+        }
+        return room;
     }
 }

@@ -23,7 +23,7 @@ sealed class RoundPublisher(NodeId self, SlotTable slots, IRowWriter writer)
         var bids = Collect(auction, winner, winner == NodeId.None ? RoundSummary.AnswersMax : RoundSummary.AnswersOfPlaced);
         var summary = new RoundSummary(auction.Run, self, auction.Rounds, auction.Round.Asked.Count, bids, winner, writer.Tick(turn.Now),
             CollectionsMarshal.AsSpan(answers), gang);
-        if (auction.Told is { } last && last.SaysTheSame(summary)) return;
+        if (auction.Told is { } last && (last.SaysTheSame(summary) || IsRepetition(last, summary, auction.Round))) return;
         auction.Told = summary;
         var round = summary.Cell;
         if (slots.SummaryRow(auction.Pod, self) is { } row || creating.TryGetValue(auction.Pod, out row))
@@ -38,6 +38,27 @@ sealed class RoundPublisher(NodeId self, SlotTable slots, IRowWriter writer)
                 creating.Remove(pod);
                 auction.OwnRoundLanded = true;
             });
+    }
+
+    /// <summary>
+    /// Two rounds found nobody, and differ only in who responded in time, or in which nodes of a large cluster were sampled. A pod may
+    /// wait for months, and its rounds must not fill the log.
+    /// </summary>
+    static bool IsRepetition(RoundSummary last, RoundSummary now, Round round)
+    {
+        var (before, head) = (last.Head, now.Head);
+        if (before.Run != head.Run || before.Winner != NodeId.None || head.Winner != NodeId.None) return false;
+        var (known, answers) = (last.Answers, now.Answers);
+        if (before.Bids + head.Bids > 0 || last.Gang != now.Gang || known.Length != answers.Length) return false;
+        foreach (var answer in answers)
+        {
+            if (round.Find(answer.Node) is { State: AnswerState.Silent }) continue;
+            var isKnown = known.Any(one => one.Node == answer.Node)
+                ? known.Any(one => one.Node == answer.Node && one.Says == answer.Says)
+                : known.Any(one => PendingReason.Short(one.Says) == PendingReason.Short(answer.Says));
+            if (!isKnown) return false;
+        }
+        return true;
     }
 
     /// <summary>

@@ -16,6 +16,7 @@ sealed class Catalog
     readonly SortedDictionary<Uid, CatalogObject> byUid = [];
     readonly Dictionary<ObjectName, SortedSet<Uid>> byName = []; // looked up only
     readonly SortedSet<ObjectName> names = [];
+    readonly Dictionary<KindRole, SortedSet<Uid>> byRole = []; // looked up only
 
     /// <summary>In order of uid.</summary>
     public IEnumerable<CatalogObject> All => byUid.Values;
@@ -34,8 +35,9 @@ sealed class Catalog
     /// <summary>Those of a role that count, in order of uid.</summary>
     internal IEnumerable<CatalogObject> OfRole(KindRole role)
     {
-        foreach (var held in byUid.Values)
-            if (ObjectKinds.RoleOf(held.Name) == role && !held.IsDeleting && !held.NameConflict) yield return held;
+        if (!byRole.TryGetValue(role, out var uids)) yield break;
+        foreach (var uid in uids)
+            if (byUid[uid] is { IsDeleting: false, NameConflict: false } held) yield return held;
     }
 
     /// <summary>Those from one name to another, both included, in order of name.</summary>
@@ -67,6 +69,8 @@ sealed class Catalog
             var left = byName[gone.Name];
             left.Remove(gone.Uid);
             if (left.Count == 0 && names.Remove(gone.Name)) byName.Remove(gone.Name);
+            byRole[ObjectKinds.RoleOf(gone.Name)].Remove(gone.Uid);
+            if (byName.Capacity > 1024 && byName.Count < byName.Capacity / 8) byName.TrimExcess();
             return gone;
         }
         if (!byUid.TryGetValue(row.Uid, out var held))
@@ -76,6 +80,9 @@ sealed class Catalog
             byUid.Add(row.Uid, held);
             if (names.Add(birth.Name)) byName.Add(birth.Name, []);
             byName[birth.Name].Add(row.Uid);
+            var role = ObjectKinds.RoleOf(birth.Name);
+            if (!byRole.ContainsKey(role)) byRole.Add(role, []);
+            byRole[role].Add(row.Uid);
         }
         held.Take(row);
         return held;

@@ -17,6 +17,9 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     /// <summary>Changes that come together are looked at together.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>A look goes over all pods of a workload, so a large one is looked at less often: 100,000 pods every 2.5 s.</summary>
+    const int PodsPerPause = 2000;
+
     /// <summary>Until this node may decide.</summary>
     static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
@@ -92,7 +95,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     void Touch(CatalogObject? changed, Turn turn)
     {
         if (changed is null || !HasDuties(changed) || keepership.KeeperOf(changed.Uid) != members.Self) return;
-        var soon = turn.Monotonic + Pause;
+        var soon = turn.Monotonic + Pause * (1 + changed.Slots.Count / PodsPerPause);
         if (!due.TryGetValue(changed.Uid, out var at) || at > soon) Schedule(changed.Uid, soon);
     }
 

@@ -28,6 +28,8 @@ internal static class SchedulingMutants
         new("who has an owner is bid for", "Scheduling/Objections.To",
             "slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner",
             "slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: false } owner"),
+        new("every round of a Pending pod is written", "Scheduling/RoundPublisher.Publish",
+            "last.SaysTheSame(summary) || IsRepetition(last, summary, auction.Round)", "last is null", "CostTests"),
         new("two callers of one pod both get bids", "Scheduling/Objections.To", "held is null || held.Auctioneer == auctioneer", "true"),
         new("a gang is awarded in part", "Scheduling/GangAuction.GoOn", "held >= lacks", "held > 0"),
         new("a budget is not looked at", "Disruption/BudgetKeeper.Decide", "!judged.IsAllowed", "false"),
