@@ -5,6 +5,7 @@ using Gossip.Core.Disruption;
 using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
+using Gossip.Core.Nodes;
 using Gossip.Core.Pods;
 using Gossip.Core.Pods.Departures;
 using Gossip.Core.Pods.Recovery;
@@ -50,6 +51,7 @@ sealed class NodeMachine
     readonly DiskWatch disk;
     readonly AloneWatch alone;
     VoterFounder founder;
+    NodeDeletion deletion;
     readonly NewerDataWatch newer;
     readonly ViewBuilder views;
     readonly NodeParts parts;
@@ -118,7 +120,7 @@ sealed class NodeMachine
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper,
             Auctioneer,
-            leases, .. VoterParts(config),
+            leases, .. VoterParts(config), .. LossParts(config, claims),
             budgetKeeper,
             evictor,
             Rebalancer,
@@ -225,6 +227,9 @@ sealed class NodeMachine
             case NodeInputKind.Asked when disk.Objection(input.Question!) is { } objection:
                 turn.Reply(input.Request, new Refused(RefusedBecause.Unavailable, objection));
                 break;
+            case NodeInputKind.Asked when deletion.IsFor(input.Question!):
+                deletion.OnQuestion(input.Request, input.Question!, turn);
+                break;
             case NodeInputKind.Asked when StrongWrites.IsFor(input.Question!, slots.Objects):
                 strong.OnQuestion(input.Request, input.Question!, turn);
                 break;
@@ -272,8 +277,7 @@ sealed class NodeMachine
         var changes = new VoterChange(voter, Voters, swim, replicator, outbox);
         return
         [
-            voter,
-            grants,
+            voter, grants,
             new Takeover(Registers, Voters, slots.Objects, replicator, swim, outbox),
             new Acceptor(Registers, Voters, swim, outbox),
             strong,
@@ -284,6 +288,14 @@ sealed class NodeMachine
             new VoterKeeper(config, Voters, swim, changes),
         ];
     }
+
+    [MemberNotNull(nameof(deletion))]
+    INodePart[] LossParts(NodeConfig config, ClaimBook claims) =>
+    [
+        new MemberMemory(config.Timings, replicator.Own, swim, swim.Former),
+        deletion = new NodeDeletion(swim, slots.Objects, replicator),
+        new ClaimFilesWatch(self.Id, claims, slots.Objects, keeper, replicator),
+    ];
 
     /// <summary>Everything this node knows, as of now. The same object as long as nothing changed.</summary>
     public ClusterView View(Now now) => views.Build(now);

@@ -117,7 +117,7 @@ public sealed class DockerRuntime : IPodRuntime
             pod.IsEnding = true;
             pod.Ip = ""; // until it is stopped, which the core does next, it may hold an address
             var reason = fault switch { VolumeError => "FailedMount", EngineFault => "FailedCreatePodSandBox", _ => "StorageError" };
-            reports.Report(new PodFailed(run, reason, fault.Message));
+            reports.Report(new PodFailed(run, reason, fault.Message) { LostVolume = (fault as VolumeError)?.LostVolume });
         }
     }
 

@@ -49,7 +49,7 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover)
         }
         catch (Exception fault) when (fault is PrepareError or VolumeError or HostPortError or IOException or UnauthorizedAccessException)
         {
-            context.Reports.Report(new PodFailed(run, ReasonOf(fault), fault.Message));
+            context.Reports.Report(new PodFailed(run, ReasonOf(fault), fault.Message) { LostVolume = (fault as VolumeError)?.LostVolume });
         }
         finally
         {

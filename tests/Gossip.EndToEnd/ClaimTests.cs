@@ -29,6 +29,27 @@ public class ClaimTests
         """;
 
     [Fact]
+    public async Task A_pod_waits_while_the_files_of_its_claim_are_gone_and_starts_when_the_claim_is_recreated()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        await using var cluster = await LocalCluster.StartAsync(1);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        await kubectl.OkAsync("create -f -", Claim("a", "16Mi") + Pod("a"));
+        await kubectl.OkAsync("wait pod a --for=condition=Ready --timeout=55s");
+        await kubectl.OkAsync("delete pod a");
+
+        Directory.Delete(Path.Combine(cluster[0].Setup.Data, "claims"), recursive: true);
+        await kubectl.OkAsync("create -f -", Pod("a"));
+        await LocalCluster.UntilAsync("why names the remedy", async () =>
+            (await cluster[0].GetAsync("gossip/v1/why/default/a")).ToJsonString().Contains("describe pvc", StringComparison.Ordinal));
+        Assert.Equal("Lost", await kubectl.OkAsync("get pvc a -o jsonpath={.status.phase}"));
+
+        await kubectl.OkAsync("replace --force -f -", Claim("a", "16Mi"));
+        await kubectl.OkAsync("wait pod a --for=condition=Ready --timeout=55s");
+        Assert.Equal("", await kubectl.OkAsync("get pod a -o jsonpath={.status.reason}"));
+    }
+
+    [Fact]
     public async Task A_claim_is_counted_held_to_its_size_grown_and_reclaimed_as_its_class_says()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);

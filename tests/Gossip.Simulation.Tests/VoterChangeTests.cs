@@ -44,6 +44,19 @@ public sealed class VoterChangeTests
     }
 
     [Fact]
+    public void A_deleted_voter_loses_its_vote_even_when_no_other_node_can_take_it()
+    {
+        Start(3, keepsVoters: true);
+        world.Nodes[2].LosePower();
+        Run(10.Seconds());
+
+        world.Nodes[0].Ask(new DeleteObject(NodeBook.NameOf("n02"), null), _ => { });
+        Run(10.Seconds());
+
+        Assert.NotEqual("n02", Assert.Single(Voters.Names));
+    }
+
+    [Fact]
     public void A_voter_that_only_restarts_keeps_its_vote_when_no_other_node_can_take_it()
     {
         Start(3, keepsVoters: true);

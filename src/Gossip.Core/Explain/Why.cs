@@ -46,7 +46,8 @@ static class Why
         {
             foreach (var known in view.Nodes)
                 if (known.Member.Id == node) return known.Member.Name;
-            return node.ToString();
+            return view.Objects.FirstOrDefault(held => held.Name.Kind == DeletedNodeKind.Kind && NodeId.Of(held.Name.Name) == node)
+                ?.Name.Name ?? node.ToString();
         }
         var round = pod.Summary;
         var owner = pod.Standing?.Node ?? NodeId.None;
@@ -123,6 +124,7 @@ static class Why
     static IEnumerable<string> Remarks(PodView pod, ClusterView view, Func<NodeId, string> nameOf)
     {
         if (Eviction(pod, view) is { } eviction) yield return eviction;
+        if (pod.Standing?.Status is { Phase: PodPhase.Pending, Message.Length: > 0 } held) yield return $"{held.Reason}: {held.Message}";
         foreach (var wait in Waits(pod)) yield return wait;
         if (pod.Gang.Length > 0) yield return pod.Gang;
         if (pod.Summary is { } round)

@@ -72,7 +72,7 @@ sealed class VoterPlan(VoterList list, IMemberList members, NodeId? removed, Ins
 
     bool IsAbsent(NodeId id) => members.Find(id) is not { IsLive: true };
 
-    bool HasLeft(NodeId id) => members.Find(id) is { State: MemberState.Left };
+    bool HasLeft(NodeId id) => members.Find(id) is { State: MemberState.Left } || members.IsDeleted(id);
 
     bool IsLost(NodeId id) => members.Find(id) is { } member
         ? member.State == MemberState.Away && changesQuickly || now >= member.Since + GoneAfter

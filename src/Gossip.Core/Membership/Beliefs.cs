@@ -26,6 +26,9 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     /// <summary>See <see cref="IMemberList.IsExpected"/>. Never enumerated.</summary>
     public HashSet<NodeId> Expected { get; } = [];
 
+    /// <summary>Nodes that an operator has deleted. Never enumerated.</summary>
+    public HashSet<NodeId> Deleted { get; } = [];
+
     public Member Own => Table.Find(self)!;
     public bool IsAlone => Table.Live.Length <= 1;
 
@@ -80,7 +83,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         }
         var held = Table.Find(record.Id);
         var state = hearsay && record.State == MemberState.Dead && held is { IsLive: true } ? MemberState.Suspect : record.State;
-        var news = record with { State = state };
+        var news = record with { State = state = UnlessDeleted(record.Id, state) };
         if (held is null)
         {
             if (state == MemberState.Dead && record.Age >= config.Timings.DeadRecord)
@@ -98,7 +101,23 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
 
     /// <summary>Changes the state of a member by this node's own evidence.</summary>
     public void Judge(Member held, MemberState state, Turn turn) =>
-        Replace(held, MemberRecord.Of(held, turn.Now) with { State = state, Age = TimeSpan.Zero }, turn);
+        Replace(held, MemberRecord.Of(held, turn.Now) with { State = UnlessDeleted(held.Id, state), Age = TimeSpan.Zero }, turn);
+
+    /// <summary>From now on the node counts as having left whenever it is not alive: nobody waits or looks for it.</summary>
+    /// <param name="former">What an earlier life of this node knew of it; null for nothing.</param>
+    public void Delete(NodeId node, Member? former, Turn turn)
+    {
+        Deleted.Add(node);
+        missed.Remove(node);
+        Expected.Remove(node);
+        RememberedAddresses.Remove(node);
+        var held = Table.Find(node);
+        if (held is { State: MemberState.Dead or MemberState.Away }) Judge(held, MemberState.Left, turn);
+        else if (held is null && former is not null) Put(null, former with { State = MemberState.Left, Since = turn.Monotonic });
+    }
+
+    MemberState UnlessDeleted(NodeId node, MemberState state) =>
+        state is MemberState.Dead or MemberState.Away && Deleted.Contains(node) ? MemberState.Left : state;
 
     /// <summary>Somebody, perhaps this node, asked another in vain. Who is suspected himself, or gone, accuses nobody.</summary>
     public void Hear(in Accusation heard, Turn turn)

@@ -20,6 +20,11 @@ interface IMemberList
     /// <summary>Whether a node ran pods when this one was migrated from data format 1. It is probably being upgraded as well.</summary>
     bool IsExpected(NodeId node) => false;
 
+    FormerMembers? Former => null;
+
+    /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>
+    bool IsDeleted(NodeId node) => false;
+
     /// <summary>Whether a node has just checked its name here, as it does before it joins.</summary>
     bool ExpectsNewcomer(Instant now) => false;
 
@@ -29,6 +34,10 @@ interface IMemberList
 
 static class MemberListExtensions
 {
+    /// <summary>The node's name; its id if this node has never known that.</summary>
+    public static string NameOf(this IMemberList members, NodeId node) =>
+        (members.Find(node) ?? members.Former?.Find(node))?.Name ?? node.ToString();
+
     /// <summary>Index in <see cref="IMemberList.Live"/> of the first member at or after a point of the ring; wraps. O(log n).</summary>
     public static int Successor(this IMemberList members, ulong point)
     {

@@ -106,7 +106,8 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     {
         foreach (ref readonly var record in sync.Members.Span) beliefs.Learn(record, hearsay: true, turn);
         foreach (var remembered in sync.RememberedAddresses.Span)
-            if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node))
+            if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node)
+                && !beliefs.Deleted.Contains(remembered.Node))
                 beliefs.RememberedAddresses.Add(remembered);
         if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn);
     }

@@ -69,6 +69,17 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public int Missed => beliefs.Missed;
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
+    public FormerMembers Former { get; } = new();
+
+    public bool IsDeleted(NodeId node) => beliefs.Deleted.Contains(node) && Find(node) is not { IsLive: true };
+
+    /// <inheritdoc cref="Beliefs.Delete"/>
+    public void SetDeleted(NodeId node, bool isDeleted, Turn turn)
+    {
+        if (isDeleted) beliefs.Delete(node, Former.Find(node), turn);
+        else beliefs.Deleted.Remove(node);
+    }
+
     public bool ExpectsNewcomer(Instant now) => now < newcomer.Until && Find(newcomer.Node) is not { IsLive: true };
 
     public WallTime AgreedTime(Now now) => clock.Agreed(now);

@@ -14,7 +14,11 @@ public sealed record PodPrepared(PodRun Pod, string Ip) : PodReport;
 /// The pod cannot be prepared here, or not be here any longer (<c>Evicted</c>: it outgrew a limit of the node's disk).
 /// The core withdraws it, and others may have it.
 /// </summary>
-public sealed record PodFailed(PodRun Pod, string Reason, string Message) : PodReport;
+public sealed record PodFailed(PodRun Pod, string Reason, string Message) : PodReport
+{
+    /// <summary>The name of a volume that must exist and does not; null if the pod failed for another reason.</summary>
+    internal string? LostVolume { get; init; }
+}
 
 /// <summary>Something on the way to a container's start that people like to know: <c>Pulling</c>, <c>Pulled</c>. Decides nothing.</summary>
 public sealed record ContainerProgress(PodRun Pod, string Container, int Attempt, string Reason, string Message) : PodReport;

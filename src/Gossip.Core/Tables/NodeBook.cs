@@ -37,7 +37,12 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
     public NodeSettings SettingsOf(NodeId node)
     {
         if (settings.TryGetValue(node, out var known)) return known;
-        if (members.Find(node) is not { } member) return new NodeSettings(Labels.Empty, [], false);
+        return members.Find(node) is { } member ? settings[node] = Read(member) : new NodeSettings(Labels.Empty, [], false);
+    }
+
+    /// <summary>Not cached, so it also serves for a node that is no member.</summary>
+    public NodeSettings Read(Member member)
+    {
         var (labels, taints, unschedulable) = (member.Card.Labels, member.Card.Taints, false);
         if (labels[HostnameLabel] is null) labels = labels.With(Labels.Of((HostnameLabel, member.Name)));
         if (catalog.Find(NameOf(member.Name)) is { } operators)
@@ -47,7 +52,7 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
                 taints = [.. taints.Concat(TaintReader.Read(operators.Json("spec.taints"))).Distinct()];
             unschedulable = operators.Json("spec.unschedulable").Span.SequenceEqual("true"u8);
         }
-        return settings[node] = new NodeSettings(labels, taints.IsDefault ? [] : taints, unschedulable);
+        return new NodeSettings(labels, taints.IsDefault ? [] : taints, unschedulable);
     }
 
     /// <summary>

@@ -15,6 +15,12 @@ public abstract record Volume(string Name)
 {
     /// <summary>No mount of it can be written.</summary>
     public bool ReadOnly { get; init; }
+
+    /// <summary>In a launch: the claim that the volume stands for; none for other volumes.</summary>
+    internal Uid ClaimUid { get; init; }
+
+    /// <summary>In a launch: an earlier pod has had the volume, so it must not be created anew.</summary>
+    internal bool MustExist { get; init; }
 }
 
 /// <param name="InMemory">A tmpfs; what is in it counts as the containers' memory.</param>

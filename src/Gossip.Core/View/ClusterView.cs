@@ -80,6 +80,9 @@ public sealed record ObjectView(
     /// <summary>Of a PersistentVolumeClaim: the PersistentVolume that it got; empty for none, and for a folder of its node.</summary>
     public string Volume { get; init; } = "";
 
+    /// <summary>Of a PersistentVolumeClaim whose files are gone from its node: the cause and the remedies. Null for others.</summary>
+    internal string? WhyLost { get; init; }
+
     /// <summary>Of a CronJob: for when its last Job was made; null while there was none.</summary>
     public WallTime? LastTick { get; init; }
 

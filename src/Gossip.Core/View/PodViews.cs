@@ -115,7 +115,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
 
     bool HasItsPods(Admission admission) => members.Find(admission.Node) is { HasPods: true };
 
-    string NameOf(NodeId node) => members.Find(node)?.Name ?? node.ToString();
+    string NameOf(NodeId node) => members.NameOf(node);
 
     PodView View(Slot slot, Instant now)
     {

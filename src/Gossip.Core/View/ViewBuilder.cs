@@ -32,6 +32,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             if (built is not null) NotePods(change);
         }
         if (notesEvents) EventRules.Note(change, slots, NameOf, events, turn.Wall);
+        if (notesEvents) ClaimEvents.Note(change, slots.Objects, events, turn.Wall);
     }
 
     public void OnMember(in MemberChange change, Turn turn)
@@ -120,19 +121,21 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
                 }
                 : null,
             Volume = ClaimBook.VolumeOf(held),
+            WhyLost = ClaimFiles.WhyLost(held),
             LastTick = held.LastTick > 0 ? new WallTime(held.LastTick * 60_000L) : null,
             Rollout = held.Rollout is { } now ? new RolloutView(now.Target, now.IsWhole, now.Failed, now.Failure) : null,
         };
     }
 
-    string NameOf(NodeId node) => members.Find(node)?.Name ?? node.ToString();
+    string NameOf(NodeId node) => members.NameOf(node);
 
     ImmutableArray<NodeView> Nodes()
     {
         var nodes = new List<NodeView>();
-        foreach (var member in members.All)
+        foreach (var member in (Member[])[.. members.All, .. members.Former?.Listed ?? []])
         {
-            var settings = slots.SettingsOf(member.Id);
+            if (members.IsDeleted(member.Id)) continue;
+            var settings = members.Find(member.Id) is not null ? slots.SettingsOf(member.Id) : slots.Nodes.Read(member);
             var operators = slots.Objects.Find(new ObjectName(NodeKind.Kind, "", member.Name));
             nodes.Add(new NodeView(
                 member, settings.Labels, settings.Taints, settings.Unschedulable, operators is null ? null : View(operators),

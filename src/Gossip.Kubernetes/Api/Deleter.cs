@@ -47,7 +47,8 @@ sealed class Deleter(ClusterAccess node)
         if (options.Version.Length > 0 && !found.IsAt(options.Version))
             return Statuses.Conflict(kind, path.Name);
         if (kind.WhyNotDeleted(path.Name) is { } kept) return Statuses.Forbidden(kind, path.Name, kept);
-        if (found.Held is null && !kind.DeletesDerived) return Statuses.NotAllowed(kind.WhyNotWritten(path.Name, shown));
+        if (found.Held is null && !kind.DeletesDerived || kind is NodeKind && NodeKind.IsRunning(path.Name, cluster))
+            return Statuses.NotAllowed(kind.WhyNotWritten(path.Name, shown));
         if (options.Orphans && kind.HasDerived)
             return Statuses.InvalidOptions(
                 "DeleteOptions", "propagationPolicy",

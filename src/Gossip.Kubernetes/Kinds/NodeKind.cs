@@ -38,7 +38,13 @@ sealed class NodeKind : ServedKind
     public override bool TakesSettings => true;
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"node {name} cannot be created or deleted through the API: start or stop the node itself";
+        $"node {name} is running, and would rejoin at once: run 'gossip leave' on it, or stop it first. "
+        + "A node that has just failed can be deleted in a few seconds";
+
+    public override bool DeletesDerived => true;
+
+    public static bool IsRunning(string name, ClusterIndex cluster) =>
+        cluster.View.Nodes.Any(node => node.Member.Name == name && node.Member.IsLive);
 
     /// <summary>A drain begins with a cordon, so this warning reaches the user before any pod is evicted.</summary>
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster)

@@ -71,7 +71,8 @@ sealed class PersistentVolumeClaimKind : ServedKind
     }
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.MovesNodes || change.Touches(PersistentVolumeKind.Instance.Kind, StorageClassKind.Instance.Kind, NodeKind.Instance.Kind)
+        change.MovesNodes || change.Touches(Core.Kinds.DeletedNodeKind.Kind)
+        || change.Touches(PersistentVolumeKind.Instance.Kind, StorageClassKind.Instance.Kind, NodeKind.Instance.Kind)
             ? null
             : change.Names(Kind);
 
@@ -86,6 +87,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
             ? ManifestMapper.ToJson(found)["spec"] as JsonObject : null;
         var phase = held.Volume.Length == 0 ? node.Length > 0 ? "Bound" : "Pending"
             : volume.Below("claimRef", "uid").AsText() == held.Uid.ToString() ? "Bound" : "Lost";
+        if (WhyFilesAreLost(held, node, cluster) is not null) phase = "Lost";
         var status = new JsonObject { ["phase"] = phase };
         if (root["spec"] is JsonObject spec)
         {
@@ -108,6 +110,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
     /// <summary>What keeps pods with it from running, and what would help; null for nothing.</summary>
     static (string Reason, string Why)? Trouble(ObjectView held, string node, string phase, ClusterIndex cluster)
     {
+        if (WhyFilesAreLost(held, node, cluster) is { } lost) return (PodReasons.VolumeLost, lost);
         if (phase == "Lost")
             return ("VolumeLost", $"PersistentVolume {held.Volume} is gone, or bound to another claim: delete and recreate this claim");
         if (node.Length > 0)
@@ -124,6 +127,12 @@ sealed class PersistentVolumeClaimKind : ServedKind
             ? ("FailedBinding", VolumeChoice.WhyNone(held.Name, terms, volumes))
             : ("WaitForFirstConsumer", "the volume is created on the node that first runs a pod with this claim");
     }
+
+    static string? WhyFilesAreLost(ObjectView held, string node, ClusterIndex cluster) =>
+        node.Length > 0 && cluster.Find(Core.Kinds.DeletedNodeKind.NameOf(node)) is not null && !NodeKind.IsRunning(node, cluster)
+            ? $"its files are on node {node}, which was deleted. Start that node again, or delete and recreate this claim to start with "
+                + "an empty volume"
+            : held.WhyLost;
 
     static string NodeOf(JsonObject claim) => claim.Below("metadata", "annotations", ClaimBinding.NodeAnnotation).AsText();
 }

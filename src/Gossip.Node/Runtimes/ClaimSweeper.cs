@@ -5,7 +5,7 @@ using Gossip.Node.Loop;
 
 namespace Gossip.Node.Runtimes;
 
-/// <summary>Removes the files of deleted claims from the node's data folder. The core says which they are.</summary>
+/// <summary>Reports which claims have files in the node's data folder, and removes those of deleted claims.</summary>
 sealed class ClaimSweeper(string dataFolder, NodeLoop loop, Action<NodeNote> note)
 {
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
@@ -18,7 +18,7 @@ sealed class ClaimSweeper(string dataFolder, NodeLoop loop, Action<NodeNote> not
         for (var told = ""; await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);)
             try
             {
-                if (Directory.Exists(root.FullName)) await SweepAsync(stop).ConfigureAwait(false);
+                await SweepAsync(stop).ConfigureAwait(false);
             }
             catch (Exception stays) when (stays is IOException or UnauthorizedAccessException)
             {
@@ -26,10 +26,18 @@ sealed class ClaimSweeper(string dataFolder, NodeLoop loop, Action<NodeNote> not
             }
     }
 
+    /// <summary>A dangling link or a half-made image is no volume.</summary>
+    bool IsUsable(string claim) =>
+        Path.Combine(root.FullName, claim) is var path && (Directory.Exists(path) || File.Exists(path + LocalClaims.ImageEnding));
+
     async Task SweepAsync(CancellationToken stop)
     {
-        var found = root.EnumerateDirectories().SelectMany(@namespace => @namespace.EnumerateFileSystemInfos())
+        var namespaces = Directory.Exists(root.FullName) ? root.EnumerateDirectories() : [];
+        var found = namespaces.SelectMany(@namespace => @namespace.EnumerateFileSystemInfos())
             .ToLookup(entry => Path.GetRelativePath(root.FullName, entry.FullName).Split(LocalClaims.ImageEnding)[0]);
+        var usable = found.Select(claim => claim.Key).Where(IsUsable);
+        await loop.AskAsync(new ReportClaimFiles([.. usable]), stop).ConfigureAwait(false);
+        if (found.Count == 0) return;
         var question = new FindReclaimable([.. found.Select(claim => claim.Key)]);
         if (await loop.AskAsync(question, stop).ConfigureAwait(false) is not Reclaimable answer) return;
         foreach (var entry in answer.Paths.SelectMany(path => found[path]))

@@ -8,7 +8,11 @@ using Gossip.Runtimes.Pods;
 namespace Gossip.Runtimes.Volumes;
 
 /// <summary>A volume that cannot be had. Never leaves a runtime but as a report; the message names the volume.</summary>
-sealed class VolumeError(string message) : Exception(message);
+sealed class VolumeError(string message) : Exception(message)
+{
+    /// <summary>See <see cref="PodFailed.LostVolume"/>.</summary>
+    public string? LostVolume { get; init; }
+}
 
 /// <summary>
 /// A pod's volumes on this machine: folders below the pod's own, or the host's paths. They live as long as the pod's
@@ -63,6 +67,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             ClaimVolume claim => FilesOf(claim),
             _ => folder.VolumePath(volume.Name),
         };
+        if (volume is ClaimVolume && !Directory.Exists(whole)) throw Lost(volume, whole); // an engine would create it, empty
         if (mount.SubPath.Length == 0) return whole;
         var part = Path.Combine(whole, mount.SubPath);
         if (VolumeCalls.Resolve(part) is null && volume is not FilesVolume) Guard(volume, () => CreatePart(whole, mount.SubPath));
@@ -80,6 +85,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
     {
         if (volume is HostPathVolume host)
         {
+            if (host.MustExist && !Path.Exists(host.Path)) throw Lost(host, host.Path);
             CheckHostPath(host);
             return;
         }
@@ -88,6 +94,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
         OwnerOnly.CreateFolder(path);
         if (volume is ClaimVolume claim)
         {
+            if (claim.MustExist && !LocalClaimExists(claim)) throw Lost(claim, folder.ClaimPath(claim.Claim));
             var isBounded = ClaimImages.Possible && claim.Size.Value > 0 && !Directory.Exists(folder.ClaimPath(claim.Claim));
             if (isBounded || File.Exists(ImageOf(claim))) ClaimImages.Mount(ImageOf(claim), claim.Size, path);
             CreateClaim(FilesOf(claim));
@@ -108,6 +115,14 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
         }
         VolumeCalls.Chmod(path, mode);
     }
+
+    bool LocalClaimExists(ClaimVolume claim) => Directory.Exists(folder.ClaimPath(claim.Claim)) || File.Exists(ImageOf(claim));
+
+    static VolumeError Lost(Volume volume, string path) =>
+        new($"the files of volume '{volume.Name}' are gone: restore them, or delete and recreate its claim. They were in {path}")
+        {
+            LostVolume = volume.Name,
+        };
 
     string ImageOf(ClaimVolume claim) => folder.ClaimPath(claim.Claim) + LocalClaims.ImageEnding;
 

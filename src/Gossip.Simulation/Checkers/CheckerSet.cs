@@ -20,6 +20,7 @@ internal static class CheckerSet
         new BudgetChecker(world),
         new RolloutChecker(world),
         new PlaceChecker(world),
+        new LostVolumeChecker(world),
         new TickChecker(world),
         new PreemptionChecker(world),
         new MergeOrderChecker(world),

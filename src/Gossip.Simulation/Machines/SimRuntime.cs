@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 
 namespace Gossip.Simulation.Machines;
@@ -32,6 +33,9 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
 
     /// <summary>Its engine is gone: it hears nothing and says nothing.</summary>
     public bool IsLost { get; private set; }
+
+    /// <summary>The paths of claims whose files were here and are gone.</summary>
+    public HashSet<string> LostVolumes { get; } = [];
 
     public void Perform(PodCommand command)
     {
@@ -117,6 +121,12 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         {
             if (!IsLost) sometimes.Count("a pod cannot be prepared");
             node.Report(new PodFailed(prepare.Pod, IsLost ? "RuntimeLost" : "PrepareError", Why));
+            return;
+        }
+        foreach (var claim in prepare.Launch.Template.Volumes.OfType<ClaimVolume>())
+        {
+            if (!claim.MustExist || !LostVolumes.Contains(claim.Claim)) continue;
+            node.Report(new PodFailed(prepare.Pod, PodReasons.FailedMount, "its files are gone") { LostVolume = claim.Name });
             return;
         }
         if (!pods.TryGetValue(prepare.Pod, out var pod))

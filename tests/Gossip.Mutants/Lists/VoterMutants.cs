@@ -1,6 +1,6 @@
 namespace Gossip.Mutants.Lists;
 
-/// <summary>Founding the voter list, and changing it.</summary>
+/// <summary>Founding and changing the voter list, deleted nodes, and lost volumes.</summary>
 internal static class VoterMutants
 {
     public static readonly Mutant[] List =
@@ -20,5 +20,10 @@ internal static class VoterMutants
         new("a stopping voter keeps its vote", "Leases/VoterKeeper.IsHandedOver", "!config.KeepsVoters", "true", "VoterChangeTests"),
         new("voters that stop together count on each other", "Leases/VoterKeeper.IsHandedOver", "!hasPeers", "true", "VoterChangeTests"),
         new("a dead voter stays", "Leases/VoterPlan.IsLost", "now >= member.Since + GoneAfter", "false", "VoterChangeTests"),
+        new("a deleted node is waited for", "Membership/Beliefs.Delete",
+            "held is { State: MemberState.Dead or MemberState.Away }", "held is { State: MemberState.Dead }", "NodeDeletionTests"),
+        new("a node that came back stays deleted", "Nodes/NodeDeletion.IsBack", "node == members.Self", "false", "NodeDeletionTests"),
+        new("a lost volume is created again", "Pods/PodConfiguration.WithClaims",
+            "ClaimFiles.StateOf(held) != FilesState.New", "false", "LostVolumeTests"),
     ];
 }

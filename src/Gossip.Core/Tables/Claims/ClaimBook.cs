@@ -20,7 +20,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     readonly SortedDictionary<PodId, Slot> claimants = [];
     readonly SortedDictionary<string, VolumeSpec> volumes = new(StringComparer.Ordinal);
     readonly Dictionary<NodeId, PlacedNode> nodes = []; // live ones; looked up only
-    readonly Dictionary<Uid, (NodeId Node, long Bytes)> local = []; // bound claims without a PersistentVolume; looked up only
+    readonly Dictionary<Uid, (NodeId Node, long Bytes)> local = []; // bound claims without a PersistentVolume
     readonly Dictionary<NodeId, Int128> claimed = []; // their sums; looked up only
 
     public static ObjectName NameOf(ClaimVolume volume, Slot slot) => new(
@@ -47,6 +47,10 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 
     /// <summary>Claims and volumes may fit each other since somebody looked; who does takes the mark away.</summary>
     public bool IsUnsettled { get; set; }
+
+    /// <summary>The claims whose files are in a node's data directory, in order of uid.</summary>
+    public CatalogObject[] LocalTo(NodeId node) =>
+        [.. local.Where(one => one.Value.Node == node).OrderBy(one => one.Key).Select(one => objects.Find(one.Key)!)];
 
     public VolumeSpec? Find(string volume) => volumes.GetValueOrDefault(volume);
 

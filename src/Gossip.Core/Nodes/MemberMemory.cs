@@ -1,0 +1,78 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+using MessagePack;
+
+namespace Gossip.Core.Nodes;
+
+/// <summary>Stores the metadata of the other members, so that a dead node is still listed by name after this one restarts.</summary>
+sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList members, FormerMembers former) : INodePart, IMemberObserver
+{
+    const string Prefix = "member/";
+
+    Instant? forgetAt;
+
+    public void Start(Turn turn)
+    {
+        foreach (var (key, value) in own.Held)
+            if (key.StartsWith(Prefix, StringComparison.Ordinal) && Read(value) is { } record && members.Find(record.Id) is null)
+                former.Add(new Member(record.Card, record.Incarnation, MemberState.Dead, turn.Monotonic, Capacity.Unknown)
+                {
+                    Release = record.Release,
+                });
+        forgetAt = turn.Monotonic + timings.DeadRecord;
+    }
+
+    public void OnSynced(Turn turn) => former.AreListed = true;
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        var (before, after) = (change.Before, change.After);
+        if (before is null) former.Remove(change.Node);
+        if (change.Node == members.Self || after is not null && (after.State, after.Incarnation) == (before?.State, before?.Incarnation))
+            return;
+        if (after is null or { State: MemberState.Left }) Forget(change.Node, turn);
+        else Store(after, turn);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        if (forgetAt is not { } due || turn.Monotonic < due) return;
+        forgetAt = null;
+        foreach (var member in former.Listed.ToArray()) Forget(member.Id, turn);
+    }
+
+    void Store(Member member, Turn turn)
+    {
+        var buffer = Codec.Scratch();
+        var writer = new MessagePackWriter(buffer);
+
+        // Only what stays the same throughout a life of the member, so that a suspicion writes nothing.
+        var life = new Incarnation(member.Incarnation.Boot, 0);
+        var record = new MemberRecord(member.Card, life, MemberState.Dead, default, Capacity.Unknown);
+        MemberRecord.Write(ref writer, record with { Release = member.Release });
+        writer.Flush();
+        var key = Prefix + member.Id;
+        if (!own.Held.GetValueOrDefault(key).Span.SequenceEqual(buffer.Written)) own.Keep(key, buffer.Written.ToArray(), turn);
+    }
+
+    void Forget(NodeId node, Turn turn)
+    {
+        former.Remove(node);
+        if (own.Held.ContainsKey(Prefix + node)) own.Keep(Prefix + node, default, turn);
+    }
+
+    static MemberRecord? Read(ReadOnlyMemory<byte> stored)
+    {
+        try
+        {
+            return Codec.Read<MemberRecord>(stored);
+        }
+        catch (Exception foreign) when (Codec.IsMalformed(foreign))
+        {
+            return null; // written by a later release
+        }
+    }
+}
