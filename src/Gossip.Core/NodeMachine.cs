@@ -37,8 +37,8 @@ namespace Gossip.Core;
 /// </remarks>
 sealed class NodeMachine
 {
-    const string DamagedWait =
-        "the node lost part of its data and is syncing with its peers: retry in a moment, or use another node";
+    // An edit of a row that is here in part would be older than what the others have of it, and lost against that.
+    const string DamagedWait = "the node lost part of its data and is syncing with its peers: retry in a moment, or use another node";
 
     readonly Outbox outbox;
     readonly Swim swim;
@@ -221,7 +221,6 @@ sealed class NodeMachine
                 foreach (var part in reportObservers) part.OnReport(input.Report!, turn);
                 break;
             case NodeInputKind.Asked when replicator.IsDamaged && !keeper.HasSynced && input.Question is not Look:
-                // An edit of a row that is here in part would be older than what the others have of it, and lost against that.
                 turn.Reply(input.Request, new Refused(RefusedBecause.Unavailable, DamagedWait));
                 break;
             case NodeInputKind.Asked when disk.Objection(input.Question!) is { } objection:

@@ -46,7 +46,7 @@ static class Why
         {
             foreach (var known in view.Nodes)
                 if (known.Member.Id == node) return known.Member.Name;
-            return view.Objects.FirstOrDefault(held => held.Name.Kind == DeletedNodeKind.Kind && NodeId.Of(held.Name.Name) == node)
+            return view.Objects.FirstOrDefault(held => DeletedNodeKind.IsOf(held.Name, node))
                 ?.Name.Name ?? node.ToString();
         }
         var round = pod.Summary;

@@ -11,4 +11,6 @@ sealed class DeletedNodeKind : ObjectKind
     public const string BootField = "spec.boot";
 
     public static ObjectName NameOf(string node) => new(Kind, "", node);
+
+    public static bool IsOf(ObjectName name, NodeId node) => name.Kind == Kind && NodeId.Of(name.Name) == node;
 }

@@ -5,7 +5,7 @@ using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Checkers;
 
-/// <summary>S2: a cluster has one voter list. No node founds one while another node has one, and a version names one set of voters.</summary>
+/// <summary>S2: one voter list. No node founds one while another node has one, and a version names one set of voters.</summary>
 internal sealed class VoterListChecker(World world) : Checker(world, "S2")
 {
     readonly VoterList?[] current = new VoterList?[world.Nodes.Length];
