@@ -25,7 +25,14 @@ sealed class RowGossip(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Bytes of a message, with its header, that a datagram takes.</summary>
     const int DatagramMost = Limits.DatagramMessage + Limits.MessageHeader;
 
-    readonly RumourQueue queue = new();
+    /// <summary>Rumours that are kept for nobody in particular, or for longer than <see cref="BacklogPeriods"/>.</summary>
+    const int MaxAlone = 16, MaxBacklog = 512;
+
+    /// <summary>Digest periods after which anti-entropy has carried what a backlog still holds.</summary>
+    const int BacklogPeriods = 10;
+
+    RumourQueue queue = new();
+    Instant? backlogSince;
     readonly SortedDictionary<Uid, (Row Row, int Rounds)> large = [];
     readonly WireBuffer message = new();
     readonly byte[] room = new byte[Limits.DatagramPayload - Limits.EnvelopeHeader];
@@ -79,6 +86,7 @@ sealed class RowGossip(NodeTimings timings, Outbox outbox, IMemberList members, 
         ticks = false;
         if (queue.IsEmpty && large.Count == 0) return;
         PickPeers();
+        DropBacklog(turn.Monotonic);
         if (peers.Count == 0) return;
         SendLarge(turn);
         for (var burst = 0; burst < BurstMost && !queue.IsEmpty; burst++)
@@ -90,6 +98,16 @@ sealed class RowGossip(NodeTimings timings, Outbox outbox, IMemberList members, 
                 else if (queue.Fill(room) is var filled and > 0) outbox.Relay(peer, room.AsSpan(0, filled));
             }
         }
+    }
+
+    /// <summary>A backlog is a second copy of its rows, and would be sent to nodes that get them from anti-entropy anyway.</summary>
+    void DropBacklog(Instant now)
+    {
+        var count = queue.Count + large.Count;
+        backlogSince = count > MaxBacklog ? backlogSince ?? now : null;
+        if (members.Live.Length <= 1 ? count <= MaxAlone : !(now - backlogSince > BacklogPeriods * timings.DigestInterval)) return;
+        (queue, backlogSince) = (new RumourQueue(), null);
+        large.Clear();
     }
 
     /// <summary>It does not fit a datagram, and need not be written to know that: the measure is an upper bound.</summary>

@@ -76,6 +76,8 @@ sealed class AuctionQueue(AuctionContext context)
             return;
         }
         auction.Open(turn.Monotonic);
+        if (RoundBackoff.Among(sleeping.Count, auction.EmptyRounds, context.Timings) is { } wait && auction.Gang is null
+            && auction.LastRound + wait > auction.NextRound) auction.WaitUntil(auction.LastRound + wait);
         if (TurnOf(auction, slot) is not { } at)
         {
             alike.Leave(auction); // only a change of its slot or of the ring makes it this node's
