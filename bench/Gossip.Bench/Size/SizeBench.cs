@@ -61,7 +61,8 @@ static class SizeBench
 
     static async Task<int> RunAsync(string[] rows, int[] sizes, FileInfo executable, FileInfo? baseline)
     {
-        Console.WriteLine($"load average {(await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0]}, {Environment.ProcessorCount} cores");
+        var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
+        Console.WriteLine($"load average {load}, {Environment.ProcessorCount} cores");
         var isMet = true;
         foreach (var size in sizes)
         {

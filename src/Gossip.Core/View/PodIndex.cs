@@ -14,7 +14,8 @@ sealed class PodIndex
     readonly SortedChunks<PodView> byOwner;
     ImmutableArray<PodView> flat;
 
-    PodIndex(SortedChunks<PodView> all, SortedChunks<PodView> byOwner, SortedChunks<PodView> placed, SortedChunks<PodView> needNeighbours) =>
+    PodIndex(
+        SortedChunks<PodView> all, SortedChunks<PodView> byOwner, SortedChunks<PodView> placed, SortedChunks<PodView> needNeighbours) =>
         (All, this.byOwner, Placed, NeedNeighbours) = (all, byOwner, placed, needNeighbours);
 
     /// <summary>In order of namespace and name.</summary>

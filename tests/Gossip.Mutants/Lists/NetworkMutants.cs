@@ -11,7 +11,8 @@ internal static class NetworkMutants
         new("pods that are not ready take calls", "Network/NetworkPlanner.PlanService",
             "spec.ShowsUnready ? all.Ready.Concat(all.NotReady) : all.Ready", "all.Ready.Concat(all.NotReady)", "ServiceTests"),
         new("a plan remembers what a service was", "Network/NetworkPlanner.Changed",
-            "ObjectKinds.RoleOf(name) == KindRole.Service", "before is null && ObjectKinds.RoleOf(name) == KindRole.Service", "ServiceTests"),
+            "ObjectKinds.RoleOf(name) == KindRole.Service",
+            "before is null && ObjectKinds.RoleOf(name) == KindRole.Service", "ServiceTests"),
         new("who lost its range keeps it", "Network/RangeBook.Of", "claims.IsFreeFor(range, NameOf(node))", "true", "ServiceTests"),
     ];
 }
