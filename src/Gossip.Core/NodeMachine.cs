@@ -131,7 +131,7 @@ sealed class NodeMachine
             new RangeMove(slots, ranges, InheritedAddresses.Read(replicator.Own), swim, moves, evictor),
             new RangeKeeper(config, ranges, slots.Objects, replicator),
             new ServiceKeeper(services, slots.Objects, swim, replicator),
-            new RequestHandler(slots, Gangs, services, replicator, replicator, workloads, views),
+            .. RequestParts(services, workloads),
             new ContainerAdder(slots, replicator, replicator),
             new Sweeper(slots, swim, replicator),
         ]);
@@ -296,6 +296,15 @@ sealed class NodeMachine
         new ClaimFilesWatch(self.Id, claims, slots.Objects, keeper, replicator),
     ];
 
+    INodePart[] RequestParts(ServiceBook services, WorkloadReader workloads)
+    {
+        var sync = new ObjectSync(slots.Objects, replicator);
+        var homes = new HomeClient(sync, outbox);
+        var order = new WriteOrder(swim, homes);
+        var handler = new RequestHandler(slots, Gangs, services, replicator, replicator, workloads, views, order);
+        return [new HomeServer(sync, swim, outbox), homes, order, handler, new ConflictReporter(replicator, slots.Objects)];
+    }
+
     /// <summary>Everything this node knows, as of now. The same object as long as nothing changed.</summary>
     public ClusterView View(Now now) => views.Build(now);
 
@@ -380,19 +389,5 @@ sealed class NodeMachine
         if (believesTables || !(replicator.HasSynced || keeper.HasSynced)) return;
         believesTables = true;
         parts.Synced(turn);
-    }
-
-    /// <summary>Shares the room of a datagram between news of members and news of rows, so that neither starves the other.</summary>
-    sealed class Rumours(Swim members, Replicator rows) : IPiggyback
-    {
-        bool rowsFirst;
-
-        public int Fill(Span<byte> room)
-        {
-            rowsFirst = !rowsFirst;
-            IPiggyback first = rowsFirst ? rows : members, second = rowsFirst ? members : rows;
-            var written = first.Fill(room);
-            return written + second.Fill(room[written..]);
-        }
     }
 }

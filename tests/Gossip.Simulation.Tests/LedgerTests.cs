@@ -21,7 +21,7 @@ public class LedgerTests
     {
         var cluster = WithObject().Partition(1..2);
         what(cluster);
-        cluster.For(1.Seconds()).LoseMachine(1);
+        cluster.For(2.Seconds()).LoseMachine(1); // the write first waits a second for its home nodes
         then(cluster);
         return cluster.Heal().Restart(1);
     }
@@ -58,7 +58,7 @@ public class LedgerTests
     {
         var cluster = WithObject().StepWallClock(2, TimeSpan.FromDays(-3650)).Partition(1..2);
         foreach (var node in cluster.World.Nodes[1..]) cluster.Ledger.Edit(node, 0, Path);
-        cluster.For(1.Seconds()).Heal().ExpectValues();
+        cluster.For(2.Seconds()).Heal().ExpectValues();
         cluster.Ledger.Edit(cluster.World.Nodes[2], 0, Path); // saw the winner: now this one counts, though its clock is behind
         cluster.For(2.Seconds()).ExpectValues();
     }

@@ -48,6 +48,7 @@ public sealed class NamespaceTests
         Reply? answer = null;
         var late = In("shop", Manifests.Pod("late", 100, "")) with { Parent = uid };
         cluster.For(3 * Second).World.Nodes[1].Ask(late, reply => answer = reply);
+        cluster.For(Second);
         Assert.Equal(RefusedBecause.NotFound, Assert.IsType<Refused>(answer).Because);
     }
 
@@ -57,7 +58,7 @@ public sealed class NamespaceTests
     {
         Reply? answer = null;
         cluster.World.Nodes[node].Ask(request, reply => answer = reply);
-        cluster.For(Second);
+        cluster.For(2 * Second); // in a new partition, a write waits a second for its home nodes
         Assert.IsNotType<Refused>(answer);
         Assert.NotNull(answer);
     }

@@ -29,7 +29,11 @@ sealed class LocalWrites(Replica replica) : IRowWriter
     {
         var before = Latest(uid);
         Check.That(cells.Length > 0);
-        WriteDelta(before, Mint(before, replica.Writer.Mint(), cells, turn.Now), turn, then);
+        var dot = replica.Writer.Mint();
+        var minted = WriterCells.For(before, cells, dot.Writer, replica.NodeName) is { } own
+            ? Mint(before, dot, [.. cells, own], turn.Now)
+            : Mint(before, dot, cells, turn.Now);
+        WriteDelta(before, minted, turn, then);
     }
 
     public void Raise(Uid uid, string field, uint to, ReadOnlyMemory<byte> value, Turn turn, WriteDone? then = null)
@@ -69,7 +73,8 @@ sealed class LocalWrites(Replica replica) : IRowWriter
         for (var i = 0; i < cells.Length; i++)
         {
             var (field, value) = cells[i];
-            var generation = (before?[field]?.Generation ?? 0) + 1;
+            // An element has the generation of its map or set, so that all cells of the winning write win.
+            var generation = (before?[Fields.FieldOfElement(field) ?? field]?.Generation ?? 0) + 1;
             minted[i] = new Cell(field, dot, generation, stamp, value);
         }
         Array.Sort(minted, static (a, b) => string.CompareOrdinal(a.Field, b.Field));

@@ -58,6 +58,8 @@ sealed class Replica
 
     public OwnRecords Own { get; }
 
+    public string NodeName => name;
+
     public RowTable Table { get; }
     public HybridClock Clock { get; } = new();
     public Journal Journal { get; } = new();
@@ -68,6 +70,9 @@ sealed class Replica
     /// What changed since the machine last looked. What the store gave back is in the table from the start, and not here.
     /// </summary>
     public List<RowChange> Changes { get; } = [];
+
+    /// <summary>Concurrent writes to objects that merges have found. Whoever reports them clears the list.</summary>
+    public List<CellConflict> Conflicts { get; } = [];
 
     /// <summary>Rows and records that could not be read, from disk and from peers; those beside them were.</summary>
     public int Quarantined { get; private set; }
@@ -102,6 +107,8 @@ sealed class Replica
         changed.Clear();
         for (var i = 0; i < rows.Count; i++)
         {
+            if (rows[i].Kind == RowKind.Object && Table.Find(rows[i].Uid) is { } stored)
+                WriterCells.FindConflicts(stored, rows[i], Conflicts);
             var outcome = Table.Merge(rows[i], out var change);
             if (outcome == MergeOutcome.Dead) dead?.Add(rows[i].Uid);
             if (outcome != MergeOutcome.Changed) continue;

@@ -49,6 +49,9 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     /// <summary>What changed since the machine last looked; it clears the list. Rows that the store gave back are not in it.</summary>
     public List<RowChange> Changes => replica.Changes;
 
+    /// <inheritdoc cref="Replica.Conflicts"/>
+    public List<CellConflict> Conflicts => replica.Conflicts;
+
     /// <summary>True once this node has finished a session with a peer since it started: its tables are as good as theirs.</summary>
     public bool HasSynced => repairs.HasSynced;
 
@@ -119,6 +122,13 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
                 repairs.OnRepair(Repair.Read(ref reader), message.Sender, message.From, turn);
                 break;
         }
+    }
+
+    /// <summary>Takes rows and removals that a peer sent outside of gossip.</summary>
+    public void Merge(IReadOnlyList<Row> rows, IReadOnlyList<Uid> removed, Turn turn)
+    {
+        if (rows.Count > 0) replica.Take(rows, null, turn);
+        foreach (var uid in removed) replica.Take(new RowRemoval(uid, []), isNews: true, turn);
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)

@@ -156,6 +156,19 @@ static class Fields
     public const string Status = "status";
     /// <summary>Of a summary: the last round.</summary>
     public const string Round = "round";
+
+    /// <summary>Of an object, followed by a field, a dot and 16 hex digits: one element of a map or set.</summary>
+    public const string ElementPrefix = "gossip.element.";
+
+    /// <summary>The map or set that a cell holds an element of; null for any other cell.</summary>
+    public static string? FieldOfElement(string cell) =>
+        cell.Length > ElementPrefix.Length + 17 && cell.StartsWith(ElementPrefix, StringComparison.Ordinal)
+            ? cell[ElementPrefix.Length..^17]
+            : null;
+
+    /// <summary>Whether a cell of an object is Gossip's own bookkeeping.</summary>
+    public static bool IsInternal(string cell) =>
+        cell.StartsWith("gossip.", StringComparison.Ordinal) || cell.StartsWith(VoterPrefix, StringComparison.Ordinal);
 }
 
 /// <summary>What happened to a row. <paramref name="Before"/> is null for a new one, <paramref name="After"/> for a removed one.</summary>

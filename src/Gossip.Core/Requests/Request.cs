@@ -51,6 +51,10 @@ public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
 /// </summary>
 sealed record ReadObject(ObjectName Name) : Request;
 
+/// <summary>Fetches writes to an object that other nodes have acknowledged and gossip has not delivered yet.</summary>
+/// <remarks>The response is <see cref="Refreshed"/>.</remarks>
+sealed record RefreshObject(ObjectName Name) : Request;
+
 /// <summary>
 /// Ends the run of a pod, as its disruption budget allows, so that the next one is elsewhere; a bare Pod moves too. Answered by
 /// <see cref="Evicted"/> once that is durable, or refused NotFound, Conflict (another uid), Disrupted (its budget
@@ -93,10 +97,21 @@ public sealed record Look : Request
 }
 
 /// <summary>The object was created or changed: as it is shown now.</summary>
-public sealed record ObjectStored(ObjectView Object) : Reply;
+public sealed record ObjectStored(ObjectView Object) : Reply
+{
+    /// <summary>Why a concurrent write through another node may have been missed. Empty in a connected cluster.</summary>
+    internal string Warning { get; init; } = "";
+}
 
 /// <summary>The object was deleted, or is on its way out.</summary>
-public sealed record Deleted(ObjectName Name) : Reply;
+public sealed record Deleted(ObjectName Name) : Reply
+{
+    /// <inheritdoc cref="ObjectStored.Warning"/>
+    internal string Warning { get; init; } = "";
+}
+
+/// <summary>The node's next view has the object as its home nodes have it, unless they did not respond in time.</summary>
+sealed record Refreshed : Reply;
 
 /// <param name="Run">Which run ends: it is gone once no view shows an admission of it. Null when none ran.</param>
 public sealed record Evicted(ObjectName Name, PodRun? Run) : Reply;

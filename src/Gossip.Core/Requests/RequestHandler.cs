@@ -15,16 +15,24 @@ namespace Gossip.Core.Requests;
 /// Takes users' writes to the tables, and answers when they are durable and this node's views show them. Writes to
 /// one name follow one another: each is judged by what the one before it left.
 /// </summary>
+/// <param name="order">Extends that order to other nodes. Null where there is no network.</param>
 sealed class RequestHandler(
-    SlotTable slots, Gangs gangs, ServiceBook services, ITables tables, IRowWriter writer, WorkloadReader workloads, ViewBuilder views)
-    : INodePart
+    SlotTable slots, Gangs gangs, ServiceBook services, ITables tables, IRowWriter writer, WorkloadReader workloads, ViewBuilder views,
+    WriteOrder? order = null) : INodePart
 {
     /// <summary>Writes that may wait for others of the same name.</summary>
     const int QueueMax = 256;
 
     readonly record struct Finished(RequestId Id, ObjectName Name, Uid Stored);
 
-    readonly Dictionary<ObjectName, Queue<(RequestId Id, Request Request)>> busy = [];
+    /// <summary>The write to a name that is in progress, and those behind it.</summary>
+    sealed class NameQueue
+    {
+        public List<HomeCall> Locks { get; set; } = [];
+        public Queue<(RequestId Id, Request Request)> Waiting { get; } = [];
+    }
+
+    readonly Dictionary<ObjectName, NameQueue> busy = [];
     readonly List<Finished> finished = [];
 
     public ReadOnlySpan<Type> Questions => new[] { typeof(Look), typeof(CreateObject), typeof(ReplaceObject), typeof(DeleteObject) };
@@ -37,8 +45,8 @@ sealed class RequestHandler(
             return;
         }
         var name = NameOf(request);
-        if (!busy.TryGetValue(name, out var waiting)) Begin(id, request, turn);
-        else if (waiting.Count < QueueMax) waiting.Enqueue((id, request));
+        if (busy.TryAdd(name, new NameQueue())) Lock(id, request, turn);
+        else if (busy[name].Waiting is { Count: < QueueMax } waiting) waiting.Enqueue((id, request));
         else turn.Reply(id, new Refused(RefusedBecause.Unavailable, $"{QueueMax} writes are already waiting for {name}"));
     }
 
@@ -51,19 +59,39 @@ sealed class RequestHandler(
         var stored = finished.ToArray();
         finished.Clear();
         workloads.Expect(null); // it is in the slots by now
+        // The row may be gone again by now: somebody elsewhere deleted it. The write itself held.
         foreach (var (id, name, row) in stored)
-        {
-            // The row may be gone again by now: somebody elsewhere deleted it. The write itself held.
-            turn.Reply(id, slots.Objects.Find(row) is { } written ? new ObjectStored(ViewBuilder.View(written)) : new Deleted(name));
-            var waiting = busy[name];
-            busy.Remove(name);
-            while (waiting.TryDequeue(out var next))
+            Respond(id, name, slots.Objects.Find(row) is { } now ? new ObjectStored(ViewBuilder.View(now)) : new Deleted(name), turn);
+    }
+
+    void Lock(RequestId id, Request request, Turn turn)
+    {
+        var name = NameOf(request);
+        var isDerivedPod = request is DeleteObject && PodKind.IsOf(name) && !slots.Objects.Every(name).Any()
+            && slots.Find(name.Namespace, name.Name) is not null;
+        if (order is null || isDerivedPod) Begin(id, request, turn);
+        else
+            order.Lock(name, turn, (locks, later) =>
             {
-                Begin(next.Id, next.Request, turn);
-                if (!busy.TryGetValue(name, out var begun)) continue;
-                while (waiting.TryDequeue(out var later)) begun.Enqueue(later);
-            }
-        }
+                busy[name].Locks = locks;
+                Begin(id, request, later);
+            });
+    }
+
+    /// <summary>Ends the write in progress, and starts the next one to that name.</summary>
+    void Respond(RequestId id, ObjectName name, Reply reply, Turn turn)
+    {
+        var queue = busy[name];
+        var warning = order?.Unlock(queue.Locks, turn) ?? "";
+        queue.Locks = [];
+        turn.Reply(id, reply switch
+        {
+            ObjectStored stored => stored with { Warning = warning },
+            Deleted deleted => deleted with { Warning = warning },
+            _ => reply,
+        });
+        if (queue.Waiting.TryDequeue(out var next)) Lock(next.Id, next.Request, turn);
+        else busy.Remove(name);
     }
 
     static ObjectName NameOf(Request request) => request switch
@@ -82,7 +110,7 @@ sealed class RequestHandler(
             ReplaceObject replace => Replace(id, replace, turn),
             _ => Delete(id, (DeleteObject)request, turn),
         };
-        if (refused is not null) turn.Reply(id, refused);
+        if (refused is not null) Respond(id, NameOf(request), refused, turn);
     }
 
     Reply? Create(RequestId id, CreateObject create, Turn turn)
@@ -99,7 +127,6 @@ sealed class RequestHandler(
         List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes())];
         foreach (var field in fields)
             if (!ObjectRules.IsNull(field)) cells.Add((field.Path, field.Json));
-        Occupy(create.Name);
         workloads.Expect(create.Template);
         writer.Create(RowKind.Object, [.. cells], turn, Finish(id, create.Name));
         return null;
@@ -124,7 +151,6 @@ sealed class RequestHandler(
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
         if (kind is WorkloadKind { IsScaled: true }) ChooseSkip(held, replace, turn.Now, cells);
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
-        Occupy(replace.Name);
         workloads.Expect(replace.Template);
         writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
         return null;
@@ -135,12 +161,13 @@ sealed class RequestHandler(
     {
         var left = new Dictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
         foreach (var cell in held.Row)
-            if (!cell.IsNull && !ObjectRules.IsReserved(cell.Field)) left.Add(cell.Field, cell.Value);
+            if (!ObjectRules.IsReserved(cell.Field) && held.ValueOf(cell) is { IsEmpty: false } value) left.Add(cell.Field, value);
         List<(string, ReadOnlyMemory<byte>)> cells = [];
         foreach (var field in fields)
             if (!ObjectRules.IsNull(field) && !(left.Remove(field.Path, out var json) && json.Span.SequenceEqual(field.Json.Span)))
                 cells.Add((field.Path, field.Json));
         foreach (var gone in left.Keys.Order(StringComparer.Ordinal)) cells.Add((gone, default));
+        foreach (var (field, value) in cells.ToArray()) cells.AddRange(ElementMerge.CellsFor(held, field, value));
         return cells;
     }
 
@@ -176,7 +203,6 @@ sealed class RequestHandler(
         if (delete.IfVersion != 0 && every.All(found => found.Version != delete.IfVersion)) return Changed(delete.Name, delete.IfVersion);
         var concerned = every.Where(found => found.Deletion is not { } begun || delete.Grace < begun.Grace).ToArray();
         if (concerned.Length == 0) return new Deleted(delete.Name);
-        Occupy(delete.Name);
         var left = concerned.Length;
         void Then(Uid row, Turn later)
         {
@@ -193,14 +219,11 @@ sealed class RequestHandler(
         if (!slot.IsDesired && delete.Grace is null) return new Deleted(delete.Name);
         var shown = slots.Standing(slot, turn.Monotonic)?.Run.Epoch ?? slot.NextEpoch;
         var least = Epoch.Max(slot.GreatestEpoch, shown).Next;
-        Occupy(delete.Name);
         RunEnds.Raise(
             slot, least, RunEnd.Deleted, tables, writer, turn, (_, _) => finished.Add(new Finished(id, delete.Name, Uid.None)),
                 delete.Grace);
         return null;
     }
-
-    void Occupy(ObjectName name) => busy.Add(name, []);
 
     WriteDone Finish(RequestId id, ObjectName name) => (row, _) => finished.Add(new Finished(id, name, row));
 

@@ -10,6 +10,8 @@ namespace Gossip.Core.Tables;
 /// <summary>An object as the catalog holds it. Mutable, owned by <see cref="Catalog"/>.</summary>
 sealed class CatalogObject
 {
+    Dictionary<string, ReadOnlyMemory<byte>>? merged; // see ElementMerge.Resolve; never enumerated
+
     public required Uid Uid { get; init; }
     public required ObjectBirth Birth { get; init; }
     public Row Row { get; private set; } = null!;
@@ -64,11 +66,16 @@ sealed class CatalogObject
     internal void Take(Row row)
     {
         Row = row;
+        merged = ElementMerge.Resolve(Name.Kind, row);
         if (!Birth.IsCopy || row[Fields.Strong] is not { } copy || copy.Generation == Count) return;
         (Strong, Count) = (StrongObject.Read(copy.Value), copy.Generation);
     }
 
-    public ReadOnlyMemory<byte> Json(string path) => Strong?.Json(path) ?? Row[path]?.Value ?? default;
+    public ReadOnlyMemory<byte> Json(string path) => Strong?.Json(path) ?? (Row[path] is { } cell ? ValueOf(cell) : default);
+
+    /// <summary>A cell's value; for a map or set, with the elements of concurrent writes merged in. Empty for a removed field.</summary>
+    public ReadOnlyMemory<byte> ValueOf(in Cell cell) =>
+        merged is not null && merged.TryGetValue(cell.Field, out var json) ? json : cell.Value;
 
     /// <summary>Every field that has a value.</summary>
     public IEnumerable<ObjectField> Values()
@@ -76,7 +83,7 @@ sealed class CatalogObject
         if (Strong is not null) return Strong.Fields;
         List<ObjectField> fields = [];
         foreach (var cell in Row)
-            if (!cell.IsNull) fields.Add(new ObjectField(cell.Field, cell.Value));
+            if (ValueOf(cell) is { IsEmpty: false } json) fields.Add(new ObjectField(cell.Field, json));
         return fields;
     }
 }

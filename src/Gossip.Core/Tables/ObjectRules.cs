@@ -55,9 +55,7 @@ static class ObjectRules
     }
 
     /// <summary>Cells that are Gossip's own, and no part of what the user sent.</summary>
-    public static bool IsReserved(string path) =>
-        path is Fields.Birth or Fields.Deleting || path.StartsWith("gossip.", StringComparison.Ordinal)
-            || path.StartsWith(Fields.VoterPrefix, StringComparison.Ordinal);
+    public static bool IsReserved(string path) => path is Fields.Birth or Fields.Deleting || Fields.IsInternal(path);
 
     /// <summary>Empty for a field that is not there, or is null.</summary>
     public static ReadOnlyMemory<byte> Json(ImmutableArray<ObjectField> fields, string path)

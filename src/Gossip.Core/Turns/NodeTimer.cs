@@ -13,6 +13,8 @@ enum NodeTimerKind : byte
     PodDue, PodDeadline, PodTick,
     // Disruption
     EvictionDue, RebalanceDue,
+    // Order of writes
+    HomeRetry, HomeLockExpires,
     // Singletons
     VoteDue, GrantsDue, HandoverDue,
     /// <summary>To see whether pods that spread first are even.</summary>

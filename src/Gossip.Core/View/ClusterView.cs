@@ -68,6 +68,9 @@ public sealed record ObjectView(
     /// <summary>Of an object that the voters decide on: the version of its register, the same on every node. 0 for others.</summary>
     internal uint Count { get; init; }
 
+    /// <summary>The same on every node, unlike <see cref="Version"/>: <see cref="View.SharedVersion"/>. 0 for a strong object.</summary>
+    internal ulong SharedVersion { get; init; }
+
     /// <summary>Of a workload: the templates that it keeps, in order of number. None while its template never changed.</summary>
     public ImmutableArray<RevisionView> Revisions { get; init; } = [];
 

@@ -54,6 +54,8 @@ static class EventRules
                     events.Note(
                         changed.Name, changed.Uid.ToString(), true, "NameConflict",
                         "another node created an object with this name, which takes precedence", at);
+                if (change.Before is { } before && WriteConflict.Of(changed.Row) is { } conflict && conflict != WriteConflict.Of(before))
+                    events.Note(changed.Name, changed.Uid.ToString(), true, WriteConflict.Reason, conflict.Message, at);
                 if (change.Before is null) NoteWhatCameBefore(changed, slots, nodeName, events, at);
                 break;
             case RowKind.Slot:

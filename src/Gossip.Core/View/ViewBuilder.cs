@@ -99,7 +99,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         foreach (var cell in held.Row)
         {
             if (cell.Field.StartsWith("spec.", StringComparison.Ordinal)) generation += cell.Generation;
-            if (!cell.IsNull && !ObjectRules.IsReserved(cell.Field)) fields.Add(new ObjectField(cell.Field, cell.Value));
+            if (!ObjectRules.IsReserved(cell.Field) && held.ValueOf(cell) is { IsEmpty: false } json)
+                fields.Add(new ObjectField(cell.Field, json));
         }
         if (ClaimBinding.Of(held) is { } binding)
         {
@@ -111,6 +112,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, generation, held.Version, held.Deletion, held.NameConflict,
             fields.DrainToImmutable())
         {
+            SharedVersion = SharedVersion.Of(held.Row),
             Revisions = held.Revisions.IsEmpty
                 ? []
                 : [.. held.Revisions.Select(one => new RevisionView(one.Number, one.Template.Hash, one.Json, one.Cause))],

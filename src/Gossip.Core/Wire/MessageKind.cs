@@ -19,4 +19,6 @@ enum MessageKind : byte
     LeaseAsk = 70, LeaseReply = 71, LeaseEnd = 72, VoteAsk = 73, VoteReply = 74, GrantPull = 75, GrantPage = 76,
     // Registers
     RegisterAsk = 80, RegisterReply = 81, RegisterPull = 82, RegisterPage = 83,
+    // Order of writes
+    HomeRequest = 90, HomeResponse = 91,
 }

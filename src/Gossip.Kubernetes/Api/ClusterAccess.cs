@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
@@ -56,6 +57,15 @@ sealed class ClusterAccess
         return IndexOf(seen.View);
     }
 
+    /// <summary>The same, with every write to one object that any node has acknowledged. Gossip may not have delivered them yet.</summary>
+    /// <exception cref="NodeAway">The node does not respond.</exception>
+    public async Task<ClusterIndex> RefreshAsync(ObjectName name, CancellationToken ct)
+    {
+        // A node that rejects this, as with a full disk, still serves its own copy.
+        await ask(new RefreshObject(name), ct);
+        return await LookAsync(ct);
+    }
+
     /// <summary>What is served now: also the kinds that users defined, as far as the node answers.</summary>
     public async Task<KindSet> KindsAsync(CancellationToken ct)
     {
@@ -107,11 +117,13 @@ sealed class ClusterAccess
     /// <summary>Null when it is not there.</summary>
     /// <exception cref="NodeAway">The node does not answer, or of a strong object too few voters do.</exception>
     /// <param name="version">That the caller read, and makes a condition; empty for none.</param>
-    public async Task<Found?> FindAsync(ServedKind kind, string @namespace, string name, CancellationToken ct, string version = "")
+    /// <param name="mayBeStale">This node's own copy will do.</param>
+    public async Task<Found?> FindAsync(
+        ServedKind kind, string @namespace, string name, CancellationToken ct, string version = "", bool mayBeStale = false)
     {
-        var cluster = await LookAsync(ct);
-        var listed = Read(cluster).Look(kind, @namespace, name);
         var called = kind.Name(@namespace, name);
+        var cluster = await (kind.IsStrong || mayBeStale ? LookAsync(ct) : RefreshAsync(called, ct));
+        var listed = Read(cluster).Look(kind, @namespace, name);
         var copy = cluster.Find(called);
         if (!kind.IsStrong && copy is not { Count: > 0 }) return listed is null ? null : new Found(cluster, listed, copy);
         // A version is of one value: this node's copy of the very version is as good as the register, which then compares versions.

@@ -60,15 +60,16 @@ sealed class Deleter(ClusterAccess node)
             if (await node.AskAsync(new DeleteObject(first, options.Grace), ct) is Refused { Because: not RefusedBecause.NotFound } stays)
                 return Statuses.Unavailable($"{first} could not be deleted: {stays.Message}; try again");
         var seen = options.Uid.Length > 0 || options.Version.Length > 0 ? found.Held?.Version ?? 0 : 0;
-        if (await node.AskAsync(new DeleteObject(name, options.Grace) { IfVersion = seen }, ct) is Refused refused)
-            return Statuses.From(refused, kind, path.Name);
+        var reply = await node.AskAsync(new DeleteObject(name, options.Grace) { IfVersion = seen }, ct);
+        if (reply is Refused refused) return Statuses.From(refused, kind, path.Name);
         if (kind.IsMadeOnce(shown)) await NameClaims.ReleaseAsync(node, name, ct);
         if (kind.IsStrong || found.Held is { Count: > 0 }) return Statuses.Success(kind, path.Name, uid);
         // What ends gracefully is still there: the client gets it with its deletion time, and waits until it is gone.
         var left = (await node.ReadAsync(ct)).Find(kind, path.Namespace, path.Name);
-        return left.Below("metadata", "deletionTimestamp") is not null && left.Below("metadata", "uid").AsText() == uid
+        var answer = left.Below("metadata", "deletionTimestamp") is not null && left.Below("metadata", "uid").AsText() == uid
             ? new ApiAnswer(200, left!)
             : Statuses.Success(kind, path.Name, uid);
+        return reply is Deleted { Warning: { Length: > 0 } warning } ? answer with { Warnings = [warning] } : answer;
     }
 
     /// <summary>Deletes all that would be without an owner, and waits until it is gone; the answer says who stays.</summary>

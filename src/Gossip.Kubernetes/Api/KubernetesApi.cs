@@ -133,7 +133,7 @@ sealed class KubernetesApi
         if (Escalation.Concerns(request) && caller.Value is { IsMaster: false } writer)
             Escalation.Check(request, writer, await authorizer.LookAsync(ct));
         var reply = await ask(request, ct);
-        if (request is not Look) authorizer.Forget();
+        if (request is not (Look or RefreshObject)) authorizer.Forget();
         return reply;
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Core.Requests;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
@@ -28,12 +29,23 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
 
     Func<HttpContext, Task<ApiAnswer?>> By(Func<ApiCall, Task<ApiAnswer?>> answer) => async context =>
     {
-        var path = ResourcePath.Of(context, KindSet.BuiltIn) ?? ResourcePath.Of(context, await cluster.KindsAsync(context.RequestAborted));
+        var path = ResourcePath.Of(context, KindSet.BuiltIn) ?? await CustomPathAsync(context);
         if (path is null) return Statuses.NotFoundPath(context.Request.Path);
         if (path.Kind is not FormerKind former) return await answer(new ApiCall(context, path, cluster));
         var call = new ApiCall(context, path with { Kind = former.Successor }, cluster) { Former = former };
         return await answer(call) is { } given ? former.Show(given) : null;
     };
+
+    /// <summary>The kind's definition may have been created through another node a moment ago.</summary>
+    async Task<ResourcePath?> CustomPathAsync(HttpContext context)
+    {
+        var cancel = context.RequestAborted;
+        if (ResourcePath.Of(context, await cluster.KindsAsync(cancel)) is { } known) return known;
+        if (context.Routed("group") is not { Length: > 0 } group) return null;
+        var definition = CustomResourceDefinitionKind.Instance.Name("", $"{context.Routed("plural")}.{group}");
+        await cluster.AskAsync(new RefreshObject(definition), cancel);
+        return ResourcePath.Of(context, await cluster.KindsAsync(cancel));
+    }
 
     static async Task<ApiAnswer?> SubresourceAsync(ApiCall call)
     {

@@ -9,7 +9,7 @@ namespace Gossip.Kubernetes.Api;
 static class Rewriter
 {
     /// <summary>Others may write at the same moment, again and again: then the client is told.</summary>
-    public const int TriesMost = 8;
+    public const int TriesMost = 64;
 
     /// <param name="change">
     /// Makes the wanted object of the one shown, which it leaves as it is; or the answer that refuses. A resourceVersion other than the

@@ -20,7 +20,7 @@ static class Scales
     {
         var (path, kind) = (call.Path, call.Path.Kind);
         if (call.Request.Method == "GET")
-            return Show((await call.Cluster.ReadAsync(call.Gone)).Find(kind, path.Namespace, path.Name), path);
+            return Show((await call.Cluster.FindAsync(kind, path.Namespace, path.Name, call.Gone))?.Shown.Parse(), path);
         var (body, refused) = await Body.ReadAsync(call.Request);
         if (refused is not null) return refused;
         var (type, isPatch) = (MediaTypes.Of(call.Request.ContentType), call.Request.Method == "PATCH");

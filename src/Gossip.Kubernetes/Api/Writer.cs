@@ -38,7 +38,7 @@ sealed class Writer(ClusterAccess node)
     public async Task<ApiAnswer> CreateAsync(Submission submission, CancellationToken ct)
     {
         var (kind, name) = (submission.Kind, submission.Name);
-        var cluster = await node.LookAsync(ct);
+        var cluster = await LookBeforeCreateAsync(submission, ct);
         if (IsOnlyEnding(kind, cluster.Find(name)))
             await node.UntilAsync(now => !IsOnlyEnding(kind, (cluster = now).Find(name)), Deleter.DependentsWithin, ct);
         if (!cluster.HasNamespace(name.Namespace)) return Statuses.NotFound(NamespaceKind.Instance, name.Namespace);
@@ -68,6 +68,15 @@ sealed class Writer(ClusterAccess node)
         if (!kind.IsStrong && isStrong && reply is ObjectStored or Refused { Because: RefusedBecause.AlreadyExists })
             await node.UntilAsync(now => now.Find(name) is not null, CopyWithin, ct);
         return await ShowAsync(reply, 201, submission, ct);
+    }
+
+    /// <summary>Before a create is rejected, checks that another node has not just created its namespace, or deleted the name.</summary>
+    async Task<ClusterIndex> LookBeforeCreateAsync(Submission submission, CancellationToken ct)
+    {
+        var name = submission.Name;
+        var cluster = await node.LookAsync(ct);
+        if (!cluster.HasNamespace(name.Namespace)) cluster = await node.RefreshAsync(NamespaceKind.Instance.Name("", name.Namespace), ct);
+        return cluster.Find(name) is not null || submission.DryRun ? await node.RefreshAsync(name, ct) : cluster;
     }
 
     /// <param name="madeOf">
@@ -169,6 +178,8 @@ sealed class Writer(ClusterAccess node)
     {
         var (kind, name) = (submission.Kind, submission.Name);
         if (reply is Refused refused) return Statuses.From(refused, kind, name.Name);
+        if (reply is ObjectStored { Warning: { Length: > 0 } warning })
+            submission = submission with { Warnings = [.. submission.Warnings, warning] };
         if (reply is ObjectStored { Object: var decided } && (kind.IsStrong || decided.Count > 0))
             return submission.Answer(code, kind.AsShown(ShownObject.Of(decided)));
         var shown = (await node.ReadAsync(ct)).Find(kind, name.Namespace, name.Name);

@@ -29,10 +29,12 @@ internal sealed class RandomScenario : IScenario
         "a singleton runs", "a lease runs out before its pod is stopped", "a snapshot rots", "a snapshot is lost", "a log rots",
         "a log is lost", "a card is lost", "an older disk is brought back", "an older file is brought back",
         "a file of another node is put in", "a create is acknowledged", "an edit is acknowledged", "a delete is acknowledged",
+        "a conditional write is acknowledged",
     ];
 
     readonly Users users;
     readonly Ledger ledger;
+    readonly Labellers labellers;
     readonly FaultPlan plan;
     readonly Operators operators;
     readonly int pods;
@@ -51,6 +53,7 @@ internal sealed class RandomScenario : IScenario
         World.Check(CheckerSet.For(World));
         users = new Users(World, World.RandomStream.For("users"));
         ledger = new Ledger(World, World.RandomStream.For("ledger"));
+        labellers = new Labellers(World, World.RandomStream.For("labellers"));
         var rot = options.RottenDisks ? new DiskRot(World, World.RandomStream.For("disk rot")) : null;
         plan = new FaultPlan(World, users, ledger, World.RandomStream.For("faults"), options.Only, rot);
         operators = new Operators(World, World.RandomStream.For("operators"));
@@ -87,6 +90,7 @@ internal sealed class RandomScenario : IScenario
         var length = plan.Begin();
         operators.Begin(length);
         ledger.Begin(TimeSpan.FromSeconds(2), length);
+        labellers.Begin(TimeSpan.FromSeconds(2), length);
         World.RunFor(length);
         ledger.WhenAcknowledged = null;
         plan.Heal();
@@ -103,9 +107,11 @@ internal sealed class RandomScenario : IScenario
             return;
         }
         ConvergedAfter = World.Elapsed - healed;
+        new Counters(World, World.RandomStream.For("counters")).Begin(clients: 3, TimeSpan.FromMilliseconds(300));
+        World.RunFor(TimeSpan.FromSeconds(3));
         World.RunFor(Quiet);
         if (World.Violations.Count == 0) World.AtRest();
     }
 
-    Shortcoming? WhyNot() => ClusterState.WhyNot(World, users) ?? ledger.WhyNot();
+    Shortcoming? WhyNot() => ClusterState.WhyNot(World, users) ?? ledger.WhyNot() ?? labellers.WhyNot();
 }

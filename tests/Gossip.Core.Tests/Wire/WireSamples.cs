@@ -7,6 +7,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -89,6 +90,8 @@ static class WireSamples
         Of(new RegisterPull(new Uid(0x11, 1), 4, Lease)),
         Of(new RegisterPage(4, 3, true, new Ballot(1, Node, 4), 7, Lease, true,
             [new Register(Lease, new Ballot(2, Node, 5), new Ballot(1, Node, 4), State)])),
+        Of(new HomeRequest(9, HomeOperation.Unlock, Lease, new ObjectDelta([new RowState(Row.Uid, 5)], [Row], [new Uid(0x11, 7)]))),
+        Of(new HomeResponse(9, HomeResult.Granted, Lease, ObjectDelta.Empty with { IsComplete = false })),
     ];
 
     static readonly (string Name, byte[] Value)[] Cells =

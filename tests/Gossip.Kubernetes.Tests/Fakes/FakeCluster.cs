@@ -60,7 +60,7 @@ sealed class FakeCluster
     {
         lock (gate)
         {
-            if (request is not Look) Asked.Add(request);
+            if (request is not (Look or RefreshObject)) Asked.Add(request);
             return Task.FromResult(Answer(request));
         }
     }
@@ -70,6 +70,7 @@ sealed class FakeCluster
         switch (request)
         {
             case Look: return new Seen(View());
+            case RefreshObject: return new Refreshed();
             case CreateObject create:
                 if (objects.ContainsKey(create.Name)) return new Refused(RefusedBecause.AlreadyExists, $"{create.Name} already exists");
                 var uid = new Uid(7, ++version);
