@@ -123,16 +123,16 @@ sealed class ClusterAccess
     {
         var called = kind.Name(@namespace, name);
         var cluster = await (kind.IsStrong || mayBeStale ? LookAsync(ct) : RefreshAsync(called, ct));
-        var listed = Read(cluster).Look(kind, @namespace, name);
         var copy = cluster.Find(called);
-        if (!kind.IsStrong && copy is not { Count: > 0 }) return listed is null ? null : new Found(cluster, listed, copy);
+        if (!kind.IsStrong && copy is not { Count: > 0 })
+            return Read(cluster).Look(kind, @namespace, name) is { } listed ? new Found(cluster, listed, copy, kind.TakesSettings) : null;
         // A version is of one value: this node's copy of the very version is as good as the register, which then compares versions.
         if (version.Length > 0 && copy is not null && ShownObject.Text(copy.Count) == version)
-            return Strong(cluster, kind, copy with { Version = copy.Count }, listed);
+            return Strong(cluster, kind, copy with { Version = copy.Count });
         switch (await ask(new ReadObject(called), ct))
         {
             case ObjectStored { Object: var held }:
-                return Strong(cluster, kind, held, listed);
+                return Strong(cluster, kind, held);
             case Refused { Because: RefusedBecause.NotFound }:
                 return null;
             case Refused refused:
@@ -142,12 +142,8 @@ sealed class ClusterAccess
         }
     }
 
-    /// <param name="listed">As this node's lists have it, perhaps at another version.</param>
-    static Found Strong(ClusterIndex cluster, ServedKind kind, ObjectView held, Shown? listed)
-    {
-        var shown = Shown.Of(kind, kind.EntryOf(held, cluster), null, ShownObject.Text(held.Version));
-        return new Found(cluster, shown, held, cluster.Find(held.Name)?.Count == held.Count ? listed?.Version ?? "" : "");
-    }
+    static Found Strong(ClusterIndex cluster, ServedKind kind, ObjectView held) =>
+        new(cluster, Shown.Of(kind, kind.EntryOf(held, cluster), null, ShownObject.Text(held.Version)), held);
 
     public async Task<Reader> ReadAsync(CancellationToken ct) => Read(await LookAsync(ct));
 }

@@ -8,8 +8,11 @@ namespace Gossip.Kubernetes.Api;
 /// shows.</summary>
 /// <param name="Cluster">Everything else, as this node shows it.</param>
 /// <param name="Held">Its own object; null for what is shown without one.</param>
-/// <param name="Listed">The version that this node's lists have for the same state, where they have another; else empty.</param>
-sealed record Found(ClusterIndex Cluster, Shown Shown, ObjectView? Held, string Listed = "")
+/// <param name="TakesSettings">It can be written although nothing is stored under its name yet, as a node can.</param>
+sealed record Found(ClusterIndex Cluster, Shown Shown, ObjectView? Held, bool TakesSettings = false)
 {
-    public bool IsAt(string version) => version == Shown.Version || Listed.Length > 0 && version == Listed;
+    /// <summary>Whether a precondition holds. The version may be from any node, and from a list.</summary>
+    public bool IsAt(string version) => version == Shown.Version
+        || ((Held is not null || TakesSettings) && ObjectVersions.Parse(version) is { } read
+            && ObjectVersions.IsOf(read, Shown.Name, Held));
 }

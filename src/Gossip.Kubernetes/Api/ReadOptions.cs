@@ -15,7 +15,8 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
     const string NotOlderThan = "NotOlderThan";
 
     /// <summary>The options, or the answer that refuses them.</summary>
-    public static (ReadOptions? Options, ApiAnswer? Refused) Read(IQueryCollection query, KindLife life)
+    /// <param name="number">What the version stands for, if it is that of an object.</param>
+    public static (ReadOptions? Options, ApiAnswer? Refused) Read(IQueryCollection query, KindLife life, ulong? number)
     {
         var (text, from) = (query["resourceVersion"].ToString(), query["continue"].ToString());
         var match = query["resourceVersionMatch"].ToString();
@@ -29,7 +30,7 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
             return (null, Statuses.BadRequest($"limit is '{query["limit"]}': must be a whole number"));
         if (from.Length > 0) return Continue(from, text, limit, life);
         if (!life.TryRead(text, out var version)) return (null, NoVersion(text));
-        return version is { } known ? (new ReadOptions(known, match == "Exact", limit, 0), null) : (null, Foreign(text));
+        return (version ?? number) is { } known ? (new ReadOptions(known, match == "Exact", limit, 0), null) : (null, Foreign(text));
     }
 
     static (ReadOptions? Options, ApiAnswer? Refused) Refuse(string why) =>
@@ -38,9 +39,9 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
     public static ApiAnswer NoVersion(string text) =>
         Statuses.BadRequest($"resourceVersion is '{text}': must be a version from a list or an object, 0, or empty");
 
-    /// <summary>Versions are of one node and of its present start: see docs/api.md.</summary>
+    /// <summary>Versions of lists are of one node and of its present start: see docs/api.md.</summary>
     public static ApiAnswer Foreign(string version) =>
-        Statuses.Expired($"too old resource version: {version} is from another node or kind, or from before a restart: list again");
+        Statuses.Expired($"too old resource version: {version} is too old, or from another node or kind: list again");
 
     public static ApiAnswer TooOld(string version) => Statuses.Expired($"too old resource version: {version}: list again");
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Watching;
@@ -19,17 +20,32 @@ static class Reads
         var (choice, refused) = Choice.Read(path, query);
         if (choice is null) return refused;
         var history = call.Cluster.Histories.Of(path.Kind);
-        if (QueryValues.IsTrue(query["watch"]))
+        var isWatch = QueryValues.IsTrue(query["watch"]);
+        var number = await NumberOfAsync(call, history, choice, isWatch);
+        if (isWatch)
         {
-            (var asked, refused) = WatchOptions.Read(query, history.Life, path.Kind.IsStrong || await HasStrongAsync(call));
+            (var asked, refused) = WatchOptions.Read(query, history.Life, path.Kind.IsStrong || await HasStrongAsync(call), number);
             return asked is null ? refused : await new Watch(call, history, choice, form, asked).AnswerAsync();
         }
-        (var options, refused) = ReadOptions.Read(query, history.Life);
+        (var options, refused) = ReadOptions.Read(query, history.Life, number);
         if (options is null) return refused;
         if (path.Name.Length == 0) return List(await call.Cluster.ReadAsync(call.Gone), history, choice, form, options);
-        if (await call.Cluster.FindAsync(path.Kind, path.Namespace, path.Name, call.Gone) is not { } found)
+        var mayBeStale = query["resourceVersion"] == "0";
+        if (await call.Cluster.FindAsync(path.Kind, path.Namespace, path.Name, call.Gone, mayBeStale: mayBeStale) is not { } found)
             return Statuses.NotFound(path.Kind, path.Name);
         return new ApiAnswer(200, []) { Raw = form.Alone(found.Shown, call.Cluster.Clock.GetUtcNow()), ContentType = form.ContentType };
+    }
+
+    /// <summary>Where in the kind's history the request's version is, if it is that of an object and the request can be served.</summary>
+    static async Task<ulong?> NumberOfAsync(ApiCall call, KindHistory history, Choice choice, bool isWatch)
+    {
+        if (ObjectVersions.Parse(call.Query["resourceVersion"].ToString()) is not { } version) return null;
+        var (kind, name) = (history.Kind, choice.Name.Length > 0 ? choice.Name : choice.Fields.Required("metadata.name"));
+        ObjectName? only = name is not null && (choice.Namespace.Length > 0 || !kind.Namespaced) ? kind.Name(choice.Namespace, name) : null;
+        var cluster = await (only is { } one ? call.Cluster.RefreshAsync(one, call.Gone) : call.Cluster.LookAsync(call.Gone));
+        var state = history.Advance(cluster);
+        var isNotOlder = !isWatch && call.Query["resourceVersionMatch"] != "Exact" && (only is not null || !history.HasPeers);
+        return isNotOlder ? state.Number : history.NumberOf(version, only);
     }
 
     static ApiAnswer List(Reader reader, KindHistory history, Choice choice, ShownForm form, ReadOptions options)

@@ -10,6 +10,9 @@ sealed record Change(Shown? Before, Shown After, bool IsEnd)
 {
     readonly Dictionary<ShownForm, ReadOnlyMemory<byte>> forms = [];
 
+    /// <summary>The time in its version, in milliseconds, but no later than this node saw it: the writer's clock may be ahead.</summary>
+    public long WrittenAt { get; init; }
+
     /// <summary>What it is to one who sees only some objects; null when it is nothing.</summary>
     public string? TypeFor(Choice choice) => (Before is not null && choice.Sees(Before), !IsEnd && choice.Sees(After)) switch
     {

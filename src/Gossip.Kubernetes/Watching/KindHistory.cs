@@ -1,5 +1,5 @@
-using System.Globalization;
 using Gossip.Core.Primitives;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 
@@ -29,6 +29,9 @@ sealed class KindHistory(ServedKind kind)
     TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     ulong first = 2, number = 1;
     long bytes;
+    WallTime begunAt, seenAt; // of the first view, and of the one that is being compared
+    long forgottenUntil; // no change that is gone from the ring, or in the first snapshot, was written later
+    string lastForgotten = ""; // the version of the change just before the ring's first
     int sweepsSinceRead, sweepsSinceChange;
 
     public ServedKind Kind => kind;
@@ -36,6 +39,9 @@ sealed class KindHistory(ServedKind kind)
     public KindLife Life { get; } = new();
 
     public int Watchers;
+
+    /// <summary>Whether clients could move to another node, as far as the latest view knows.</summary>
+    public bool HasPeers => now?.Cluster.View.Nodes.Length > 1;
 
     /// <summary>Done at the next change. Take it before you look, and you miss none.</summary>
     public Task NextChange
@@ -113,18 +119,44 @@ sealed class KindHistory(ServedKind kind)
         }
     }
 
+    /// <summary>After which change a watch from an object's version continues. Null if it might miss one.</summary>
+    /// <param name="only">The one object that is watched; null for more.</param>
+    public ulong? NumberOf(ulong version, ObjectName? only)
+    {
+        lock (gate)
+        {
+            var (text, time) = (ShownObject.Text(version), SharedVersion.TimeOf(version));
+            if (only is { } name && now?.Find(name)?.Version == text) return number;
+            ulong? found = lastForgotten == text ? first - 1 : null, beforeLater = null;
+            for (var at = first; at <= number && found is null; at++)
+            {
+                var change = ring[at % ChangesMax]!;
+                if (change.After.Name == only && change.Before?.Version == text) return at - 1;
+                if (change.After.Version == text) found = at;
+                else if (change.WrittenAt > time) beforeLater ??= at - 1;
+            }
+            // The client may come from another node, which saw the changes in another order. So it gets all that were written later.
+            return found is null || !HasPeers ? found : forgottenUntil > time ? null : beforeLater ?? found;
+        }
+    }
+
     KindSnapshot Follow(ClusterIndex cluster)
     {
         // The first state is one: its objects came at the same moment, and nobody has watched.
-        if (now is null) return now = new KindSnapshot(this, number, cluster, KindSnapshot.NoChanges);
+        if (now is null)
+        {
+            (begunAt, forgottenUntil) = (cluster.View.At, cluster.View.At.UnixMilliseconds);
+            return now = new KindSnapshot(this, number, cluster, KindSnapshot.NoChanges);
+        }
         if (ReferenceEquals(now.Cluster.View, cluster.View) || cluster.View.Version < now.Cluster.View.Version) return now;
         var before = now;
+        seenAt = cluster.View.At;
         List<LastChange> removed = [], added = [];
         foreach (var (name, was, entry) in Differences(new ClusterChange(before.Cluster, cluster)))
         {
             var version = number - before.Number < ChangesMax || cache.Find(name) is { } cached && ShownCache.IsIrreplaceable(cached)
-                ? Compare(name, was, entry, before)
-                : Skip(name, entry);
+                ? Compare(name, was, entry, before, cluster)
+                : Skip(name, was, entry, before, cluster);
             if (entry is null) removed.Add(new LastChange(name, 0));
             else if (version is { } next) added.Add(new LastChange(name, next));
         }
@@ -151,9 +183,12 @@ sealed class KindHistory(ServedKind kind)
     }
 
     /// <summary>Adds the change that a reader would see, if any, and returns the object's new version.</summary>
-    ulong? Compare(ObjectName name, Entry? earlier, Entry? later, KindSnapshot before)
+    ulong? Compare(ObjectName name, Entry? earlier, Entry? later, KindSnapshot before, ClusterIndex cluster)
     {
-        if (earlier?.Stamp is { } stamp && later?.Stamp == stamp) return null;
+        var previous = earlier is { } known ? VersionOf(known, before) : 0;
+        // A write that a reader cannot see is a change as well, or this node's version would differ from the others'.
+        var isWritten = !ObjectVersions.IsOf(previous, name, cluster.Find(name));
+        if (earlier?.Stamp is { } stamp && later?.Stamp == stamp && !isWritten) return null;
         var was = earlier is { } old ? cache.Find(name) ?? Render(old, before) : null;
         if (later is not { } entry)
         {
@@ -161,51 +196,58 @@ sealed class KindHistory(ServedKind kind)
             if (was is not null) End(was);
             return null;
         }
-        var version = NextVersion();
+        var version = ObjectVersions.Next(kind, entry, cluster, previous, seenAt);
         var shown = Shown.Of(kind, entry, was, ShownObject.Text(version));
         if (ReferenceEquals(shown.Json, was?.Json))
         {
-            cache.Put(shown);
-            return null;
+            if (!isWritten)
+            {
+                cache.Put(shown);
+                return null;
+            }
+            shown = shown.At(kind, ShownObject.Text(version));
         }
         if (was is not null && was.Uid != shown.Uid)
         {
             // Another object took the name: the first one's end is a change of its own.
             End(was);
-            (was, shown) = (null, shown.At(kind, ShownObject.Text(version = NextVersion())));
+            was = null;
         }
         cache.Put(shown);
-        Add(new Change(was, shown, IsEnd: false));
+        Add(was, shown, isEnd: false);
         return version;
     }
 
     /// <summary>
     /// More has changed at once than the ring holds, so every watcher must list again. The rest gets new versions without being rendered.
     /// </summary>
-    ulong? Skip(ObjectName name, Entry? later)
+    ulong? Skip(ObjectName name, Entry? earlier, Entry? later, KindSnapshot before, ClusterIndex cluster)
     {
-        var version = NextVersion();
         cache.Remove(name);
         ForgetAll();
-        first = ++number + 1;
-        return later is null ? null : version;
+        (first, lastForgotten, forgottenUntil) = (++number + 1, "", seenAt.UnixMilliseconds);
+        var previous = earlier is { } known ? VersionOf(known, before) : 0;
+        if (later is not { } entry) return null;
+        var isSame = earlier?.Stamp is { } stamp && entry.Stamp == stamp && ObjectVersions.IsOf(previous, name, cluster.Find(name));
+        return isSame ? null : ObjectVersions.Next(kind, entry, cluster, previous, seenAt);
     }
 
-    Shown Render(in Entry entry, KindSnapshot snapshot) =>
-        Shown.Of(kind, entry, null, snapshot.ChangeOf(entry.Name) is { } last ? ShownObject.Text(last.Version) : Life.Text(1));
+    Shown Render(in Entry entry, KindSnapshot snapshot) => Shown.Of(kind, entry, null, ShownObject.Text(VersionOf(entry, snapshot)));
 
-    /// <summary>The resourceVersion that an object gets with the next change.</summary>
-    ulong NextVersion() => ulong.Parse(Life.Text(number + 1), CultureInfo.InvariantCulture);
+    ulong VersionOf(in Entry entry, KindSnapshot snapshot) =>
+        snapshot.ChangeOf(entry.Name)?.Version ?? ObjectVersions.Next(kind, entry, snapshot.Cluster, 0, begunAt);
 
-    void End(Shown gone) => Add(new Change(gone, gone.At(kind, ShownObject.Text(NextVersion())), IsEnd: true));
+    void End(Shown gone) => Add(gone, gone.At(kind, ShownObject.Text(ObjectVersions.OfDeletion(gone, seenAt))), isEnd: true);
 
     void ForgetAll()
     {
         while (first <= number) Forget();
     }
 
-    void Add(Change change)
+    void Add(Shown? before, Shown after, bool isEnd)
     {
+        var writtenAt = SharedVersion.TimeOf(ObjectVersions.Parse(after.Version) ?? 0);
+        var change = new Change(before, after, isEnd) { WrittenAt = Math.Min(writtenAt, seenAt.UnixMilliseconds) };
         number++;
         if (number - first >= ChangesMax) Forget();
         ring[number % ChangesMax] = change;
@@ -217,6 +259,7 @@ sealed class KindHistory(ServedKind kind)
     {
         ref var oldest = ref ring[first++ % ChangesMax];
         bytes -= oldest!.After.Json.Length;
+        (lastForgotten, forgottenUntil) = (oldest.After.Version, Math.Max(forgottenUntil, oldest.WrittenAt));
         oldest = null;
     }
 }

@@ -79,11 +79,17 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
                 await RefuseAsync(ReadOptions.TooOld(history.Life.Text(told)), ct);
                 return;
             }
+            var hasSent = false;
             foreach (var change in changes)
             {
-                if (change.TypeFor(choice) is { } type) await WriteAsync(type, change.In(form, call.Cluster.Clock.GetUtcNow()), ct);
                 told++;
+                if (change.TypeFor(choice) is not { } type) continue;
+                await WriteAsync(type, change.In(form, call.Cluster.Clock.GetUtcNow()), ct);
+                hasSent = true;
             }
+            // Another node knows an object's version too, but may have seen the changes in another order. It rejects a bookmark's.
+            if (hasSent && options.Bookmarks && history.HasPeers)
+                await WriteAsync("BOOKMARK", form.Bookmark(history.Life.Text(told), endsInitial: false), ct);
             await FlushAsync(ct);
             await WaitAsync(changed, ct);
         }

@@ -20,7 +20,8 @@ sealed record WatchOptions(ulong? Version, string Text, bool TellsState, bool Ma
     /// <param name="isStrong">
     /// Of the kind: the version of one object says nothing of the others, so a watch from there begins with what there is.
     /// </param>
-    public static (WatchOptions? Options, ApiAnswer? Refused) Read(IQueryCollection query, KindLife life, bool isStrong)
+    /// <param name="number">What the version stands for, if it is that of an object.</param>
+    public static (WatchOptions? Options, ApiAnswer? Refused) Read(IQueryCollection query, KindLife life, bool isStrong, ulong? number)
     {
         var (text, match) = (query["resourceVersion"].ToString(), query["resourceVersionMatch"].ToString());
         var (sends, marks) = (QueryValues.Bool(query["sendInitialEvents"]), QueryValues.IsTrue(query["allowWatchBookmarks"]));
@@ -29,6 +30,7 @@ sealed record WatchOptions(ulong? Version, string Text, bool TellsState, bool Ma
         if (sends is not null && match != "NotOlderThan")
             return (null, Refuse("resourceVersionMatch", "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"));
         if (!life.TryRead(text, out var version)) return (null, ReadOptions.NoVersion(text));
+        version ??= number;
         if (isStrong && version is null && uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _)) version = 0;
         var span = UsualSpan;
         if (query["timeoutSeconds"].ToString() is { Length: > 0 } seconds)

@@ -53,7 +53,8 @@ sealed class RealCluster : IAsyncDisposable
     public async Task<(HttpStatusCode Code, JsonNode Body)> SendAsync(int node, HttpMethod method, string path, string? body = null)
     {
         using var request = new HttpRequestMessage(method, new Uri(UrlOf(node), path));
-        if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, "application/json");
+        var type = method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json";
+        if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, type);
         using var response = await http.SendAsync(request);
         return (response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync())!);
     }

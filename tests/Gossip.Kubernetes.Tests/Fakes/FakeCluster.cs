@@ -75,7 +75,10 @@ sealed class FakeCluster
                 if (objects.ContainsKey(create.Name)) return new Refused(RefusedBecause.AlreadyExists, $"{create.Name} already exists");
                 var uid = new Uid(7, ++version);
                 return new ObjectStored(objects[create.Name] = new ObjectView(
-                    uid, create.Name, create.ApiVersion, Stamp.At(Start), 1, version, null, false, create.Fields));
+                    uid, create.Name, create.ApiVersion, Stamp.At(Start), 1, version, null, false, create.Fields)
+                {
+                    SharedVersion = VersionNow,
+                });
             case ReadObject read:
                 return objects.TryGetValue(read.Name, out var held)
                     ? new ObjectStored(held)
@@ -86,8 +89,13 @@ sealed class FakeCluster
                 if (replace.IfVersion != 0 && replace.IfVersion != old.Version)
                     return new Refused(RefusedBecause.Conflict, "it has changed since");
                 if (Text(old.Fields) == Text(replace.Fields)) return new ObjectStored(old);
-                return new ObjectStored(
-                    objects[replace.Name] = old with { Fields = replace.Fields, Version = ++version, Generation = old.Generation + 1 });
+                return new ObjectStored(objects[replace.Name] = old with
+                {
+                    Fields = replace.Fields,
+                    Version = ++version,
+                    SharedVersion = VersionNow,
+                    Generation = old.Generation + 1,
+                });
             case EvictPod evict:
                 if (Find(evict.Name) is not { } evicted)
                     return new Refused(RefusedBecause.NotFound, "is not there");
@@ -109,6 +117,8 @@ sealed class FakeCluster
             default: throw new NotSupportedException(request.ToString());
         }
     }
+
+    ulong VersionNow => SharedVersion.At(Start.UnixMilliseconds + (long)version, version);
 
     static string Text(IEnumerable<Gossip.Core.Kinds.ObjectField> fields) => string.Join(
         '\n', fields.OrderBy(field => field.Path,
