@@ -386,8 +386,11 @@ sealed class NodeMachine
             slots.DirtyConfig.Clear();
         }
         parts.Settle(turn);
-        if (believesTables || !(replicator.HasSynced || keeper.HasSynced)) return;
-        believesTables = true;
-        parts.Synced(turn);
+        if (!believesTables && (replicator.HasSynced || keeper.HasSynced))
+        {
+            believesTables = true;
+            parts.Synced(turn);
+        }
+        if (swim.Changes.Count > 0) Settle(turn); // such as this node's readiness, which views must show now
     }
 }

@@ -39,5 +39,9 @@ public sealed class PinnedPodTests
         var drain = await GossipProgram.RunAsync("drain", "node-1", "--server", cluster[0].Api.BaseAddress!.ToString());
         Assert.True(drain.ExitCode == 0, drain.Error);
         Assert.Contains(Warning, drain.Error);
+
+        await kubectl.OkAsync("uncordon node-1");
+        await LocalCluster.UntilAsync("the pod runs again", async () => (await kubectl.OkAsync("get pods")).Contains("Running"));
+        Assert.Contains(Warning, (await kubectl.RunAsync("drain node-1")).Error);
     }
 }

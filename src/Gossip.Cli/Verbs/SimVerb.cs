@@ -23,6 +23,7 @@ static class SimVerb
             Description = "Inject only these of the seed's faults, such as 2,7 or none. Used to replay a shrunk run",
         };
         var anyRules = Flag("--any-rules", "Mix all scheduling rules at random. --pods then counts workloads; try --nodes 6 --pods 14");
+        var noFaults = Flag("--no-faults", "Start, scale and roll out without faults. --nodes and --pods (per workload) are then maxima");
         var registers = Flag("--registers", "Simulate five nodes whose clients elect a leader with Leases");
         var deployments = Flag("--deployments", "Simulate hosts that are all replaced, one at a time, under Leases and singletons");
         var rotten = Flag("--rotten-disks", "Also corrupt disks: flip bits in logs and snapshots, and delete files");
@@ -39,13 +40,14 @@ static class SimVerb
             Examples:
               gossip sim --nodes 50 --pods 500 --seeds 200
               gossip sim --nodes 50 --pods 500 --seed 17
-            """) { nodes, pods, seeds, seed, from, only, anyRules, registers, deployments, rotten, json };
+            """) { nodes, pods, seeds, seed, from, only, anyRules, noFaults, registers, deployments, rotten, json };
         command.SetAction((parsed, cancel) =>
         {
             var wantsJson = parsed.GetValue(json);
             var options = new SimOptions(parsed.GetValue(nodes), parsed.GetValue(pods), parsed.GetValue(seeds))
             {
                 AnyRules = parsed.GetValue(anyRules),
+                NoFaults = parsed.GetValue(noFaults),
                 Registers = parsed.GetValue(registers),
                 Deployments = parsed.GetValue(deployments),
                 RottenDisks = parsed.GetValue(rotten),
@@ -58,6 +60,7 @@ static class SimVerb
             Check(options);
             Refuse(parsed, "--seed", seed, seeds, from);
             Refuse(parsed, "--any-rules", anyRules, rotten, only);
+            Refuse(parsed, "--no-faults", noFaults, anyRules, registers, deployments, rotten, only);
             Refuse(parsed, "--registers", registers, nodes, pods, anyRules, rotten, only);
             Refuse(parsed, "--deployments", deployments, nodes, pods, anyRules, registers, rotten, only);
             return Task.FromResult(Run(options, wantsJson, cancel));

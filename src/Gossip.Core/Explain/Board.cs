@@ -74,6 +74,8 @@ sealed class Board
 
     public Slot? Find(PodId pod) => slots.Find(pod);
 
+    public Labels LabelsOf(NodeId node) => byId.GetValueOrDefault(node)?.Labels ?? Labels.Empty;
+
     public NodeFacts Facts(BoardNode node, Slot slot) => node.Facts(slot.Id.Workload) with
     {
         Around = placed.Around(slot), Typical = typical,
@@ -197,6 +199,8 @@ sealed class BoardNode(Member member, NodeSettings settings)
     Resources free = Hearsay.Free(member) with { Devices = member.Card.Allocatable.Devices };
 
     public Member Member => member;
+    public Labels Labels => settings.Labels;
+    public string Zone { get; } = Siblings.ZoneOf(settings.Labels);
 
     /// <summary>Moves with whatever a filter or score reads of the node itself.</summary>
     public long Version { get; private set; } = 1;

@@ -3,6 +3,7 @@ using System.Globalization;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 
@@ -66,7 +67,9 @@ static class Placing
             moved = false;
             foreach (var batch in batches)
             {
-                var sheet = new ScoreSheet(board);
+                if (batch.Waiting.Count == 0) continue;
+                var siblings = batch.CountSiblings(board);
+                var sheet = new ScoreSheet(board, siblings);
                 var isFull = false;
                 for (var left = batch.Waiting.Count; left > 0; left--)
                 {
@@ -75,6 +78,7 @@ static class Placing
                     if (!isFull && TryPlace(slot, batch, sheet, board) is { } placed)
                     {
                         batch.Placed.Add(placed);
+                        siblings.Set(slot.Id, placed.Node.Member.Id, placed.Node.Zone);
                         moved = true;
                         continue;
                     }
@@ -151,6 +155,17 @@ static class Placing
 
         /// <summary>What keeps them from any auction; empty when nothing does.</summary>
         public string WhyNot { get; private set; }
+
+        /// <summary>Those that stay, and those that the plan has placed so far.</summary>
+        public Siblings CountSiblings(Board board)
+        {
+            var siblings = new Siblings(Waiting.Peek());
+            foreach (var pod in Change.Stay)
+                if (pod is { HasEnded: false, Standing.Node: var node } && !board.Evicted.Contains(pod.Id))
+                    siblings.Set(pod.Id, node, Siblings.ZoneOf(board.LabelsOf(node)));
+            foreach (var placed in Placed) siblings.Set(placed.Slot.Id, placed.Node.Member.Id, placed.Node.Zone);
+            return siblings;
+        }
 
         public void GiveUp(Board board, string because)
         {

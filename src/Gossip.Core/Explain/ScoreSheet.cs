@@ -12,7 +12,8 @@ namespace Gossip.Core.Explain;
 /// the node alone is looked at anew only when something was put on it since, so a thousand alike pods cost little more
 /// than one; rules between pods are asked of those nodes only that would be the best so far.
 /// </summary>
-sealed class ScoreSheet(Board board)
+/// <param name="siblings">Where the workload's replicas are; the caller adds those that it places.</param>
+sealed class ScoreSheet(Board board, Siblings siblings)
 {
     const int Unfit = -1;
 
@@ -44,7 +45,34 @@ sealed class ScoreSheet(Board board)
             if (hard && !Filtering.PassesNeighbours(slot.Template, board.Facts(node, slot))) continue;
             (best, score, tie) = (node, scores[i], itsTie);
         }
-        return best;
+        if (best is null || !SchedulingRules.Default.SpreadsByDefault(slot)) return best;
+        var chosen = LeastCrowded(slot, Array.IndexOf(board.Nodes, best));
+        score = scores[chosen];
+        return board.Nodes[chosen];
+    }
+
+    /// <summary>As <see cref="DefaultSpread"/> chooses. Takes and returns an index of the board's nodes.</summary>
+    int LeastCrowded(Slot slot, int best)
+    {
+        var (rules, run) = (SchedulingRules.Default, new PodRun(slot.Id, slot.NextEpoch));
+        var isConstrained = rules.CountsConstraints(slot);
+        Crowding CrowdingOf(BoardNode node) => siblings.CrowdingOf(
+            slot.Id, node.Member.Id, node.Zone, isConstrained ? SpreadCount.Of(slot.Rules, board.Facts(node, slot)) : 0);
+        var preference = rules.Preference(slot.Template, board.Facts(board.Nodes[best], slot));
+        var (chosen, least) = (best, CrowdingOf(board.Nodes[best]));
+        for (var i = 0; i < scores.Length; i++)
+        {
+            var node = board.Nodes[i];
+            if (scores[i] == Unfit || !isConstrained && siblings.On(node.Member.Id) > least.OnNode) continue;
+            var crowding = CrowdingOf(node);
+            if (crowding > least || crowding == least
+                && (chosen == best || BidOrder.Compare(run, node.Member.Id, scores[i], board.Nodes[chosen].Member.Id, scores[chosen]) <= 0))
+                continue;
+            var facts = board.Facts(node, slot);
+            if (rules.Preference(slot.Template, facts) >= preference && Filtering.PassesNeighbours(slot.Template, facts))
+                (chosen, least) = (i, crowding);
+        }
+        return chosen;
     }
 
     /// <summary>Where it would cost others the least to make room; null when nobody's leaving would help.</summary>

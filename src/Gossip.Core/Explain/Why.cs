@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
 
@@ -85,6 +86,8 @@ static class Why
         if (mine is not { } bid) return headline;
         if (bid.Evicts is { } cost) return AtOthersCost(headline, cost, bid.Node, answers, nameOf);
         if (next is not { } second) return $"{headline}; no other node bid";
+        if (bid.Says.EndsWith(DefaultSpread.Reason, StringComparison.Ordinal))
+            return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but this node spreads the workload's replicas better";
         return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {second.Score}"
             : bid.Score == second.Score ? $"{headline}; {nameOf(second.Node)} bid the same, and a hash broke the tie"
             : $"{headline}; {nameOf(second.Node)} bid {second.Score}, but its bid had expired by the award";

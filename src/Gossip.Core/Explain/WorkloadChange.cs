@@ -50,7 +50,8 @@ sealed class WorkloadChange
             { IsOnEveryNode: true } => NodesOf(template, view),
             { RunsToEnd: true } => AtATime(spec.Keys, present, JobTerms.Read(Json), held?.Job),
             { IsScaled: true } =>
-                ScaleChoice.KeptFirst(present.Select(pod => (pod.Id.Key, pod.Standing)), template).Union(spec.Keys).Take(spec.Keys.Count),
+                ScaleChoice.KeptFirst(present.Select(pod => (pod.Id.Key, pod.Standing)), template, board.LabelsOf)
+                    .Union(spec.Keys).Take(spec.Keys.Count),
             _ => spec.Keys,
         }).ToHashSet();
         var change = new WorkloadChange(intent.Name, template, present.Length, keys.Count);

@@ -116,6 +116,9 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
 
     internal bool IsStopping => Unready == Stopping;
 
+    /// <summary><see cref="Unready"/> of a node that has not synced yet.</summary>
+    internal const string Starting = "starting";
+
     /// <summary>What the node's machine is short of.</summary>
     public Pressures Pressures { get; init; }
 

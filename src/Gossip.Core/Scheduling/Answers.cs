@@ -9,7 +9,7 @@ namespace Gossip.Core.Scheduling;
 /// <summary>
 /// Collects what the nodes answer that a round asked, until all have answered or its window is over. Then the bids are awarded.
 /// </summary>
-sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, Awards awards)
+sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, Awards awards, DefaultSpread spread)
 {
     /// <summary>A workload that is longer waits for gossip: every round would tell it to a dozen nodes at once.</summary>
     const int ToldBytesMost = 64 * 1024;
@@ -18,7 +18,8 @@ sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, 
     public void OnWindow(ulong number, Turn turn)
     {
         if (rounds.Find(number) is not { IsAsking: true } round) return;
-        if (round.TryExtendWindow()) turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), context.Timings.AuctionWindow);
+        if (round.TryExtendWindow(awards.AwaitsBetterNode(round, turn)))
+            turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), context.Timings.AuctionWindow);
         else awards.AwardAll(round, turn);
     }
 
@@ -43,6 +44,7 @@ sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, 
         {
             candidate.TakeBid(bid.Score, bid.HostSays, bid.Evicts, bid.Parts);
             round.CountBid(turn.Monotonic);
+            spread.Forget(sender);
         }
         AwardIfAllAnswered(round, turn);
     }

@@ -102,6 +102,12 @@ sealed class Auction(PodId pod, ulong point, GangAuction? gang)
     /// <summary>Where the tallies that its rules read stood when its last round began.</summary>
     public ulong SeenNeighbours { get; private set; }
 
+    /// <summary>The last run may still be placed somewhere, although the tables here do not show it.</summary>
+    public bool MayBePlaced { get; set; }
+
+    /// <summary>When a bidder first said that this run is placed, is being placed, or is not wanted.</summary>
+    public Instant? ContestedSince { get; set; }
+
     public bool IsQueued { get; private set; }
 
     /// <summary>The slot's next run is another: everything begins anew.</summary>
@@ -109,7 +115,8 @@ sealed class Auction(PodId pod, ulong point, GangAuction? gang)
     {
         (Run, Stage) = (run, AuctionStage.Waiting);
         EmptyRounds = PassingRounds = FruitlessRounds = 0;
-        OpenSince = null;
+        OpenSince = ContestedSince = null;
+        MayBePlaced = false;
         LastSign = now;
         NextRound = nextRound;
     }

@@ -21,6 +21,7 @@ sealed class AuctionContext(
     public RandomStream Random => random;
     public Hearsay Hearsay { get; } = new(slots, typical, members);
     public Distrust Distrust { get; } = new(members, config.Timings);
+    public SiblingIndex Siblings { get; } = new(slots, members);
 
     /// <summary>What others said of epochs since the slot table last looked.</summary>
     public List<EpochReport> Reports { get; } = [];
@@ -35,6 +36,19 @@ sealed class AuctionContext(
     public void Expect(PodId pod, NodeId node, PodTemplate template)
     {
         Hearsay.Deduct(node, template);
+        Expect(pod, node);
+    }
+
+    /// <summary>Counts a pod on a node until its placement is in the tables.</summary>
+    public void Expect(PodId pod, NodeId node)
+    {
         placed.Expect(pod, node);
+        Siblings.Expect(pod, node);
+    }
+
+    public void ExpectNoMore(PodId pod)
+    {
+        placed.ExpectNoMore(pod);
+        Siblings.ExpectNoMore(pod);
     }
 }

@@ -30,6 +30,8 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     readonly Awards awards;
     readonly Answers answers;
     readonly GangAuctions gangs;
+    readonly DefaultSpread spread;
+    readonly AuctionHandover handover;
 
     public Auctioneer(
         NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, IMemberList members, ITables tables, IRowWriter writer,
@@ -40,9 +42,11 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
         queue = new AuctionQueue(context);
         rounds = new OpenRounds(context);
         candidates = new Candidates(members, context.Hearsay, rules);
-        caller = new RoundCaller(context, queue, rounds, candidates);
-        awards = new Awards(context, queue, rounds);
-        answers = new Answers(context, rounds, tables, awards);
+        spread = new DefaultSpread(context, rules);
+        handover = new AuctionHandover(config.Timings, members, tables);
+        caller = new RoundCaller(context, queue, rounds, candidates, spread, new SpreadInvitations(context, rules), handover);
+        awards = new Awards(context, queue, rounds, spread, handover);
+        answers = new Answers(context, rounds, tables, awards, spread);
         gangs = new GangAuctions(context, queue, caller, rounds, awards);
     }
 
@@ -98,6 +102,7 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     /// <summary>A slot changed: call its auction, or drop one that nobody needs any more.</summary>
     public void OnSlot(PodId pod, Turn turn)
     {
+        context.Siblings.OnSlot(pod);
         var known = queue.Find(pod);
         if (context.Slots.Find(pod) is not { } slot || IsHeld(slot, turn.Now))
         {
@@ -109,11 +114,13 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
         {
             auction = Open(slot);
             Restart(auction, slot, turn.Now);
+            if (slot.WasPlaced) handover.OnNewRun(auction, slot, turn.Monotonic);
         }
         else if (auction.Run.Epoch != slot.NextEpoch)
         {
             rounds.Leave(auction, turn);
             Restart(auction, slot, turn.Now);
+            handover.OnNewRun(auction, slot, turn.Monotonic);
         }
         else if (!auction.OwnRoundLanded && (slot.LastRound?.At ?? Stamp.Zero) == auction.SeenSummary)
         {
@@ -137,8 +144,10 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     /// <summary>A member came, went, or has other capacity: the ring may have turned, a pod may fit now.</summary>
     public void OnMember(in MemberChange change, Turn turn)
     {
+        handover.OnMember(change, turn.Monotonic);
         if (change.After is null)
         {
+            spread.Forget(change.Node);
             context.Hearsay.Forget(change.Node);
             context.Distrust.Forget(change.Node);
         }
@@ -166,6 +175,7 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
         var auction = new Auction(slot.Id, slot.Point, gangs.Of(slot));
         auction.Gang?.Add(auction);
         queue.Add(auction);
+        context.Siblings.OnAuctionOpened(slot.Id);
         return auction;
     }
 
@@ -194,6 +204,7 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     /// </summary>
     void OnAdmission(Auction auction, Admission admission, Turn turn)
     {
+        if (auction.Rounds == 0) handover.OnPlacedByOther(auction, turn.Monotonic);
         if (admission.Node == auction.LastAwarded) context.Distrust.Kept(admission.Node);
         if (auction.Stage == AuctionStage.Awarding && admission.Run == auction.Run && admission.Node == auction.Awarded?.Node)
         {
@@ -206,7 +217,8 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     {
         queue.Remove(auction);
         rounds.Leave(auction, turn);
-        context.Placed.ExpectNoMore(auction.Pod);
+        context.ExpectNoMore(auction.Pod);
+        context.Siblings.OnAuctionDropped(auction.Pod);
         gangs.Remove(auction);
     }
 

@@ -8,7 +8,7 @@ namespace Gossip.Core.Scheduling;
 /// The second half of a round: each pod in turn is awarded the best bid that is left, its winner says whether it admitted the pod, and
 /// what found nobody waits for its next round.
 /// </summary>
-sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds rounds)
+sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds rounds, DefaultSpread spread, AuctionHandover handover)
 {
     ulong steps;
 
@@ -32,6 +32,12 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         }
     }
 
+    /// <summary>Whether a round that is still asking lacks the bid of a node with fewer siblings than those that have bid.</summary>
+    public bool AwaitsBetterNode(Round round, Turn turn) =>
+        round is { IsExact: true, Auctions: [var first, ..] } && context.Slots.Find(first.Pod) is { } slot
+        && round.Best(first.Run, round.Passes + 1) is { } best
+        && spread.AwaitsBetterNode(first, slot, spread.Choose(first, slot, best), turn.Monotonic);
+
     /// <summary>The winner's answer to an award.</summary>
     public void OnVerdict(in Verdict verdict, NodeId sender, Turn turn)
     {
@@ -44,7 +50,8 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         if (auction.Round.Number != verdict.Auction || auction.Stage != AuctionStage.Awarding || auction.Awarded?.Node != sender) return;
         auction.Awarded.Refuse(verdict.Why);
         context.Distrust.Failed(sender, turn.Now);
-        AwardBest(auction, turn);
+        if (!auction.IsTogether && turn.Monotonic > auction.Round.FirstBid + Ends) CallAgain(auction, turn); // the reserves have expired
+        else AwardBest(auction, turn);
     }
 
     /// <summary>The timer AwardDeadline: of an award, or of a bid that is held for a gang.</summary>
@@ -88,6 +95,9 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
             else EndEmpty(auction, turn);
             return;
         }
+        best = spread.Choose(auction, slot, best);
+        if (isFirst && TryPostpone(auction, slot, best, turn)) return;
+        if (round.WinsBySpread(auction, best)) best.NoteSpread();
         auction.Win(best);
         best.Win(auction.Turn);
         round.CountAward();
@@ -100,6 +110,17 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         context.Expect(auction.Pod, best.Node, slot.Template);
         Send(auction, turn);
         SetDeadline(auction, context.Timings.AuctionWindow, turn);
+    }
+
+    /// <summary>Gives the pod another round if it may be placed already, or if that promises a node with fewer siblings.</summary>
+    bool TryPostpone(Auction auction, Slot slot, Candidate chosen, Turn turn)
+    {
+        if (!auction.IsTogether && handover.IsContested(auction, turn.Monotonic))
+            CallAgain(auction, turn, context.Timings.GossipInterval);
+        else if (spread.PrefersTakenBid(auction, slot, chosen)) CallAgain(auction, turn);
+        else if (spread.AwaitsBetterNode(auction, slot, chosen, turn.Monotonic)) CallAgain(auction, turn, AuctionQueue.TickLeast);
+        else return false;
+        return true;
     }
 
     /// <summary>
@@ -149,7 +170,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
     {
         rounds.Leave(auction, turn);
         auction.Measure(turn);
-        context.Placed.Expect(auction.Pod, winner);
+        context.Expect(auction.Pod, winner);
         context.Publisher.Publish(auction, winner, turn);
         auction.Place(winner, until: turn.Monotonic + context.Timings.AuctioneerSilence);
         queue.WakeBy(auction.NextRound, turn);
@@ -157,23 +178,25 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
     }
 
     /// <summary>Its batch had fewer bids than pods: that others were quicker says nothing against it.</summary>
-    void CallAgain(Auction auction, Turn turn)
+    void CallAgain(Auction auction, Turn turn, TimeSpan after = default)
     {
         rounds.Leave(auction, turn);
-        auction.WaitUntil(turn.Monotonic);
+        auction.WaitUntil(turn.Monotonic + after);
         if (context.Slots.Find(auction.Pod) is { } slot) queue.Consider(auction, slot, turn);
     }
 
     /// <summary>
-    /// No verdict yet. The award is said again while the bid may live; nobody else is awarded before it cannot be taken up
-    /// any more, and by then the other bids of the round are over too, so that all are asked anew.
+    /// No verdict yet. The award is sent again, and nobody else is awarded while it may still be accepted. A live node may have
+    /// accepted it and be slow to write, so it gets longer. By then the round's other bids have expired, and all are asked anew.
     /// </summary>
     void OnAwardDeadline(Auction auction, Turn turn)
     {
-        var left = auction.Round.FirstBid!.Value + Ends - turn.Monotonic;
+        var waited = turn.Monotonic - auction.Round.FirstBid!.Value;
+        var isLive = !auction.IsTogether && context.Members.Find(auction.Awarded!.Node) is { IsLive: true };
+        var left = (isLive && context.Timings.Comeback > Ends ? context.Timings.Comeback : Ends) - waited;
         if (left > TimeSpan.Zero)
         {
-            if (left > Ends - context.Timings.BidValidity) Send(auction, turn);
+            if (isLive || waited < context.Timings.BidValidity) Send(auction, turn);
             var pause = 2 * context.Timings.AuctionWindow;
             SetDeadline(auction, left < pause ? left : pause, turn);
             return;

@@ -1,5 +1,6 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
 
 namespace Gossip.Core.Scheduling;
 
@@ -18,6 +19,12 @@ sealed class Candidate(NodeId node, NodeAddress address, int expected = 0)
 
     /// <summary>Of a pod that spreads first: how many there are already, by this node's tables and awards. Else 0.</summary>
     public int SpreadCount { get; set; }
+
+    /// <summary>For the pod whose turn it is, if that is spread by default.</summary>
+    public Crowding Crowding { get; set; }
+
+    /// <summary>Its zone, once it was looked up.</summary>
+    public string? Zone { get; set; }
 
     /// <summary>What its bid costs others; null when it evicts nobody.</summary>
     public PreemptionCost? Evicts { get; private set; }
@@ -70,6 +77,9 @@ sealed class Candidate(NodeId node, NodeAddress address, int expected = 0)
     public void Release() => State = AnswerState.Released;
 
     public void Win(int turn) => WonAt = turn;
+
+    /// <summary>It won over a bid that scored at least as much.</summary>
+    public void NoteSpread() => Why = Why.Length == 0 ? DefaultSpread.Reason : $"{Why}, {DefaultSpread.Reason}";
 
     public void PassOver(int turn) => PassedAt = turn;
 }

@@ -25,7 +25,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     /// <summary>Why this node bids for nothing; empty when it bids.</summary>
     public string Unready => unready.Length > 0 ? unready : alone.Length > 0 ? alone : diskTrouble.Length > 0 ? diskTrouble : pressure.Why;
 
-    string unready = "starting", alone = "", trouble = "", diskTrouble = "";
+    string unready = Capacity.Starting, alone = "", trouble = "", diskTrouble = "";
     DiskState disk;
     readonly PressureGauge pressure = new();
 

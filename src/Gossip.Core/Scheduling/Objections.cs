@@ -17,13 +17,17 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
 {
     internal const string NotHeard = "has not heard of it yet";
 
+    // Auctioneers recognise these texts, also from nodes of earlier releases, so they must not change.
+    internal const string NotWanted = "is being deleted", AlreadyRuns = "already runs it";
+    internal const string HasIt = " has it", HoldsBidFor = "holds a bid for ";
+
     /// <param name="held">The live bid for the pod; null when there is none.</param>
     public Objection To(PodRun run, NodeId auctioneer, Claim? held, Now now)
     {
         var soon = config.Timings.GossipInterval;
         if (room.Capacity.Unready.Length > 0) return new($"node is not ready: {room.Capacity.Unready}", soon);
         if (slots.Find(run.Pod) is not { } slot) return new(NotHeard, soon);
-        if (!slot.IsDesired || slot.Succeeded) return new("is being deleted", TimeSpan.Zero);
+        if (!slot.IsDesired || slot.Succeeded) return new(NotWanted, TimeSpan.Zero);
         if (slot.IsGated) return new("is held by its scheduling gates", TimeSpan.Zero);
         if (slots.LacksClass(slot)) return new(PendingReason.LacksClass(slot.Template), soon);
         if (slot.LacksVoters) return new(PendingReason.LacksVoters, soon);
@@ -31,8 +35,8 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
         if (run.Epoch < slot.NextEpoch)
             return new(string.Create(CultureInfo.InvariantCulture, $"stale: asked for epoch {run.Epoch}, {slot.NextEpoch} is next"), soon);
         if (slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
-            return new($"{owner.Name} has it", soon);
-        if (room.Has(run)) return new("already runs it", soon);
+            return new(owner.Name + HasIt, soon);
+        if (room.Has(run)) return new(AlreadyRuns, soon);
         if (room.HeldBackFor(run.Pod, now.Monotonic) is { } time) return new("it was evicted from here a moment ago", time);
         return held is null || held.Auctioneer == auctioneer ? default : ToSecondCaller(run, auctioneer, held, slot.Point, now);
     }
@@ -47,7 +51,7 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
         if (held.Run.Epoch > run.Epoch)
             return new(string.Create(CultureInfo.InvariantCulture, $"stale: bids for epoch {held.Run.Epoch}"), soon);
         return held.Run.Epoch == run.Epoch && Chunk.Distance(point, held.Auctioneer) < Chunk.Distance(point, auctioneer)
-            ? new($"holds a bid for {NameOf(held.Auctioneer)}", held.Expires - now.Monotonic)
+            ? new(HoldsBidFor + NameOf(held.Auctioneer), held.Expires - now.Monotonic)
             : default;
     }
 

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;
@@ -20,6 +21,14 @@ sealed class OpenRounds(AuctionContext context)
 
     public Round? Find(ulong number) => rounds.GetValueOrDefault(number);
 
+    /// <summary>A round is choosing among the least crowded nodes for that workload, so the next one must see its awards first.</summary>
+    public bool IsSpreading(Uid workload)
+    {
+        foreach (var round in rounds.Values)
+            if (round is { IsExact: true, IsAsking: true } && round.Lead.Pod.Workload == workload) return true;
+        return false;
+    }
+
     public Round Open(Auction lead)
     {
         var round = new Round(++numbers, lead.Run);
@@ -38,7 +47,7 @@ sealed class OpenRounds(AuctionContext context)
         var round = auction.Round;
         if (!round.Auctions.Remove(auction)) return;
         if (auction.IsTogether) together--;
-        context.Placed.ExpectNoMore(auction.Pod);
+        context.ExpectNoMore(auction.Pod);
         if (auction.Stage == AuctionStage.Held) LetGo(round, auction.Awarded!, turn);
         auction.LeaveRound();
         if (round.Auctions.Count > 0) return;

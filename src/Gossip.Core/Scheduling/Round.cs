@@ -1,5 +1,6 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
 
 namespace Gossip.Core.Scheduling;
 
@@ -50,6 +51,12 @@ sealed class Round(ulong number, PodRun lead)
     /// <summary>Its pods spread first: who is late may have the fewest, and is waited for.</summary>
     public bool SpreadsFirst { get; set; }
 
+    /// <summary>Of pods that are spread by default; else null.</summary>
+    public Siblings? Siblings { get; set; }
+
+    /// <summary>It invited the least crowded of all nodes.</summary>
+    public bool IsExact { get; set; }
+
     public Instant? FirstBid { get; private set; }
 
     /// <summary>How often somebody's turn came to have the best of the bids.</summary>
@@ -86,9 +93,10 @@ sealed class Round(ulong number, PodRun lead)
     /// <summary>
     /// The window is over, but most are silent yet, or somebody who may have the fewest: it may be waited once more. False when it may not.
     /// </summary>
-    public bool TryExtendWindow()
+    /// <param name="awaitsBetterNode">An exact round knows whether a silent node has fewer siblings.</param>
+    public bool TryExtendWindow(bool awaitsBetterNode = false)
     {
-        var isWorthIt = Silent * 2 > Asked.Count || SpreadsFirst && Silent > 0;
+        var isWorthIt = Silent * 2 > Asked.Count || (IsExact ? awaitsBetterNode : SpreadsFirst) && Silent > 0;
         if (!isWorthIt || windows >= WindowsMost) return false;
         windows++;
         return true;
@@ -149,6 +157,16 @@ sealed class Round(ulong number, PodRun lead)
             if (candidate.IsFree && candidate.PassedAt != turn && (best is null || BidOrder.Compare(seed, candidate, best) > 0))
                 best = candidate;
         return best;
+    }
+
+    /// <summary>Whether a bid that is about to win would have lost by its score alone.</summary>
+    public bool WinsBySpread(Auction auction, Candidate winner)
+    {
+        if (winner.Evicts is not null || Siblings is null && !SpreadsFirst) return false;
+        foreach (var other in Asked)
+            if (other is { IsFree: true, Evicts: null } && other.PassedAt != auction.Turn && other.Score >= winner.Score
+                && BidOrder.Compare(auction.Run, other.Node, other.Score, winner.Node, winner.Score) > 0) return true;
+        return false;
     }
 
     /// <summary>The least time after which one of those that refused may be asked again; zero when nothing passes by itself.</summary>

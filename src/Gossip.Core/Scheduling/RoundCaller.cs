@@ -5,7 +5,9 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>Opens rounds: takes what is due, finds alike pods that can share a round, and asks the nodes that look best.</summary>
-sealed class RoundCaller(AuctionContext context, AuctionQueue queue, OpenRounds rounds, Candidates candidates)
+sealed class RoundCaller(
+    AuctionContext context, AuctionQueue queue, OpenRounds rounds, Candidates candidates, DefaultSpread spread,
+    SpreadInvitations invitations, AuctionHandover handover)
 {
     /// <summary>
     /// Pods of a round: a quarter of a chunk, so that its four rounds have all of it; in a small cluster a quarter of the nodes, or a
@@ -16,20 +18,65 @@ sealed class RoundCaller(AuctionContext context, AuctionQueue queue, OpenRounds 
     /// <summary>Each pod of a batch beyond the first has so many more nodes asked.</summary>
     const int AskedPerPod = 2;
 
+    /// <summary>The head of the queue, while it waits for a sibling's round. Nothing overtakes it, so priorities hold.</summary>
+    Auction? next;
+
     /// <summary>Calls what is due, as far as rounds are free.</summary>
     public void CallDue(Turn turn)
     {
-        while (!rounds.AreFull && queue.TakeDue(turn) is (var auction, var slot)) Call(auction, slot, turn);
+        while (!rounds.AreFull && (TakeNext(turn) ?? queue.TakeDue(turn)) is (var auction, var slot))
+        {
+            if (rounds.IsSpreading(auction.Pod.Workload))
+            {
+                (next = auction).Queue();
+                return;
+            }
+            if ((handover.WaitsUntil(auction, slot, turn.Monotonic) ?? AfterLowerOrdinal(auction, slot, turn.Monotonic)) is { } later)
+            {
+                auction.WaitUntil(later);
+                queue.Consider(auction, slot, turn);
+            }
+            else Call(auction, slot, turn);
+        }
+    }
+
+    /// <summary>
+    /// A StatefulSet scales down from the top, so it stays even only if its pods are placed in order. Returns until when this pod waits for
+    /// a postponed one below it; null if it does not. Pods that found no node are not waited for.
+    /// </summary>
+    Instant? AfterLowerOrdinal(Auction auction, Slot slot, Instant now)
+    {
+        if (auction.Gang is not null || slot.Id.Ordinal == 0 || spread.SiblingsOf(slot) is not { AreOrdered: true }) return null;
+        var below = queue.Find(slot.Id with { Key = slot.Id.Ordinal - 1 });
+        if (below is not { Stage: AuctionStage.Waiting, FruitlessRounds: 0, PassingRounds: 0, OpenSince: not null }) return null;
+        if (below.Point != auction.Point || context.Slots.Find(below.Pod) is not { FailedEpochs.IsEmpty: true }) return null;
+        return below.NextRound > now ? below.NextRound : below.IsQueued ? now + AuctionQueue.TickLeast : null;
+    }
+
+    (Auction Auction, Slot Slot)? TakeNext(Turn turn)
+    {
+        if (next is not { } auction) return null;
+        next = null;
+        auction.Unqueue();
+        if (queue.Find(auction.Pod) != auction || auction.IsInRound || context.Slots.Find(auction.Pod) is not { } slot) return null;
+        if (context.Slots.IsOpen(slot, turn.Monotonic) && AuctionQueue.MayBePlacedAlone(auction, turn.Now)) return (auction, slot);
+        if (auction.Gang is null) queue.Consider(auction, slot, turn);
+        return null;
     }
 
     public void Call(Auction auction, Slot slot, Turn turn)
     {
         var round = rounds.Open(auction);
         round.SpreadsFirst = slot.Template.SpreadsFirst;
-        if (auction.Gang is null && slot.Home is null && slot.Claims is null) AddAlike(round, auction, turn.Now);
-        foreach (var one in round.Auctions) context.Placed.ExpectNoMore(one.Pod);
+        round.Siblings = spread.SiblingsOf(slot);
         var live = context.Members.Live.Length;
+        var isExact = round.Siblings is not null && live <= DefaultSpread.MaxExactNodes;
+        // Invitations follow a soft constraint, so a whole batch would go to its emptiest domain.
+        var mayBatch = !isExact || SpreadCount.Constraints(slot.Rules) == 0;
+        if (mayBatch && auction.Gang is null && slot.Home is null && slot.Claims is null) AddAlike(round, auction, turn.Now);
+        foreach (var one in round.Auctions) context.ExpectNoMore(one.Pod);
         var width = Math.Min(Candidates.Width(live, auction.EmptyRounds) + AskedPerPod * (round.Auctions.Count - 1), live);
+        width = Math.Max(width, Math.Min(handover.MinWidth(turn.Monotonic), live));
         var search = new Search(slot.Template, auction.Run, width)
         {
             Home = slot.Home,
@@ -40,6 +87,8 @@ sealed class RoundCaller(AuctionContext context, AuctionQueue queue, OpenRounds 
         };
         var whyNot = Both(context.Distrust.At(turn.Now), slot.Claims?.ObjectionsTo(slot));
         var someFit = candidates.Choose(search, round.Asked, round.PassedOver, whyNot);
+        if (isExact && someFit) invitations.Improve(round, slot, round.Siblings!, whyNot);
+        round.IsExact = isExact && someFit && !auction.IsTogether;
         var hasAskedAll = !someFit || width >= live;
         var mayEvict = MayEvict(auction, slot, someFit, hasAskedAll: width >= live);
         if (mayEvict && !someFit) someFit = candidates.ChooseToEvict(slot, auction.Run, width, round.Asked, round.PassedOver, whyNot);

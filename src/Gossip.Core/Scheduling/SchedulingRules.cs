@@ -33,6 +33,8 @@ sealed class SchedulingRules
     readonly ImmutableArray<(IScore Score, int Weight)> scores;
     readonly (IScore Score, int Weight, int Number)[] counted; // those that weigh anything
     readonly int weights;
+    readonly (IScore Score, int Weight)[] preferences;
+    readonly bool spreadsByDefault, weighsConstraints;
 
     SchedulingRules(
         ImmutableArray<(IScore Score, int Weight)> scores, ImmutableArray<string> hostFilters,
@@ -43,6 +45,11 @@ sealed class SchedulingRules
         HostFilters = hostFilters;
         HostScores = hostScores;
         weights = counted.Sum(one => one.Weight) + hostScores.Sum(one => one.Weight);
+        preferences = [.. scores.Where(one => one.Weight > 0 && one.Score is NodeAffinityScore or PreferredTaintScore or PodAffinityScore)];
+        var rival = Math.Max(
+            WeightOf<LeastAllocatedScore>(), Math.Max(WeightOf<BalancedAllocationScore>(), WeightOf<ImageLocalityScore>()));
+        spreadsByDefault = WeightOf<MostAllocatedScore>() == 0 && WeightOf<SpreadScore>() >= Math.Max(1, rival);
+        weighsConstraints = WeightOf<TopologySpreadScore>() > 0;
     }
 
     /// <summary>The built-in scores and what each weighs; 0: it is switched off.</summary>
@@ -108,6 +115,25 @@ sealed class SchedulingRules
         }
         return PlacementStrategy.Of(node.Typical).Score(pod, node, Mean(sum), ref parts);
     }
+
+    /// <summary>Not where weights ask for packing or put load first, and not for pods that request devices, which are packed.</summary>
+    public bool SpreadsByDefault(Slot slot) => spreadsByDefault && slot.Home is null && slot.Template.Device is null;
+
+    /// <summary>Whether the pod has <c>ScheduleAnyway</c> constraints that count. They come before the default spread.</summary>
+    public bool CountsConstraints(Slot slot) =>
+        (weighsConstraints || slot.Template.SpreadsFirst) && SpreadCount.Constraints(slot.Rules) > 0;
+
+    /// <summary>
+    /// The part of a score that the default spread must not lower: preferred affinities and taints, and the fragmentation of devices.
+    /// </summary>
+    public long Preference(PodTemplate pod, in NodeFacts node)
+    {
+        var sum = 0;
+        foreach (var (score, weight) in preferences) sum += weight * score.Score(pod, node);
+        return (long)PlacementStrategy.Of(node.Typical).Score(pod, node, mean: 0) << 32 | (uint)sum;
+    }
+
+    int WeightOf<TScore>() => scores.Single(one => one.Score is TScore).Weight;
 
     int Mean(int sum) => weights == 0 ? 0 : sum / weights;
 

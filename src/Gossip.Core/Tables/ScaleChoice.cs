@@ -1,14 +1,15 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// Which ordinals a workload leaves out when it is scaled. Down: pending pods go first, then unready ones, then the
-/// youngest; those below the greatest kept ordinal go into the skip cell. Up: what was skipped is taken back first,
-/// smallest first. The kept pods keep their ordinals either way.
+/// Which ordinals a workload leaves out when it is scaled. Down: pending pods go first, then unready ones, then those
+/// of the fullest node and zone, then the youngest; those below the greatest kept ordinal go into the skip cell. Up: what was
+/// skipped is taken back first, smallest first. The kept pods keep their ordinals either way.
 /// </summary>
 static class ScaleChoice
 {
@@ -19,7 +20,7 @@ static class ScaleChoice
         if (replicas > spec.Keys.Count) return OrdinalRanges.Of(skip.Ordinals().Skip(replicas - spec.Keys.Count));
 
         var pods = spec.Keys.Select(key => (key, StandingOf(new PodId(workload.Uid, key, template.Hash), slots, now)));
-        var kept = KeptFirst(pods, template).Take(replicas).Select(key => key.Ordinal).ToHashSet();
+        var kept = KeptFirst(pods, template, node => slots.SettingsOf(node).Labels).Take(replicas).Select(key => key.Ordinal).ToHashSet();
         if (kept.Count == 0) return OrdinalRanges.None;
         var greatest = kept.Max();
         return OrdinalRanges.Of(Enumerable.Range(0, greatest).Where(ordinal => !kept.Contains(ordinal)));
@@ -29,12 +30,44 @@ static class ScaleChoice
     /// The pods in the order in which they are kept. A singleton keeps its smallest ordinals: its leases go by ordinal, and a workload
     /// that is made anew has those.
     /// </summary>
-    public static IEnumerable<SlotKey> KeptFirst(IEnumerable<(SlotKey Key, Admission? Standing)> pods, PodTemplate template) =>
-        template.IsSingleton ? pods.Select(pod => pod.Key).OrderBy(key => key.Value) : pods
-            .OrderByDescending(pod => pod.Standing is null ? 0 : pod.Standing.Status.Ready ? 2 : 1)
-            .ThenBy(pod => pod.Standing?.AdmittedAt ?? Stamp.Zero)
-            .ThenBy(pod => pod.Key)
-            .Select(pod => pod.Key);
+    public static IEnumerable<SlotKey> KeptFirst(
+        IEnumerable<(SlotKey Key, Admission? Standing)> pods, PodTemplate template, Func<NodeId, Labels> labelsOf)
+    {
+        if (template.IsSingleton) return pods.Select(pod => pod.Key).OrderBy(key => key.Value);
+        var all = pods.ToArray();
+        List<Placed> placed =
+        [
+            .. all.Where(pod => pod.Standing is not null)
+                .OrderByDescending(pod => pod.Standing!.Status.Ready).ThenBy(pod => pod.Standing!.AdmittedAt).ThenBy(pod => pod.Key)
+                .Select(pod => new Placed(pod.Key, pod.Standing!.Status.Ready, pod.Standing.Node, labelsOf(pod.Standing.Node))),
+        ];
+
+        // Each pass keeps the order of the one before among equals, so the last pass decides first.
+        placed = [.. InTurns(placed, pod => pod.Node).SelectMany(ByZone())];
+        foreach (var constraint in template.TopologySpread.Reverse())
+            placed = [.. InTurns(placed, pod => pod.Labels[constraint.TopologyKey] ?? "").SelectMany(turn => turn)];
+        return placed.Select(pod => pod.Key).Concat(all.Where(pod => pod.Standing is null).Select(pod => pod.Key).OrderBy(key => key));
+    }
+
+    sealed record Placed(SlotKey Key, bool IsReady, NodeId Node, Labels Labels);
+
+    /// <summary>Groups of each domain's first pod, of each domain's second pod, and so on. Ready pods come first.</summary>
+    static IEnumerable<IEnumerable<Placed>> InTurns<TDomain>(List<Placed> pods, Func<Placed, TDomain> domainOf) where TDomain : notnull
+    {
+        Dictionary<TDomain, int> counts = [];
+        return pods.ToLookup(pod => (IsUnready: !pod.IsReady, Turn: Increment(counts, domainOf(pod)))).OrderBy(turn => turn.Key);
+    }
+
+    /// <summary>Orders one turn after the other, so that the zone with the fewest pods so far is always next.</summary>
+    static Func<IEnumerable<Placed>, IEnumerable<Placed>> ByZone()
+    {
+        Dictionary<string, int> counts = new(StringComparer.Ordinal);
+        return turn => turn.Select(pod => (Pod: pod, Rank: Increment(counts, Siblings.ZoneOf(pod.Labels)))).ToArray()
+            .OrderBy(ranked => ranked.Rank).Select(ranked => ranked.Pod);
+    }
+
+    static int Increment<TKey>(Dictionary<TKey, int> counts, TKey key) where TKey : notnull =>
+        counts[key] = counts.GetValueOrDefault(key) + 1;
 
     static Admission? StandingOf(PodId pod, SlotTable slots, Instant now) =>
         slots.Find(pod) is { } slot ? slots.Standing(slot, now) : null;

@@ -41,6 +41,9 @@ sealed class Slot
     public bool Counts(Admission admission) =>
         !admission.Status.Draining && admission.Run.Epoch >= LeastEpoch && !FailedEpochs.Contains(admission.Run.Epoch);
 
+    /// <summary>This node has seen a placement of it since it was last wanted anew. Written by <see cref="PlacedPods"/>.</summary>
+    internal bool WasPlaced { get; set; }
+
     public bool Succeeded { get; internal set; }
     public ImmutableArray<Epoch> FailedEpochs { get; internal set; } = [];
 

@@ -147,7 +147,8 @@ sealed class RunningNode
         if (seeds.Length > 0)
             node.Begin(new SeedWatch(seeds, node.Name, node.Transport, node.Loop, options.Timings, app.Logger).RunAsync);
         if (node.inProcess is not null)
-            node.Begin(new WorkloadDeclarer(node.Loop, options, node.workloads, NodeId.Of(node.Name), app.Logger).RunAsync);
+            node.Begin(
+                new WorkloadDeclarer(node.Loop, options, seeds.Length > 0, node.workloads, NodeId.Of(node.Name), app.Logger).RunAsync);
         return node;
     }
 

@@ -87,9 +87,11 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         foreach (var (run, node) in round.Awards.Values)
         {
             var won = left.Find(bid => bid.Node == node);
+            var isSpread = won.Evicts is null && slot is not null && SpreadWinner.Applies(auctioneer, slot);
+            if (isSpread && !mayBeForbidden) JudgeSpread(auctioneer, round, run, won, hasNews || awarding.Count > 1);
             foreach (var bid in left)
             {
-                if (bid.Node == node) continue;
+                if (bid.Node == node || isSpread) continue;
                 var isFewer = spreadsFirst ? Count(auctioneer, slot!, bid.Node).CompareTo(Count(auctioneer, slot!, node)) : 0;
                 if (spreadsFirst && (hasMoved || isFewer > 0)) continue; // who has fewer comes before who bid more
                 var may = bid.Evicts is not null || !mayBeForbidden && !IsForbidden(auctioneer, run.Pod, bid.Node);
@@ -101,6 +103,25 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         }
         left.Clear();
         round.Awards.Clear();
+    }
+
+    /// <summary>A bid may lose to a lower one only if its node has more siblings. Without preferences, it must.</summary>
+    void JudgeSpread(SimNode auctioneer, Seen round, PodRun run, Answered won, bool countsHaveMoved)
+    {
+        var slot = auctioneer.Machine!.Slots.Find(run.Pod)!;
+        var bids = round.Answers.FindAll(bid => bid.Evicts is null && !IsForbidden(auctioneer, run.Pod, bid.Node));
+        if (countsHaveMoved || round.Given.Count > round.Awards.Count || slot.Rules is not null && round.Awards.Count > 1) return;
+        var later = round.Awards.Values.Select(award => award.Run.Pod).Where(pod => pod.Ordinal >= run.Pod.Ordinal);
+        var crowding = SpreadWinner.Count(auctioneer, slot, [.. later]);
+        var hasPreferences = SpreadWinner.HasPreferences(auctioneer, slot, bids.Select(bid => bid.Node));
+        foreach (var bid in bids)
+        {
+            if (bid.Node == won.Node || hasPreferences && bids.Exists(other => Beats(run, other, bid))) continue;
+            var order = crowding(bid.Node).CompareTo(crowding(won.Node));
+            if (order < 0 && (!hasPreferences || Beats(run, bid, won)) || order == 0 && Beats(run, bid, won))
+                Violated(
+                    auctioneer, $"awards {run} to {NameOf(won.Node)}, and {NameOf(bid.Node)} {(order < 0 ? "has fewer" : "bid more")}");
+        }
     }
 
     string? NameOf(NodeId node) => World.NodeOf(node)?.Config.Card.Name;

@@ -12,6 +12,12 @@ public sealed record SimOptions(int Nodes, int Pods, int Seeds, ulong FirstSeed 
     /// </summary>
     public bool AnyRules { get; init; }
 
+    /// <summary>
+    /// Ordinary use without faults, under stricter invariants. <see cref="Nodes"/> is the largest cluster, and <see cref="Pods"/> the most
+    /// replicas of one workload.
+    /// </summary>
+    public bool NoFaults { get; init; }
+
     /// <summary>Five nodes without pods, whose clients elect a leader and write Leases. Their number is not asked for.</summary>
     public bool Registers { get; init; }
 

@@ -65,6 +65,7 @@ public static class SimulationRun
     {
         IScenario scenario = options.Registers ? new RegisterScenario(seed)
             : options.Deployments ? new DeploymentScenario(seed)
+            : options.NoFaults ? new FaultFreeScenario(options.Nodes, options.Pods, seed)
             : options.AnyRules ? new RulesScenario(options.Nodes, options.Pods, seed)
             : new RandomScenario(options, seed);
         scenario.Run();

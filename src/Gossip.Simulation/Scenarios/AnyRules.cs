@@ -32,6 +32,7 @@ internal sealed class AnyRules(RandomStream random)
         var own = random.For($"node {index}");
         var labels = new List<(string, string)> { ("disk", own.Chance(0.5) ? "ssd" : "hdd"), ("gen", Text(1 + own.Below(5))) };
         if (own.Chance(0.9)) labels.Add(("zone", $"z{own.Below(3)}"));
+        if (labels[^1] is ("zone", var zone)) labels.Add((Checkers.EvenSpreadChecker.ZoneLabel, zone));
         var taints = ImmutableArray.CreateBuilder<Taint>();
         if (own.Chance(Now)) taints.Add(new Taint("dedicated", "db", TaintEffect.NoSchedule));
         if (own.Chance(Now)) taints.Add(new Taint("slow", "", TaintEffect.PreferNoSchedule));
@@ -103,6 +104,37 @@ internal sealed class AnyRules(RandomStream random)
                 Field(Core.Replication.Fields.Selector, $$$"""{"matchLabels":{"of":"{{{name}}}"}}"""),
                 Field(Core.Replication.Fields.Template, template),
             ]);
+    }
+
+    /// <summary>A StatefulSet, a DaemonSet, or a Deployment whose pods share a claim. Its claim, if it needs one, comes first.</summary>
+    public IEnumerable<CreateObject> PinnedWorkload(int index)
+    {
+        var own = random.For($"pinned workload {index}");
+        var kind = Any(own, [StatefulSetKind.Kind, StatefulSetKind.Kind, "DaemonSet", "Deployment"]);
+        var name = string.Create(CultureInfo.InvariantCulture, $"p{index:00}");
+        var replicas = 2 + own.Below(2);
+        var annotations = new JsonObject();
+        if (Has(own, "gang", Often)) annotations["gossip.dev/gang"] = $"{name}/{replicas}";
+        if (own.Chance(Now)) annotations["gossip.dev/spread"] = "first";
+        if (own.Chance(Now)) annotations["gossip.dev/on-heal"] = "newest";
+        if (Has(own, "rebalance", Often)) annotations["gossip.dev/rebalance"] = "true";
+        var spec = Spec(own, annotations);
+        List<ObjectField> fields = [Field(Core.Replication.Fields.Selector, $$$"""{"matchLabels":{"of":"{{{name}}}"}}""")];
+        if (kind != "DaemonSet") fields.Add(Field(Core.Replication.Fields.Replicas, Text(replicas)));
+        if (kind == StatefulSetKind.Kind && own.Chance(0.5)) fields.Add(Field("spec.podManagementPolicy", "\"Parallel\""));
+        if (kind == "Deployment" || kind == StatefulSetKind.Kind && own.Chance(0.7))
+        {
+            spec["volumes"] = JsonNode.Parse($$$"""[{"name":"{{{name}}}","persistentVolumeClaim":{"claimName":"{{{name}}}"}}]""");
+            if (kind == "Deployment")
+                yield return new CreateObject(
+                    new ObjectName("PersistentVolumeClaim", namespaces[0], name), "v1",
+                    [Field("spec.accessModes", """["ReadWriteOnce"]""")]);
+            else fields.Add(Field("spec.volumeClaimTemplates", $$$"""[{"metadata":{"name":"{{{name}}}"},"spec":{}}]"""));
+        }
+        var labels = new JsonObject { ["app"] = Any(own, apps), ["tier"] = own.Chance(0.5) ? "front" : "back", ["of"] = name };
+        var metadata = new JsonObject { ["labels"] = labels, ["annotations"] = annotations };
+        fields.Add(Field(Core.Replication.Fields.Template, new JsonObject { ["metadata"] = metadata, ["spec"] = spec }));
+        yield return new CreateObject(new ObjectName(kind, namespaces[0], name), "apps/v1", [.. fields]);
     }
 
     JsonObject Spec(RandomStream own, JsonObject annotations)

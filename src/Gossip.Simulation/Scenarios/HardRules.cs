@@ -30,6 +30,7 @@ internal static class HardRules
                 if (other == one) continue;
                 if (other.Node == one.Node && one.Pod.HostPorts.Intersect(other.Pod.HostPorts).Any())
                     return new Shortcoming("A12", one.Node, $"has {one} and {other} with one host port");
+                if (one.Slot.IsPinned && other.Slot.IsPinned) continue; // neither can move
                 foreach (var term in one.Pod.PodAffinity.RequiredAnti)
                     if (one.Labels[term.TopologyKey] is { } domain && other.Labels[term.TopologyKey] == domain
                         && term.Pods.Matches(other.Pod.Labels, other.Slot.Workload.Namespace, one.Slot.Workload.Namespace, NamespaceLabels))

@@ -70,6 +70,10 @@ internal sealed class RulesScenario : IScenario
             var index = i;
             World.After(random.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)), () => Create(rules.Workload(index)));
         }
+        var pinned = World.RandomStream.For("pinned workloads");
+        for (var i = 0; i < workloads / 4; i++)
+            foreach (var create in rules.PinnedWorkload(i))
+                World.After(pinned.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)), () => Create(create));
         PlanChanges();
         if (Trouble == Trouble.Loss) World.Network.Faults = World.Network.Faults with { Loss = random.Unit() * 0.25, Duplication = 0.05 };
         World.RunFor(TimeSpan.FromSeconds(8));

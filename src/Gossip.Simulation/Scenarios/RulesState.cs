@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Core.Explain;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -31,7 +32,7 @@ internal static class RulesState
             if (!isWhole && (slot.Template.IsSingleton || slot.Template.StopsAlone)) continue;
             if (slot.Admissions.Any(admission => machines.Any(node => node.IsUp && node.Id == admission.Node))) continue;
             foreach (var node in machines)
-                if (node.IsUp && node.Machine!.Bidder.CouldTake(slot.Id))
+                if (node.IsUp && slot.MayGoTo(node.Id) && node.Machine!.Bidder.CouldTake(slot.Id))
                     return new Shortcoming(
                         isWhole ? "A3" : "A4", node,
                         $"{slot.Name} waits and this node would take it: "
@@ -81,6 +82,9 @@ internal static class RulesState
         ("a gang", pod => pod.Gang is not null),
         ("a lease", pod => pod.IsSingleton),
         ("a policy for heals", pod => pod.KeepsNewest),
+        ("a claim", pod => pod.Volumes.Any(volume => volume is ClaimVolume)),
+        ("a claim and a priority", pod => pod.Volumes.Any(volume => volume is ClaimVolume) && pod.PriorityClassName.Length > 0),
+        ("a claim and a gang", pod => pod.Volumes.Any(volume => volume is ClaimVolume) && pod.Gang is not null),
         ("a runtime of its own", pod => pod.RuntimeClass != RuntimeNames.Process),
     ];
 
@@ -102,6 +106,13 @@ internal static class RulesState
         slot.Gang is not { } gang
             || GangState.Of(gang, observer.Machine!.Slots, observer.Machine.Members, observer.Now.Monotonic).HasStarted;
 
+    /// <summary>A StatefulSet starts in order, and a pod below this one fits nowhere.</summary>
+    static bool WaitsForLowerOrdinal(SimNode observer, Slot slot, Admission admission) =>
+        slot.Workload.Kind == StatefulSetKind.Kind && slot.Id.Ordinal > 0
+        && admission.Status.Containers.Any(container => container.Reason == PodReasons.WaitingForHandover)
+        && observer.Machine!.Slots.Find(slot.Id with { Key = slot.Id.Ordinal - 1 }) is { } below
+        && !below.Admissions.Any(other => other.Status.Ready);
+
     /// <summary>A4, after heal and quiet: whatever has a place has one, and is ready there.</summary>
     static Shortcoming? Copies(World world)
     {
@@ -115,6 +126,7 @@ internal static class RulesState
                     "A4", observer,
                     $"{slot.Name} is admitted {held.Length} times, desired {slot.IsDesired}, gated {slot.IsGated}: "
                     + $"{ClusterState.Tell(world, slot)}");
+            if (WaitsForLowerOrdinal(observer, slot, held[0])) continue;
             if (!held[0].Status.Ready || !world.NodeOf(held[0].Node)!.Runtime.Pods.TryGetValue(held[0].Run, out var pod) || !pod.Runs)
                 return new Shortcoming(
                     IsPlacedSingly(slot, observer) ? "A3" : "A11", observer,

@@ -56,6 +56,8 @@ public class AuctioneerTests
         desk.Hear(asked[3], No(desk, auction) with { Next = new Epoch(3) });
         Assert.Empty(desk.Take<Award>());
         Assert.Equal(asked[0], Assert.Single(desk.Take<Release>()).To);
+        Assert.Empty(desk.Take<Ask>()); // a placement of epoch 2 may be on its way
+        desk.Pass(5 * desk.Timings.GossipInterval + Moment);
         var again = desk.Take<Ask>();
         Assert.NotEmpty(again);
         Assert.All(again, ask => Assert.Equal(new Epoch(3), ask.Message.Run.Epoch));
@@ -74,11 +76,13 @@ public class AuctioneerTests
         desk.Hear(asked[1], No(desk, auction) with { Next = new Epoch(2) });
 
         var lies = new Dictionary<NodeId, int> { [asked[1]] = 1 };
+        desk.Pass(5 * desk.Timings.GossipInterval + Moment);
         while (desk.Take<Ask>() is { Length: > 0 } asks)
         {
             var liar = asks[0].To;
             lies[liar] = lies.GetValueOrDefault(liar) + 1;
             desk.Hear(liar, No(desk, asks[0].Message.Auction) with { Next = new Epoch(desk.Run.Epoch.Value + 1) });
+            desk.Pass(5 * desk.Timings.GossipInterval + Moment);
         }
         Assert.All(lies.Values, times => Assert.Equal(Distrust.FailuresMost, times));
     }
@@ -146,7 +150,7 @@ public class AuctioneerTests
         var desk = new TestNode().Start();
         var (auction, asked) = Called(desk);
         foreach (var node in asked) desk.Hear(node, new Bid(auction, desk.Run, node == asked[0] ? 900 : 100, ""));
-        desk.Pass(desk.Timings.BidValidity + desk.Timings.AuctionWindow);
+        desk.Pass(desk.Timings.Comeback - desk.Timings.AuctionWindow);
         Assert.All(desk.Take<Award>(), award => Assert.Equal(asked[0], award.To));
         Assert.Empty(desk.Take<Ask>());
         desk.Pass(desk.Timings.RoundBackoffLeast + 3 * desk.Timings.AuctionWindow);
@@ -319,9 +323,13 @@ public class AuctioneerTests
     }
 
     [Fact]
+    public void Replicas_that_are_spread_are_called_one_round_at_a_time() =>
+        Assert.Single(new TestNode(replicas: 60).Start().Take<Ask>().Select(ask => ask.Message.Run.Pod).Distinct());
+
+    [Fact]
     public void A_burst_is_called_a_few_at_a_time()
     {
-        var desk = new TestNode(replicas: 60).Start();
+        var desk = new TestNode(replicas: 60, rules: SchedulingRules.Default.With("spread", 0)).Start();
         var asks = desk.Take<Ask>();
         Assert.Equal(4, asks.Select(ask => ask.Message.Run.Pod).Distinct().Count());
         foreach (var ask in asks.Where(ask => ask.Message.Run == asks[0].Message.Run))

@@ -13,6 +13,9 @@ public class BatchTests
     /// <summary>No two of them in one zone.</summary>
     const string OnePerZone = """{"metadata":{"labels":{"app":"hello"}},"spec":{"runtimeClassName":"process","containers":[{"name":"web"}],"affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[{"topologyKey":"zone","labelSelector":{"matchLabels":{"app":"hello"}}}]}}}}""";
 
+    /// <summary>Rounds of one workload overlap only without the default spread.</summary>
+    static readonly SchedulingRules NoSpread = SchedulingRules.Default.With("spread", 0);
+
     static TestNode Of(int replicas = Batch, string? template = null) =>
         template is null ? new TestNode(replicas: replicas, nodes: 16) : new TestNode(replicas: replicas, nodes: 16, template: template);
 
@@ -58,12 +61,13 @@ public class BatchTests
 
     [Fact]
     public void A_small_cluster_calls_each_pod_alone() =>
-        Assert.Equal(4, new TestNode(replicas: 4, nodes: 7).Start().Take<Ask>().Select(ask => ask.Message.Run).Distinct().Count());
+        Assert.Equal(
+            4, new TestNode(replicas: 4, nodes: 7, rules: NoSpread).Start().Take<Ask>().Select(ask => ask.Message.Run).Distinct().Count());
 
     [Fact]
     public void A_bursts_rounds_are_as_many_as_before_and_each_serves_a_batch()
     {
-        var asks = Of(replicas: 64).Start().Take<Ask>();
+        var asks = new TestNode(replicas: 64, nodes: 16, rules: NoSpread).Start().Take<Ask>();
         Assert.Equal(4, asks.Select(ask => ask.Message.Run).Distinct().Count());
         Assert.Equal(4, asks.Select(ask => ask.Message.Run.Pod.Ordinal / Batch).Distinct().Count());
     }
@@ -121,7 +125,7 @@ public class BatchTests
         for (var i = 0; i < Asked; i++) desk.Hear(asked[i], new Bid(auction, lead, 100 * i, ""));
         foreach (var (to, award) in desk.Take<Award>())
             if (award.Run.Pod.Ordinal != 2) desk.Hear(to, new Verdict(auction, award.Run, true, ""));
-        desk.Pass(desk.Timings.BidValidity);
+        desk.Pass(desk.Timings.Comeback - desk.Timings.AuctionWindow);
         Assert.All(desk.Take<Award>(), award => Assert.Equal((asked[7], RunOf(desk, 2)), (award.To, award.Message.Run)));
         desk.Pass(desk.Timings.RoundBackoffLeast * 2 + 4 * desk.Timings.AuctionWindow);
         Assert.Equal(RunOf(desk, 2), desk.Take<Ask>()[0].Message.Run);

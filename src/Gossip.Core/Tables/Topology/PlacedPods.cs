@@ -46,7 +46,11 @@ sealed class PlacedPods : ITableObserver
         if (after is not null) Attach(after);
     }
 
-    public void OnFacts(Slot slot) => Update(slot);
+    public void OnFacts(Slot slot)
+    {
+        slot.WasPlaced = slot.IsDesired && (slot.WasPlaced || !slot.Admissions.IsEmpty);
+        Update(slot);
+    }
 
     public void OnNode(NodeId node, PlacedNode? now, IEnumerable<PodId> admitted) => SetNode(node, now, admitted);
 

@@ -7,6 +7,7 @@ using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Core.Workloads;
 using Gossip.Node.Loop;
 using Microsoft.Extensions.Logging;
 
@@ -20,17 +21,11 @@ namespace Gossip.Node.Workloads;
 /// </summary>
 sealed partial class WorkloadDeclarer
 {
-    /// <summary>How long a host that was given seeds looks for them before it takes itself for the first.</summary>
-    static readonly TimeSpan Alone = TimeSpan.FromSeconds(5);
-
-    /// <summary>Hosts that start together are together by then: the first auction is to find them all.</summary>
-    static readonly TimeSpan Settled = TimeSpan.FromSeconds(1);
-
     readonly NodeLoop loop;
     readonly WorkloadSet workloads;
     readonly ILogger logger;
     readonly NodeId self;
-    readonly bool hasSeeds;
+    readonly DeclarationGate gate;
     readonly TimeSpan retireAfter;
     readonly TimeSpan lookAgain; // once everything is declared
     readonly DeclarationStamp started;
@@ -38,13 +33,12 @@ sealed partial class WorkloadDeclarer
     readonly Dictionary<string, DeclarationStamp> stamps = new(StringComparer.Ordinal); // of this host, decided at first sight
     readonly Dictionary<string, string> said = new(StringComparer.Ordinal);
     readonly Dictionary<Uid, Instant> unhad = []; // declared by hosts, and no host has the name since
-    readonly Instant begun = Clocks.Read().Monotonic;
-    (int Hosts, Instant Since) seen;
 
-    public WorkloadDeclarer(NodeLoop loop, GossipOptions options, WorkloadSet workloads, NodeId self, ILogger logger)
+    /// <param name="hasSeeds">Configured ones, or the host that has the default port of this machine.</param>
+    public WorkloadDeclarer(NodeLoop loop, GossipOptions options, bool hasSeeds, WorkloadSet workloads, NodeId self, ILogger logger)
     {
         (this.loop, this.workloads, this.self, this.logger) = (loop, workloads, self, logger);
-        hasSeeds = options.Seeds.Count > 0;
+        gate = new DeclarationGate(hasSeeds, Clocks.Read().Monotonic);
         retireAfter = 30 * options.Timings.JoinRetry; // half a minute by default: a host that restarts is back by then
         lookAgain = retireAfter / 6;
         started = new DeclarationStamp(options.Deployment, Clocks.Read().Wall.UnixMilliseconds);
@@ -85,7 +79,7 @@ sealed partial class WorkloadDeclarer
         else
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            patience.CancelAfter(Settled / 4);
+            patience.CancelAfter(DeclarationGate.StableFor / 4);
             try
             {
                 return await loop.ChangesSinceAsync(version, patience.Token).ConfigureAwait(false);
@@ -97,14 +91,8 @@ sealed partial class WorkloadDeclarer
         return await loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen now ? now.View : throw new ChannelClosedException();
     }
 
-    /// <summary>No host came or went for a moment. One alone that has seeds gives them longer.</summary>
-    bool HasSettled(ClusterView view)
-    {
-        var now = Clocks.Read().Monotonic;
-        var hosts = view.Nodes.Count(node => node.Member.IsLive);
-        if (hosts != seen.Hosts) seen = (hosts, now);
-        return hosts > 1 ? now - seen.Since >= Settled : !hasSeeds || now - begun >= Alone;
-    }
+    bool HasSettled(ClusterView view) =>
+        gate.IsOpen([.. view.Nodes.Select(node => node.Member).Where(member => member.IsLive)], Clocks.Read().Monotonic);
 
     async Task DeclareAsync(Declaration declaration, ClusterView view, CancellationToken cancel)
     {
