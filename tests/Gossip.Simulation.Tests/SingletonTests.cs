@@ -41,7 +41,14 @@ public class SingletonTests
     [Fact]
     public void The_voters_change_one_name_at_a_time_and_only_with_a_majority()
     {
-        var cluster = Five(6).ChangeVoters(3, add: "n03").For(2.Seconds());
+        // Voters of release 0.1.0 keep changes a lease term apart. VoterChangeTests covers current ones, which do not.
+        var cluster = Five(6);
+        foreach (var node in cluster.World.Nodes)
+        {
+            node.Config = node.Config with { Release = "" };
+            cluster.Stop(node.Index).Restart(node.Index).For(5.Seconds());
+        }
+        cluster.For(20.Seconds()).ChangeVoters(3, add: "n03").For(2.Seconds());
         Assert.Equal(["n00", "n01", "n02", "n03"], cluster.VotersOn(4));
         cluster.ChangeVoters(4, add: "n04").For(5.Seconds()); // too soon after the last
         Assert.Equal(4, cluster.VotersOn(0).Count);

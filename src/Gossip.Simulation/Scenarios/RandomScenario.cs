@@ -108,7 +108,7 @@ internal sealed class RandomScenario : IScenario
         }
         ConvergedAfter = World.Elapsed - healed;
         new Counters(World, World.RandomStream.For("counters")).Begin(clients: 3, TimeSpan.FromMilliseconds(300));
-        World.RunFor(TimeSpan.FromSeconds(3));
+        World.RunFor(TimeSpan.FromSeconds(3)); // until their last writes have spread
         World.RunFor(Quiet);
         if (World.Violations.Count == 0) World.AtRest();
     }
