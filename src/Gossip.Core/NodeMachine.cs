@@ -103,6 +103,7 @@ sealed class NodeMachine
         var leases = new LeaseHolder(config, Voters, swim, outbox);
         keeper = new PodKeeper(config, slots, Placed, services, ranges, hearsay, swim, replicator, replicator, room, moves, leases, trace);
         Auctioneer = new Auctioneer(config, slots, Placed, Typical, swim, replicator, replicator, random.For("auction"), outbox, rules);
+        bidder.OnInvited = Auctioneer.OnInvited;
         var budgetKeeper = new BudgetKeeper(config, slots, Budgets, swim, replicator, replicator, outbox);
         var evictor = new Evictor(slots, swim, budgetKeeper, outbox);
         Rebalancer = new Rebalancer(config, slots, Placed, hearsay, swim, room.Books, moves, evictor);

@@ -15,7 +15,7 @@ sealed class AuctionHandover(NodeTimings timings, IMemberList members, ITables t
     /// <summary>All of a small cluster, where each join moves a large share of the ring.</summary>
     const int TakeoverWidth = 32;
 
-    readonly Dictionary<NodeId, Instant> lastPlacedBy = [];
+    readonly Dictionary<NodeId, Instant> lastActive = [];
     bool isAlone = members.Live.Length <= 1;
     Instant? joinedAt;
 
@@ -24,7 +24,7 @@ sealed class AuctionHandover(NodeTimings timings, IMemberList members, ITables t
 
     public void OnMember(in MemberChange change, Instant now)
     {
-        if (change.After is null) lastPlacedBy.Remove(change.Node);
+        if (change.After is null) lastActive.Remove(change.Node);
         if (isAlone && members.Live.Length > 1) joinedAt = now;
         isAlone = members.Live.Length <= 1;
     }
@@ -32,7 +32,12 @@ sealed class AuctionHandover(NodeTimings timings, IMemberList members, ITables t
     /// <summary>A pod was placed without a round of this node, so its ring owner is at work.</summary>
     public void OnPlacedByOther(Auction auction, Instant now)
     {
-        if (OwnerOf(auction) is { } owner) lastPlacedBy[owner] = now;
+        if (OwnerOf(auction) is { } owner) lastActive[owner] = now;
+    }
+
+    public void OnInvited(Auction auction, NodeId by, Instant now)
+    {
+        if (OwnerOf(auction) == by) lastActive[by] = now;
     }
 
     /// <summary>
@@ -86,9 +91,9 @@ sealed class AuctionHandover(NodeTimings timings, IMemberList members, ITables t
         }
 
         // An owner with a long queue is not silent, although it has not reached this pod yet.
-        return OwnerOf(auction) is { } owner && owner != members.Self && lastPlacedBy.TryGetValue(owner, out var placed)
-            && now < placed + timings.AuctioneerSilence
-            ? placed + timings.AuctioneerSilence
+        return OwnerOf(auction) is { } owner && owner != members.Self && lastActive.TryGetValue(owner, out var active)
+            && now < active + timings.AuctioneerSilence
+            ? active + timings.AuctioneerSilence
             : null;
     }
 

@@ -99,6 +99,12 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
         caller.CallDue(turn);
     }
 
+    /// <summary>An auctioneer that postpones its awards publishes nothing, but it is not silent, and must not be replaced.</summary>
+    public void OnInvited(PodId pod, NodeId by, Turn turn)
+    {
+        if (queue.Find(pod) is { FruitlessRounds: 0 } auction) handover.OnInvited(auction, by, turn.Monotonic);
+    }
+
     /// <summary>A slot changed: call its auction, or drop one that nobody needs any more.</summary>
     public void OnSlot(PodId pod, Turn turn)
     {

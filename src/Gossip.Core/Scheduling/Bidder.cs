@@ -42,6 +42,9 @@ sealed class Bidder : INodePart, IReportObserver
         awards = new AwardTaker(config, slots, writer, outbox, room, node, reservations, objections, preemptions);
     }
 
+    /// <summary>Reports the pod and the auctioneer of each round that invites this node.</summary>
+    public Action<PodId, NodeId, Turn>? OnInvited { get; set; }
+
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.Ask, MessageKind.Award, MessageKind.Release];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.BidExpires, NodeTimerKind.CapacityDue];
@@ -65,7 +68,9 @@ sealed class Bidder : INodePart, IReportObserver
         switch (message.Kind)
         {
             case MessageKind.Ask:
-                bids.OnAsk(Codec.Read<Ask>(message.Body), message.Sender, message.From, turn);
+                var ask = Codec.Read<Ask>(message.Body);
+                bids.OnAsk(ask, message.Sender, message.From, turn);
+                OnInvited?.Invoke(ask.Run.Pod, message.Sender, turn);
                 break;
             case MessageKind.Award:
                 awards.OnAward(Codec.Read<Award>(message.Body), message.Sender, message.From, turn);

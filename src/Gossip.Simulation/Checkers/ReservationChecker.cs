@@ -5,7 +5,7 @@ namespace Gossip.Simulation.Checkers;
 
 /// <summary>
 /// A8: no reservation outlives its time, and no round of an auction stays where it is: asking ends with its windows, an award with the
-/// bid's validity.
+/// time that its winner gets to respond.
 /// </summary>
 internal sealed class ReservationChecker(World world) : Checker(world, "A8")
 {
@@ -42,8 +42,8 @@ internal sealed class ReservationChecker(World world) : Checker(world, "A8")
             TimeSpan? most = auction.Stage switch
             {
                 AuctionStage.Asking => 3 * timings.AuctionWindow,
-                AuctionStage.Awarding =>
-                    5 * timings.AuctionWindow + timings.BidValidity + (auction.Gang is null ? TimeSpan.Zero : timings.GangPatience),
+                AuctionStage.Awarding when auction.IsTogether => 5 * timings.AuctionWindow + timings.BidValidity + timings.GangPatience,
+                AuctionStage.Awarding => 3 * timings.AuctionWindow + timings.Comeback, // a live winner may be slow to write
                 _ => null,
             };
             if (most is { } bound && auction.LastRound + bound + Slack < now)

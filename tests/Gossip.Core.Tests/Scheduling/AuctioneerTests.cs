@@ -76,15 +76,24 @@ public class AuctioneerTests
         desk.Hear(asked[1], No(desk, auction) with { Next = new Epoch(2) });
 
         var lies = new Dictionary<NodeId, int> { [asked[1]] = 1 };
-        desk.Pass(5 * desk.Timings.GossipInterval + Moment);
-        while (desk.Take<Ask>() is { Length: > 0 } asks)
+        while (NextAsks() is { Length: > 0 } asks)
         {
             var liar = asks[0].To;
             lies[liar] = lies.GetValueOrDefault(liar) + 1;
             desk.Hear(liar, No(desk, asks[0].Message.Auction) with { Next = new Epoch(desk.Run.Epoch.Value + 1) });
-            desk.Pass(5 * desk.Timings.GossipInterval + Moment);
         }
         Assert.All(lies.Values, times => Assert.Equal(Distrust.FailuresMost, times));
+
+        // Each new epoch first waits for news of its placement.
+        (NodeId To, Ask Message)[] NextAsks()
+        {
+            for (var waited = TimeSpan.Zero; waited < 10 * desk.Timings.GossipInterval; waited += desk.Timings.AuctionWindow / 2)
+            {
+                if (desk.Take<Ask>() is { Length: > 0 } next) return next;
+                desk.Pass(desk.Timings.AuctionWindow / 2);
+            }
+            return [];
+        }
     }
 
     [Fact]

@@ -123,8 +123,11 @@ public class BatchTests
         var desk = Of().Start();
         var (auction, lead, asked) = Called(desk);
         for (var i = 0; i < Asked; i++) desk.Hear(asked[i], new Bid(auction, lead, 100 * i, ""));
-        foreach (var (to, award) in desk.Take<Award>())
-            if (award.Run.Pod.Ordinal != 2) desk.Hear(to, new Verdict(auction, award.Run, true, ""));
+        foreach (var (to, award) in desk.Take<Award>().Where(award => award.Message.Run.Pod.Ordinal != 2))
+        {
+            desk.Hear(to, new Verdict(auction, award.Run, true, ""));
+            desk.Admit(to, 1, ready: true, pod: award.Run.Pod);
+        }
         desk.Pass(desk.Timings.Comeback - desk.Timings.AuctionWindow);
         Assert.All(desk.Take<Award>(), award => Assert.Equal((asked[7], RunOf(desk, 2)), (award.To, award.Message.Run)));
         desk.Pass(desk.Timings.RoundBackoffLeast * 2 + 4 * desk.Timings.AuctionWindow);

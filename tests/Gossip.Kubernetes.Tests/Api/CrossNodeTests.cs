@@ -121,7 +121,8 @@ public sealed class CrossNodeTests(CrossNodeTests.ThreeNodes nodes) : IClassFixt
         await OkAsync(1, HttpMethod.Get, $"{secrets}/after"); // so node 1 sees the two writes in the other order
         await OkAsync(1, HttpMethod.Get, $"{secrets}/earlier");
         using var http = new HttpClient();
-        var url = new Uri(nodes.Cluster.UrlOf(1), $"{secrets}?watch=1&timeoutSeconds=20&allowWatchBookmarks=true&resourceVersion={version}");
+        var query = $"watch=1&timeoutSeconds=20&allowWatchBookmarks=true&resourceVersion={version}";
+        var url = new Uri(nodes.Cluster.UrlOf(1), $"{secrets}?{query}");
         using var events = new StreamReader(await http.GetStreamAsync(url, TestContext.Current.CancellationToken));
         List<string> names = [];
         while (JsonNode.Parse((await events.ReadLineAsync(TestContext.Current.CancellationToken))!) is var seen

@@ -290,8 +290,8 @@ public class PreemptingTests
     [Fact]
     public void The_greater_priority_is_called_first_when_several_are_due()
     {
-        var desk = new TestNode(replicas: 8).Start();
-        Class(desk, "high", 1000); // four auctions are under way, four are due
+        var desk = new TestNode(replicas: 8, rules: Core.Scheduling.SchedulingRules.Default.With("spread", 0)).Start();
+        Class(desk, "high", 1000); // without the default spread four auctions are under way, four are due
         var high = Enumerable.Range(0, 30).Select(i => Bare(desk, $"high-{i}", "high")).Where(pod => IsFirst(desk, pod)).ToArray();
         Assert.NotEmpty(high);
         desk.Pass(desk.Timings.AuctionWindow * 4);
