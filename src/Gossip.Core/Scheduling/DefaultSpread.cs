@@ -51,7 +51,11 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
     {
         if (!auction.Round.IsExact || chosen.Evicts is not null) return false;
         foreach (var other in auction.Round.Asked)
-            if (other.IsAwarded && HasFewer(other, chosen) && SuitsAsWell(slot, other, chosen)) return true;
+        {
+            // A node that takes no awards always has the fewest siblings, and is not worth another round.
+            if (!other.IsAwarded || context.Distrust.HasFailed(other.Node)) continue;
+            if (HasFewer(other, chosen) && SuitsAsWell(slot, other, chosen)) return true;
+        }
         return false;
     }
 

@@ -37,6 +37,9 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
         records[node] = record;
     }
 
+    /// <summary>Its last award came to nothing.</summary>
+    public bool HasFailed(NodeId node) => records.ContainsKey(node);
+
     /// <summary>What it was awarded stands.</summary>
     public void Kept(NodeId node) => records.Remove(node);
 
