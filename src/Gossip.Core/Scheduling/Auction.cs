@@ -52,6 +52,9 @@ sealed class Auction(PodId pod, ulong point, GangAuction? gang)
     /// <summary>How many it has had.</summary>
     public uint Rounds { get; private set; }
 
+    /// <summary>Those that were repeated before anything was decided. Summaries leave them out: no node was tried.</summary>
+    public uint PostponedRounds { get; set; }
+
     /// <summary>In a row, those that found nobody; each doubles how many are asked, and the wait.</summary>
     public int EmptyRounds { get; private set; }
 

@@ -120,6 +120,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         else if (spread.PrefersTakenBid(auction, slot, chosen)) CallAgain(auction, turn);
         else if (spread.AwaitsBetterNode(auction, slot, chosen, turn.Monotonic)) CallAgain(auction, turn, AuctionQueue.TickLeast);
         else return false;
+        auction.PostponedRounds++;
         return true;
     }
 

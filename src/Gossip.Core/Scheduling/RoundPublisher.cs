@@ -21,7 +21,8 @@ sealed class RoundPublisher(NodeId self, SlotTable slots, IRowWriter writer)
     {
         if (slots.Find(auction.Pod) is null) return;
         var bids = Collect(auction, winner, winner == NodeId.None ? RoundSummary.AnswersMax : RoundSummary.AnswersOfPlaced);
-        var summary = new RoundSummary(auction.Run, self, auction.Rounds, auction.Round.Asked.Count, bids, winner, writer.Tick(turn.Now),
+        var rounds = auction.Rounds - auction.PostponedRounds;
+        var summary = new RoundSummary(auction.Run, self, rounds, auction.Round.Asked.Count, bids, winner, writer.Tick(turn.Now),
             CollectionsMarshal.AsSpan(answers), gang);
         if (auction.Told is { } last && (last.SaysTheSame(summary) || IsRepetition(last, summary, auction.Round))) return;
         auction.Told = summary;
