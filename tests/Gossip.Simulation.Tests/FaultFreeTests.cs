@@ -11,6 +11,10 @@ public sealed class FaultFreeTests
     [Theory, InlineData(19UL), InlineData(80UL), InlineData(120UL), InlineData(158UL), InlineData(177UL), InlineData(206UL)]
     public void A_host_that_stalls_during_its_start_causes_no_second_copy(ulong seed) => Run(5, 6, seed);
 
+    /// <summary>A node is slow to bid in a rollout. If pods 0 and 1 then share the other node, a scale-down ends unevenly.</summary>
+    [Fact]
+    public void A_stateful_set_waits_for_the_node_that_keeps_its_ordinals_apart() => Run(2, 6, 112);
+
     static void Run(int maxNodes, int maxReplicas, ulong seed)
     {
         var scenario = new FaultFreeScenario(maxNodes, maxReplicas, seed);

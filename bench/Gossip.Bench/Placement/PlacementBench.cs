@@ -19,7 +19,7 @@ static class PlacementBench
         scheduler_perf's nodes (4 CPU, 32 GiB, 110 pods) and pods (100m, 500 MiB). Real: each node's auctioneer and bidder, candidates,
         books, filters, scores, tallies, reservations, awards, admission and summary rows, every message encoded and decoded. Modelled:
         one copy of the tables and of the member list for all nodes, so gossip takes no time and costs nothing; no fsync, no sealing,
-        no sockets; capacity is known as it is told; one auctioneer's chunk of 64 pods after another; evicted pods end at once. Seconds are a core's, of this
+        no sockets; capacity is known as it is told; one auctioneer's pods after another's; evicted pods end at once. Seconds are a core's, of this
         process with its collector and compiler. Two baselines send nothing and read exact books: central filters and scores
         every node, sampled as many as kube-scheduler does by default (50 - n/125 per cent that would do, at least 5 and 100 nodes).
 

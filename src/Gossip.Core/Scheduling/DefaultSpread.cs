@@ -71,7 +71,8 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
         {
             var maySoonBid = other.State == AnswerState.Silent
                 || other.State == AnswerState.Refused && other.AskAgain > TimeSpan.Zero && other.AskAgain <= context.Timings.BidValidity;
-            if (!maySoonBid || !HasFewer(other, chosen) || context.Members.Find(other.Node) is not { State: MemberState.Alive }) continue;
+            if (!maySoonBid || other.Crowding >= chosen.Crowding) continue;
+            if (context.Members.Find(other.Node) is not { State: MemberState.Alive }) continue;
             if (!SuitsAsWell(slot, other, chosen)) continue;
             missingSince.TryAdd(other.Node, now);
             awaits |= now - missingSince[other.Node] < MaxWait;
