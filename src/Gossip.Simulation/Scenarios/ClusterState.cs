@@ -247,7 +247,9 @@ internal static class ClusterState
             var truth = node.Config.Card.Allocatable - node.Runtime.Used;
             foreach (var claim in node.Machine.Room.Books.Firm)
                 if (node.Runtime.Pods.GetValueOrDefault(claim.Run) is not { HasEnded: false }
-                    && node.Machine.Slots.Find(claim.Run.Pod) is { } slot && WaitsInVain(world, node.Machine.Slots, slot))
+                    && node.Machine.Slots.Find(claim.Run.Pod) is { } slot
+                    && (WaitsInVain(world, node.Machine.Slots, slot)
+                        || slot.Admissions.Any(own => own.Run == claim.Run && RulesState.WaitsForLowerOrdinal(node, slot, own))))
                     truth -= claim.Template.Requests;
             if (free.Cpu != truth.Cpu || free.Memory != truth.Memory || free.Pods != truth.Pods)
                 return new Shortcoming("A8", node, $"announces ({free}) free and has ({truth})");

@@ -107,7 +107,7 @@ internal static class RulesState
             || GangState.Of(gang, observer.Machine!.Slots, observer.Machine.Members, observer.Now.Monotonic).HasStarted;
 
     /// <summary>A StatefulSet starts in order, and a pod below this one fits nowhere.</summary>
-    static bool WaitsForLowerOrdinal(SimNode observer, Slot slot, Admission admission) =>
+    public static bool WaitsForLowerOrdinal(SimNode observer, Slot slot, Admission admission) =>
         slot.Workload.Kind == StatefulSetKind.Kind && slot.Id.Ordinal > 0
         && admission.Status.Containers.Any(container => container.Reason == PodReasons.WaitingForHandover)
         && observer.Machine!.Slots.Find(slot.Id with { Key = slot.Id.Ordinal - 1 }) is { } below
