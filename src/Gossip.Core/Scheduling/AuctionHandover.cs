@@ -12,8 +12,8 @@ namespace Gossip.Core.Scheduling;
 /// </summary>
 sealed class AuctionHandover(NodeTimings timings, IMemberList members, ITables tables)
 {
-    /// <summary>All of a small cluster, where each join moves a large share of the ring.</summary>
-    const int TakeoverWidth = 32;
+    /// <summary>Up to this size each join moves a large share of the ring, and inviting every node costs little.</summary>
+    const int SmallCluster = 8;
 
     readonly Dictionary<NodeId, Instant> lastActive = [];
     bool isAlone = members.Live.Length <= 1;
@@ -72,11 +72,11 @@ sealed class AuctionHandover(NodeTimings timings, IMemberList members, ITables t
     }
 
     /// <summary>The least number of nodes that a round invites, as far as there are so many.</summary>
-    public int MinWidth(Instant now) => IsTakingOver(now) ? TakeoverWidth : 0;
+    public int MinWidth(Instant now) => IsTakingOver(now) && members.Live.Length <= SmallCluster ? SmallCluster : 0;
 
     /// <summary>
-    /// This node has just joined, and the previous auctioneer's last award may be with a node that is slow to write it. So a round invites
-    /// many nodes, and needs a response from each.
+    /// This node has just joined, and the previous auctioneer's last award may be with a node that is slow to write it. So a round needs
+    /// a response from each invited node, and in a small cluster it invites all.
     /// </summary>
     bool IsTakingOver(Instant now) => now < joinedAt + timings.Comeback;
 
