@@ -88,8 +88,7 @@ sealed class NodeMachine
         Budgets = new BudgetBook(swim, slots.ById);
         Gangs = new Gangs();
         Voters = new VoterBook(slots.Objects, slots.ById);
-        var services = new ServiceBook();
-        var ranges = new RangeBook(self.Name);
+        var (services, ranges) = (new ServiceBook(), new RangeBook(self.Name));
         var claims = new ClaimBook(slots.Objects, swim);
         slots.Load(Placed, Budgets, Gangs, Typical, Voters, services, ranges, claims);
         views = new ViewBuilder(slots, Budgets, swim, notesEvents: shared is null) { Voters = Voters };
