@@ -5,6 +5,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
+using Gossip.Simulation.Network;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Machines;
@@ -13,7 +14,7 @@ namespace Gossip.Simulation.Machines;
 /// One machine with its disk, its clocks, its pod runtime, and the node's process, which may die and be started
 /// again (a life each). It carries out what the process's <see cref="NodeMachine"/> asks for.
 /// </summary>
-internal sealed class SimNode : NodeEffects
+internal sealed class SimNode : NodeEffects, ISimHost
 {
     /// <summary>As long as a pod's grace usually is.</summary>
     static readonly TimeSpan GivesUpWithin = TimeSpan.FromSeconds(30);

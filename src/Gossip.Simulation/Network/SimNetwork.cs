@@ -1,6 +1,5 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Network;
@@ -22,11 +21,20 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
     readonly bool[] blocked = new bool[nodes * nodes];
     readonly Dictionary<int, double> extraLoss = [];
     readonly Dictionary<int, long> lastFrame = [];
+    readonly Dictionary<int, List<(int From, SimEvent What)>> held = [];
 
     // By place: twice as many addresses as machines, so that who moves finds one, and may find one that was another's.
     readonly int[] holders = [.. Enumerable.Range(0, 2 * nodes).Select(place => place < nodes ? place : Nobody)];
 
     public LinkFaults Faults { get; set; } = LinkFaults.None;
+
+    /// <summary>Loss also hits streams, whose frames then wait for TCP's retransmissions. Otherwise only datagrams are lost.</summary>
+    public bool DelaysStreams { get; set; }
+
+    /// <summary>What each machine has sent since the start, lost datagrams included.</summary>
+    public Traffic[] Sent { get; } = new Traffic[nodes];
+
+    public Traffic SentByAll => Sent.Aggregate(default(Traffic), (sum, one) => sum + one);
 
     /// <summary>Where a machine is at first.</summary>
     public static NodeAddress AddressOf(int node) => NodeAddress.V4(FirstAddress + (uint)node, 7946);
@@ -56,8 +64,27 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
         extraLoss.Clear();
     }
 
-    public void Send(SimNode from, NodeAddress to, ReadOnlySpan<byte> datagram)
+    /// <summary>
+    /// Lifeguard's anomaly: what the machine sends and what is sent to it waits until <see cref="Release"/>, while its timers run on.
+    /// </summary>
+    public void Hold(int node) => held.TryAdd(node, []);
+
+    public bool IsHeld(int node) => held.ContainsKey(node);
+
+    public void Release(int node)
     {
+        if (!held.Remove(node, out var waiting)) return;
+        foreach (var (from, what) in waiting) Carry(from, queue.Now + Faults.LatencyLeast.Ticks, what);
+    }
+
+    public void Send(ISimHost from, NodeAddress to, ReadOnlySpan<byte> datagram) => Send(from, to, datagram, null, datagram.Length);
+
+    /// <summary>A datagram of a protocol that is modelled without its encoding: an object, and the length that it would have.</summary>
+    public void Send(ISimHost from, NodeAddress to, object payload, int length) => Send(from, to, [], payload, length);
+
+    void Send(ISimHost from, NodeAddress to, ReadOnlySpan<byte> datagram, object? payload, int length)
+    {
+        Sent[from.Index] += Traffic.OfDatagram(length);
         var target = HolderOf(to);
         if (target < 0)
         {
@@ -76,31 +103,26 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
             sometimes.Count("a datagram is lost");
             return;
         }
-        Deliver(from, to, target, datagram);
+        var what = new SimEvent
+        {
+            Kind = SimEventKind.Datagram, Node = target, Life = -1, Peer = from.Address, Length = length, Payload = payload,
+        };
+        Carry(from.Index, queue.Now + Latency().Ticks, Filled(what, datagram));
         if (Faults.Duplication > 0 && random.Chance(Faults.Duplication))
         {
             sometimes.Count("a datagram arrives twice");
-            Deliver(from, to, target, datagram);
+            Carry(from.Index, queue.Now + Latency().Ticks, Filled(what, datagram));
         }
     }
 
-    void Deliver(SimNode from, NodeAddress to, int target, ReadOnlySpan<byte> datagram)
-    {
-        _ = to;
-        var copy = buffers.Rent(datagram.Length);
-        datagram.CopyTo(copy);
-        queue.Add(queue.Now + Latency().Ticks, new SimEvent
-        {
-            Kind = SimEventKind.Datagram,
-            Node = target,
-            Life = -1,
-            Peer = from.Address,
-            Bytes = copy,
-            Length = datagram.Length,
-        });
-    }
+    public void SendFrame(ISimHost from, ISimHost? target, NodeAddress to, ReadOnlySpan<byte> frame) =>
+        SendFrame(from, target, to, frame, null, frame.Length);
 
-    public void SendFrame(SimNode from, SimNode? target, NodeAddress to, ReadOnlySpan<byte> frame)
+    /// <summary>A frame of a protocol that is modelled without its encoding.</summary>
+    public void SendFrame(ISimHost from, ISimHost target, object payload, int length) =>
+        SendFrame(from, target, target.Address, [], payload, length);
+
+    void SendFrame(ISimHost from, ISimHost? target, NodeAddress to, ReadOnlySpan<byte> frame, object? payload, int length)
     {
         if (target is null || target.Index == from.Index && !target.IsUp || !Reaches(from, target))
         {
@@ -112,30 +134,51 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
             Fail(from, to, StreamFailure.Refused, 2 * Latency());
             return;
         }
+        Sent[from.Index] += Traffic.OfFrame(length);
         var link = from.Index * nodes + target.Index;
-        var arrives = Math.Max(queue.Now + 2 * Latency().Ticks, lastFrame.GetValueOrDefault(link) + 1);
+        var arrives = Math.Max(queue.Now + 2 * Latency().Ticks + Retransmissions(link), lastFrame.GetValueOrDefault(link) + 1);
         lastFrame[link] = arrives;
-        var copy = buffers.Rent(frame.Length);
-        frame.CopyTo(copy);
-        queue.Add(arrives, new SimEvent
+        var what = new SimEvent
         {
-            Kind = SimEventKind.Frame,
-            Node = target.Index,
-            Life = target.Life,
-            Peer = from.Address,
-            Bytes = copy,
-            Length = frame.Length,
-        });
+            Kind = SimEventKind.Frame, Node = target.Index, Life = target.Life, Peer = from.Address, Length = length, Payload = payload,
+        };
+        Carry(from.Index, arrives, Filled(what, frame));
+    }
+
+    /// <summary>Ticks that TCP needs to get a segment through a lossy link: Linux waits 200 ms, then twice as long each time.</summary>
+    long Retransmissions(int link)
+    {
+        const int Tries = 8;
+        if (!DelaysStreams) return 0;
+        var loss = Faults.Loss + extraLoss.GetValueOrDefault(link);
+        var lost = 0;
+        while (lost < Tries && random.Chance(loss)) lost++;
+        return ((1L << lost) - 1) * 200 * TimeSpan.TicksPerMillisecond;
+    }
+
+    SimEvent Filled(SimEvent what, ReadOnlySpan<byte> bytes)
+    {
+        if (what.Payload is not null) return what;
+        what.Bytes = buffers.Rent(bytes.Length);
+        bytes.CopyTo(what.Bytes);
+        return what;
+    }
+
+    void Carry(int from, long arrives, in SimEvent what)
+    {
+        if (held.Count > 0 && (held.TryGetValue(from, out var waiting) || held.TryGetValue(what.Node, out waiting)))
+            waiting.Add((from, what));
+        else queue.Add(arrives, what);
     }
 
     /// <summary>Whether a connection between two machines can be held now: both ways, and the other machine has power.</summary>
-    public bool Reaches(SimNode from, SimNode target) =>
+    public bool Reaches(ISimHost from, ISimHost target) =>
         target.HasPower && !IsBlocked(from.Index, target.Index) && !IsBlocked(target.Index, from.Index);
 
     /// <summary>
     /// Tells <paramref name="from"/>, if the same process still lives then, that it could not reach <paramref name="to"/>.
     /// </summary>
-    public void Fail(SimNode from, NodeAddress to, StreamFailure why, TimeSpan after)
+    public void Fail(ISimHost from, NodeAddress to, StreamFailure why, TimeSpan after)
     {
         sometimes.Count(why == StreamFailure.Refused ? "a stream is refused" : "a stream finds nobody");
         queue.Add(queue.Now + after.Ticks, new SimEvent
