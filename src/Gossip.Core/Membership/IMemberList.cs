@@ -20,6 +20,9 @@ interface IMemberList
     /// <summary>Whether a node ran pods when this one was migrated from data format 1. It is probably being upgraded as well.</summary>
     bool IsExpected(NodeId node) => false;
 
+    /// <summary>When a direct probe last got no response in time: a sign that the network loses datagrams.</summary>
+    Instant? LastMissedAck => null;
+
     FormerMembers? Former => null;
 
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>

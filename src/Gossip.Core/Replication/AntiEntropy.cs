@@ -7,13 +7,14 @@ using Gossip.Core.Wire;
 namespace Gossip.Core.Replication;
 
 /// <summary>
-/// Finds and repairs any difference between two tables. Each period a node tells one peer, in one datagram, what its
-/// shards hash to. A peer that differs opens a session: it lists what it holds in those shards, is sent what it lacks
+/// Finds and repairs any difference between two tables. Each period a node sends one peer a hash of its table, and
+/// <see cref="SketchRepair"/> mends small differences. For larger ones, for its first sync and to nodes of 0.1.0, it sends a digest of
+/// its shards. A peer that differs opens a session: it lists what it holds in those shards, is sent what it lacks
 /// and asked for what it has, and sends that. A side joins the other's context, as that was when the other said what
 /// it holds, only when every frame arrived: so a context never covers a live row that its replica does not hold.
 /// </summary>
 /// <remarks>
-/// Source: Gonçalves et al., "DottedDB", 2017, with shard hashes in place of its per-key clocks. Messages: Digest,
+/// Source: Gonçalves et al., "DottedDB", 2017, with shard hashes in place of its per-key clocks. Messages: TableHash, Digest,
 /// ShardList, Repair. Timers: DigestTick, SessionEnds.
 /// </remarks>
 sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMemberList members, RandomStream random)
@@ -33,6 +34,9 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     readonly SortedDictionary<NodeId, Session> opened = [];
     readonly SortedDictionary<NodeId, Session> answering = [];
     readonly byte[] hashes = new byte[Digest.HashesBytes];
+    readonly SketchRepair sketches = new(replica, outbox);
+    ulong ticks;
+    bool wasAlone;
 
     RowTable Table => replica.Table;
 
@@ -43,6 +47,16 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
 
     public void Start(Turn turn) => WakeForDigest(turn);
 
+    public bool IsCurrent(NodeTimer tick) => tick.Epoch == ticks;
+
+    /// <summary>A node that was alone compares tables as soon as it has a peer.</summary>
+    public void OnMemberLive(Turn turn)
+    {
+        if (!wasAlone || members.Live.Length < 2) return;
+        wasAlone = false;
+        turn.Wake(new NodeTimer(NodeTimerKind.DigestTick, Epoch: ++ticks), TimeSpan.Zero);
+    }
+
     public void OnTick(Turn turn)
     {
         WakeForDigest(turn);
@@ -50,8 +64,29 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
         if (live.Length < 2 || IsReceivingBulk) return;
         var peer = live[random.Below(live.Length)];
         if (peer.Id == members.Self) peer = live[(live.IndexOf(peer) + 1) % live.Length];
-        SendDigest(peer.Address, wantsAnswer: !HasSynced, turn);
+        if (HasSynced && peer.Release.Length > 0) outbox.Send(peer.Address, new TableHash(Table.RootHash, Table.Context.Hash()), turn);
+        else SendDigest(peer.Address, wantsAnswer: !HasSynced, turn);
     }
+
+    public void OnHash(TableHash theirs, NodeId sender, NodeAddress from, Turn turn)
+    {
+        HasSynced |= theirs.Rows == Table.RootHash;
+        if (theirs == new TableHash(Table.RootHash, Table.Context.Hash())) return;
+        if (opened.ContainsKey(sender) || IsReceivingBulk) return;
+        if (HasSynced) sketches.SendSketch(AddressOf(sender, from), turn);
+        else SendDigest(AddressOf(sender, from), wantsAnswer: true, turn);
+    }
+
+    public void OnSketch(in TableSketch theirs, NodeId sender, NodeAddress from, Turn turn)
+    {
+        var to = AddressOf(sender, from);
+        if (IsReceivingBulk || sketches.TryRepair(theirs, to, turn)) return;
+        if (theirs.Rows != Table.RootHash) SendDigestByStream(to, turn);
+        else if (!opened.ContainsKey(sender)) Open(sender, to, [.. Hashes()], isBulk: false, turn);
+    }
+
+    public void OnDiff(in TableDiff diff, NodeId sender, NodeAddress from, Turn turn) =>
+        sketches.OnDiff(diff, AddressOf(sender, from), turn);
 
     public void OnSessionEnds(NodeTimer timer)
     {
@@ -67,6 +102,12 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
         if (isEqual && digest.Context == Table.Context.Hash())
         {
             if (digest.WantsAnswer) SendDigest(AddressOf(sender, from), wantsAnswer: false, turn);
+            return;
+        }
+        if (digest.WantsAnswer && HasSynced)
+        {
+            // A node that has not synced probably lacks rows, so its list of them is the shorter one: it opens the session.
+            SendDigestByStream(AddressOf(sender, from), turn);
             return;
         }
         if (opened.ContainsKey(sender) || IsReceivingBulk) return; // one at a time
@@ -209,6 +250,9 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
         outbox.Send(to, new Digest(hashes, Table.Context.Hash(), wantsAnswer), turn);
     }
 
+    void SendDigestByStream(NodeAddress to, Turn turn) =>
+        outbox.SendFrame(to, new Digest(Hashes(), Table.Context.Hash(), WantsAnswer: false), turn);
+
     byte[] Hashes()
     {
         for (var shard = 0; shard < RowTable.Shards; shard++)
@@ -223,8 +267,9 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     void WakeForDigest(Turn turn)
     {
         var period = config.Timings.DigestInterval;
-        if (!HasSynced && config.Timings.GossipInterval < period) period = config.Timings.GossipInterval;
-        turn.Wake(new NodeTimer(NodeTimerKind.DigestTick), random.Between(period * 0.9, period * 1.1));
+        wasAlone = members.Live.Length < 2;
+        if (!HasSynced && !wasAlone && config.Timings.GossipInterval < period) period = config.Timings.GossipInterval;
+        turn.Wake(new NodeTimer(NodeTimerKind.DigestTick, Epoch: ++ticks), random.Between(period * 0.9, period * 1.1));
     }
 
     void WakeForEnd(Session session, Turn turn) =>

@@ -69,6 +69,26 @@ sealed class CausalContext
         return hash;
     }
 
+    /// <summary>A hash of what was seen of each writer.</summary>
+    public IEnumerable<(WriterId Writer, ulong Hash)> HashesByWriter()
+    {
+        foreach (var (writer, seen) in writers)
+        {
+            var own = StableHash.Mix(seen.Base);
+            foreach (var island in seen.Islands) own = StableHash.Mix(StableHash.Mix(own, island.First), island.Last);
+            yield return (writer, own);
+        }
+    }
+
+    /// <summary>The part of this context that is about the given writers. It shares their entries, so encode it at once.</summary>
+    public CausalContext Only(IEnumerable<WriterId> wanted)
+    {
+        var part = new CausalContext();
+        foreach (var writer in wanted)
+            if (writers.TryGetValue(writer, out var seen)) part.writers[writer] = seen;
+        return part;
+    }
+
     /// <summary>One array a writer: its id, its base, then first and last of each island.</summary>
     public void Write(ref MessagePackWriter writer)
     {

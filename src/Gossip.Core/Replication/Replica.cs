@@ -22,17 +22,20 @@ sealed class Replica
         + "Check this machine's disk, and compare the objects with what you expect";
 
     readonly RowGossip gossip;
+    readonly RowPusher pusher;
     readonly RandomStream random;
     readonly bool writerIsNew;
     readonly List<Row> changed = [];
     readonly List<string> damage;
     readonly string name;
 
-    public Replica(NodeConfig config, StoreContents contents, ulong boot, RowGossip gossip, RandomStream random, SharedRows? shared)
+    public Replica(
+        NodeConfig config, StoreContents contents, ulong boot, RowGossip gossip, RowPusher pusher, RandomStream random, SharedRows? shared)
     {
         name = config.Card.Name;
         Table = new RowTable { Shared = shared };
         this.gossip = gossip;
+        this.pusher = pusher;
         this.random = random;
         var recovery = new Recovery(Table, Clock);
         recovery.Read(contents);
@@ -102,7 +105,8 @@ sealed class Replica
     /// Merges rows of another node; how many changed something. Those that are dead here go to
     /// <paramref name="dead"/>, so that the other can be told.
     /// </summary>
-    public int Take(IReadOnlyList<Row> rows, List<Uid>? dead, Turn turn)
+    /// <param name="isNews">False if the rows reach the other nodes without gossip from here.</param>
+    public int Take(IReadOnlyList<Row> rows, List<Uid>? dead, Turn turn, bool isNews = true)
     {
         changed.Clear();
         for (var i = 0; i < rows.Count; i++)
@@ -117,7 +121,7 @@ sealed class Replica
             foreach (var cell in rows[i]) Clock.Observe(cell.Stamp, turn.Wall);
         }
         if (changed.Count > 0) Journal.Rows(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(changed), own: false, turn);
-        if (changed.Count <= NewsMost)
+        if (isNews && changed.Count <= NewsMost)
             foreach (var row in changed)
                 if (Table.Find(row.Uid) is { } whole) gossip.Offer(whole);
         DoubtWriter(turn);
@@ -147,13 +151,29 @@ sealed class Replica
         if (write.Delta is null)
         {
             var removal = Table.Find(write.Uid) is { } row ? RowRemoval.Of(row) : new RowRemoval(write.Uid, []);
-            if (Table.Remove(write.Uid, [], out var change)) gossip.Offer(removal, change?.Before);
+            if (Table.Remove(write.Uid, [], out var change)) Spread(removal, change?.Before);
             if (change is { } removed) Changes.Add(removed);
         }
         else if (Table.Merge(write.Delta, out var change) == MergeOutcome.Changed)
         {
             Changes.Add(change);
-            gossip.Offer(change.After!);
+            if (!pusher.TryPush(new RowUpdate(change.After, null))) gossip.Offer(change.After!);
+        }
+    }
+
+    /// <summary>Merges a batch from the broadcast tree, and forwards each update whether or not it was new here.</summary>
+    public void Take(List<RowUpdate> updates, Turn turn)
+    {
+        Take([.. updates.Select(update => update.Row).OfType<Row>()], null, turn, isNews: false);
+        foreach (var update in updates)
+        {
+            if (update.Removal is { } removal)
+            {
+                Take(removal, isNews: false, turn);
+                pusher.Forward(update);
+            }
+            // The merged state, because it may replace one that waits in a queue.
+            else if (Table.Find(update.Uid) is { } row) pusher.Forward(RowPusher.FitsFrame(row) ? update with { Row = row } : update);
         }
     }
 
@@ -161,6 +181,11 @@ sealed class Replica
 
     public void WriteSnapshot(IBufferWriter<byte> into, PendingWrites pending) =>
         Recovery.WriteSnapshot(into, Boot, Writer, Clock.Last, Table, pending, Peers, Own.Held);
+
+    void Spread(in RowRemoval removal, Row? last)
+    {
+        if (!pusher.TryPush(new RowUpdate(last is { Kind: RowKind.Admission } ? last : null, removal))) gossip.Offer(removal, last);
+    }
 
     /// <summary>Somebody remembers dots of this writer that it does not: the store is older than the node.</summary>
     void DoubtWriter(Turn turn)

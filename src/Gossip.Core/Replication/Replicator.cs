@@ -9,17 +9,15 @@ using MessagePack;
 namespace Gossip.Core.Replication;
 
 /// <summary>
-/// The tables of one node, and what keeps them the same as everybody's: local writes (log first), rumours (fast),
-/// anti-entropy (sure).
+/// The tables of one node, and what keeps them the same as everybody's: local writes (log first), a push down a tree (fast),
+/// anti-entropy (sure), and rumours (for what anti-entropy finds, and for clusters with nodes of 0.1.0).
 /// </summary>
-/// <remarks>
-/// Messages: RowDelta, RowRemoval, Digest, ShardList, Repair. Timers: RowGossipTick, DigestTick, SessionEnds. One
-/// owner calls it.
-/// </remarks>
+/// <remarks>One owner calls it.</remarks>
 sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObserver
 {
     readonly Outbox outbox;
     readonly RowGossip gossip;
+    readonly RowPusher pusher;
     readonly Replica replica;
     readonly LocalWrites writes;
     readonly AntiEntropy repairs;
@@ -34,7 +32,8 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
         this.outbox = outbox;
         acceptsLoss = config.AcceptsLoss;
         gossip = new RowGossip(config.Timings, outbox, members, random.For("rumours"));
-        replica = new Replica(config, contents, NextBoot(config, contents), gossip, random.For("writer"), shared);
+        pusher = new RowPusher(config.Timings, outbox, members, random.For("pushes"));
+        replica = new Replica(config, contents, NextBoot(config, contents), gossip, pusher, random.For("writer"), shared);
         writes = new LocalWrites(replica);
         peers = new PeerLog(config, replica, members);
         repairs = new AntiEntropy(config, replica, outbox, members, random.For("repairs"));
@@ -92,12 +91,21 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
         repairs.Start(turn);
     }
 
-    public void OnMember(in MemberChange change, Turn turn) => peers.OnMember(change, turn);
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        peers.OnMember(change, turn);
+        if (change.After is not { IsLive: true }) pusher.OnMemberGone(change.Node);
+        else if (change.ChangesLiveness) repairs.OnMemberLive(turn);
+    }
 
     public ReadOnlySpan<MessageKind> Messages =>
-        [MessageKind.RowDelta, MessageKind.RowRemoval, MessageKind.Digest, MessageKind.ShardList, MessageKind.Repair];
+    [
+        MessageKind.RowDelta, MessageKind.RowRemoval, MessageKind.Digest, MessageKind.ShardList, MessageKind.Repair,
+        MessageKind.RowPush, MessageKind.RowPushAck, MessageKind.TableHash, MessageKind.TableSketch, MessageKind.TableDiff,
+    ];
 
-    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.RowGossipTick, NodeTimerKind.DigestTick, NodeTimerKind.SessionEnds];
+    public ReadOnlySpan<NodeTimerKind> Timers =>
+        [NodeTimerKind.RowGossipTick, NodeTimerKind.DigestTick, NodeTimerKind.SessionEnds, NodeTimerKind.PushDue];
 
     public void OnMessage(in Message message, Turn turn)
     {
@@ -121,14 +129,40 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
             case MessageKind.Repair:
                 repairs.OnRepair(Repair.Read(ref reader), message.Sender, message.From, turn);
                 break;
+            case MessageKind.RowPush:
+                OnPush(RowPush.Read(ref reader), message, turn);
+                break;
+            case MessageKind.RowPushAck:
+                pusher.OnAck(RowPushAck.Read(ref reader), message.Sender, turn);
+                break;
+            case MessageKind.TableHash:
+                repairs.OnHash(TableHash.Read(ref reader), message.Sender, message.From, turn);
+                break;
+            case MessageKind.TableSketch:
+                repairs.OnSketch(TableSketch.Read(ref reader), message.Sender, message.From, turn);
+                break;
+            case MessageKind.TableDiff:
+                repairs.OnDiff(TableDiff.Read(ref reader), message.Sender, message.From, turn);
+                break;
         }
     }
 
-    /// <summary>Takes rows and removals that a peer sent outside of gossip.</summary>
+    void OnPush(in RowPush push, in Message message, Turn turn)
+    {
+        var updates = new List<RowUpdate>();
+        for (var reader = new MessagePackReader(push.Updates); !reader.End;)
+        {
+            if (RowUpdate.TryRead(ref reader) is { } update) updates.Add(update);
+            else replica.Quarantine(1);
+        }
+        if (pusher.Accept(push, message, turn)) replica.Take(updates, turn);
+    }
+
+    /// <summary>Takes rows and removals that a peer sent outside of gossip. Their writer spreads them.</summary>
     public void Merge(IReadOnlyList<Row> rows, IReadOnlyList<Uid> removed, Turn turn)
     {
-        if (rows.Count > 0) replica.Take(rows, null, turn);
-        foreach (var uid in removed) replica.Take(new RowRemoval(uid, []), isNews: true, turn);
+        if (rows.Count > 0) replica.Take(rows, null, turn, isNews: false);
+        foreach (var uid in removed) replica.Take(new RowRemoval(uid, []), isNews: false, turn);
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)
@@ -138,7 +172,10 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
             case NodeTimerKind.RowGossipTick:
                 gossip.OnTick(turn);
                 break;
-            case NodeTimerKind.DigestTick:
+            case NodeTimerKind.PushDue:
+                pusher.OnTimer(timer, turn);
+                break;
+            case NodeTimerKind.DigestTick when repairs.IsCurrent(timer):
                 replica.KeepBoot(outbox.Boot, turn);
                 peers.Review(turn);
                 repairs.OnTick(turn);
@@ -180,6 +217,8 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
 
     /// <summary>Everything that must survive, for <see cref="IStore.Compact"/>. Includes writes not yet confirmed.</summary>
     public void WriteSnapshot(IBufferWriter<byte> into) => replica.WriteSnapshot(into, writes.Pending);
+
+    public void OnSettled(Turn turn) => pusher.Flush(turn);
 
     /// <summary>See <see cref="RowGossip.Keep"/>.</summary>
     public void OnSent(Turn turn) => gossip.Keep(turn);

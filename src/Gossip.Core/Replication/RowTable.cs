@@ -43,6 +43,12 @@ sealed class RowTable
     /// <summary>One hash a shard.</summary>
     public ReadOnlySpan<ulong> Hashes => hashes;
 
+    /// <summary>One hash of all rows.</summary>
+    public ulong RootHash { get; private set; }
+
+    /// <summary>Of the uids and marks of all rows.</summary>
+    public RowSketch Sketch { get; } = new();
+
     /// <summary>The rows of a shard with their marks, in order of uid.</summary>
     public IEnumerable<(Uid Uid, ulong Mark)> Shard(int shard) => shards[shard].Values.Select(held => (held.Row.Uid, held.Row.Mark()));
 
@@ -85,7 +91,7 @@ sealed class RowTable
         if (Find(uid) is not { } row) return news;
         Cover(row);
         var shard = ShardOf(uid);
-        hashes[shard] ^= row.Mark();
+        Toggle(shard, uid, row.Mark());
         shards[shard].Remove(uid);
         Count--;
         Version++;
@@ -98,11 +104,18 @@ sealed class RowTable
         var mark = row.Mark();
         row = Shared?.Share(row, mark) ?? row;
         var shard = ShardOf(row.Uid);
-        hashes[shard] ^= mark;
+        Toggle(shard, row.Uid, mark);
         if (before is null) Count++;
-        else hashes[shard] ^= before.Mark();
+        else Toggle(shard, row.Uid, before.Mark());
         shards[shard][row.Uid] = new Held(row, ++Version);
         return row;
+    }
+
+    void Toggle(int shard, Uid uid, ulong mark)
+    {
+        hashes[shard] ^= mark;
+        RootHash ^= mark;
+        Sketch.Toggle(uid, mark);
     }
 
     void Cover(Row row)

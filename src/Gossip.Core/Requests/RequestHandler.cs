@@ -28,7 +28,7 @@ sealed class RequestHandler(
     /// <summary>The write to a name that is in progress, and those behind it.</summary>
     sealed class NameQueue
     {
-        public List<HomeCall> Locks { get; set; } = [];
+        public WriteLocks Locks { get; set; } = WriteLocks.None;
         public Queue<(RequestId Id, Request Request)> Waiting { get; } = [];
     }
 
@@ -83,7 +83,7 @@ sealed class RequestHandler(
     {
         var queue = busy[name];
         var warning = order?.Unlock(queue.Locks, turn) ?? "";
-        queue.Locks = [];
+        queue.Locks = WriteLocks.None;
         turn.Reply(id, reply switch
         {
             ObjectStored stored => stored with { Warning = warning },

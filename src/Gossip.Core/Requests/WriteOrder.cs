@@ -5,6 +5,12 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Requests;
 
+/// <param name="Unreachable">The nodes that were out of reach when the homes were chosen; null for none.</param>
+sealed record WriteLocks(List<HomeCall> Calls, string? Unreachable)
+{
+    public static WriteLocks None => new([], null);
+}
+
 /// <summary>
 /// Orders writes to one object across nodes. A name has two home nodes, the first live successors of its hash on the ring. A writer locks
 /// the name at both, receives their state of it, writes to its own disk, and unlocks with the result. Two nodes whose member lists differ
@@ -31,16 +37,21 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
     }
 
     /// <param name="then">Gets the locks to pass to <see cref="Unlock"/>. On a node without peers it runs at once.</param>
-    public void Lock(ObjectName name, Turn turn, Action<List<HomeCall>, Turn> then) => LockNext(name, HomesOf(name), [], turn, then);
+    public void Lock(ObjectName name, Turn turn, Action<WriteLocks, Turn> then)
+    {
+        // A node that has just restarted may meet its peers between the lock and the unlock.
+        var unreachable = UnreachableNodes();
+        LockNext(name, HomesOf(name), [], turn, (calls, later) => then(new WriteLocks(calls, unreachable), later));
+    }
 
     /// <returns>Why a concurrent write may have been missed; empty if none can have been.</returns>
-    public string Unlock(List<HomeCall> locks, Turn turn)
+    public string Unlock(WriteLocks locks, Turn turn)
     {
-        foreach (var call in locks) client.Unlock(call, turn);
-        if (locks.Find(call => !call.HasSucceeded || turn.Monotonic - call.SentAt >= HomeServer.LockTerm) is { } missed)
+        foreach (var call in locks.Calls) client.Unlock(call, turn);
+        if (locks.Calls.Find(call => !call.HasSucceeded || turn.Monotonic - call.SentAt >= HomeServer.LockTerm) is { } missed)
             return $"this write could not be checked with node {missed.Home.Name} in time. "
                 + "If another node changed the object meanwhile, the two writes will be merged";
-        return UnreachableNodes() is { } unreachable
+        return (locks.Unreachable ?? UnreachableNodes()) is { } unreachable
             ? $"{unreachable} cannot be reached. If the object is changed there too, the two writes will be merged. "
                 + "Remove a node that is gone for good with: kubectl delete node NAME"
             : "";

@@ -6,7 +6,7 @@ enum NodeTimerKind : byte
     // Membership
     ProbePeriod, ProbeTimeout, SuspicionEnds, RefusalEnds, GossipTick, JoinRetry, DeadRetry,
     // Replication
-    DigestTick, SessionEnds, RowGossipTick,
+    DigestTick, SessionEnds, RowGossipTick, PushDue,
     // Scheduling
     AuctionRound, AuctionWindow, AwardDeadline, BidExpires, CapacityDue,
     // Pods

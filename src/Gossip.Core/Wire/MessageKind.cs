@@ -11,6 +11,7 @@ enum MessageKind : byte
     ReleaseQuery = 10,
     // Replication
     RowDelta = 20, RowRemoval = 21, Digest = 22, ShardList = 23, Repair = 24,
+    RowPush = 25, RowPushAck = 26, TableHash = 27, TableSketch = 28, TableDiff = 29,
     // Scheduling
     Ask = 40, Bid = 41, Refusal = 42, Award = 43, Verdict = 44, Release = 45, Unheard = 46,
     // Disruption

@@ -71,6 +71,7 @@ public sealed class RecoveryTests
     public void A_write_is_seen_by_nobody_but_the_next_write_until_the_log_confirms_it()
     {
         var peer = Alone();
+        peer.Release = ""; // its writes then become rumours, which Fill shows
         peer.Confirms = false;
         var done = new List<string>();
         var uid = peer.Rows.Create(RowKind.Object, [("", new byte[] { 1 })], new Turn(peer.Now, peer), (_, _) => done.Add("created"));

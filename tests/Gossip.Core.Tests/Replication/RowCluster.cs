@@ -33,8 +33,12 @@ sealed class RowCluster
     public int LargestFrame { get; private set; }
     public int Frames { get; private set; }
 
+    /// <summary>Every datagram and frame, with the kind of its first message and its length when sealed.</summary>
+    public List<(MessageKind Kind, int Bytes)> Sent { get; } = [];
+
     public void Send(RowPeer from, NodeAddress to, ReadOnlySpan<byte> bytes, bool isFrame)
     {
+        Sent.Add(((MessageKind)bytes[Limits.EnvelopeHeader], bytes.Length + Limits.SealOverhead));
         if (isFrame) LargestFrame = Math.Max(LargestFrame, bytes.Length);
         else LargestDatagram = Math.Max(LargestDatagram, bytes.Length);
         if (isFrame && LosesFrame(bytes.Length)) return;
@@ -115,6 +119,10 @@ sealed class RowPeer : NodeEffects, IMemberList
     public Replicator Rows { get; private set; } = null!;
     public List<byte[]> Log { get; } = [];
     public List<NodeNote> Notes { get; } = [];
+    /// <summary>Empty for a node that the others take for 0.1.0.</summary>
+    public string Release { get; set; } = Releases.Current;
+    public MemberState State { get; set; } = MemberState.Alive;
+    public Instant? LastMissedAck { get; set; }
     public long WallError { get; set; }
     public bool Confirms { get; set; } = true;
 
@@ -193,6 +201,7 @@ sealed class RowPeer : NodeEffects, IMemberList
             confirmed = (ulong)Log.Count;
             Rows.OnPersisted(new LogPosition(confirmed), new Turn(Now, this));
         }
+        Rows.OnSettled(new Turn(Now, this));
         outbox.Flush(new Turn(Now, this));
         Rows.OnSent(new Turn(Now, this));
     }
@@ -204,7 +213,7 @@ sealed class RowPeer : NodeEffects, IMemberList
     public ReadOnlySpan<Member> Live => Everybody();
 
     Member[] Everybody() => [.. cluster.Peers
-        .Select(peer => new Member(peer.Card, new Incarnation(1, 0), MemberState.Alive, default, Capacity.Unknown))
+        .Select(peer => new Member(peer.Card, new Incarnation(1, 0), peer.State, default, Capacity.Unknown) { Release = peer.Release })
         .OrderBy(member => member.Id)];
 
     public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram) => cluster.Send(this, to, datagram, isFrame: false);

@@ -18,9 +18,17 @@ public sealed class RowGossipTests
         return seen;
     }
 
-    static (RowCluster Cluster, Uid Row) Start(int peers, RowKind kind)
+    /// <summary>With one node of 0.1.0, so that writes spread as rumours.</summary>
+    static RowCluster Mixed(int peers)
     {
         var cluster = new RowCluster(peers, seed: 7);
+        cluster.Peers[^1].Release = "";
+        return cluster;
+    }
+
+    static (RowCluster Cluster, Uid Row) Start(int peers, RowKind kind)
+    {
+        var cluster = Mixed(peers);
         var row = cluster.Peers[0].Create(kind, (Status, new byte[] { 1 }));
         cluster.UntilConverged();
         foreach (var peer in cluster.Peers) peer.Rows.Changes.Clear();
@@ -81,7 +89,7 @@ public sealed class RowGossipTests
     [Fact]
     public void What_does_not_fit_a_datagram_together_is_told_by_its_end_alone()
     {
-        var cluster = new RowCluster(2, seed: 7);
+        var cluster = Mixed(2);
         var filler = new byte[Limits.DatagramMessage - 100];
         var row = cluster.Peers[0].Create(RowKind.Admission, ("filler", filler), (Status, new byte[] { 1 }));
         cluster.UntilConverged();

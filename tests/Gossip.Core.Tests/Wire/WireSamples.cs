@@ -73,6 +73,11 @@ static class WireSamples
         Of(new Digest(Hashes, 7, true)),
         Of(new ShardList(7, Hashes, Listed, new byte[ShardList.EntryBytes], Context())),
         Of(new Repair(7, 1, RepairFlags.Last | RepairFlags.Complete, Context(), Uids, Uids, [Row])),
+        Of(new RowPush(7, Updates())),
+        Of(new RowPushAck(7)),
+        Of(new TableHash(7, 8)),
+        Of(new TableSketch(7, new byte[RowSketch.Bytes])),
+        Of(new TableDiff(IsFirst: true, [new RowProgress(Row.Uid, 3)], [Row.Uid.Birth.Writer], 7, Context())),
         Of(new Ask(9, Run, MayEvict: true)),
         Of(new Bid(9, Run, 710, "warmth 500", new PreemptionCost(1, 1000, 2147485648, 2, new Stamp(8)), Parts)),
         Of(new Refusal(9, Run, 5, 6, 250, "needs 2 cpu, 1.5 free", new Epoch(4))),
@@ -190,6 +195,14 @@ static class WireSamples
         Envelope.WriteHeader(buffer, Node, 5);
         Envelope.Append(buffer, new Ask(9, Run));
         return Convert.ToHexStringLower(buffer.Written);
+    }
+
+    static byte[] Updates()
+    {
+        var bytes = new WireBuffer();
+        new RowUpdate(Row, null, new NodeId(9)).AppendTo(bytes);
+        new RowUpdate(null, RowRemoval.Of(Row), new NodeId(9)).AppendTo(bytes);
+        return bytes.Written.ToArray();
     }
 
     static byte[] Context()
