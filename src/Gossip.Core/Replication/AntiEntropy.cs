@@ -31,11 +31,15 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     /// <summary>Both limits for a node's first sync. It sends digests often until then, so its sessions would overlap.</summary>
     const int FirstBulk = 16;
 
+    /// <summary>A node that was missing a row asks so many peers sooner: they may be missing it too.</summary>
+    const int QuickTicks = 3;
+
     readonly SortedDictionary<NodeId, Session> opened = [];
     readonly SortedDictionary<NodeId, Session> answering = [];
     readonly byte[] hashes = new byte[Digest.HashesBytes];
     readonly SketchRepair sketches = new(replica, outbox);
     ulong ticks;
+    int quickTicksLeft;
     bool wasAlone;
 
     RowTable Table => replica.Table;
@@ -163,11 +167,14 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
         if (sessions.TryGetValue(sender, out var session) && session.Id != repair.Session) session = null;
 
         // Rows and removals hold whatever became of the session; only what it says of their completeness does not.
-        var changed = replica.Take(repair.Rows, session?.Dead, turn);
+        var isBySketch = repair.Session == SketchRepair.NoSession;
+        var version = Table.Version;
+        var changed = replica.Take(repair.Rows, session?.Dead, turn, isNews: !isBySketch);
         replica.Quarantine(repair.Poisoned);
-        var isNews = repair.Removed.Length <= 32 * WireBytes.UidBytes;
+        var isNews = !isBySketch && repair.Removed.Length <= 32 * WireBytes.UidBytes;
         for (var rest = repair.Removed.Span; !rest.IsEmpty; rest = rest[WireBytes.UidBytes..])
             replica.Take(new RowRemoval(WireBytes.ReadUid(rest), []), isNews, turn);
+        if (isBySketch && Table.Version != version) Hurry(turn);
         if (session is null) return;
 
         if (repair.Index != session.NextFrame)
@@ -188,6 +195,13 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
         if (!repair.Flags.HasFlag(RepairFlags.Last)) return;
         sessions.Remove(sender);
         End(session, isAnswer, turn);
+    }
+
+    void Hurry(Turn turn)
+    {
+        var isHurrying = quickTicksLeft > 0;
+        quickTicksLeft = QuickTicks;
+        if (!isHurrying) WakeForDigest(turn);
     }
 
     void End(Session session, bool isAnswer, Turn turn)
@@ -268,7 +282,9 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     {
         var period = config.Timings.DigestInterval;
         wasAlone = members.Live.Length < 2;
-        if (!HasSynced && !wasAlone && config.Timings.GossipInterval < period) period = config.Timings.GossipInterval;
+        var isQuick = (!HasSynced || quickTicksLeft > 0) && !wasAlone;
+        quickTicksLeft = Math.Max(0, quickTicksLeft - 1);
+        if (isQuick && config.Timings.GossipInterval < period) period = config.Timings.GossipInterval;
         turn.Wake(new NodeTimer(NodeTimerKind.DigestTick, Epoch: ++ticks), random.Between(period * 0.9, period * 1.1));
     }
 

@@ -10,7 +10,7 @@ namespace Gossip.Core.Replication;
 
 /// <summary>
 /// The tables of one node, and what keeps them the same as everybody's: local writes (log first), a push down a tree (fast),
-/// anti-entropy (sure), and rumours (for what anti-entropy finds, and for clusters with nodes of 0.1.0).
+/// anti-entropy (sure), and rumours (for what its sessions find, and for clusters with nodes of 0.1.0).
 /// </summary>
 /// <remarks>One owner calls it.</remarks>
 sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObserver

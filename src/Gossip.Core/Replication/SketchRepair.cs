@@ -12,6 +12,9 @@ namespace Gossip.Core.Replication;
 /// <remarks>Messages: <see cref="TableSketch"/>, <see cref="TableDiff"/>, and <see cref="Repair"/> outside of a session.</remarks>
 sealed class SketchRepair(Replica replica, Outbox outbox)
 {
+    /// <summary>Marks a <see cref="Repair"/> as part of this exchange.</summary>
+    public const ulong NoSession = 0;
+
     RowTable Table => replica.Table;
 
     public void SendSketch(NodeAddress to, Turn turn) => outbox.SendFrame(to, new TableSketch(Table.RootHash, Sketch().Encoded), turn);
@@ -57,7 +60,7 @@ sealed class SketchRepair(Replica replica, Outbox outbox)
     void Send(Step step, bool isFirst, ImmutableArray<WriterId> writers, NodeAddress to, Turn turn)
     {
         if (step.Rows.Count + step.Removed.Count > 0)
-            RepairSender.Send(to, session: 0, default, step.Rows, [], step.Removed, isPartial: true, RepairFlags.None, Table, outbox, turn);
+            RepairSender.Send(to, NoSession, default, step.Rows, [], step.Removed, isPartial: true, RepairFlags.None, Table, outbox, turn);
         var context = WireContext.Of(Table.Context.Only(writers));
         outbox.SendFrame(to, new TableDiff(isFirst, [.. step.States], writers, Table.RootHash, context), turn);
     }

@@ -21,7 +21,17 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
 {
     const int Homes = 2;
 
+    readonly List<Action<Turn>> deferred = [];
+    bool hasSynced;
+
     public ReadOnlySpan<Type> Questions => new[] { typeof(RefreshObject) };
+
+    public void OnSynced(Turn turn)
+    {
+        hasSynced = true;
+        foreach (var write in deferred) write(turn);
+        deferred.Clear();
+    }
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
@@ -39,7 +49,12 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
     /// <param name="then">Gets the locks to pass to <see cref="Unlock"/>. On a node without peers it runs at once.</param>
     public void Lock(ObjectName name, Turn turn, Action<WriteLocks, Turn> then)
     {
-        // A node that has just restarted may meet its peers between the lock and the unlock.
+        // A node that has just restarted cannot know the homes yet. It meets its peers in milliseconds, or gives up after the sync wait.
+        if (!hasSynced && members.Missed > 0)
+        {
+            deferred.Add(later => Lock(name, later, then));
+            return;
+        }
         var unreachable = UnreachableNodes();
         LockNext(name, HomesOf(name), [], turn, (calls, later) => then(new WriteLocks(calls, unreachable), later));
     }

@@ -97,8 +97,9 @@ public sealed class ConvergenceTests
         var (a, b) = (cluster.Peers[0], cluster.Peers[1]);
         cluster.IsCut = static (_, _) => true;
         for (var i = 0; i < 40; i++) a.Create(("data.x", new byte[100_000]));
+        cluster.Rounds(30); // no push is left
         cluster.IsCut = static (_, _) => false;
-        cluster.FramesMost = 3; // list, head, one frame of rows; the stream breaks there
+        cluster.FramesMost = 4; // digest, list, head, one frame of rows; the stream breaks there
         for (var round = 0; round < 3; round++) cluster.Round();
         foreach (var row in a.Rows.Rows(RowKind.Object))
             Assert.Equal(b.Rows.Find(row.Uid) is not null, b.Rows.Covers(row.Uid));
@@ -112,7 +113,7 @@ public sealed class ConvergenceTests
     {
         var cluster = new RowCluster(2, 11) { IsCut = static (_, _) => true };
         for (var i = 0; i < 30; i++) cluster.Peers[0].Create(("data.x", new byte[100_000]));
-        cluster.Rounds(20); // no rumour is left
+        cluster.Rounds(20); // no push is left
         var large = 0;
         (cluster.IsCut, cluster.LosesFrame) = (static (_, _) => false, length => length > 100_000 && ++large == 2);
         cluster.UntilConverged();
@@ -127,6 +128,7 @@ public sealed class ConvergenceTests
         var (a, b) = (cluster.Peers[0], cluster.Peers[1]);
         cluster.IsCut = static (_, _) => true;
         for (var i = 0; i < 15; i++) a.Create(("data.x", new byte[900_000]));
+        cluster.Rounds(40); // no push is left
         cluster.IsCut = static (_, _) => false;
         cluster.UntilConverged(20);
         Assert.Equal(15, b.Rows.Rows(RowKind.Object).Count());
