@@ -14,12 +14,12 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     static readonly TimeSpan NamesakeEvery = TimeSpan.FromSeconds(5);
 
     readonly NodeId self = config.Card.Id;
-    readonly Suspicions suspicions = new(config.Timings);
     readonly WireBuffer scratch = new();
     readonly HashSet<NodeId> missed = []; // never enumerated
     Instant namesakeAgain, started;
 
     public MemberTable Table { get; } = new();
+    public Suspicions Suspicions { get; } = new(config.Timings);
     public RumourQueue Rumours { get; } = new();
     public RememberedAddresses RememberedAddresses { get; } = new();
 
@@ -28,6 +28,9 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
 
     /// <summary>Nodes that an operator has deleted. Never enumerated.</summary>
     public HashSet<NodeId> Deleted { get; } = [];
+
+    /// <summary>A member's state has changed since the last gossip tick, which clears this.</summary>
+    public bool HasUrgentNews { get; set; }
 
     public Member Own => Table.Find(self)!;
     public bool IsAlone => Table.Live.Length <= 1;
@@ -125,7 +128,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         if (Table.Find(heard.Node) is not { IsLive: true } held || held.Incarnation != heard.Of || heard.Node == heard.By) return;
         if (held.State == MemberState.Alive)
             Learn(MemberRecord.Of(held, turn.Now) with { State = MemberState.Suspect }, hearsay: false, turn);
-        if (Table.Find(heard.By) is { State: MemberState.Alive } && suspicions.Confirm(heard.Node, heard.By, turn))
+        if (Table.Find(heard.By) is { State: MemberState.Alive } && Suspicions.Confirm(heard.Node, heard.By, turn))
             Offer(Accusation.SubjectOf(heard.Node, heard.By), heard);
     }
 
@@ -144,12 +147,6 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         var own = Own;
         Put(own, own with { Capacity = capacity with { Boot = own.Capacity.Boot, Version = own.Capacity.Version + 1 } });
         Spread(self);
-    }
-
-    public void OnSuspicionEnds(NodeTimer due, Turn turn)
-    {
-        if (!suspicions.Stands(due)) return; // refuted meanwhile
-        if (Table.Find(new NodeId(due.Subject)) is { IsLive: true } held) Judge(held, MemberState.Dead, turn);
     }
 
     /// <summary>Forgets the records of those long dead; their addresses stay.</summary>
@@ -235,6 +232,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     void Restate(Member own, Now now)
     {
         Put(Own, own);
+        HasUrgentNews = true;
         SpreadOwn(now);
     }
 
@@ -249,11 +247,12 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
             Release = isSameBoot && record.Release.Length == 0 ? before!.Release : record.Release,
         };
         Put(before, after);
+        HasUrgentNews = true;
         Offer(after.Id.Value, MemberRecord.Of(after, turn.Now));
 
         // a newer suspicion starts afresh
-        foreach (var accuser in suspicions.Drop(after.Id)) Rumours.Drop(Accusation.SubjectOf(after.Id, accuser));
-        if (after.State == MemberState.Suspect) suspicions.Open(after.Id, Table.Live.Length, turn);
+        foreach (var accuser in Suspicions.Drop(after.Id)) Rumours.Drop(Accusation.SubjectOf(after.Id, accuser));
+        if (after.State == MemberState.Suspect) Suspicions.Open(after.Id, Table.Live.Length, turn);
         missed.Remove(after.Id);
         if (after.State is MemberState.Dead or MemberState.Away)
             RememberedAddresses.Add(new RememberedAddress(after.Id, after.Address));

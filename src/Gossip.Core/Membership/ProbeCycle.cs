@@ -7,20 +7,27 @@ namespace Gossip.Core.Membership;
 /// <summary>
 /// Every period one member is asked whether it is there: everybody once a round, in a random order. When it misses
 /// the timeout, some others are asked to ask it, and it is asked by stream, which tells a blocked datagram from a lost
-/// process; who has not answered by the period's end is suspected.
+/// process; who has not answered by the period's end is suspected, if a relay's nack shows that the fault is not here.
 /// Source: sections 3.1 and 4.3 of Das, Gupta, Motivala, "SWIM", 2002; the stream is memberlist's addition.
 /// </summary>
-/// <remarks>Messages: <see cref="Ping"/>, <see cref="Ack"/>, <see cref="PingRequest"/>. Timers: ProbeTimeout.</remarks>
-sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers, RandomStream random, Outbox outbox)
+/// <remarks>Messages: <see cref="Ping"/>, <see cref="Ack"/>, <see cref="Nack"/>. Timers: ProbeTimeout.</remarks>
+sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers, LocalHealth health, RandomStream random, Outbox outbox)
 {
     readonly NodeId self = config.Card.Id;
     readonly List<NodeId> round = [];
-    int next;
-    ulong seq;
-    NodeId target;
+    int next, periodsLeft;
+    ulong seq, firstSeq; // they differ while a probe is repeated
+    NodeId target, repeat;
+    Instant sentAt, timeoutDue;
+    bool expectsNack, hasNack;
 
-    public TimeSpan Interval => config.Timings.ProbeInterval;
-    TimeSpan Timeout => config.Timings.ProbeTimeout;
+    /// <summary>The last node that anything came from. It is one of the relays, so that a small side of a partition gets nacks.</summary>
+    public NodeId LastHeard { get; set; }
+
+    /// <inheritdoc cref="IMemberList.LastMissedAck"/>
+    public Instant? LastMissedAck { get; private set; }
+
+    NodeTimer TimeoutTimer => new(NodeTimerKind.ProbeTimeout, target.Value, seq);
 
     /// <summary>A newcomer gets its turn at a random place of what is left of this round.</summary>
     public void Include(NodeId node)
@@ -28,28 +35,47 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
         if (round.IndexOf(node, next) < 0) round.Insert(next + random.Below(round.Count - next + 1), node);
     }
 
-    /// <summary>Ends the period: the member that was asked and never answered, or null.</summary>
-    public Member? Conclude()
+    /// <summary>A period is over. False while a stretched probe goes on.</summary>
+    public bool EndsPeriod() => --periodsLeft <= 0;
+
+    /// <summary>Ends the probe: the member to accuse, or null if it answered or if the fault may be this node's.</summary>
+    public Member? Conclude(Turn turn)
     {
         var silent = target == NodeId.None ? null : table.Find(target);
         target = NodeId.None;
-        return silent is { IsLive: true } ? silent : null;
+        if (silent is not { IsLive: true }) return null;
+        if (!health.HasStalledSince(sentAt))
+        {
+            if (hasNack) health.Improve();
+            else if (expectsNack) health.OnSilence(turn);
+            else health.OnNoWitness();
+            if (!health.IsSilent && (hasNack || !expectsNack || health.IsCutOff)) return silent;
+        }
+        if (seq == firstSeq) repeat = silent.Id;
+        return null;
     }
 
-    /// <summary>Asks the next in the round; null when there is nobody to ask.</summary>
+    /// <summary>Asks the next in the round, or once more the one whose probe proved nothing; null when there is nobody to ask.</summary>
     public Member? Begin(Turn turn)
     {
-        var member = Next();
-        if (member is null) return null;
-        target = member.Id;
-        outbox.Send(member.Address, new Ping(++seq, target, table.Digest, OwnAddress, ByStream: false), turn);
-        turn.Wake(new NodeTimer(NodeTimerKind.ProbeTimeout, target.Value, seq), Timeout);
+        var again = table.Find(repeat) is { IsLive: true } unproven ? unproven : null;
+        repeat = NodeId.None;
+        if ((again ?? Next()) is not { } member) return null;
+        seq++;
+        if (again is null) firstSeq = seq;
+        (target, sentAt, periodsLeft, expectsNack, hasNack) = (member.Id, turn.Monotonic, health.Multiplier, false, false);
+        var ping = new Ping(seq, target, table.Digest, OwnAddress, ByStream: false) { KnownCapacity = Ping.MarkOf(member.Capacity) };
+        outbox.Send(member.Address, ping, turn);
+        var timeout = config.Timings.ProbeTimeout * health.Multiplier;
+        timeoutDue = sentAt + timeout;
+        turn.Wake(TimeoutTimer, timeout);
         return member;
     }
 
     public void OnTimeout(NodeTimer due, Turn turn)
     {
         if (due.Epoch != seq || target == NodeId.None || table.Find(target) is not { IsLive: true } member) return;
+        if (!health.Stalls(timeoutDue, turn)) LastMissedAck = turn.Monotonic;
         AskRelays(member, turn);
         AskByStream(member, turn);
     }
@@ -57,8 +83,15 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
     /// <summary>Some others ask in this node's name.</summary>
     public void AskRelays(Member member, Turn turn)
     {
-        foreach (var relay in peers.Draw(config.Timings.IndirectProbes, except: member.Id))
+        var relays = peers.Draw(config.Timings.IndirectProbes, except: member.Id);
+        if (relays.Count > 0 && LastHeard != member.Id && table.Find(LastHeard) is { IsLive: true } heard && !relays.Contains(heard))
+            relays[0] = heard;
+        foreach (var relay in relays)
+        {
             outbox.Send(relay.Address, new PingRequest(seq, member.Id, member.Address, OwnAddress), turn);
+            // 0.1.0 reports no release and sends no nack.
+            expectsNack |= member.Id == target && relay is { State: MemberState.Alive, Release.Length: > 0 };
+        }
     }
 
     /// <summary>One ping by stream: the answer counts for the probe under way, a refusal as evidence.</summary>
@@ -75,23 +108,21 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
         return true;
     }
 
-    public void OnPingRequest(in PingRequest request, Turn turn) =>
-        outbox.Send(request.At, new Ping(request.Seq, request.Target, table.Digest, request.Origin, ByStream: false), turn);
-
-    /// <summary>True when the answer is for this node; another's is passed on, once.</summary>
-    /// <param name="inTime">It answers the probe under way.</param>
-    public bool OnAck(in Ack ack, NodeId sender, Turn turn, out bool inTime)
+    public void OnNack(in Nack nack)
     {
-        inTime = false;
-        if (ack.Origin != OwnAddress)
-        {
-            if (sender == ack.Node) outbox.Send(ack.Origin, ack, turn);
-            return false;
-        }
-        if (ack.Seq != seq || ack.Node != target) return true;
+        health.OnResponse();
+        hasNack |= nack.Target == target && nack.Seq >= firstSeq;
+    }
+
+    /// <summary>Takes an ack that is for this node. True when it answers the probe under way within one period.</summary>
+    public bool OnAck(in Ack ack, Turn turn)
+    {
+        health.OnResponse();
+        if (ack.Seq < firstSeq || ack.Seq > seq || ack.Node != target) return false;
+        turn.Effects.Cancel(TimeoutTimer);
         target = NodeId.None;
-        inTime = true;
-        return true;
+        if (!health.HasStalledSince(sentAt)) health.Improve();
+        return ack.Seq == seq && turn.Monotonic - sentAt <= config.Timings.ProbeInterval;
     }
 
     Member? Next()

@@ -16,14 +16,23 @@ readonly record struct Ping(ulong Seq, NodeId Target, ulong Digest, NodeAddress 
 
     public static MessageKind Kind => MessageKind.Ping;
 
+    /// <summary>
+    /// <see cref="MarkOf"/> the target's capacity as the sender knows it; 0 from 0.1.0 and from relays. The target sends its capacity with
+    /// the ack unless the mark is right.
+    /// </summary>
+    public uint KnownCapacity { get; init; }
+
+    public static uint MarkOf(in Capacity capacity) => (uint)StableHash.Mix(capacity.Boot, capacity.Version) | 1;
+
     public static void Write(ref MessagePackWriter writer, in Ping message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.KnownCapacity == 0 ? Fields : Fields + 1);
         writer.Write(message.Seq);
         writer.Write(message.Target.Value);
         writer.Write(message.Digest);
         Codec.WriteAddress(ref writer, message.Origin);
         writer.Write(message.ByStream);
+        if (message.KnownCapacity != 0) writer.Write(message.KnownCapacity);
     }
 
     public static Ping Read(ref MessagePackReader reader)
@@ -31,7 +40,9 @@ readonly record struct Ping(ulong Seq, NodeId Target, ulong Digest, NodeAddress 
         var fields = Codec.ReadArray(ref reader, Fields, "ping");
         var ping = new Ping(
             reader.ReadUInt64(), new NodeId(reader.ReadUInt64()), reader.ReadUInt64(), Codec.ReadAddress(ref reader), reader.ReadBoolean());
-        Codec.SkipRest(ref reader, fields - Fields);
+        var hasMark = fields > Fields && reader.NextMessagePackType == MessagePackType.Integer;
+        if (hasMark) ping = ping with { KnownCapacity = (uint)Codec.ReadUpTo(ref reader, uint.MaxValue, "ping.knownCapacity") };
+        Codec.SkipRest(ref reader, fields - Fields - (hasMark ? 1 : 0));
         return ping;
     }
 }
@@ -91,5 +102,28 @@ readonly record struct PingRequest(ulong Seq, NodeId Target, NodeAddress At, Nod
             reader.ReadUInt64(), new NodeId(reader.ReadUInt64()), Codec.ReadAddress(ref reader), Codec.ReadAddress(ref reader));
         Codec.SkipRest(ref reader, fields - Fields);
         return request;
+    }
+}
+
+/// <summary>A relay's response to a <see cref="PingRequest"/> whose target did not answer the relay either. 0.1.0 skips it.</summary>
+readonly record struct Nack(ulong Seq, NodeId Target) : IWireMessage<Nack>
+{
+    const int Fields = 2;
+
+    public static MessageKind Kind => MessageKind.Nack;
+
+    public static void Write(ref MessagePackWriter writer, in Nack message)
+    {
+        writer.WriteArrayHeader(Fields);
+        writer.Write(message.Seq);
+        writer.Write(message.Target.Value);
+    }
+
+    public static Nack Read(ref MessagePackReader reader)
+    {
+        var fields = Codec.ReadArray(ref reader, Fields, "nack");
+        var nack = new Nack(reader.ReadUInt64(), new NodeId(reader.ReadUInt64()));
+        Codec.SkipRest(ref reader, fields - Fields);
+        return nack;
     }
 }

@@ -9,10 +9,10 @@ namespace Gossip.Core.Membership;
 /// others are asked to ask. Who has not answered after two gossip ticks, by any way, is dead.
 /// </summary>
 /// <remarks>Timers: RefusalEnds.</remarks>
-sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe)
+sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, LocalHealth health)
 {
     /// <param name="Number">Of the wait for relays, or 0 while only a stream was asked.</param>
-    readonly record struct Refusal(Incarnation Of, ulong Number);
+    readonly record struct Refusal(Incarnation Of, ulong Number, Instant Due = default);
 
     readonly Dictionary<NodeId, Refusal> open = [];
     ulong last;
@@ -24,12 +24,15 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe)
             open[member.Id] = new Refusal(member.Incarnation, 0);
             probe.AskByStream(member, turn);
         }
-        else if (refusal.Number == 0)
-        {
-            open[member.Id] = refusal with { Number = ++last };
-            probe.AskRelays(member, turn);
-            turn.Wake(new NodeTimer(NodeTimerKind.RefusalEnds, member.Id.Value, last), config.Timings.GossipInterval * 2);
-        }
+        else if (refusal.Number == 0) AskRelays(member, turn);
+    }
+
+    void AskRelays(Member member, Turn turn)
+    {
+        var wait = config.Timings.GossipInterval * 2;
+        open[member.Id] = new Refusal(member.Incarnation, ++last, turn.Monotonic + wait);
+        probe.AskRelays(member, turn);
+        turn.Wake(new NodeTimer(NodeTimerKind.RefusalEnds, member.Id.Value, last), wait);
     }
 
     public void OnAnswer(NodeId node) => open.Remove(node);
@@ -39,7 +42,8 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe)
         var node = new NodeId(due.Subject);
         if (!open.TryGetValue(node, out var refusal) || refusal.Number != due.Epoch) return; // it answered
         open.Remove(node);
-        if (beliefs.Table.Find(node) is { IsLive: true } member && member.Incarnation == refusal.Of)
-            beliefs.Judge(member, MemberState.Dead, turn);
+        if (beliefs.Table.Find(node) is not { IsLive: true } member || member.Incarnation != refusal.Of) return;
+        if (health.Stalls(refusal.Due, turn)) AskRelays(member, turn); // its answer may be unread
+        else beliefs.Judge(member, MemberState.Dead, turn);
     }
 }

@@ -18,7 +18,15 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     /// <summary>About this many members retry a lost seed in each probe period, however large the cluster is.</summary>
     const int SeedRetries = 3;
 
+    /// <summary>A node that joins a cluster of up to this size tells every member itself. Larger clusters learn it from gossip.</summary>
+    const int MaxGreeted = 64;
+
+    /// <summary>The first wait after a seed refused, as a share of the join retry (25 ms by default), and how it grows.</summary>
+    const double FirstRetry = 0.025, RetryGrowth = 1.25;
+
     ImmutableArray<NodeAddress> seeds = config.Seeds;
+    double retryShare = FirstRetry;
+    bool hasHurried, awaitsList;
     ulong joins;
     int asked;
 
@@ -52,8 +60,18 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
             isAnybody = true;
         }
         if (!isAnybody) return;
+        (hasHurried, awaitsList) = (false, true);
         var retry = config.Timings.JoinRetry;
         turn.Wake(new NodeTimer(NodeTimerKind.JoinRetry, 0, ++joins), random.Between(retry * 0.75, retry * 1.25));
+    }
+
+    /// <summary>A seed's machine is up and its process is not. When both were started together, it listens in a moment.</summary>
+    public void OnRefused(NodeAddress by, Turn turn)
+    {
+        if (hasHurried || retryShare >= 1 || !beliefs.IsAlone || !seeds.Contains(by)) return;
+        hasHurried = true;
+        turn.Wake(new NodeTimer(NodeTimerKind.JoinRetry, 0, ++joins), config.Timings.JoinRetry * retryShare);
+        retryShare *= RetryGrowth;
     }
 
     public void OnJoinRetry(NodeTimer due, Turn turn)
@@ -111,6 +129,16 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
                 && !beliefs.Deleted.Contains(remembered.Node))
                 beliefs.RememberedAddresses.Add(remembered);
         if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn);
+        if (awaitsList && beliefs.Table.Live.Length <= MaxGreeted) Greet(turn);
+        awaitsList = false;
+    }
+
+    /// <summary>Sends this node's record to every live member.</summary>
+    public void Greet(Turn turn)
+    {
+        var own = MemberRecord.Of(beliefs.Own, turn.Now);
+        foreach (var member in beliefs.Table.Live)
+            if (member.Id != own.Id) outbox.Send(member.Address, own, turn);
     }
 
     void WakeForTheDead(Turn turn)

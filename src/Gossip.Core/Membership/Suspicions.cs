@@ -17,8 +17,9 @@ sealed class Suspicions(NodeTimings timings)
     /// </summary>
     const int ConfirmationsMost = 3;
 
-    sealed record Suspicion(Instant Since, TimeSpan Longest, TimeSpan Shortest)
+    sealed record Suspicion(Instant Since, TimeSpan Longest, TimeSpan Shortest, bool HasWitnesses)
     {
+        public Instant Due { get; set; }
         public ulong Number { get; set; }
         public List<NodeId> Accusers { get; } = [];
 
@@ -28,14 +29,18 @@ sealed class Suspicions(NodeTimings timings)
     readonly Dictionary<NodeId, Suspicion> open = [];
     ulong last;
 
+    public static TimeSpan Longest(NodeTimings timings, int members) =>
+        timings.ProbeInterval * timings.SuspicionFactor * Math.Max(1, Math.Log10(members));
+
     /// <param name="members">
     /// The more there are, the longer a refutation takes to arrive: with the logarithm of their number. Of surer suspects
     /// only half of it is waited for, as in a cluster of the root of their number.
     /// </param>
     public void Open(NodeId node, int members, Turn turn)
     {
-        var unit = timings.ProbeInterval * timings.SuspicionFactor;
-        var suspicion = new Suspicion(turn.Monotonic, unit * Math.Max(1, Math.Log10(members)), unit * Math.Max(1, Math.Log10(members) / 2));
+        var longest = Longest(timings, members);
+        var shortest = timings.ProbeInterval * timings.SuspicionFactor * Math.Max(1, Math.Log10(members) / 2);
+        var suspicion = new Suspicion(turn.Monotonic, longest, shortest, HasWitnesses: members > 2);
         open[node] = suspicion;
         WakeFor(node, suspicion, turn);
     }
@@ -56,10 +61,23 @@ sealed class Suspicions(NodeTimings timings)
     /// <summary>True when the timer is that of the suspicion as it stands: nobody objected.</summary>
     public bool Stands(NodeTimer due) => open.TryGetValue(new NodeId(due.Subject), out var suspicion) && suspicion.Number == due.Epoch;
 
+    public Instant DueOf(NodeId node) => open[node].Due;
+
+    /// <summary>A suspicion that nobody confirms, though somebody could, lasts twice as long.</summary>
+    public bool AwaitsConfirmation(NodeId node, Instant now) =>
+        open[node] is { HasWitnesses: true, Accusers.Count: <= 1 } suspicion && now < suspicion.Since + suspicion.Longest * 2;
+
+    public void Postpone(NodeId node, TimeSpan by, Turn turn) => WakeAfter(node, open[node], by, turn);
+
     void WakeFor(NodeId node, Suspicion suspicion, Turn turn)
     {
-        suspicion.Number = ++last;
         var left = suspicion.Since + suspicion.Wait - turn.Monotonic;
-        turn.Wake(new NodeTimer(NodeTimerKind.SuspicionEnds, node.Value, last), left > TimeSpan.Zero ? left : TimeSpan.Zero);
+        WakeAfter(node, suspicion, left > TimeSpan.Zero ? left : TimeSpan.Zero, turn);
+    }
+
+    void WakeAfter(NodeId node, Suspicion suspicion, TimeSpan after, Turn turn)
+    {
+        (suspicion.Number, suspicion.Due) = (++last, turn.Monotonic + after);
+        turn.Wake(new NodeTimer(NodeTimerKind.SuspicionEnds, node.Value, last), after);
     }
 }

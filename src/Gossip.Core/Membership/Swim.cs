@@ -13,8 +13,8 @@ namespace Gossip.Core.Membership;
 /// Source: Das, Gupta, Motivala, "SWIM: scalable weakly-consistent infection-style process group membership", 2002.
 /// </summary>
 /// <remarks>
-/// <see cref="Beliefs"/> is what it knows, <see cref="ProbeCycle"/> how it asks, <see cref="Refusals"/> how it sees a
-/// process gone, <see cref="Reunion"/> how it finds others; here is what one has to do with the other.
+/// <see cref="Beliefs"/> is what it knows, <see cref="ProbeCycle"/> how it asks, <see cref="FailureDetector"/> and <see cref="Refusals"/>
+/// how it judges, <see cref="Reunion"/> how it finds others; here is what one has to do with the other.
 /// </remarks>
 sealed class Swim : INodePart, IMemberList, IPiggyback
 {
@@ -31,6 +31,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     readonly Outbox outbox;
     readonly Beliefs beliefs;
     readonly ProbeCycle probe;
+    readonly ProbeRelay relay;
+    readonly FailureDetector detector;
     readonly Reunion reunion;
     readonly Refusals refusals;
     readonly RandomPeers peers;
@@ -42,6 +44,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     (NodeId Node, Instant Until) newcomer;
     int mismatches;
     bool gossips;
+    Instant? gossipedAt;
 
     /// <exception cref="MessagePackSerializationException">Peers would refuse the card; the message names the field.</exception>
     public Swim(NodeConfig config, ulong boot, RandomStream random, Outbox outbox)
@@ -52,8 +55,11 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         this.outbox = outbox;
         beliefs = new Beliefs(config, boot, outbox, Changes);
         peers = new RandomPeers(beliefs.Table, Self, random.For("peers"));
-        probe = new ProbeCycle(config, beliefs.Table, peers, random.For("probes"), outbox);
-        refusals = new Refusals(config, beliefs, probe);
+        Health = new LocalHealth(config, beliefs.Table);
+        probe = new ProbeCycle(config, beliefs.Table, peers, Health, random.For("probes"), outbox);
+        relay = new ProbeRelay(config.Timings, beliefs.Table, Health, outbox);
+        detector = new FailureDetector(config, beliefs, probe, Health, outbox);
+        refusals = new Refusals(config, beliefs, probe, Health);
         clock = new ClockWatch(beliefs.Table);
         reunion = new Reunion(config, beliefs, random.For("reunion"), outbox);
         beliefs.Begin();
@@ -62,11 +68,14 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     /// <summary>What changed since the machine last looked; it clears the list.</summary>
     public List<MemberChange> Changes { get; } = [];
 
+    public LocalHealth Health { get; }
+
     public NodeId Self => config.Card.Id;
     public Member? Find(NodeId node) => beliefs.Table.Find(node);
     public ReadOnlySpan<Member> All => beliefs.Table.All;
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;
     public int Missed => beliefs.Missed;
+    public Instant? LastMissedAck => probe.LastMissedAck;
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
     public FormerMembers Former { get; } = new();
@@ -92,13 +101,13 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public ReadOnlySpan<MessageKind> Messages =>
     [
         MessageKind.Ping, MessageKind.Ack, MessageKind.PingRequest, MessageKind.Member, MessageKind.Capacity, MessageKind.MemberSync,
-        MessageKind.Accusation, MessageKind.NameQuery, MessageKind.ReleaseQuery,
+        MessageKind.Accusation, MessageKind.NameQuery, MessageKind.ReleaseQuery, MessageKind.Nack,
     ];
 
     public ReadOnlySpan<NodeTimerKind> Timers =>
     [
         NodeTimerKind.ProbePeriod, NodeTimerKind.ProbeTimeout, NodeTimerKind.SuspicionEnds, NodeTimerKind.RefusalEnds,
-        NodeTimerKind.GossipTick, NodeTimerKind.JoinRetry, NodeTimerKind.DeadRetry,
+        NodeTimerKind.GossipTick, NodeTimerKind.JoinRetry, NodeTimerKind.DeadRetry, NodeTimerKind.NackDue,
     ];
 
     /// <inheritdoc cref="Beliefs.Recall"/>
@@ -115,9 +124,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     {
         if (beliefs.HasLeft || to == beliefs.Own.Address) return;
         beliefs.Move(to, turn.Now);
-        var record = MemberRecord.Of(beliefs.Own, turn.Now);
-        foreach (var member in Live)
-            if (member.Id != Self) outbox.Send(member.Address, record, turn);
+        reunion.Greet(turn);
         reunion.Join(turn);
     }
 
@@ -129,7 +136,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         if (config.Acquainted.IsEmpty) beliefs.SpreadOwn(turn.Now);
         reunion.Start(turn);
         // At a random moment, so that a cluster that started together does not probe in step.
-        turn.Wake(new NodeTimer(NodeTimerKind.ProbePeriod), random.Between(TimeSpan.Zero, probe.Interval));
+        detector.WakeForPeriod(random.Between(TimeSpan.Zero, config.Timings.ProbeInterval), turn);
     }
 
     /// <summary>
@@ -147,6 +154,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
             return Reject.Misdirected;
         }
         if (Find(sender) is not { } member) return Reject.None;
+        probe.LastHeard = sender;
         var isEarlier = boot < member.Incarnation.Boot;
         if ((isEarlier || (!member.IsLive && boot == member.Incarnation.Boot)) && !IsTold(sender, turn.Now))
             outbox.Send(from, MemberRecord.Of(member, turn.Now), turn);
@@ -164,6 +172,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public void OnMessage(in Message message, Turn turn)
     {
         var known = Changes.Count;
+        var refutations = beliefs.Own.Incarnation.Refutation;
         var body = message.Body;
         var reader = new MessagePackReader(body);
         switch (message.Kind)
@@ -172,17 +181,16 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
                 OnPing(Ping.Read(ref reader), message.From, turn);
                 break;
             case MessageKind.PingRequest:
-                probe.OnPingRequest(PingRequest.Read(ref reader), turn);
+                relay.OnRequest(PingRequest.Read(ref reader), turn);
+                break;
+            case MessageKind.Nack:
+                probe.OnNack(Nack.Read(ref reader));
                 break;
             case MessageKind.Ack:
                 OnAck(Ack.Read(ref reader), message.Sender, turn);
                 break;
             case MessageKind.Member:
-                var front = MemberRecord.ReadHead(ref reader);
-                if (Find(front.Id) is { } held && front.Id != Self && !front.Overrides(held)
-                    && (held.Release.Length > 0 || !MemberRecord.MayHaveRelease(new MessagePackReader(body)))) break;
-                reader = new MessagePackReader(body);
-                beliefs.Learn(MemberRecord.Read(ref reader), hearsay: false, turn);
+                OnRecord(message, turn);
                 break;
             case MessageKind.NameQuery:
                 OnNameQuery(NameQuery.Read(ref reader), message.From, turn);
@@ -204,7 +212,21 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
                 reunion.OnSync(MemberSync.Read(ref reader), turn);
                 break;
         }
+        if (beliefs.Own.Incarnation.Refutation > refutations) Health.Worsen(); // others could not reach this node
         Follow(known, turn);
+    }
+
+    void OnRecord(in Message message, Turn turn)
+    {
+        var reader = new MessagePackReader(message.Body);
+        var front = MemberRecord.ReadHead(ref reader);
+        if (Find(front.Id) is { } held && front.Id != Self && !front.Overrides(held)
+            && (held.Release.Length > 0 || !MemberRecord.MayHaveRelease(new MessagePackReader(message.Body)))) return;
+        reader = new MessagePackReader(message.Body);
+        beliefs.Learn(MemberRecord.Read(ref reader), hearsay: false, turn);
+        // Whoever still suspects this node gets the refutation directly: it may have missed the rumour.
+        if (front.Id == Self && front.State == MemberState.Suspect && !beliefs.HasLeft && Find(message.Sender) is { } sender)
+            outbox.Send(sender.Address, MemberRecord.Of(beliefs.Own, turn.Now), turn);
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)
@@ -214,14 +236,17 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         switch (timer.Kind)
         {
             case NodeTimerKind.ProbePeriod:
-                OnProbePeriod(turn);
+                detector.OnPeriod(turn);
                 if (!beliefs.HasLeft) reunion.RetryLostSeeds(turn);
                 break;
             case NodeTimerKind.ProbeTimeout:
                 probe.OnTimeout(timer, turn);
                 break;
             case NodeTimerKind.SuspicionEnds:
-                beliefs.OnSuspicionEnds(timer, turn);
+                detector.OnSuspicionEnds(timer, turn);
+                break;
+            case NodeTimerKind.NackDue:
+                relay.OnNackDue(timer, turn);
                 break;
             case NodeTimerKind.RefusalEnds:
                 refusals.OnEnds(timer, turn);
@@ -246,6 +271,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     {
         if (why != StreamFailure.Refused || beliefs.HasLeft) return;
         if (beliefs.Table.LiveAt(to) is { } member && member.Id != Self) refusals.OnRefused(member, turn);
+        else reunion.OnRefused(to, turn);
     }
 
     /// <summary>Tells what this node has left; the version moves, and the news spreads.</summary>
@@ -272,32 +298,24 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         foreach (var member in Live) outbox.Send(member.Address, goodbye, turn);
     }
 
-    /// <summary>A tick is set only while there are rumours, so that a quiet node sleeps.</summary>
+    /// <summary>A tick is set only while there are rumours, so that a quiet node sleeps. A change of state does not wait for it.</summary>
     public void OnSent(Turn turn)
     {
-        if (gossips || beliefs.Rumours.IsEmpty) return;
+        if (gossips || beliefs.Rumours.IsEmpty || beliefs.IsAlone) return;
         gossips = true;
-        turn.Wake(new NodeTimer(NodeTimerKind.GossipTick), config.Timings.GossipInterval);
+        var interval = config.Timings.GossipInterval;
+        var isRested = gossipedAt is not { } last || turn.Monotonic - last >= interval;
+        turn.Wake(new NodeTimer(NodeTimerKind.GossipTick), beliefs.HasUrgentNews && isRested ? TimeSpan.Zero : interval);
     }
 
     public int Fill(Span<byte> room) => beliefs.Rumours.Fill(room);
 
-    void OnProbePeriod(Turn turn)
-    {
-        if (probe.Conclude() is { } silent) beliefs.Hear(new Accusation(silent.Id, silent.Incarnation, Self), turn);
-        if (probe.Begin(turn) is { } asked)
-        {
-            TellCapacity(asked.Address, turn);
-            if (asked.Release.Length == 0 && config.Release.Length > 0) outbox.Send(asked.Address, new ReleaseQuery(), turn);
-            if (asked.State == MemberState.Suspect) outbox.Send(asked.Address, MemberRecord.Of(asked, turn.Now), turn);
-        }
-        turn.Wake(new NodeTimer(NodeTimerKind.ProbePeriod), probe.Interval);
-    }
-
     /// <summary>A few rumours ride in datagrams. When half a cluster comes back at once there are thousands, which go by stream.</summary>
     void OnGossipTick(Turn turn)
     {
+        beliefs.HasUrgentNews = false;
         if (beliefs.Rumours.IsEmpty) return;
+        gossipedAt = turn.Monotonic;
         foreach (var peer in peers.Draw(config.Timings.GossipFanout))
         {
             if (beliefs.Rumours.Bytes > BytesByDatagram) outbox.SendRumours(peer.Address, turn);
@@ -319,7 +337,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         if (!probe.OnPing(ping, from, turn)) turn.Rejected(from, Reject.Misdirected);
         else if (!ping.ByStream)
         {
-            TellCapacity(from, turn);
+            // Repairs what a lost rumour of capacity left stale.
+            if (ping.KnownCapacity != Ping.MarkOf(OwnCapacity)) outbox.Send(from, new CapacityNews(Self, OwnCapacity), turn);
             // Others know it, and it knows nobody: it was told of none, and has lost its disk.
             if (beliefs.IsAlone) reunion.Exchange(from, asks: true, turn);
         }
@@ -327,8 +346,12 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
 
     void OnAck(in Ack ack, NodeId sender, Turn turn)
     {
-        if (!probe.OnAck(ack, sender, turn, out var inTime)) return;
-        if (inTime && ack.Wall.UnixMilliseconds > 0 && clock.Take(ack.Node, ack.Wall, turn.Now)) TellClock(turn);
+        if (ack.Origin != beliefs.Own.Address)
+        {
+            if (sender == ack.Node) relay.PassOn(ack, turn);
+            return;
+        }
+        if (probe.OnAck(ack, turn) && ack.Wall.UnixMilliseconds > 0 && clock.Take(ack.Node, ack.Wall, turn.Now)) TellClock(turn);
         refusals.OnAnswer(ack.Node);
         mismatches = ack.Digest == beliefs.Table.Digest ? 0 : mismatches + 1;
         if (mismatches < MismatchesMost || Find(ack.Node) is not { } member) return;
@@ -345,9 +368,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
                 $"the machine's clock is {Capacity.Tell(clock.Ahead)} most other nodes: correct it, for example with NTP; "
                 + "otherwise its writes may override later ones"));
     }
-
-    /// <summary>Rides along with every probe and its answer: what a lost rumour of capacity left wrong is set right.</summary>
-    void TellCapacity(NodeAddress to, Turn turn) => outbox.Send(to, new CapacityNews(Self, OwnCapacity), turn);
 
     /// <summary>Draws the consequences of the changes from an index on.</summary>
     void Follow(int first, Turn turn)

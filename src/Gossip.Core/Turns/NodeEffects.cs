@@ -23,6 +23,12 @@ abstract class NodeEffects
     /// <summary>Hand the timer back, once, when <paramref name="after"/> has passed on the monotonic clock.</summary>
     public abstract void Wake(NodeTimer timer, TimeSpan after);
 
+    /// <summary>The timer is stale, and the driver may save the wake-up. It may also hand it back all the same.</summary>
+    public virtual void Cancel(NodeTimer timer) { }
+
+    /// <summary>How many inputs have arrived and wait for their turn.</summary>
+    public virtual int UnreadInputs => 0;
+
     /// <summary>
     /// Append to the log; confirm with <see cref="NodeInput.Persisted"/> once it is durable. Positions come in
     /// order without gaps, and one confirmation may cover many.

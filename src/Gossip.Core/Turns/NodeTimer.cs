@@ -4,7 +4,7 @@ namespace Gossip.Core.Turns;
 enum NodeTimerKind : byte
 {
     // Membership
-    ProbePeriod, ProbeTimeout, SuspicionEnds, RefusalEnds, GossipTick, JoinRetry, DeadRetry,
+    ProbePeriod, ProbeTimeout, SuspicionEnds, RefusalEnds, GossipTick, JoinRetry, DeadRetry, NackDue,
     // Replication
     DigestTick, SessionEnds, RowGossipTick, PushDue,
     // Scheduling
@@ -36,7 +36,7 @@ enum NodeTimerKind : byte
 }
 
 /// <summary>
-/// A wake-up with what it was set for. Timers are never cancelled: the one who set it compares
+/// A wake-up with what it was set for. Timers are not reliably cancelled: the one who set it compares
 /// <see cref="Epoch"/> with its present state and ignores a stale one. A struct, so that a period costs nothing.
 /// </summary>
 /// <param name="Subject">Whom it is about: a node id, a hash of a pod, an auction number; 0 for the node itself.</param>

@@ -29,6 +29,8 @@ sealed class LoopEffects(
     }
 
     public override void Wake(NodeTimer timer, TimeSpan after) => timers.Add(timer, Now + after);
+    public override void Cancel(NodeTimer timer) => timers.Remove(timer);
+    public override int UnreadInputs => meter.QueueLength();
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => log.Append(position, record);
     public override void Perform(PodCommand command) => perform(command);
 

@@ -11,6 +11,8 @@ sealed class TimerQueue
 
     public void Add(NodeTimer timer, Instant due) => queue.Enqueue(timer, (due.Ticks, number++));
 
+    public void Remove(NodeTimer timer) => queue.Remove(timer, out _, out _);
+
     /// <summary>When the first is due, or null when none is set.</summary>
     public Instant? Next => queue.TryPeek(out _, out var first) ? new Instant(first.Due) : null;
 

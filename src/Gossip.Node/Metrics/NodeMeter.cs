@@ -58,7 +58,7 @@ sealed class NodeMeter : IDisposable
             "time from pending to placed, for auctions that this node ran", advice: Seconds);
     }
 
-    public Func<int> QueueLength { private get; set; } = () => 0;
+    public Func<int> QueueLength { get; set; } = () => 0;
 
     /// <summary>How many there are now.</summary>
     public void Counts(int liveMembers, int ownPods) => (members, pods) = (liveMembers, ownPods);

@@ -12,7 +12,7 @@ public sealed class ReleasesTests
     [Fact]
     public void A_restart_shows_the_new_release_and_a_rollback_the_old_one()
     {
-        var net = SwimNet.Joined(3, seed: 1);
+        var net = SwimNet.Joined(3, seed: 1, release: "");
         var upgraded = net.Nodes[1];
         foreach (var (boot, reported, shown) in (ReadOnlySpan<(ulong, string, string)>)[(200, "0.2.0", "0.2.0"), (300, "", "0.1.0")])
         {
@@ -27,7 +27,7 @@ public sealed class ReleasesTests
     [Fact]
     public void A_release_that_a_relay_dropped_is_requested_from_the_member()
     {
-        var net = SwimNet.Joined(3, seed: 2);
+        var net = SwimNet.Joined(3, seed: 2, release: "");
         var (relay, observer, subject) = (net.Nodes[0], net.Nodes[1], net.Nodes[2]);
         (observer.Release, subject.Release) = ("0.2.0", "0.3.0");
         subject.Start(200);

@@ -20,6 +20,7 @@ sealed class SwimNet(ulong seed)
     readonly PriorityQueue<Event, (long At, long Order)> events = new(8192);
     readonly Stack<byte[]> pool = new();
     readonly RandomStream random = new(seed);
+    readonly List<Event> stash = [];
     long order;
 
     public ulong Seed => seed;
@@ -28,7 +29,14 @@ sealed class SwimNet(ulong seed)
     public double Loss { get; set; }
     public bool DatagramsBlocked { get; set; }
     public NodeTimings Timings { get; init; } = NodeTimings.Local;
+
+    /// <summary>What new nodes report; empty for 0.1.0.</summary>
+    public string Release { get; set; } = Releases.Current;
+
     public int Frames { get; private set; }
+
+    /// <summary>Of all datagrams sent, with their seal and IPv4 and UDP headers.</summary>
+    public long DatagramBytes { get; private set; }
 
     /// <summary>Whether one may speak to another; both ways are asked for a stream.</summary>
     public Func<SwimNode, SwimNode, bool> Reaches { get; set; } = (_, _) => true;
@@ -50,9 +58,9 @@ sealed class SwimNet(ulong seed)
         return node;
     }
 
-    public static SwimNet Joined(int count, ulong seed, NodeTimings? timings = null)
+    public static SwimNet Joined(int count, ulong seed, NodeTimings? timings = null, string? release = null)
     {
-        var net = new SwimNet(seed) { Timings = timings ?? NodeTimings.Local };
+        var net = new SwimNet(seed) { Timings = timings ?? NodeTimings.Local, Release = release ?? Releases.Current };
         for (var i = 0; i < count; i++) net.Add();
         net.Run(TimeSpan.FromSeconds(20), () => net.Agree(count));
         Assert.True(net.Agree(count), $"did not join with seed {seed}");
@@ -79,8 +87,22 @@ sealed class SwimNet(ulong seed)
         return Now - start;
     }
 
+    /// <summary>Ends a pause or a backlog. As in the real loop, the timers that are due come before the input that waits.</summary>
+    public void Resume(SwimNode node, bool losesInput = false)
+    {
+        (node.IsPaused, node.Unread) = (false, 0);
+        foreach (var late in stash.Where(one => one.To == node).OrderBy(one => one.Kind != EventKind.Timer))
+            if (!losesInput || late.Kind == EventKind.Timer) Post(TimeSpan.Zero, late);
+        stash.RemoveAll(one => one.To == node);
+    }
+
     void Take(in Event next)
     {
+        if (next.To.IsPaused || next.To.Unread > 0 && next.Kind != EventKind.Timer)
+        {
+            stash.Add(next);
+            return;
+        }
         if (next.To.IsRunning && (next.Life == next.To.Life || next.Kind is EventKind.Datagram or EventKind.Frame))
         {
             if (next.Kind == EventKind.Timer) next.To.Due(next.Timer);
@@ -97,6 +119,7 @@ sealed class SwimNet(ulong seed)
     {
         var delay = random.Between(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(2));
         if (isFrame) Frames++;
+        else DatagramBytes += bytes.Length + Limits.SealOverhead + 28;
         if (!isFrame && (DatagramsBlocked || random.Chance(Loss))) return;
         SwimNode? target = null;
         var isReached = true;
@@ -134,8 +157,21 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
     NodeParts parts = null!;
 
     public Swim Swim { get; private set; } = null!;
-    public string Release { get; set; } = "";
+    public string Release { get; set; } = net.Release;
     public bool IsRunning { get; private set; }
+    public bool IsPaused { get; set; }
+
+    /// <summary>While it is above 0, the node's timers fire and its input waits.</summary>
+    public int Unread { get; set; }
+
+    public override int UnreadInputs => Unread;
+
+    /// <summary>Messages that never arrive here, as if nobody sent them.</summary>
+    public Func<MessageKind, bool> Ignores { get; set; } = _ => false;
+
+    /// <summary>Timers set, less those cancelled.</summary>
+    public int WakeUps { get; private set; }
+
     public int Life { get; private set; }
     public ulong Boot => outbox.Boot;
     public Dictionary<Reject, int> Rejects { get; } = [];
@@ -206,7 +242,7 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
         {
             var rest = payload[Limits.EnvelopeHeader..];
             while (Envelope.TryNext(ref rest, out var kind, out var body, out _))
-                parts.Deliver(new Message(kind, body, sender, from), new Turn(net.Clock, this));
+                if (!Ignores(kind)) parts.Deliver(new Message(kind, body, sender, from), new Turn(net.Clock, this));
         }
         Settle();
     }
@@ -227,7 +263,14 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
     }
 
     public override void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame) => net.Send(this, to, frame, isFrame: true);
-    public override void Wake(NodeTimer timer, TimeSpan after) => net.Wake(this, timer, after);
+
+    public override void Wake(NodeTimer timer, TimeSpan after)
+    {
+        WakeUps++;
+        net.Wake(this, timer, after);
+    }
+
+    public override void Cancel(NodeTimer timer) => WakeUps--;
     public override void Rejected(NodeAddress from, Reject why) => Rejects[why] = Rejects.GetValueOrDefault(why) + 1;
     public override void Note(NodeNote note) { }
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => Assert.Fail("membership keeps nothing");

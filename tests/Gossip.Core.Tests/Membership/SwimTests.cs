@@ -36,6 +36,28 @@ public sealed class SwimTests
         Assert.True(net.Agree(2));
     }
 
+    [Theory]
+    [InlineData(50)]
+    [InlineData(400)]
+    public void Sixteen_nodes_that_start_before_their_seed_agree_soon_after_it_listens(int seedIsLateMs)
+    {
+        var net = new SwimNet(1) { Timings = NodeTimings.Lan };
+        var seed = net.Add();
+        seed.Kill();
+        for (var i = 1; i < 16; i++) net.Add();
+        net.Run(TimeSpan.FromMilliseconds(seedIsLateMs));
+        seed.Start(101);
+        Assert.InRange(net.Run(10 * Second, () => net.Agree(16)).TotalMilliseconds, 0, 40 + seedIsLateMs / 4);
+    }
+
+    [Fact]
+    public void A_node_that_joins_is_known_to_all_without_a_gossip_tick()
+    {
+        var net = SwimNet.Joined(16, 1, NodeTimings.Lan with { GossipFanout = 0 });
+        net.Add();
+        Assert.InRange(net.Run(10 * Second, () => net.Agree(17)).TotalMilliseconds, 0, 10);
+    }
+
     [Fact]
     public void A_lone_node_whose_seed_has_another_address_by_now_asks_there()
     {
@@ -236,8 +258,10 @@ public sealed class SwimTests
     public void Where_datagrams_are_blocked_streams_keep_everybody_alive()
     {
         var net = SwimNet.Joined(5, 15);
+        Assert.All(net.Nodes, node => Assert.Null(node.Swim.LastMissedAck));
         net.DatagramsBlocked = true;
         net.Run(TimeSpan.FromMinutes(1));
+        Assert.All(net.Nodes, node => Assert.True(net.Now - node.Swim.LastMissedAck < Second));
         Assert.All(net.Nodes, node => Assert.DoesNotContain(node.Saw, saw => saw.State == MemberState.Suspect));
     }
 
@@ -276,6 +300,32 @@ public sealed class SwimTests
         net.Run(2 * Second);
         Assert.All(net.Nodes, node => Assert.Equal(net.Nodes[3].Swim.OwnCapacity, node.View(net.Nodes[3])!.Capacity));
         Assert.Equal(5, net.Nodes[3].Swim.OwnCapacity.Free.Cpu.Value);
+    }
+
+    [Fact]
+    public void A_capacity_whose_rumour_was_lost_is_repaired_by_a_probe()
+    {
+        var net = SwimNet.Joined(5, 18);
+        foreach (var node in net.Nodes) node.Ignores = kind => kind == MessageKind.Capacity;
+        net.Nodes[3].Announce(Resources.Zero with { Cpu = new MilliCpu(7) });
+        net.Run(5 * Second);
+        Assert.NotEqual(7, net.Nodes[0].View(net.Nodes[3])!.Capacity.Free.Cpu.Value);
+        foreach (var node in net.Nodes) node.Ignores = _ => false;
+        net.Run(2 * Second);
+        Assert.All(net.Nodes, node => Assert.Equal(7, node.View(net.Nodes[3])!.Capacity.Free.Cpu.Value));
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(16, 270)]
+    public void An_idle_node_sends_a_ping_and_an_ack_and_sets_one_timer_a_second(int nodes, int maxBytes)
+    {
+        var net = SwimNet.Joined(nodes, 20, NodeTimings.Lan);
+        net.Run(200 * Second); // sequence numbers have grown
+        var (bytes, wakeUps) = (net.DatagramBytes, net.Nodes[0].WakeUps);
+        net.Run(60 * Second);
+        Assert.InRange((net.DatagramBytes - bytes) / nodes / 60, maxBytes * 9 / 10, maxBytes);
+        Assert.InRange(net.Nodes[0].WakeUps - wakeUps, 60, 64); // and the retry of the dead
     }
 
     [Fact]

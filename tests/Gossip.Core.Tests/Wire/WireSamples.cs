@@ -58,7 +58,7 @@ static class WireSamples
 
     public static readonly ImmutableArray<Sample> Messages =
     [
-        Of(new Ping(1, Node, 2, Address, true)),
+        Of(new Ping(1, Node, 2, Address, true) { KnownCapacity = 3 }),
         Of(new Ack(1, Node, 2, Address, new WallTime(9))),
         Of(new PingRequest(1, Node, Address, Address)),
         Of(Member),
@@ -68,6 +68,7 @@ static class WireSamples
         Of(new NameQuery(Node, 7)),
         Of(new NameAnswer(Node, Address, false, 7)),
         Of(new ReleaseQuery()),
+        Of(new Nack(1, Node)),
         Of(new RowDelta(Row)),
         Of(RowRemoval.Of(Row)),
         Of(new Digest(Hashes, 7, true)),

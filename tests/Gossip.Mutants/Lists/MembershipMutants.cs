@@ -5,7 +5,10 @@ internal static class MembershipMutants
 {
     public static readonly Mutant[] List =
     [
-        new("a suspicion's end buries who refuted it", "Membership/Beliefs.OnSuspicionEnds", "if (!suspicions.Stands(due)) return;", ""),
+        new("a suspicion's end buries who refuted it", "Membership/FailureDetector.OnSuspicionEnds",
+            "if (!suspicions.Stands(due)) return;",
+            "if (!suspicions.Stands(due)) { if (beliefs.Table.Find(new NodeId(due.Subject)) is { IsLive: true } one) "
+            + "beliefs.Judge(one, MemberState.Dead, turn); return; }"),
         new("a node hears that it is suspected and says nothing", "Membership/Beliefs.Answer",
             "Restate(own with { Incarnation = own.Incarnation with { Refutation = own.Incarnation.Refutation + 1 } }, turn.Now);",
             ""),
@@ -31,9 +34,7 @@ internal static class MembershipMutants
         new("nobody asks in another's name", "Membership/ProbeCycle.OnTimeout", "AskRelays(member, turn);", ""),
         new("one refusal is a death", "Membership/Refusals.OnRefused",
             "if (!open.TryGetValue(member.Id, out var refusal) || refusal.Of != member.Incarnation) { open[member.Id] = new "
-            + "Refusal(member.Incarnation, 0); probe.AskByStream(member, turn); } else if (refusal.Number == 0) { "
-            + "open[member.Id] = refusal with { Number = ++last }; probe.AskRelays(member, turn); turn.Wake(new "
-            + "NodeTimer(NodeTimerKind.RefusalEnds, member.Id.Value, last), config.Timings.GossipInterval * 2); }",
+            + "Refusal(member.Incarnation, 0); probe.AskByStream(member, turn); } else if (refusal.Number == 0) AskRelays(member, turn);",
             "beliefs.Judge(member, MemberState.Dead, turn);"),
         new("an answer does not end a refusal", "Membership/Refusals.OnAnswer", "open.Remove(node)", "open.ContainsKey(node)"),
         new("who restarted is spoken to as before", "Membership/Swim.Admit",
@@ -41,5 +42,24 @@ internal static class MembershipMutants
         new("who was buried alive is never told", "Membership/Swim.Admit",
             "outbox.Send(from, MemberRecord.Of(member, turn.Now), turn);", ";"),
         new("lists of members are never compared", "Membership/Swim.OnAck", "ack.Digest == beliefs.Table.Digest", "true"),
+        new("Lifeguard: a late timer goes unnoticed", "Membership/LocalHealth.Stalls", "late <= tolerance", "true"),
+        new("Lifeguard: a backlog goes unnoticed", "Membership/LocalHealth.Stalls", "turn.Effects.UnreadInputs < Backlog", "true"),
+        new("Lifeguard: silence is held for ever", "Membership/LocalHealth.OnSilence", "silent < hold", "hold != TimeSpan.MaxValue"),
+        new("Lifeguard: a probe without nacks accuses", "Membership/ProbeCycle.Conclude",
+            "!health.IsSilent && (hasNack || !expectsNack || health.IsCutOff)", "true"),
+        new("Lifeguard: nacks are expected of 0.1.0", "Membership/ProbeCycle.AskRelays",
+            "relay is { State: MemberState.Alive, Release.Length: > 0 }", "relay.State == MemberState.Alive"),
+        new("Lifeguard: all relays are drawn at random", "Membership/ProbeCycle.AskRelays", "relays[0] = heard;", ";"),
+        new("Lifeguard: a relay sends no nack", "Membership/ProbeRelay.OnNackDue", "!health.Stalls(due, turn)", "health.Stalls(due, turn)"),
+        new("Lifeguard: a suspicion expires during a pause", "Membership/FailureDetector.OnSuspicionEnds",
+            "health.HasStalledSince(turn.Monotonic - interval)", "false"),
+        new("Lifeguard: a suspicion expires during silence", "Membership/FailureDetector.OnSuspicionEnds", "health.IsSilent", "false"),
+        new("Lifeguard: one accuser is enough", "Membership/FailureDetector.OnSuspicionEnds",
+            "suspicions.AwaitsConfirmation(suspect.Id, turn.Monotonic)", "false"),
+        new("Lifeguard: a node that was cut off spreads its verdicts", "Membership/FailureDetector.OnSuspicionEnds",
+            "health.IsCutOff || beliefs.IsAlone", "false"),
+        new("Lifeguard: a suspect is not told", "Membership/FailureDetector.Postpone", "TellSuspect(suspect.Id, turn);", ""),
+        new("Lifeguard: a refusal expires during a pause", "Membership/Refusals.OnEnds", "health.Stalls(refusal.Due, turn)", "false"),
+        new("a probe repairs no capacity", "Membership/Swim.OnPing", "ping.KnownCapacity != Ping.MarkOf(OwnCapacity)", "false"),
     ];
 }
