@@ -2,6 +2,7 @@ using System.CommandLine;
 using BenchmarkDotNet.Running;
 using Gossip.Bench.Api;
 using Gossip.Bench.Churn;
+using Gossip.Bench.Convergence;
 using Gossip.Bench.Cron;
 using Gossip.Bench.Disk;
 using Gossip.Bench.Door;
@@ -19,6 +20,7 @@ using Gossip.Bench.Size;
 
 var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: BenchmarkDotNet's own options, such as --filter '*'.")
 {
+    ConvergenceCommand.Create(), RepairBench.Create(),
     IdleBench.Create(), ProcessPodsBench.Create(), PodStartBench.Create(), OpenbBench.Create(), PlacementBench.Create(),
     ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(), SizeBench.Create(),
     DiskBench.Create(), ChurnBench.Create(), DoorBench.Create(), LeaseBench.Create(), ApiBench.Create(), NetworkBench.Create(),
