@@ -17,6 +17,7 @@ using Gossip.Bench.ProcessPods;
 using Gossip.Bench.Rollouts;
 using Gossip.Bench.Scale;
 using Gossip.Bench.Size;
+using Gossip.Bench.Transports;
 
 var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: BenchmarkDotNet's own options, such as --filter '*'.")
 {
@@ -24,7 +25,7 @@ var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: Be
     IdleBench.Create(), ProcessPodsBench.Create(), PodStartBench.Create(), OpenbBench.Create(), PlacementBench.Create(),
     ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(), SizeBench.Create(),
     DiskBench.Create(), ChurnBench.Create(), DoorBench.Create(), LeaseBench.Create(), ApiBench.Create(), NetworkBench.Create(),
-    LifeguardBench.Create(), JoinBench.Create(),
+    LifeguardBench.Create(), JoinBench.Create(), TransportBench.Create(),
 };
 if (args is ["-h" or "--help"] || args is [var verb, ..] && verbs.Subcommands.Any(known => known.Name == verb))
     return await verbs.Parse(args).InvokeAsync();

@@ -249,6 +249,8 @@ static class NodeHost
             nameof(GossipOptions.Name) => "(--name)",
             nameof(GossipOptions.PodRange) => "(--pod-range)",
             nameof(GossipOptions.ServiceRange) => "(--service-range)",
+            nameof(GossipOptions.Discover) => "(--discover, --join)",
+            nameof(LidgrenExtensions.UseLidgren) => "(--transport)",
             _ => "(--bind, --port; port 0 picks a free one)",
         };
 }

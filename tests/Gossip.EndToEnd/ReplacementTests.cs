@@ -26,9 +26,15 @@ public sealed class ReplacementTests
         """;
 
     [Fact]
-    public async Task Exactly_as_many_pods_as_wanted_are_left_after_a_node_returns_with_replaced_ones_and_after_a_machine_is_lost()
+    public Task Exactly_as_many_pods_as_wanted_are_left_after_a_node_returns_with_replaced_ones_and_after_a_machine_is_lost() =>
+        FailOverAsync("sockets");
+
+    [Fact, SystemTest, ReleaseTest]
+    public Task Pods_fail_over_with_the_Lidgren_transport() => FailOverAsync("lidgren");
+
+    static async Task FailOverAsync(string transport)
     {
-        await using var cluster = await StartWithThreePodsAsync();
+        await using var cluster = await StartWithThreePodsAsync(transport);
         var away = Busiest(cluster);
         await cluster[away].KillAsync(); // its pods go on
         await UntilOthersRunThreeAsync(cluster, away);
@@ -52,9 +58,9 @@ public sealed class ReplacementTests
     static Task UntilThreeRunAsync(LocalCluster cluster) => cluster.UntilAtEveryNodeAsync(
         "three pods run", async node => await RunningAsync(node) == 3 && PodRecords.Count(cluster) == 3);
 
-    static async Task<LocalCluster> StartWithThreePodsAsync()
+    static async Task<LocalCluster> StartWithThreePodsAsync(string transport)
     {
-        var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);
+        var cluster = await LocalCluster.StartAsync(3, _ => ["--profile", "local", "--transport", transport]);
         try
         {
             var manifest = Path.Combine(cluster.Folder, "web.yaml");

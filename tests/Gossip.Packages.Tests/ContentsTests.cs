@@ -17,6 +17,7 @@ public sealed class ContentsTests(Workshop workshop)
 
         Assert.Superset(new HashSet<string>(["Gossip", "Gossip.Core", "Gossip.Kubernetes", "Gossip.Cli"], StringComparer.Ordinal), packed);
         Assert.Contains("Gossip.Testing", packed);
+        Assert.Contains("Gossip.Transports.Lidgren", packed);
         Assert.All(Packages(), package => Assert.All(Dependencies(package).Where(IsOurs), each => Assert.Contains(each, packed)));
     }
 
@@ -28,13 +29,13 @@ public sealed class ContentsTests(Workshop workshop)
             var files = package.Files.Keys;
             Assert.Contains("README.md", files);
             Assert.Contains("LICENSE", files);
-            Assert.Equal("Apache-2.0", package.Metadata("license"));
+            Assert.Equal(files.Contains("THIRD-PARTY-NOTICES.txt") ? "Apache-2.0 AND MIT" : "Apache-2.0", package.Metadata("license"));
             Assert.Equal("README.md", package.Metadata("readme"));
             Assert.NotEqual("Package Description", package.Metadata("description"));
             Assert.Equal(workshop.Version, package.Metadata("version"));
 
             var symbols = Open(Path.ChangeExtension(package.Path, ".snupkg")).Files.Keys;
-            foreach (var library in files.Where(IsLibrary))
+            foreach (var library in files.Where(file => IsLibrary(file) && IsOurs(Path.GetFileName(file))))
             {
                 Assert.Contains(Path.ChangeExtension(library, ".xml"), files);
                 Assert.Contains(Path.ChangeExtension(library, ".pdb"), symbols);

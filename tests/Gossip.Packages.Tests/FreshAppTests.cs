@@ -35,6 +35,28 @@ public sealed class FreshAppTests(Workshop workshop)
         Assert.Equal(isAdded, usings.Contains("\"Gossip.Node\"", StringComparison.Ordinal));
     }
 
+    [Fact, ReleaseTest]
+    public async Task The_Lidgren_package_restores_without_a_warning_and_takes_one_line()
+    {
+        var app = await workshop.NewAppAsync("worker", "LidgrenApp", """
+            using Gossip;
+
+            var builder = Host.CreateApplicationBuilder(args);
+            builder.Services.AddGossip(gossip => gossip.UseLidgren().AddWorkload("hello", 1, async stop =>
+            {
+                Console.WriteLine("hello runs");
+                await Task.Delay(Timeout.Infinite, stop);
+            }).Keyring = Keyring.Generate());
+            builder.Build().Run();
+            """);
+        await workshop.DotnetAsync(app, "add", "package", "Gossip.Transports.Lidgren", "--version", workshop.Version, "--no-restore");
+        await workshop.DotnetAsync(app, "build", "--nologo", "-v", "quiet", "-c", "Release", "-o", "out", "-warnaserror");
+
+        await using var host = new HostProcess(app, [], "dotnet", "out/LidgrenApp.dll");
+        await host.PrintsAsync(FirstRun, "hello runs");
+        await host.EndsAsync(Grace);
+    }
+
     static IEnumerable<string> Unexpected(string folder, string app) =>
         from file in Directory.EnumerateFiles(folder, "*.dll", SearchOption.AllDirectories)
         let name = Path.GetFileNameWithoutExtension(file)

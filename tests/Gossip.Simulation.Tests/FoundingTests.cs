@@ -64,6 +64,31 @@ public sealed class FoundingTests
         Assert.All(world.Nodes[..2], node => Assert.Null(node.Machine!.Voters.List));
     }
 
+    /// <summary>Discovery reports its nodes as seeds, and always that there may be more.</summary>
+    [Theory, InlineData(0), InlineData(3)]
+    public void Two_groups_that_discover_each_other_late_never_have_two_lists(int expected)
+    {
+        StartAll(5, seed: 1, config => config with { Seeds = [], HasUnresolvedSeeds = true, ExpectedHosts = expected });
+        Discover(world.Nodes[..2]);
+        Discover(world.Nodes[2..]);
+        Run(15.Seconds());
+        Assert.Equal(expected == 0 ? 0 : 1, everFounded.Count);
+
+        Discover(world.Nodes);
+        Run(45.Seconds());
+
+        Assert.All(world.Nodes, node => Assert.Equal(5, node.Machine!.LiveMembers));
+        if (expected == 0) Assert.Empty(everFounded);
+        else AssertOneList(voters: 5);
+
+        void Discover(SimNode[] group)
+        {
+            foreach (var node in group)
+                world.Handle(node, NodeInput.SeedsReported(
+                    new SeedReport([.. group.Where(other => other != node).Select(other => other.Address)], "", HasUnresolved: true)));
+        }
+    }
+
     [Theory, MemberData(nameof(Restarts))]
     public void A_seed_host_that_restarts_without_its_data_joins_the_cluster_it_had(ulong seed, int secondsOff, bool isOwnSeed)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Doctor;
 
@@ -11,7 +12,8 @@ static class PortCheck
         var gossip = new IPEndPoint(IPAddress.Parse(node.Options.BindAddress!), node.Options.Port!.Value);
         Finding?[] all =
         [
-            Listen(gossip, ProtocolType.Tcp, "--bind", "--port") ?? Listen(gossip, ProtocolType.Udp, "--bind", "--port"),
+            Listen(node.Options.Transport == TransportKind.Sockets ? gossip : null, ProtocolType.Tcp, "--bind", "--port")
+                ?? Listen(gossip, ProtocolType.Udp, "--bind", "--port"),
             Listen(node.Api, ProtocolType.Tcp, "--api", "--api"),
             Listen(node.Ingress, ProtocolType.Tcp, "--ingress", "--ingress"),
             Listen(node.IngressTls, ProtocolType.Tcp, "--ingress-tls", "--ingress-tls"),

@@ -2,6 +2,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Doctor;
 using Gossip.Node;
+using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;
 
@@ -43,7 +44,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
         return new SetupReport(
             node.Name, plan.IsNew ? "created" : IsUpdate ? "updated" : "unchanged", address, node.ApiUrl.GetLeftPart(UriPartial.Authority),
             node.Service, node.Data, paths.KeyFile, service.Log, await AdminKubeconfig.WriteAsync(node, plan.Key.Keyring),
-            members.Count(member => member.State == "Alive"), JoinCommand(address, node.Cluster));
+            members.Count(member => member.State == "Alive"),
+            JoinCommand(address, node.Cluster) + (node.Flags.Transport == TransportKind.Lidgren ? " --transport lidgren" : ""));
     }
 
     internal static string JoinCommand(string address, string cluster)
@@ -73,7 +75,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
             throw new CliFailure(plan.Seed is null
                 ? "the node did not become ready"
                 : $"seed {plan.Seed.Seed} accepts the key, but the node did not join. "
-                    + $"Open the gossip port of both machines for UDP and TCP, and check that the seed can reach {node.Bind}");
+                    + $"Open the gossip port of both machines for {node.Flags.Transport.Protocols()}, "
+                    + $"and check that the seed can reach {node.Bind}");
         // A node of this name that left earlier was drained, and its cordon is still there.
         if (plan.IsNew && (await client.GetAsync($"gossip/v1/nodes/{node.Name}/pods", cancel)).Flag("unschedulable"))
             await NodeDrain.CordonAsync(client, node.Name, on: false, cancel);

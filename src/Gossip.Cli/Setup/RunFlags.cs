@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Serialization;
+using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;
 
@@ -13,6 +14,9 @@ sealed record RunFlags(IReadOnlyDictionary<string, string[]> Values)
 
     /// <summary>The option's value, or null if it is not set.</summary>
     public string? this[string option] => Values.GetValueOrDefault(option)?.LastOrDefault();
+
+    [JsonIgnore]
+    public TransportKind Transport => this["--transport"] == "lidgren" ? TransportKind.Lidgren : TransportKind.Sockets;
 
     /// <summary>The arguments after <c>run</c>.</summary>
     [JsonIgnore]

@@ -11,13 +11,13 @@ namespace Gossip.Cli.Setup;
 
 /// <summary>A seed that accepts the key, found before anything is installed.</summary>
 /// <param name="Source">This machine's address on the way to it.</param>
-sealed record SeedCheck(NodeAddress Seed, IPAddress Source, Keyring Key, string Cluster)
+sealed record SeedCheck(NodeAddress Seed, IPAddress Source, Keyring Key, string Cluster, TransportKind Transport)
 {
     /// <summary>The first of the seeds that accepts the key.</summary>
     /// <param name="keySource">Where the key came from, for the error.</param>
     /// <exception cref="CliFailure">None does; it says why for each.</exception>
     public static async Task<SeedCheck> FindAsync(
-        IEnumerable<string> seeds, Keyring key, string keySource, string cluster, CancellationToken cancel)
+        IEnumerable<string> seeds, Keyring key, string keySource, string cluster, TransportKind kind, CancellationToken cancel)
     {
         var problems = new List<string>();
         foreach (var text in seeds)
@@ -31,13 +31,19 @@ sealed record SeedCheck(NodeAddress Seed, IPAddress Source, Keyring Key, string 
                     problems.Add($"cannot reach seed {address}: this machine has no route to it");
                     continue;
                 }
-                var check = new SeedCheck(address, source, key, cluster);
+                var check = new SeedCheck(address, source, key, cluster, kind);
                 await using var transport = check.Open();
+                transport.Start(new NoArrivals());
                 var probe = await SeedProbe.RunAsync(transport, address, cancel);
                 if (probe.Status == SeedStatus.Accepted) return check;
                 problems.Add(probe.Status switch
                 {
                     SeedStatus.ConnectionRefused => $"cannot reach seed {address}: connection refused. Is a node running there?",
+                    SeedStatus.OtherTransport =>
+                        $"seed {address} uses the transport {kind.Other().Name()}. Run this again with --transport {kind.Other().Name()}",
+                    SeedStatus.Unreachable when kind == TransportKind.Lidgren =>
+                        $"seed {address} does not respond. Check the address, open port {address.Port} for UDP, "
+                        + $"and check the key from {keySource} and the --cluster label",
                     SeedStatus.Unreachable =>
                         $"cannot reach seed {address}: {probe.Error}. Check the address, and open port {address.Port} for TCP and UDP",
                     _ => $"seed {address} rejected the key from {keySource}. Use the key and the --cluster label of that cluster",
@@ -58,7 +64,12 @@ sealed record SeedCheck(NodeAddress Seed, IPAddress Source, Keyring Key, string 
         return await check.FindHolderAsync([Seed], cancel);
     }
 
-    SocketTransport Open() => new(new IPEndPoint(Source, 0), null, Cluster, Key);
+    NetworkTransport Open()
+    {
+        var options = new GossipOptions();
+        if (Transport == TransportKind.Lidgren) options.UseLidgren();
+        return options.CreateTransport(new IPEndPoint(Source, 0), null, Cluster, Key);
+    }
 
     sealed class NoArrivals : IArrivals
     {

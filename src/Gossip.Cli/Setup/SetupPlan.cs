@@ -28,6 +28,8 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         // An installed node never falls back to plain pods. One that 0.1.0 installed keeps its flags, and with them its pods.
         if (flags["--process-isolation"] is null ? before is null or { HasLeft: true } : given["--process-isolation"] == "auto")
             flags = flags.With("--process-isolation", "namespaces");
+        // Discovery alone never creates a voter list, and init is the explicit request for one.
+        if (!joins && flags.Has("--discover")) flags = flags.With("--expect", "1");
         Validate(flags.Words); // before a prompt, and before any wait
 
         var found = await KeyInput.FindAsync(given["--key-file"], paths, cancel);
@@ -94,7 +96,8 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
     {
         try
         {
-            return await SeedCheck.FindAsync(flags.Values["--join"], key.Keyring, key.Source, flags["--cluster"] ?? "gossip", cancel);
+            return await SeedCheck.FindAsync(
+                flags.Values["--join"], key.Keyring, key.Source, flags["--cluster"] ?? "gossip", flags.Transport, cancel);
         }
         catch (CliFailure failure) when (before is not null)
         {

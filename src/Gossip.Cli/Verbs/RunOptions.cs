@@ -32,6 +32,12 @@ sealed class RunOptions
     {
         Description = "Any node of the cluster, as host, host:port or [ipv6]:port (default port 7373); repeatable",
     };
+    readonly Option<bool> discover = new("--discover")
+    {
+        Description = "Find nodes with the same key on the local network. --bind then defaults to 0.0.0.0; see also --expect",
+    };
+    readonly Option<string> transport = Text("--transport",
+        "How nodes talk, the same on all: sockets (UDP and TCP), or lidgren (UDP only, and through NAT)", "sockets");
     readonly Option<string> api = Text("--api", "The address of the Kubernetes API, as ip:port", "127.0.0.1:8080");
     readonly Option<string[]> apiName = new("--api-name")
     {
@@ -59,7 +65,7 @@ sealed class RunOptions
     readonly Option<string?> data = new("--data") { Description = "The data directory; default: a temporary one, deleted on exit" };
     readonly Option<int?> expect = new("--expect")
     {
-        Description = "For nodes that all have the same --join: how many must meet before they create the first voter list",
+        Description = "For nodes that all have the same --join or --discover: how many must meet before they create the first voter list",
     };
     readonly Option<bool> acceptLoss = new("--accept-loss")
     {
@@ -122,6 +128,7 @@ sealed class RunOptions
 
     public RunOptions()
     {
+        transport.AcceptOnlyFromAmong("sockets", "lidgren");
         podSecurity.AcceptOnlyFromAmong("privileged", "baseline", "restricted");
         network.AcceptOnlyFromAmong("auto", "kernel", "loopback", "none");
         profile.AcceptOnlyFromAmong("lan", "local");
@@ -130,8 +137,8 @@ sealed class RunOptions
 
     public IEnumerable<Option> All =>
     [
-        name, cluster, bind, port, advertise, join, expect, api, apiName, insecureApi, tokenFile, podSecurity, auditLog,
-        ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
+        name, cluster, bind, port, advertise, join, discover, transport, expect, api, apiName, insecureApi, tokenFile, podSecurity,
+        auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
         docker, podman, isolation, network, podRange, serviceRange, encrypt, untilInputEnds,
     ];
@@ -158,14 +165,7 @@ sealed class RunOptions
         options.ExpectedHosts = parsed.GetValue(expect) ?? 0;
         if (options.ExpectedHosts < 0) throw new CliFailure($"--expect {options.ExpectedHosts}: must not be negative", 2);
         options.AcceptLoss = parsed.GetValue(acceptLoss);
-        if (!AddressReader.TryReadIp(parsed.GetValue(bind)!, out var address, out var problem)) throw Wrong("--bind", problem);
-        options.BindAddress = address.ToString();
-        options.Port = parsed.GetValue(port);
-        options.Advertise = parsed.GetValue(advertise);
-        if (options.Advertise is { } told && !AddressReader.TryReadAdvertised(told, out _, out problem))
-            throw Wrong("--advertise", problem);
-        foreach (var seed in parsed.GetValue(join) ?? [])
-            options.Seeds.Add(AddressReader.TryReadSeed(seed, out _, out problem) ? seed : throw Wrong("--join", problem));
+        var address = ReadGossip(parsed, options);
         options.DataFolder = parsed.GetValue(data);
         var found = known ?? ClusterKey.Find(parsed.GetValue(key), parsed.GetValue(keyFile), address, options.Cluster);
         options.Keyring = found.Keyring;
@@ -198,6 +198,23 @@ sealed class RunOptions
             KeyArguments = parsed.GetValue(keyFile) is { } named ? $" --key-file {named}"
                 : found.File is not null && options.Cluster != "gossip" ? $" --cluster {options.Cluster}" : "",
         };
+    }
+
+    /// <returns>The address to bind.</returns>
+    IPAddress ReadGossip(ParseResult parsed, GossipOptions options)
+    {
+        options.Discover = parsed.GetValue(discover);
+        if (parsed.GetValue(transport) == "lidgren") options.UseLidgren();
+        if (!AddressReader.TryReadIp(parsed.GetValue(bind)!, out var address, out var problem)) throw Wrong("--bind", problem);
+        if (options.Discover && parsed.GetResult(bind) is not { Implicit: false }) address = IPAddress.Any;
+        options.BindAddress = address.ToString();
+        options.Port = parsed.GetValue(port);
+        options.Advertise = parsed.GetValue(advertise);
+        if (options.Advertise is { } told && !AddressReader.TryReadAdvertised(told, out _, out problem))
+            throw Wrong("--advertise", problem);
+        foreach (var seed in parsed.GetValue(join) ?? [])
+            options.Seeds.Add(AddressReader.TryReadSeed(seed, out _, out problem) ? seed : throw Wrong("--join", problem));
+        return address;
     }
 
     /// <summary>

@@ -34,7 +34,7 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 
     /// <summary>For people: why the voters decide nothing, and the remedy.</summary>
     public string WhyNoDecision() => voters.List is not { } list
-        ? "the cluster has no voters yet: if every host has Seeds, set ExpectedHosts to the number of hosts, and start that many"
+        ? "the cluster has no voters yet: if every host has Seeds or Discover, set ExpectedHosts to their number, and start that many"
         : list.WhyNoMajority(voter => members.Find(voter) is { IsLive: true })
             ?? (list.Ids.Count(CanRespond) < list.Majority
                 ? $"too many of the voters {string.Join(", ", list.Names)} run release 0.1.0: upgrade them"

@@ -24,4 +24,6 @@ enum Reject : byte
     Malformed,
     /// <summary>For somebody else: the address belonged to another node before.</summary>
     Misdirected,
+    /// <summary>Authentic, but from a node that uses the other transport.</summary>
+    OtherTransport,
 }

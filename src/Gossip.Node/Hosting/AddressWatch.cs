@@ -13,7 +13,7 @@ namespace Gossip.Node;
 /// address takes only a new address of the same device, so it never moves from a private network to a public one. A node on all addresses
 /// also follows the default route.
 /// </summary>
-sealed class AddressWatch(SocketTransport transport, bool isAdvertiseSet, NodeLoop loop, Action<NodeNote> note)
+sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeLoop loop, Action<NodeNote> note)
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

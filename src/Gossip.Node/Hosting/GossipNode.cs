@@ -83,7 +83,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     internal bool IsSynced => running is { Loop.IsSynced: true };
 
     /// <summary>It was told where others are.</summary>
-    internal bool HasSeeds => options.Seeds.Count > 0;
+    internal bool HasSeeds => options.Seeds.Count > 0 || options.Discover;
 
     /// <exception cref="OptionsValidationException">Names each option that cannot be.</exception>
     /// <exception cref="GossipStartException">

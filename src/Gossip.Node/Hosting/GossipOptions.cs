@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Net;
 using System.Runtime.CompilerServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -9,6 +10,7 @@ using Gossip.Node.Queues;
 using Gossip.Node.Schedules;
 using Gossip.Node.Sealing;
 using Gossip.Node.Shards;
+using Gossip.Node.Transport;
 using Gossip.Node.Workloads;
 
 namespace Gossip.Node;
@@ -38,8 +40,8 @@ public sealed class GossipOptions
     public Keyring? Keyring { get; set; }
 
     /// <summary>
-    /// The IP address to listen on. Null: loopback while neither <see cref="Seeds"/> nor <see cref="Advertise"/> is set, so that a host
-    /// that was told nothing is not opened to the network; else all addresses.
+    /// The IP address to listen on. Null: loopback while none of <see cref="Seeds"/>, <see cref="Discover"/> and <see cref="Advertise"/>
+    /// is set, so that a host that was told nothing is not opened to the network; else all addresses.
     /// </summary>
     public string? BindAddress { get; set; }
 
@@ -56,6 +58,12 @@ public sealed class GossipOptions
     /// Where to find others, as <c>host:port</c>; the node's own address may be among them. None: others will find this node.
     /// </summary>
     public IList<string> Seeds { get; } = [];
+
+    /// <summary>
+    /// Finds the nodes on the local network that have the same key and this option, by encrypted IPv4 multicast. Off by default. Such a
+    /// node cannot know that it is the first, so it creates a list of voters only with <see cref="ExpectedHosts"/>.
+    /// </summary>
+    public bool Discover { get; set; }
 
     /// <summary>
     /// For hosts that all have the same configuration: how many must have met before they create the cluster's first list of voters,
@@ -171,6 +179,13 @@ public sealed class GossipOptions
 
     /// <summary>What stands for <see cref="DefaultPort"/> in tests, which share a machine.</summary>
     internal int UsualPort { get; set; } = DefaultPort;
+
+    /// <summary>Set by <c>UseLidgren</c>, together with <see cref="CreateTransport"/>.</summary>
+    internal TransportKind Transport { get; set; } = TransportKind.Sockets;
+
+    /// <summary>Takes the address to bind, the one to advertise, the cluster's label and its keys.</summary>
+    internal Func<IPEndPoint, IPEndPoint?, string, Keyring, NetworkTransport> CreateTransport { get; set; } =
+        (bind, advertise, cluster, keyring) => new SocketTransport(bind, advertise, cluster, keyring);
 
     /// <summary>Set by a test cluster.</summary>
     internal ISandbox? Sandbox { get; set; }

@@ -11,12 +11,12 @@ namespace Gossip.Node;
 /// <param name="Name">As set, or the machine's.</param>
 /// <param name="Neighbour">The node that has the default port of this machine; null when this one has it, or its port was set.</param>
 /// <param name="IsClosed">Only this machine reaches it, though nobody asked for that.</param>
-sealed record Listening(SocketTransport Transport, string Name, NodeAddress? Neighbour, bool IsClosed)
+sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Neighbour, bool IsClosed)
 {
     /// <exception cref="GossipStartException">It cannot listen there.</exception>
     public static Listening Open(GossipOptions options)
     {
-        var isClosed = options.BindAddress is null && options.Advertise is null && options.Seeds.Count == 0;
+        var isClosed = options.BindAddress is null && options.Advertise is null && options.Seeds.Count == 0 && !options.Discover;
         var address = isClosed ? IPAddress.Loopback : IPAddress.Any;
         if (options.BindAddress is { } given && !AddressReader.TryReadIp(given, out address, out var wrong))
             throw new FormatException(wrong);
@@ -46,11 +46,11 @@ sealed record Listening(SocketTransport Transport, string Name, NodeAddress? Nei
         return isAny ? new IPEndPoint(MachineFacts.Address(bind.AddressFamily), 0) : null;
     }
 
-    static SocketTransport Bind(GossipOptions options, IPAddress address, int port)
+    static NetworkTransport Bind(GossipOptions options, IPAddress address, int port)
     {
         try
         {
-            return new SocketTransport(new IPEndPoint(address, port), Advertised(options, address), options.Cluster, options.Keyring!);
+            return options.CreateTransport(new IPEndPoint(address, port), Advertised(options, address), options.Cluster, options.Keyring!);
         }
         catch (SocketException refused)
         {

@@ -8,6 +8,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Node.Beacons;
 using Gossip.Node.Features;
 using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
@@ -46,6 +47,7 @@ sealed class RunningNode
     readonly CancellationTokenSource stop = new();
     readonly List<Task> background = [];
     readonly ImmutableArray<NodeAddress> known; // where others were in an earlier life
+    LanDiscovery? discovery;
 
     RunningNode(GossipOptions options, HostApp app, Listening? listening, ImmutableArray<Seed> seeds)
     {
@@ -82,7 +84,7 @@ sealed class RunningNode
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
             var config = Config([.. seeds.SelectMany(seed => seed.Addresses)], own) with
             {
-                HasUnresolvedSeeds = seeds.Any(seed => seed.Addresses.IsEmpty),
+                HasUnresolvedSeeds = listening is not null && options.Discover || seeds.Any(seed => seed.Addresses.IsEmpty),
             };
             var machine = new NodeMachine(config, contents, options.Scheduling.ToRules());
             CheckData(machine, config);
@@ -97,6 +99,7 @@ sealed class RunningNode
             runtimes = new RuntimeHost(own, Loop, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network);
             Sockets?.SessionHandler = handler.ServeAsync;
+            Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
             Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync));
         }
         catch
@@ -119,7 +122,7 @@ sealed class RunningNode
     public ITransport Transport { get; }
 
     /// <summary>The same as <see cref="Transport"/>; null in a sandbox.</summary>
-    public SocketTransport? Sockets { get; }
+    public NetworkTransport? Sockets { get; }
 
     public NodeLoop Loop { get; }
     public HostFeatures Features { get; }
@@ -136,24 +139,29 @@ sealed class RunningNode
         var listening = app.Sandbox is null ? Listening.Open(options) : null;
         if (listening?.Neighbour is { } neighbour) seeds = seeds.Add(new Seed(neighbour.ToString(), [neighbour], IsGuess: true));
         RunningNode? node = null;
+        LanDiscovery? discovery = null;
         try
         {
-            node = new RunningNode(options, app, listening, seeds);
+            if (listening is not null && options.Discover) discovery = LanDiscovery.Open(listening.Transport, options.Cluster, app.Logger);
+            var nearby = discovery is null ? [] : await discovery.FindAsync(cancel).ConfigureAwait(false);
+            node = new RunningNode(options, app, listening, nearby.IsEmpty ? seeds : seeds.Add(new Seed("discovered", nearby)));
             // Before this node's own pods start: what is left of another node may hold their addresses.
             if (app.Sandbox is null) await node.abandoned.EndAsync(TemporaryFolder.DefaultParent, cancel).ConfigureAwait(false);
             var check = new NameCheck(node.Loop, node.Transport, node.Name, app.Time);
             node.Transport.Start(check);
-            var asked = seeds.SelectMany(seed => seed.Addresses).Concat(node.known);
+            var asked = seeds.SelectMany(seed => seed.Addresses).Concat(nearby).Concat(node.known);
             if (await check.FindHolderAsync(asked, cancel).ConfigureAwait(false) is { } holder)
                 throw new GossipStartException(nameof(GossipOptions.Name),
                     $"a node named '{node.Name}' is already running at {holder}; set another Name, or stop that node first");
         }
         catch
         {
+            discovery?.Dispose();
             if (node is not null) await node.AbandonAsync().ConfigureAwait(false);
             await (listening?.Transport ?? app.Sandbox!.Transport).DisposeAsync().ConfigureAwait(false);
             throw;
         }
+        node.discovery = discovery;
         node.Completion = node.Loop.RunAsync();
         await node.runtimes.AdoptAsync(cancel).ConfigureAwait(false);
         if (node.ranges.AreGiven)
@@ -170,17 +178,19 @@ sealed class RunningNode
             node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.TellTroubleAsync(node.Name, stop)));
         node.Begin(stop => node.conditions.RunAsync(node.Name, node.Loop, stop));
         if (node.inProcess is not null)
-            node.Begin(
-                new WorkloadDeclarer(node.Loop, options, seeds.Length > 0, node.workloads, NodeId.Of(node.Name), app).RunAsync);
+            node.Begin(new WorkloadDeclarer(
+                node.Loop, options, seeds.Length > 0 || discovery is not null, node.workloads, NodeId.Of(node.Name), app).RunAsync);
         node.Features.Start(node.Completion);
         return node;
     }
 
-    void WatchMachine(SocketTransport sockets, ImmutableArray<Seed> seeds)
+    void WatchMachine(NetworkTransport sockets, ImmutableArray<Seed> seeds)
     {
         Begin(new AddressWatch(sockets, options.Advertise is not null, Loop, note).RunAsync);
         Begin(claims.RunAsync);
-        if (seeds.Length > 0) Begin(new SeedWatch(seeds, Name, sockets, Loop, options.Timings, app.Logger).RunAsync);
+        var watch = new SeedWatch(seeds, Name, sockets, Loop, options.Timings, app.Logger, options.Discover);
+        if (seeds.Length > 0) Begin(watch.RunAsync);
+        if (discovery is not null) Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
     }
 
     Task<SealedConnection> OpenSessionAsync(NodeAddress to, CancellationToken cancel) =>
@@ -212,6 +222,7 @@ sealed class RunningNode
     {
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        discovery?.Dispose();
         var goodbye = new Goodbye(Loop, options, inProcess, app);
         await Task.WhenAll(goodbye.HandOverAsync(hurry), Features.StopAsync(hurry)).ConfigureAwait(false);
         if (leaves)
@@ -238,6 +249,11 @@ sealed class RunningNode
         await Loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen seen
             ? seen.View
             : throw new PodAccessException("the node has stopped");
+
+    async Task<NodeAddress[]> PeersAsync(CancellationToken cancel) => await Loop.AskAsync(Look.Around, cancel).ConfigureAwait(false)
+        is Seen { View: var view }
+        ? [.. view.Nodes.Where(node => node.Member.IsLive && node.Member.Id != view.Self).Select(node => node.Member.Address)]
+        : [];
 
     async Task<string> AddressOfAsync(PodRun run, CancellationToken cancel) =>
         (await LookAsync(cancel).ConfigureAwait(false)).PodIndex.Placed.FirstOrDefault(pod => pod.Standing?.Run == run)

@@ -6,16 +6,43 @@ using Gossip.Node.Transport;
 
 namespace Gossip.Node;
 
-enum SeedStatus { Accepted, ConnectionRefused, Unreachable, WrongKey }
+enum SeedStatus { Accepted, ConnectionRefused, Unreachable, WrongKey, OtherTransport }
 
-/// <summary>What one TCP connection to a seed shows: whether a node listens there, and whether it has the same key and label.</summary>
+/// <summary>What one connection to a seed shows: whether a node listens there, with the same key, label and transport.</summary>
 /// <param name="Error">The system's message, for a seed that is unreachable.</param>
 readonly record struct SeedProbe(SeedStatus Status, string Error = "")
 {
     /// <summary>A node with another key closes the connection at once. One with the same key waits longer for a request.</summary>
     static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
-    public static async Task<SeedProbe> RunAsync(SocketTransport transport, NodeAddress address, CancellationToken cancel)
+    static readonly TimeSpan NoticeTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <param name="transport">Already started.</param>
+    public static async Task<SeedProbe> RunAsync(NetworkTransport transport, NodeAddress address, CancellationToken cancel)
+    {
+        var notice = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        transport.OtherTransportSeen += OnNotice;
+        try
+        {
+            var probe = await ConnectAsync(transport, address, cancel).ConfigureAwait(false);
+            if (probe.Status is SeedStatus.Accepted or SeedStatus.WrongKey) return probe;
+            // A node with the other transport accepts no connection, but it responds to a datagram: here an envelope with no messages.
+            transport.Send(address, new byte[Limits.EnvelopeHeader]);
+            await notice.Task.WaitAsync(NoticeTimeout, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return notice.Task.IsCompleted ? new SeedProbe(SeedStatus.OtherTransport) : probe;
+        }
+        finally
+        {
+            transport.OtherTransportSeen -= OnNotice;
+        }
+
+        void OnNotice(NodeAddress from)
+        {
+            if (from == address) notice.TrySetResult();
+        }
+    }
+
+    static async Task<SeedProbe> ConnectAsync(NetworkTransport transport, NodeAddress address, CancellationToken cancel)
     {
         try
         {

@@ -16,15 +16,36 @@ namespace Gossip.Node;
 /// five seconds for the first time, then each minute.
 /// </summary>
 sealed partial class SeedWatch(
-    ImmutableArray<Seed> seeds, string name, SocketTransport transport, NodeLoop loop, NodeTimings timings, ILogger logger)
+    ImmutableArray<Seed> seeds, string name, NetworkTransport transport, NodeLoop loop, NodeTimings timings, ILogger logger,
+    bool discovers)
 {
     static readonly TimeSpan First = TimeSpan.FromSeconds(5), Again = TimeSpan.FromMinutes(1);
 
     ImmutableArray<NodeAddress> told = [.. seeds.SelectMany(seed => seed.Addresses)];
+    readonly Lock gate = new();
+    ImmutableArray<NodeAddress> discovered = [];
+    string lastTrouble = "";
     bool hasTold;
 
     bool IsAlone => loop.LiveMembers <= 1;
-    bool HasUnresolved => seeds.Any(seed => seed.Addresses.IsEmpty);
+
+    /// <summary>Discovery is like a name that never resolves in full: there may always be nodes that it has not found.</summary>
+    bool HasUnresolved => discovers || seeds.Any(seed => seed.Addresses.IsEmpty);
+
+    /// <summary>The nodes that discovery has found are seeds too. Thread-safe.</summary>
+    public void OnDiscovered(ImmutableArray<NodeAddress> found)
+    {
+        lock (gate)
+        {
+            discovered = found;
+            Report(IsAlone ? lastTrouble : "");
+        }
+    }
+
+    void Report(string trouble)
+    {
+        lock (gate) loop.Leave(NodeInput.SeedsReported(new SeedReport([.. told.Union(discovered)], lastTrouble = trouble, HasUnresolved)));
+    }
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -51,7 +72,7 @@ sealed partial class SeedWatch(
         ImmutableArray<NodeAddress> found = [.. seeds.SelectMany(seed => seed.Addresses)];
         if (found.SequenceEqual(told)) return;
         told = found;
-        loop.Leave(NodeInput.SeedsReported(new SeedReport(found, "", HasUnresolved)));
+        Report("");
     }
 
     async Task TellAsync(CancellationToken cancel)
@@ -59,7 +80,7 @@ sealed partial class SeedWatch(
         var silent = seeds.Where(seed => !hasTold || !seed.IsGuess).Select(seed => DiagnoseAsync(seed, cancel));
         var troubles = (await Task.WhenAll(silent).ConfigureAwait(false)).Where(trouble => trouble.Length > 0);
         hasTold = true;
-        if (IsAlone) loop.Leave(NodeInput.SeedsReported(new SeedReport(told, string.Join("; ", troubles), HasUnresolved)));
+        if (IsAlone) Report(string.Join("; ", troubles));
     }
 
     /// <summary>Why nobody answers for a seed, told to the log; empty for a guess, and for the node itself.</summary>
@@ -82,7 +103,7 @@ sealed partial class SeedWatch(
 
     async Task<string> DiagnoseAsync(NodeAddress address, CancellationToken cancel) =>
         LoopbackProblem(transport.Address, address)
-        ?? Describe(await SeedProbe.RunAsync(transport, address, cancel).ConfigureAwait(false), name);
+        ?? Describe(await SeedProbe.RunAsync(transport, address, cancel).ConfigureAwait(false), name, transport.Kind);
 
     /// <summary>Null unless the node is on loopback and the seed is on another machine, which can then never send to it.</summary>
     internal static string? LoopbackProblem(NodeAddress own, NodeAddress seed) =>
@@ -91,15 +112,22 @@ sealed partial class SeedWatch(
                 + $"set {nameof(GossipOptions.BindAddress)} (--bind) to an address of this machine"
             : null;
 
-    static string Describe(SeedProbe probe, string name) => probe.Status switch
+    static string Describe(SeedProbe probe, string name, TransportKind kind) => probe.Status switch
     {
         SeedStatus.ConnectionRefused => $"connection refused: start a node there, or correct {nameof(GossipOptions.Seeds)} (--join). "
             + $"If that node listens on loopback only, set its {nameof(GossipOptions.BindAddress)} (--bind)",
+        SeedStatus.OtherTransport => $"it uses the transport {kind.Other().Name()}, and this node uses {kind.Name()}: "
+            + TransportKinds.MismatchRemedy,
+        // Without TCP, nothing responds to a node that has the wrong key.
+        SeedStatus.Unreachable when kind == TransportKind.Lidgren =>
+            $"it cannot be reached ({probe.Error}), or has another key or cluster label: open its port for UDP, and check "
+            + $"{nameof(GossipOptions.Seeds)} (--join), {nameof(GossipOptions.Keyring)} (--key-file) "
+            + $"and {nameof(GossipOptions.Cluster)} (--cluster)",
         SeedStatus.Unreachable => $"it cannot be reached ({probe.Error}): open its port for UDP and TCP, "
             + $"or correct {nameof(GossipOptions.Seeds)} (--join)",
         SeedStatus.WrongKey => "it has another key or cluster label: use the same "
             + $"{nameof(GossipOptions.Keyring)} (--key-file) and {nameof(GossipOptions.Cluster)} (--cluster) on every node",
-        _ => "it accepts the key, but no gossip comes back: open the gossip port of both nodes for UDP and TCP, check "
+        _ => $"it accepts the key, but no gossip comes back: open the gossip port of both nodes for {kind.Protocols()}, check "
             + $"{nameof(GossipOptions.Advertise)} (--advertise), and check that no other node is named '{name}'",
     };
 

@@ -34,6 +34,7 @@ sealed partial class RejectLog(ILogger logger)
     {
         Reject.UnknownKey or Reject.Forged => "if it is a Gossip node, it has a different Keyring",
         Reject.WrongCluster => "if it is a Gossip node, it has a different Cluster or Keyring",
+        Reject.OtherTransport => $"that node uses another transport; {Transport.TransportKinds.MismatchRemedy}",
         _ => null,
     };
 

@@ -12,7 +12,7 @@ namespace Gossip.Node.Streams;
 /// order, and bound to the challenge of whoever reads it: nothing of it opens elsewhere, later, or mirrored.
 /// Sends come from any thread and never mix; only one may receive.
 /// </summary>
-sealed class SealedConnection(Socket socket, FrameReader reader, Sealer sealer, params IDisposable[] more) : IDisposable
+sealed class SealedConnection(IConnection socket, FrameReader reader, Sealer sealer, params IDisposable[] more) : IDisposable
 {
     /// <summary>What one frame carries: enough for full speed, little to wait for behind another's.</summary>
     public const int TextMax = Data + 2;
@@ -29,15 +29,14 @@ sealed class SealedConnection(Socket socket, FrameReader reader, Sealer sealer, 
 
     /// <param name="stop">Ends reading for good.</param>
     public static async Task<SealedConnection> ConnectAsync(
-        NodeAddress to, NodeAddress self, SealContext context, Keyring keyring, CancellationToken stop, CancellationToken cancel)
+        Connect connect, NodeAddress to, NodeAddress self, SealContext context, Keyring keyring, CancellationToken stop,
+        CancellationToken cancel)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, cancel);
         deadline.CancelAfter(FrameWire.Handshake);
-        var point = to.ToEndPoint();
-        var socket = new Socket(point.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = await connect(to, deadline.Token).ConfigureAwait(false);
         try
         {
-            await socket.ConnectAsync(point, deadline.Token).ConfigureAwait(false);
             var challenge = new byte[SealContext.ChallengeLength];
             if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))
                 throw new ConnectionLost("the connection was closed immediately: the node may be busy");
@@ -108,6 +107,6 @@ sealed class SealedConnection(Socket socket, FrameReader reader, Sealer sealer, 
     {
         LastSent = Environment.TickCount64;
         var length = FrameWire.Seal(sealer, frame.Span, closed);
-        await FrameWire.WriteAsync(socket, closed.AsMemory(0, length), cancel).ConfigureAwait(false);
+        await socket.SendAsync(closed.AsMemory(0, length), cancel).ConfigureAwait(false);
     }
 }

@@ -13,11 +13,16 @@ namespace Gossip.Node.Transport;
 /// </summary>
 sealed class DatagramSocket : IDisposable
 {
+    const int MaxSealed = Limits.Datagram + TransportKinds.MaxHeader;
+
     readonly Socket socket;
-    readonly SealContext context;
+    readonly SealContext context, otherContext;
+    readonly Action<NodeAddress> otherTransportSeen;
+    readonly int longest;
+    readonly Lock sending = new();
     readonly ReplayWindows replays;
     readonly SocketAddress target;
-    readonly byte[] outgoing = new byte[Limits.Datagram];
+    readonly byte[] outgoing = new byte[MaxSealed];
     readonly PortErrors errors;
     Sealer sealer;
     Keyring sealingWith;
@@ -25,10 +30,12 @@ sealed class DatagramSocket : IDisposable
     volatile bool disposed;
     IArrivals? arrivals;
 
-    public DatagramSocket(IPEndPoint bind, SealContext context, Keyring keyring, ReplayWindows? replays = null)
+    public DatagramSocket(
+        IPEndPoint bind, TransportKind kind, string cluster, Keyring keyring, ReplayWindows replays, Action<NodeAddress> otherTransportSeen)
     {
-        this.replays = replays ?? new ReplayWindows();
-        this.context = context;
+        (this.replays, this.otherTransportSeen) = (replays, otherTransportSeen);
+        (context, otherContext) = (kind.ForDatagrams(cluster), kind.Other().ForDatagrams(cluster));
+        longest = kind == TransportKind.Sockets ? Limits.Datagram : MaxSealed;
         this.keyring = sealingWith = keyring;
         sealer = new Sealer(keyring, context);
         socket = new Socket(bind.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
@@ -40,7 +47,8 @@ sealed class DatagramSocket : IDisposable
             socket.ReceiveBufferSize = socket.SendBufferSize = 512 * 1024;
             // On macOS, disposing a socket does not end a blocking receive but waits for it (dotnet/runtime issue 47342).
             if (!OperatingSystem.IsLinux() && !OperatingSystem.IsWindows()) socket.ReceiveTimeout = 500;
-            errors = new PortErrors(socket);
+            errors = new PortErrors(socket, onlyRefusals: kind == TransportKind.Lidgren);
+            Port = ((IPEndPoint)socket.LocalEndPoint!).Port;
         }
         catch
         {
@@ -49,6 +57,8 @@ sealed class DatagramSocket : IDisposable
         }
         target = new SocketAddress(bind.AddressFamily);
     }
+
+    public int Port { get; }
 
     /// <summary>Seals with the new primary and opens with every key of the ring from the next datagram on.</summary>
     public void Use(Keyring next) => keyring = next;
@@ -64,11 +74,12 @@ sealed class DatagramSocket : IDisposable
         Thread.CurrentThread.Name = "gossip receive";
         arrivals = into;
         // One more than is allowed, so that a longer datagram shows as such instead of being cut to fit.
-        var incoming = new byte[Limits.Datagram + 1];
-        var text = new byte[Limits.Datagram];
+        var incoming = new byte[MaxSealed + 1];
+        var text = new byte[MaxSealed];
         var sender = new SocketAddress(socket.AddressFamily);
         var openingWith = keyring;
-        var opener = new Opener(openingWith, context, replays, Limits.Datagram);
+        var opener = new Opener(openingWith, context, replays, longest);
+        var otherOpener = new Opener(openingWith, otherContext, replays, MaxSealed);
         try
         {
             while (!disposed)
@@ -78,19 +89,24 @@ sealed class DatagramSocket : IDisposable
                 {
                     length = socket.ReceiveFrom(incoming, SocketFlags.None, sender);
                 }
-                catch (SocketException)
+                catch (SocketException error)
                 {
-                    errors.Tell(into); // a port that we sent to is closed, or the network is away: nothing was received
+                    errors.Tell(into, error); // a port that we sent to is closed, or the network is away: nothing was received
                     continue;
                 }
                 if (openingWith != keyring)
                 {
                     opener.Dispose();
-                    opener = new Opener(openingWith = keyring, context, replays, Limits.Datagram);
+                    otherOpener.Dispose();
+                    opener = new Opener(openingWith = keyring, context, replays, longest);
+                    otherOpener = new Opener(openingWith, otherContext, replays, MaxSealed);
                 }
                 var from = Addresses.Read(sender);
                 var reject = opener.Open(incoming.AsSpan(0, length), text, out var opened);
                 if (reject == Reject.None) into.DatagramArrived(from, text.AsSpan(0, opened));
+                else if (reject is Reject.WrongCluster or Reject.TooLarge
+                    && otherOpener.Open(incoming.AsSpan(0, length), text, out opened) == Reject.None)
+                    OnOtherTransport(from, isNotice: opened == 0, into);
                 else into.Rejected(from, reject);
             }
         }
@@ -100,30 +116,32 @@ sealed class DatagramSocket : IDisposable
         finally
         {
             opener.Dispose();
+            otherOpener.Dispose();
         }
     }
 
-    /// <summary>Seals and sends; what the network does to it is not known here.</summary>
+    /// <summary>An empty datagram tells the sender of the mismatch too. It gets no response, so the two do not go on for ever.</summary>
+    void OnOtherTransport(NodeAddress from, bool isNotice, IArrivals into)
+    {
+        if (!isNotice) Send(from, []);
+        otherTransportSeen(from);
+        into.Rejected(from, Reject.OtherTransport);
+    }
+
+    /// <summary>Seals and sends; what the network does to it is not known here. Thread-safe.</summary>
     public void Send(NodeAddress to, ReadOnlySpan<byte> text)
     {
-        Check.That(text.Length <= Limits.DatagramPayload);
-        if (!Addresses.TryWrite(to, target)) return;
-        if (sealingWith != keyring)
-        {
-            sealer.Dispose();
-            sealer = new Sealer(sealingWith = keyring, context);
-        }
-        var length = sealer.Seal(text, outgoing);
+        Check.That(text.Length + Limits.SealOverhead <= longest);
         for (var tries = 0; tries < 2; tries++)
             try
             {
-                socket.SendTo(outgoing.AsSpan(0, length), SocketFlags.None, target);
+                lock (sending) SealAndSend(to, text);
                 return;
             }
-            catch (SocketException)
+            catch (SocketException error)
             {
                 // With IP_RECVERR a send reports the error of an earlier one, to anybody, and does not send: once more.
-                if (arrivals is not null) errors.Tell(arrivals);
+                if (arrivals is not null) errors.Tell(arrivals, error);
             }
             catch (ObjectDisposedException)
             {
@@ -131,7 +149,17 @@ sealed class DatagramSocket : IDisposable
             }
     }
 
-    /// <summary>Unlike <see cref="Dispose"/>, this is safe while another thread sends.</summary>
+    void SealAndSend(NodeAddress to, ReadOnlySpan<byte> text)
+    {
+        if (disposed || !Addresses.TryWrite(to, target)) return;
+        if (sealingWith != keyring)
+        {
+            sealer.Dispose();
+            sealer = new Sealer(sealingWith = keyring, context);
+        }
+        socket.SendTo(outgoing.AsSpan(0, sealer.Seal(text, outgoing)), SocketFlags.None, target);
+    }
+
     public void Close()
     {
         disposed = true;
@@ -141,6 +169,6 @@ sealed class DatagramSocket : IDisposable
     public void Dispose()
     {
         Close();
-        sealer.Dispose();
+        lock (sending) sealer.Dispose();
     }
 }

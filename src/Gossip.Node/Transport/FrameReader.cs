@@ -1,13 +1,12 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Net.Sockets;
 using Gossip.Core.Wire;
 using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Transport;
 
 /// <summary>Reads frames off one stream, each within a time; ends by an exception when it ends or is too slow.</summary>
-sealed class FrameReader(Socket socket, Opener opener, CancellationToken stop) : IDisposable
+sealed class FrameReader(IConnection socket, Opener opener, CancellationToken stop) : IDisposable
 {
     readonly byte[] prefix = new byte[FrameWire.LengthPrefix];
     byte[]? closed, opened;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net.Sockets;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 using Gossip.Node.Sealing;
@@ -54,20 +53,14 @@ static class FrameWire
     }
 
     /// <summary>Fills the buffer; false when the stream ended before it was full.</summary>
-    public static async ValueTask<bool> TryFillAsync(Socket socket, Memory<byte> buffer, CancellationToken cancel)
+    public static async ValueTask<bool> TryFillAsync(IConnection socket, Memory<byte> buffer, CancellationToken cancel)
     {
         while (!buffer.IsEmpty)
         {
-            var read = await socket.ReceiveAsync(buffer, SocketFlags.None, cancel).ConfigureAwait(false);
+            var read = await socket.ReceiveAsync(buffer, cancel).ConfigureAwait(false);
             if (read == 0) return false;
             buffer = buffer[read..];
         }
         return true;
-    }
-
-    public static async ValueTask WriteAsync(Socket socket, ReadOnlyMemory<byte> bytes, CancellationToken cancel)
-    {
-        while (!bytes.IsEmpty)
-            bytes = bytes[await socket.SendAsync(bytes, SocketFlags.None, cancel).ConfigureAwait(false)..];
     }
 }

@@ -19,11 +19,14 @@ sealed class PortErrors
     readonly Lock reading = new();
     readonly byte[] returned = new byte[2048]; // the head of what we sent
     readonly SocketAddress destination;
-    readonly bool heard;
+    readonly bool heard, onlyRefusals;
 
-    public PortErrors(Socket socket)
+    /// <param name="onlyRefusals">
+    /// Leave out other ICMP errors, such as an unreachable host. For a transport that has no TCP connection to tell them apart.
+    /// </param>
+    public PortErrors(Socket socket, bool onlyRefusals)
     {
-        this.socket = socket;
+        (this.socket, this.onlyRefusals) = (socket, onlyRefusals);
         destination = new SocketAddress(socket.AddressFamily);
         heard = OperatingSystem.IsLinux();
         // Windows would fail the next receive for each closed port, without saying which one.
@@ -35,15 +38,17 @@ sealed class PortErrors
     }
 
     /// <summary>Reads what is queued and tells of every closed port.</summary>
-    public void Tell(IArrivals arrivals)
+    /// <param name="error">How the socket reported it. While more are queued, the next call on the socket fails with the next.</param>
+    public void Tell(IArrivals arrivals, SocketException error)
     {
         if (!heard) return;
         lock (reading)
             try
             {
-                for (var reads = 0; reads < 64 && socket.Poll(0, SelectMode.SelectError); reads++)
+                for (var reads = 0; reads < (onlyRefusals ? 1 : 64) && socket.Poll(0, SelectMode.SelectError); reads++)
                 {
                     socket.ReceiveFrom(returned, ErrorQueue, destination);
+                    if (onlyRefusals && error.SocketErrorCode != SocketError.ConnectionRefused) return;
                     arrivals.StreamFailed(Addresses.Read(destination), StreamFailure.Refused);
                 }
             }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 
 namespace Gossip.Node.Transport;
 
@@ -13,7 +12,7 @@ namespace Gossip.Node.Transport;
 sealed class Strangers(int most, int share)
 {
     readonly Lock gate = new();
-    readonly LinkedList<(Socket Socket, IPAddress From)> waiting = [];
+    readonly LinkedList<(IDisposable Socket, IPAddress From)> waiting = [];
     readonly Dictionary<IPAddress, int> counts = [];
 
     public int Count
@@ -25,7 +24,7 @@ sealed class Strangers(int most, int share)
     }
 
     /// <summary>Lets it in; <see cref="Leave"/> once it is none any more, or has gone.</summary>
-    public LinkedListNode<(Socket Socket, IPAddress From)> Enter(Socket socket, IPAddress from)
+    public LinkedListNode<(IDisposable Socket, IPAddress From)> Enter(IDisposable socket, IPAddress from)
     {
         lock (gate)
         {
@@ -37,7 +36,7 @@ sealed class Strangers(int most, int share)
     }
 
     /// <summary>True once for each that entered and was not pushed out.</summary>
-    public bool Leave(LinkedListNode<(Socket Socket, IPAddress From)> one)
+    public bool Leave(LinkedListNode<(IDisposable Socket, IPAddress From)> one)
     {
         lock (gate)
         {
@@ -58,7 +57,7 @@ sealed class Strangers(int most, int share)
             }
     }
 
-    void Remove(LinkedListNode<(Socket Socket, IPAddress From)> one)
+    void Remove(LinkedListNode<(IDisposable Socket, IPAddress From)> one)
     {
         waiting.Remove(one);
         if (--counts[one.Value.From] == 0) counts.Remove(one.Value.From);

@@ -16,7 +16,7 @@ namespace Gossip.Node.Transport;
 /// </summary>
 /// <param name="sessions">Takes sessions, each until it ends; null refuses them.</param>
 sealed class StreamListener(
-    Socket listener, SealContext context, Func<Keyring> keyring, IArrivals arrivals,
+    Func<CancellationToken, ValueTask<IConnection>> accept, SealContext context, Func<Keyring> keyring, IArrivals arrivals,
     Func<SealedConnection, NodeAddress, CancellationToken, Task<Reject>>? sessions)
 {
     /// <summary>Every member of a cluster of a thousand may stream at once.</summary>
@@ -35,7 +35,7 @@ sealed class StreamListener(
         while (!cancel.IsCancellationRequested)
             try
             {
-                var socket = await listener.AcceptAsync(cancel).ConfigureAwait(false);
+                var socket = await accept(cancel).ConfigureAwait(false);
                 if (Volatile.Read(ref streams) >= MostStreams) socket.Dispose();
                 else _ = ServeAsync(socket, cancel);
             }
@@ -50,16 +50,15 @@ sealed class StreamListener(
             }
     }
 
-    async Task ServeAsync(Socket socket, CancellationToken cancel)
+    async Task ServeAsync(IConnection socket, CancellationToken cancel)
     {
         Interlocked.Increment(ref streams);
-        LinkedListNode<(Socket, IPAddress)>? stranger = null;
+        LinkedListNode<(IDisposable, IPAddress)>? stranger = null;
         var from = NodeAddress.None;
         try
         {
             using var _ = socket;
-            socket.NoDelay = true;
-            var remote = (IPEndPoint)socket.RemoteEndPoint!;
+            var remote = socket.Remote;
             from = remote.ToNodeAddress();
             stranger = strangers.Enter(socket, remote.Address);
             var challenge = RandomNumberGenerator.GetBytes(SealContext.ChallengeLength);
@@ -67,7 +66,7 @@ sealed class StreamListener(
             using var opener = new Opener(keys, context.ForStream(challenge), new InTurn(), FrameWire.SealedMax);
             using var reader = new FrameReader(socket, opener, cancel);
 
-            await socket.SendAsync(challenge, SocketFlags.None, cancel).ConfigureAwait(false);
+            await socket.SendAsync(challenge, cancel).ConfigureAwait(false);
             var (hello, why) = await reader.ReadAsync(FrameWire.SessionHelloSealed, FrameWire.Handshake).ConfigureAwait(false);
             var isSession = hello.Length == FrameWire.SessionHello;
             if (why == Reject.None && hello.Length != FrameWire.Hello && !(isSession && sessions is not null)) why = Reject.Malformed;

@@ -11,7 +11,8 @@ namespace Gossip.Node.Transport;
 /// stays open a while after the last. A frame that fails on a connection kept from before is tried once on a new one; when that
 /// fails too, all that wait are lost and the peer's address is told why.
 /// </summary>
-sealed class StreamToPeer(NodeAddress to, NodeAddress self, SealContext context, Func<Keyring> keyring, IArrivals arrivals)
+sealed class StreamToPeer(
+    Connect connect, NodeAddress to, NodeAddress self, SealContext context, Func<Keyring> keyring, IArrivals arrivals)
 {
     /// <summary>Waiting for one peer: sixteen of the greatest frames. More means that it does not keep up.</summary>
     public const int MostQueuedBytes = 16 * FrameWire.SealedMax;
@@ -22,7 +23,7 @@ sealed class StreamToPeer(NodeAddress to, NodeAddress self, SealContext context,
     readonly SemaphoreSlim waiting = new(0);
     long bytes;
     bool closed;
-    Socket? socket;
+    IConnection? socket;
     Sealer? sealer;
 
     public Queued TryQueue(ReadOnlySpan<byte> frame)
@@ -80,7 +81,7 @@ sealed class StreamToPeer(NodeAddress to, NodeAddress self, SealContext context,
             var kept = socket is not null;
             try
             {
-                if (kept && socket!.Poll(0, SelectMode.SelectRead)) Disconnect(); // the peer never speaks: it closed
+                if (kept && socket!.IsReadable) Disconnect(); // the peer never speaks: it closed
                 if (socket is null)
                 {
                     kept = false;
@@ -105,9 +106,7 @@ sealed class StreamToPeer(NodeAddress to, NodeAddress self, SealContext context,
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(FrameWire.Handshake);
-        var point = to.ToEndPoint();
-        socket = new Socket(point.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(point, deadline.Token).ConfigureAwait(false);
+        socket = await connect(to, deadline.Token).ConfigureAwait(false);
         var challenge = new byte[SealContext.ChallengeLength];
         if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))
             throw new IOException("the stream ended before its challenge");
@@ -125,7 +124,7 @@ sealed class StreamToPeer(NodeAddress to, NodeAddress self, SealContext context,
         try
         {
             var length = FrameWire.Seal(sealer!, frame.Span, buffer);
-            await FrameWire.WriteAsync(socket!, buffer.AsMemory(0, length), deadline.Token).ConfigureAwait(false);
+            await socket!.SendAsync(buffer.AsMemory(0, length), deadline.Token).ConfigureAwait(false);
         }
         finally
         {

@@ -54,6 +54,8 @@ public sealed class RunOptionsTests : IDisposable
             ["--port"] = (["0"], settings => settings.Options.Port?.ToString(CultureInfo.InvariantCulture) ?? ""),
             ["--advertise"] = (["[fd00::1]:5"], settings => settings.Options.Advertise ?? ""),
             ["--join"] = (["[::1]:7373"], settings => string.Join(' ', settings.Options.Seeds)),
+            ["--discover"] = (["--key", Key], settings => $"{settings.Options.Discover} {settings.Options.BindAddress}"),
+            ["--transport"] = (["lidgren"], settings => settings.Options.Transport.ToString()),
             ["--api"] = (["127.0.0.1:9"], settings => settings.Api.ToString()),
             ["--api-name"] = (["api.example.com"], settings => string.Join(' ', settings.Names)),
             ["--insecure-api"] = ([], settings => settings.HasNoUsers.ToString()),

@@ -19,8 +19,8 @@ public abstract class SessionFixture : IAsyncLifetime
     protected Keyring Keyring { get; } = Keyring.Generate();
     private protected Arrivals AtB { get; } = new();
     internal PodStub Stub { get; } = new();
-    internal SocketTransport A { get; private set; } = null!;
-    internal SocketTransport B { get; private set; } = null!;
+    internal NetworkTransport A { get; private set; } = null!;
+    internal NetworkTransport B { get; private set; } = null!;
     internal PodCalls Calls { get; private set; } = null!;
 
     public ValueTask InitializeAsync()
@@ -42,7 +42,8 @@ public abstract class SessionFixture : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    internal static SocketTransport Create(Keyring keyring) => new(new IPEndPoint(IPAddress.Loopback, 0), null, "home", keyring);
+    internal virtual NetworkTransport Create(Keyring keyring) =>
+        new SocketTransport(new IPEndPoint(IPAddress.Loopback, 0), null, "home", keyring);
 
     internal Task<int> ExecAsync(
         PodConsole console, CancellationToken cancel = default, NodeAddress? at = null, params ImmutableArray<string> command) =>

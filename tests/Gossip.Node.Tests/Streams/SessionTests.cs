@@ -11,7 +11,7 @@ using Gossip.Node.Streams;
 namespace Gossip.Node.Tests.Streams;
 
 /// <summary>The promises of a session between two nodes that keep to the protocol.</summary>
-public sealed class SessionTests : SessionFixture
+public class SessionTests : SessionFixture
 {
     const int Much = 10 << 20;
 

@@ -50,19 +50,19 @@ public sealed class SocketTransportTests : TransportContract
     {
         using var first = await DialAsync();
         var challenge = new byte[16];
-        await FrameWire.TryFillAsync(first, challenge, default);
+        await FrameWire.TryFillAsync(new TcpConnection(first), challenge, default);
         var recorded = new byte[200];
         var sealer = new Sealer(Keyring, SealContext.ForDatagrams("home").ForStream(challenge));
         var hello = new byte[FrameWire.Hello];
         FrameWire.WriteHello(A.Address, hello);
         var length = FrameWire.Seal(sealer, hello, recorded);
         length += FrameWire.Seal(sealer, Bytes(10), recorded.AsSpan(length));
-        await FrameWire.WriteAsync(first, recorded.AsMemory(0, length), default);
+        await new TcpConnection(first).SendAsync(recorded.AsMemory(0, length), default);
         Same(A.Address, Bytes(10), await AtB.FrameAsync());
 
         using var second = await DialAsync();
-        await FrameWire.TryFillAsync(second, challenge, default);
-        await FrameWire.WriteAsync(second, recorded.AsMemory(0, length), default);
+        await FrameWire.TryFillAsync(new TcpConnection(second), challenge, default);
+        await new TcpConnection(second).SendAsync(recorded.AsMemory(0, length), default);
         Assert.Equal(Reject.Forged, await AtB.RejectAsync());
         Assert.False(AtB.HasMore);
     }
@@ -74,7 +74,7 @@ public sealed class SocketTransportTests : TransportContract
     public async Task A_stranger_that_announces_more_than_a_hello_is_dropped(int length)
     {
         using var stranger = await DialAsync();
-        await FrameWire.TryFillAsync(stranger, new byte[16], default);
+        await FrameWire.TryFillAsync(new TcpConnection(stranger), new byte[16], default);
         await stranger.SendAsync(BitConverter.GetBytes(length));
 
         Assert.Equal(Reject.TooLarge, await AtB.RejectAsync());
@@ -85,7 +85,7 @@ public sealed class SocketTransportTests : TransportContract
     public async Task A_silent_stranger_is_dropped()
     {
         using var stranger = await DialAsync();
-        await FrameWire.TryFillAsync(stranger, new byte[16], default);
+        await FrameWire.TryFillAsync(new TcpConnection(stranger), new byte[16], default);
         Assert.Equal(0, await stranger.ReceiveAsync(new byte[1])); // ends by itself
     }
 

@@ -27,6 +27,7 @@ static class OptionsReader
         [nameof(GossipOptions.Port)] = Whole((options, number) => options.Port = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
         [nameof(GossipOptions.Advertise)] = Text((options, text) => options.Advertise = text),
         [nameof(GossipOptions.Seeds)] = List((options, text) => Set(() => options.Seeds.Add(text))),
+        [nameof(GossipOptions.Discover)] = Switch((options, isOn) => options.Discover = isOn),
         [nameof(GossipOptions.ExpectedHosts)] =
             Whole((options, number) => options.ExpectedHosts = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
         [nameof(GossipOptions.PodRange)] = Text((options, text) => options.PodRange = text),
@@ -40,9 +41,7 @@ static class OptionsReader
         [nameof(GossipOptions.Scheduling)] = ReadScheduling,
         [nameof(GossipOptions.Timings)] = ReadTimings,
         [nameof(GossipOptions.ApiUrl)] = Text((options, text) => options.ApiUrl = text),
-        [nameof(GossipOptions.LeaveOnStop)] = (options, section) =>
-            bool.TryParse(section.Value, out var leaves) ? Set(() => options.LeaveOnStop = leaves)
-                : $"'{section.Value}' is neither true nor false",
+        [nameof(GossipOptions.LeaveOnStop)] = Switch((options, leaves) => options.LeaveOnStop = leaves),
         [nameof(GossipOptions.LeaveWithin)] = (options, section) =>
             TryReadTime(section.Value, out var time) ? Set(() => options.LeaveWithin = time) : NoTime(section.Value),
         [nameof(GossipOptions.CompactAt)] = Whole((options, number) => options.CompactAt = number),
@@ -69,6 +68,9 @@ static class OptionsReader
 
     static Reader Text(Action<GossipOptions, string> set) =>
         (options, section) => section.Value is { } text ? Set(() => set(options, text)) : "needs a string value";
+
+    static Reader Switch(Action<GossipOptions, bool> set) => (options, section) =>
+        bool.TryParse(section.Value, out var isOn) ? Set(() => set(options, isOn)) : $"'{section.Value}' is neither true nor false";
 
     static Reader Whole(Action<GossipOptions, long> set) =>
         (options, section) =>

@@ -1,0 +1,178 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Wire;
+using Gossip.Node.Sealing;
+using Gossip.Node.Streams;
+
+namespace Gossip.Node.Transport;
+
+/// <summary>What a transport needs from its node to traverse NAT.</summary>
+/// <param name="Members">The addresses of the other live members.</param>
+/// <param name="Moved">The transport has taken another address.</param>
+sealed record TransportOwner(
+    NodeId Node, Func<CancellationToken, Task<NodeAddress[]>> Members, Action<NodeAddress> Moved, Action<NodeNote> Note);
+
+/// <summary>
+/// What the transports on a real network share: a sealed UDP socket, and sealed frames and sessions over the connections that a
+/// subclass provides.
+/// </summary>
+abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyring) : ITransport
+{
+    readonly SealContext context = SealContext.ForDatagrams(cluster);
+    readonly ReplayWindows replays = new(); // they outlive a change of address
+    readonly ConcurrentDictionary<NodeAddress, StreamToPeer> streams = [];
+    volatile DatagramSocket datagrams = null!;
+    volatile CancellationTokenSource stop = new(); // of all that uses the current address
+    volatile StrongBox<NodeAddress> address = new();
+    volatile Keyring keyring = keyring;
+    IArrivals? arrivals, datagramArrivals;
+    Task receiving = Task.CompletedTask, accepting = Task.CompletedTask;
+
+    /// <summary>A node with the same key and the other transport has sent something from this address.</summary>
+    public event Action<NodeAddress>? OtherTransportSeen;
+
+    public TransportKind Kind => kind;
+
+    public NodeAddress Address
+    {
+        get => address.Value;
+        protected set => address = new(value);
+    }
+
+    public bool IsOnAllAddresses { get; private set; }
+
+    /// <summary>The keys that it uses now.</summary>
+    public Keyring Keyring => keyring;
+
+    /// <summary>Serves the sessions that others begin, each until it ends. Set before <see cref="Start"/>.</summary>
+    public Func<SealedConnection, NodeAddress, CancellationToken, Task<Reject>>? SessionHandler { private get; set; }
+
+    /// <summary>Set before <see cref="Start"/>. Null for a transport that only probes a seed.</summary>
+    public TransportOwner? Owner { protected get; set; }
+
+    protected DatagramSocket Datagrams => datagrams;
+
+    /// <summary>Takes another address, with the same port, and ends the connections of the old one. Not during disposal.</summary>
+    /// <exception cref="SocketException">It cannot listen there; nothing has changed.</exception>
+    public async Task MoveAsync(IPAddress to)
+    {
+        var (oldDatagrams, oldStop) = (datagrams, stop);
+        if (!IsOnAllAddresses) datagrams = Bind(new IPEndPoint(to, datagrams.Port));
+        Address = Addresses.ToNodeAddress(to, Address.Port);
+        stop = new CancellationTokenSource();
+        await oldStop.CancelAsync().ConfigureAwait(false);
+        streams.Clear();
+        await accepting.ConfigureAwait(false);
+        Accept();
+        if (IsOnAllAddresses) return;
+        oldDatagrams.Close();
+        await receiving.ConfigureAwait(false);
+        datagrams.Use(keyring);
+        receiving = datagrams.ReceiveAsync(datagramArrivals!);
+    }
+
+    /// <summary>Begins a session.</summary>
+    /// <exception cref="ConnectionLost">Nobody answers there, or somebody who does not speak as we do.</exception>
+    public async Task<SealedConnection> OpenSessionAsync(NodeAddress to, CancellationToken cancel)
+    {
+        try
+        {
+            return await SealedConnection.ConnectAsync(ConnectAsync, to, Address, context, keyring, stop.Token, cancel)
+                .ConfigureAwait(false);
+        }
+        catch (Exception failed) when (!cancel.IsCancellationRequested && failed is SocketException or OperationCanceledException)
+        {
+            throw new ConnectionLost(failed is SocketException refused ? refused.Message : "timed out", failed);
+        }
+    }
+
+    /// <summary>Changes the keys of everything sent and received from now on, save streams that are open. Thread-safe.</summary>
+    public void Use(Keyring next)
+    {
+        keyring = next;
+        datagrams.Use(next);
+    }
+
+    public void Start(IArrivals into)
+    {
+        (arrivals, datagramArrivals) = (into, OnStart(into));
+        receiving = datagrams.ReceiveAsync(datagramArrivals);
+        Accept();
+    }
+
+    /// <remarks>Thread-safe.</remarks>
+    public abstract void Send(NodeAddress to, ReadOnlySpan<byte> datagram);
+
+    public void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame)
+    {
+        Check.That(frame.Length <= Limits.FramePayload);
+        while (!stop.IsCancellationRequested)
+        {
+            if (!streams.TryGetValue(to, out var stream))
+            {
+                stream = streams[to] = new StreamToPeer(ConnectAsync, to, Address, context, () => keyring, arrivals!);
+                var mine = stream;
+                _ = Task.Run(async () =>
+                {
+                    await mine.RunAsync(stop.Token).ConfigureAwait(false);
+                    streams.TryRemove(KeyValuePair.Create(to, mine));
+                });
+            }
+            switch (stream.TryQueue(frame))
+            {
+                case StreamToPeer.Queued.Yes: return;
+                case StreamToPeer.Queued.Closed:
+                    streams.TryRemove(KeyValuePair.Create(to, stream)); // it was idle too long
+                    continue;
+                case StreamToPeer.Queued.Full:
+                    arrivals!.StreamFailed(to, StreamFailure.Unreachable);
+                    return;
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await stop.CancelAsync().ConfigureAwait(false);
+        await CloseAsync().ConfigureAwait(false);
+        datagrams.Dispose();
+        await Task.WhenAll(receiving, accepting).ConfigureAwait(false);
+    }
+
+    /// <summary>Called once, by the constructor of the subclass.</summary>
+    /// <param name="bind">Port 0 takes any that is free.</param>
+    /// <param name="advertise">What others are told; null for the address bound. Port 0 stands for the port bound.</param>
+    /// <exception cref="SocketException">The port is taken, or the address is not this machine's.</exception>
+    protected void Listen(IPEndPoint bind, IPEndPoint? advertise)
+    {
+        datagrams = Bind(bind);
+        var port = advertise is { Port: > 0 } ? advertise.Port : datagrams.Port;
+        Address = Addresses.ToNodeAddress((advertise ?? bind).Address, (ushort)port);
+        IsOnAllAddresses = bind.Address.Equals(IPAddress.Any) || bind.Address.Equals(IPAddress.IPv6Any);
+    }
+
+    /// <summary>Binds all that listens on the address, in place of what did before.</summary>
+    protected virtual DatagramSocket Bind(IPEndPoint bind) =>
+        new(bind, kind, cluster, keyring, replays, from => OtherTransportSeen?.Invoke(from));
+
+    /// <returns>The receiver of what arrives at the UDP socket.</returns>
+    protected abstract IArrivals OnStart(IArrivals node);
+
+    /// <inheritdoc cref="Connect"/>
+    protected abstract ValueTask<IConnection> ConnectAsync(NodeAddress to, CancellationToken cancel);
+
+    protected abstract ValueTask<IConnection> AcceptAsync(CancellationToken cancel);
+
+    /// <summary>Stops accepting connections. The UDP socket is still open. May be called twice.</summary>
+    protected abstract ValueTask CloseAsync();
+
+    void Accept()
+    {
+        var cancel = stop.Token;
+        accepting = Task.Run(() => new StreamListener(AcceptAsync, context, () => keyring, arrivals!, SessionHandler).AcceptAsync(cancel));
+    }
+}

@@ -1,0 +1,46 @@
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Node.Transport;
+
+sealed class TcpConnection(Socket socket) : IConnection
+{
+    public IPEndPoint Remote => (IPEndPoint)socket.RemoteEndPoint!;
+
+    public bool IsReadable => socket.Poll(0, SelectMode.SelectRead);
+
+    public static ValueTask<IConnection> OpenAsync(NodeAddress to, CancellationToken cancel)
+    {
+        var point = to.ToEndPoint();
+        return PrepareAsync(new Socket(point.AddressFamily, SocketType.Stream, ProtocolType.Tcp), point, cancel);
+    }
+
+    public static async ValueTask<IConnection> AcceptAsync(Socket listener, CancellationToken cancel) =>
+        await PrepareAsync(await listener.AcceptAsync(cancel).ConfigureAwait(false), null, cancel).ConfigureAwait(false);
+
+    public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancel) =>
+        socket.ReceiveAsync(buffer, SocketFlags.None, cancel);
+
+    public async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    {
+        while (!bytes.IsEmpty) bytes = bytes[await socket.SendAsync(bytes, SocketFlags.None, cancel).ConfigureAwait(false)..];
+    }
+
+    public void Dispose() => socket.Dispose();
+
+    static async ValueTask<IConnection> PrepareAsync(Socket socket, IPEndPoint? connectTo, CancellationToken cancel)
+    {
+        try
+        {
+            socket.NoDelay = true;
+            if (connectTo is not null) await socket.ConnectAsync(connectTo, cancel).ConfigureAwait(false);
+            return new TcpConnection(socket);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}
