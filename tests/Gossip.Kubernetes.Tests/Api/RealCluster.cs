@@ -34,7 +34,7 @@ sealed class RealCluster : IAsyncDisposable
             var options = new GossipOptions
             {
                 Name = $"n{i + 1}", Keyring = keyring, BindAddress = "127.0.0.1", Port = 0,
-                Timings = NodeTimings.Local with { ProbeInterval = TimeSpan.FromSeconds(2), ProbeTimeout = TimeSpan.FromSeconds(1) },
+                Timings = NodeTimings.Local,
             };
             if (i > 0) options.Seeds.Add(cluster[0].Address.ToString());
             var runtime = new ShownRuntime().Anew();
