@@ -37,4 +37,15 @@ public class PartitionPolicyTests
         cluster.Heal().ExpectRest();
         Assert.Single(cluster.Running("p"));
     }
+
+    [Fact]
+    public void A_node_that_reaches_nobody_stops_such_a_pod_while_it_still_doubts_that_the_others_are_dead()
+    {
+        var cluster = Cluster.Of(12).Seed(3).Pods(6).Annotated("p", "\"gossip.dev/when-alone\":\"stop\"").ExpectOneOwnerPerPod();
+        var home = cluster.Running("p").Single();
+        cluster.Partition(home..(home + 1)).For(14.Seconds());
+        Assert.Equal(12, cluster.World.Nodes[home].Machine!.LiveMembers);
+        Assert.NotEqual(home, Assert.Single(cluster.Running("p")));
+        cluster.Heal().ExpectRest();
+    }
 }

@@ -15,7 +15,7 @@ readonly record struct Connectivity(int Live, int Known)
         var known = members.Missed;
         foreach (var member in members.All)
             if (member.State != MemberState.Left) known++;
-        return new Connectivity(members.Live.Length, known);
+        return new Connectivity(members.ReachesNobody ? 1 : members.Live.Length, known);
     }
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"is alone: sees {Live} of {Known} nodes");

@@ -23,6 +23,12 @@ interface IMemberList
     /// <summary>When a direct probe last got no response in time: a sign that the network loses datagrams.</summary>
     Instant? LastMissedAck => null;
 
+    /// <summary>
+    /// Nobody has responded for a suspicion timeout, so the others may have declared this node dead, though it still lists them as live.
+    /// A change is signalled by a <see cref="MemberChange"/> of this node whose two sides are the same.
+    /// </summary>
+    bool ReachesNobody => false;
+
     FormerMembers? Former => null;
 
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>

@@ -31,6 +31,9 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
     /// <summary>Nobody responds, and it is too early to tell a partition from a fault of this node.</summary>
     public bool IsSilent => silentSince is not null && !IsCutOff;
 
+    /// <inheritdoc cref="IMemberList.ReachesNobody"/>
+    public bool ReachesNobody { get; private set; }
+
     public bool HasStalledSince(Instant since) => stalledAt >= since;
 
     /// <summary>A timer fires. True if it is late (GC, SIGSTOP, no CPU) or overtakes a backlog.</summary>
@@ -56,7 +59,7 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
     public void Improve() => Multiplier = Math.Max(1, Multiplier - 1);
 
     /// <summary>An ack or a nack came, however late: this node can send and receive.</summary>
-    public void OnResponse() => (silentSince, IsCutOff) = (null, false);
+    public void OnResponse() => (silentSince, IsCutOff, ReachesNobody) = (null, false, false);
 
     /// <summary>A probe got neither an ack nor any of the nacks that it expected.</summary>
     public void OnSilence(Turn turn)
@@ -64,9 +67,10 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
         if (IsCutOff) return;
         Worsen();
         silentSince ??= turn.Monotonic;
+        var (silent, suspicion) = (turn.Monotonic - silentSince.Value, Suspicions.Longest(config.Timings, table.Live.Length));
+        ReachesNobody |= silent >= suspicion;
         // The more peers are silent at once, the likelier it is that the fault is here.
-        var hold = Suspicions.Longest(config.Timings, table.Live.Length) * Math.Min(MaxHolds, table.Live.Length - 2);
-        var silent = turn.Monotonic - silentSince.Value;
+        var hold = suspicion * Math.Min(MaxHolds, table.Live.Length - 2);
         if (silent < hold) return;
         (IsCutOff, Multiplier) = (true, 1);
         Note(NoteLevel.Warning, "CutOff", $"no member has responded for {Seconds(silent)}: check the network of this machine", turn);

@@ -76,6 +76,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;
     public int Missed => beliefs.Missed;
     public Instant? LastMissedAck => probe.LastMissedAck;
+    public bool ReachesNobody { get; private set; }
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
     public FormerMembers Former { get; } = new();
@@ -372,6 +373,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     /// <summary>Draws the consequences of the changes from an index on.</summary>
     void Follow(int first, Turn turn)
     {
+        if (ReachesNobody != Health.ReachesNobody) Changes.Add(new MemberChange(Self, beliefs.Own, beliefs.Own));
+        ReachesNobody = Health.ReachesNobody;
         var isLost = false;
         for (var i = first; i < Changes.Count; i++)
         {
