@@ -54,7 +54,7 @@ sealed class LidgrenTransport : NetworkTransport, IArrivals, IRouterEffects
     {
         get
         {
-            router ??= new Router((uint)(Owner?.Node.Value ?? (ulong)Random.Shared.NextInt64()), Address, this);
+            router ??= new Router((uint)Random.Shared.NextInt64(), (uint)(Owner?.Node.Value ?? 0), Address, this);
             router.Address = Address; // the machine may have a new one
             return router;
         }

@@ -28,7 +28,7 @@ enum PacketKind : byte
 enum Hop : byte { Direct = 0, ToRelay = 1, FromRelay = 2 }
 
 /// <summary>What precedes every packet, inside its seal. 19 bytes with IPv4.</summary>
-/// <param name="Node">A hash of the sender's name, which tells apart two nodes with the same private address.</param>
+/// <param name="Node">The sender's random id, which tells apart two nodes with the same private address.</param>
 /// <param name="From">The sender's address in the cluster. Behind NAT, packets come from another endpoint.</param>
 /// <param name="Other">
 /// Direct: the endpoint that it was sent to. To a relay: the final receiver's address. From a relay: the sender's endpoint, as the relay

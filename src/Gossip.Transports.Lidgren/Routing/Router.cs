@@ -27,7 +27,9 @@ interface IRouterEffects
 /// keep going through the relay. A relay keeps no state for this, so any member can replace it.
 /// </summary>
 /// <remarks>It sees only authentic packets. Not thread-safe. Times are monotonic milliseconds.</remarks>
-sealed class Router(uint node, NodeAddress address, IRouterEffects effects)
+/// <param name="node">Random for each process, so that even two nodes with the same name and address are told apart.</param>
+/// <param name="nameHash">Chooses the replacement for an address that is taken.</param>
+sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffects effects)
 {
     public const int TickMs = 150;
 
@@ -208,7 +210,7 @@ sealed class Router(uint node, NodeAddress address, IRouterEffects effects)
         if (body.Length < 4 || BinaryPrimitives.ReadUInt32LittleEndian(body) != node) return;
         body = body[4..];
         if (!PacketHeader.TryReadAddress(ref body, out var taken) || taken != Address) return;
-        var port = FirstDynamicPort + ((node | 1) + Address.Port) % (ushort.MaxValue + 1 - FirstDynamicPort);
+        var port = FirstDynamicPort + ((nameHash | 1) + Address.Port) % (ushort.MaxValue + 1 - FirstDynamicPort);
         effects.AddressTaken(Address = Address with { Port = (ushort)port });
     }
 

@@ -51,6 +51,30 @@ public sealed class InstallTests
 
     public InstallTests() => Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
 
+    [Fact, ReleaseTest]
+    public async Task A_machine_behind_NAT_joins_with_the_printed_command_and_follows_a_new_address()
+    {
+        await using var link = await Link.CreateAsync(2);
+        await using var network = await LinkedNodes.CreateAsync(link);
+        await using var a = await FreshMachine.StartAsync(link.Machines[0]);
+        await using var b = await FreshMachine.StartAsync(await network.AddBehindNatAsync(1, isSymmetric: true));
+
+        Assert.Contains(
+            "gossip join 192.0.2.1 --transport lidgren", await a.OkAsync("gossip init --transport lidgren --discover"),
+            StringComparison.Ordinal);
+        var join = $"echo {(await a.OkAsync("cat /etc/gossip/cluster.key")).Trim()} | gossip join --name home --data /var/lib/data";
+        await FailsAsync(b, "Run this again with --transport lidgren", $"{join} 192.0.2.1");
+        await FailsAsync(b, "connection refused", $"{join} {Link.Outside} --transport lidgren");
+        await FailsAsync(b, "does not respond", $"{join} 192.0.2.77 --transport lidgren");
+        Assert.Contains("has 2 nodes", await b.OkAsync($"{join} 192.0.2.1 --transport lidgren"), StringComparison.Ordinal);
+        await b.UntilAsync("gossip voters | cut -d' ' -f1", "host");
+
+        await b.OkAsync("ip address flush dev eth0; ip address add 192.168.1.3/24 dev eth0; ip route add default via 192.168.1.1");
+        await a.UntilAsync("gossip members | grep Alive | grep -o '192.168.1.[0-9]*:7373'", "192.168.1.3:7373");
+        await a.OkAsync("kubectl create configmap moved");
+        await b.UntilAsync("kubectl get configmap moved -o name", "configmap/moved");
+    }
+
     [Fact]
     public async Task Two_machines_form_a_cluster_and_leave_it_without_a_trace()
     {

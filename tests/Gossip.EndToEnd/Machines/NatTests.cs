@@ -77,6 +77,22 @@ public sealed class NatTests
     }
 
     [Fact, ReleaseTest]
+    public async Task A_clone_with_the_same_name_and_address_behind_another_NAT_does_not_start()
+    {
+        await using var link = await Link.CreateAsync(3);
+        await using var nodes = await CreateAsync(link);
+        var (home, office) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: false));
+        await Task.WhenAll(StartAsync(nodes, "seed", link.Machines[0]), StartAsync(nodes, "pi", home));
+        await UntilAliveAsync(2, link.Machines[0], home);
+
+        var clone = await GossipProgram.RunAsync(office.Around(GossipProgram.With(
+            "run", "--name", "pi", "--transport", "lidgren", "--bind", office.Address, "--join", "192.0.2.1", "--key-file", nodes.KeyFile,
+            "--network", "none", "--docker", "none")));
+
+        Assert.Contains("a node named 'pi' is already running at 192.168.1.2:7373", clone.Error, StringComparison.Ordinal);
+    }
+
+    [Fact, ReleaseTest]
     public async Task Nodes_meet_on_a_machine_that_has_only_loopback()
     {
         await using var link = await Link.CreateAsync(1);

@@ -45,7 +45,7 @@ sealed class NatNetwork
         readonly NatNetwork network;
 
         public Host(NatNetwork network, uint node, NodeAddress endpoint, Nat? nat) =>
-            (this.network, Endpoint, Nat, Router) = (network, endpoint, nat, new Router(node, endpoint, this));
+            (this.network, Endpoint, Nat, Router) = (network, endpoint, nat, new Router(node, nameHash: node, endpoint, this));
 
         public Router Router { get; }
         public NodeAddress Endpoint { get; }
