@@ -72,7 +72,7 @@ public sealed class InstallTests
         await b.OkAsync("ip address flush dev eth0; ip address add 192.168.1.3/24 dev eth0; ip route add default via 192.168.1.1");
         await a.UntilAsync("gossip members | grep Alive | grep -o '192.168.1.[0-9]*:7373'", "192.168.1.3:7373");
         await a.OkAsync("kubectl create configmap moved");
-        await b.UntilAsync("kubectl get configmap moved -o name", "configmap/moved");
+        await b.UntilAsync("kubectl -s https://192.168.1.3:6443 get configmap moved -o name", "configmap/moved");
     }
 
     [Fact]
