@@ -36,6 +36,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     static readonly TimeSpan GivesUpWithin = TimeSpan.FromSeconds(30);
 
     readonly NodeMachine machine;
+    readonly Func<Now, ClusterView> look;
     readonly LoopEffects effects;
     readonly TimerQueue timers = new();
     readonly NodeMeter meter;
@@ -63,7 +64,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         NodeMeter meter, RejectLog rejects, NoteLog notes, ISandbox? sandbox = null)
     {
         (this.sandbox, Time) = (sandbox, sandbox?.Time ?? TimeProvider.System);
-        this.machine = machine;
+        (this.machine, look) = (machine, machine.View);
         this.meter = meter;
         meter.QueueLength = () => arrivals.Reader.Count;
         log = new LogWriter(store, compactAt, new LogEvents(
@@ -164,7 +165,7 @@ sealed class NodeLoop : IArrivals, IPodReports
             if (!isSynced && machine.HasSynced && machine.IsDamaged) log.ForgetDamage();
             isSynced = machine.HasSynced;
             Count(due.Monotonic);
-            watchers.Show(machine, Clocks.Read(Time));
+            watchers.Show(look, Clocks.Read(Time));
             sleepsUntil = Watchers.Sooner(timers.Next, watchers.Due);
             return true;
         }

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Gossip.Core;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
@@ -15,15 +14,20 @@ sealed class Watcher(ulong after, CancellationToken cancel)
 
 /// <summary>
 /// Shows newer views to those who wait for them. A view costs as much as the cluster is large, so it is built only
-/// while somebody waits, and then at most every <see cref="Pause"/>.
+/// while somebody waits. A change is shown at once, unless changes keep coming: then one view is built every <see cref="Pause"/>.
 /// </summary>
 sealed class Watchers
 {
     /// <summary>Twenty pictures a second are enough for eyes and for controllers.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>After a quiet time, this many views follow the first without a pause.</summary>
+    public const int Burst = 4;
+
     readonly List<Watcher> waiting = [];
     Instant notBefore;
+    Instant paidUntil; // each new view adds a pause; looks wait only for what exceeds the burst
+    ulong shown;
     bool isStale = true;
 
     /// <summary>When to look next, or null when nobody waits or nothing happened.</summary>
@@ -38,12 +42,18 @@ sealed class Watchers
     /// <summary>Something happened.</summary>
     public void Touch() => isStale = true;
 
-    public void Show(NodeMachine machine, Now now)
+    /// <param name="look">Costs next to nothing if nothing has changed.</param>
+    public void Show(Func<Now, ClusterView> look, Now now)
     {
         if (Due is not { } due || now.Monotonic < due) return;
         isStale = false;
-        notBefore = now.Monotonic + Pause;
-        var view = machine.View(now);
+        var view = look(now);
+        if (view.Version != shown)
+        {
+            shown = view.Version;
+            paidUntil = (paidUntil < now.Monotonic ? now.Monotonic : paidUntil) + Pause;
+            if (paidUntil - now.Monotonic - Burst * Pause is { Ticks: > 0 } excess) notBefore = now.Monotonic + excess;
+        }
         for (var i = waiting.Count - 1; i >= 0; i--)
             if (waiting[i].GaveUp || (view.Version > waiting[i].After && waiting[i].Seen.TrySetResult(view)))
                 waiting.RemoveAt(i);
