@@ -12,16 +12,18 @@ sealed class HostProcess : IDisposable
     public HostProcess(string kind, string[] args)
     {
         this.kind = kind;
-        var self = Environment.ProcessPath!;
-        string[] assembly = Path.GetFileNameWithoutExtension(self) == "dotnet" ? [typeof(HostProcess).Assembly.Location] : [];
-        Process = Process.Start(new ProcessStartInfo(self, [.. assembly, "host", kind, .. args])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
+        Process = Process.Start(Command(kind, args))!;
     }
 
+    /// <summary>The words that start this program again.</summary>
+    public static string[] Self => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet"
+        ? [Environment.ProcessPath!, typeof(HostProcess).Assembly.Location]
+        : [Environment.ProcessPath!];
+
     public Process Process { get; }
+
+    public static ProcessStartInfo Command(string kind, string[] args) =>
+        new(Self[0], [.. Self[1..], "host", kind, .. args]) { RedirectStandardInput = true, RedirectStandardOutput = true };
 
     /// <summary>In a host: prints <c>ready</c>, then responds to each command with one line, until the input ends.</summary>
     public static async Task ServeAsync(Func<string[], Task<string>> respond)

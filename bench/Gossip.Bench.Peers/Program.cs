@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Gossip.Bench.Peers;
+using Gossip.Bench.Peers.Convergence;
 using Gossip.Bench.Peers.Idle;
 using Gossip.Bench.Peers.Locks;
 using Gossip.Bench.Peers.Queues;
@@ -15,6 +16,7 @@ Dictionary<string, Func<string[], Task>> hosts = new()
     ["postgres-lock"] = LockBench.RunPostgresHostAsync,
     ["gossip-singleton"] = SingletonBench.RunGossipHostAsync,
     ["akka-singleton"] = AkkaHost.RunAsync,
+    ["akka-data"] = AkkaDataHost.RunAsync,
     ["gossip-schedule"] = ScheduleBench.RunHostAsync,
     ["idle-plain"] = IdleBench.RunPlainHostAsync,
     ["idle-gossip"] = IdleBench.RunGossipHostAsync,
@@ -35,11 +37,13 @@ if (args is ["host", var kind, .. var rest])
     await hosts[kind](rest);
     return 0;
 }
+if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
 var names = args.Where(arg => arg != "--quick").ToArray();
 if (!names.All(benchmarks.ContainsKey))
 {
     Console.Error.WriteLine($"Usage: Gossip.Bench.Peers [--quick] [NAME...]\nNames: {string.Join(", ", benchmarks.Keys)}. Default: all.");
     Console.Error.WriteLine("--quick uses small counts, to check that a benchmark works.");
+    Console.Error.WriteLine("For the gossip executable beside serf and Akka.DistributedData: Gossip.Bench.Peers convergence --help");
     return names is ["--help"] ? 0 : 2;
 }
 

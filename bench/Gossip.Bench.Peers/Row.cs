@@ -18,5 +18,5 @@ sealed record Row(string What, string Unit, double Ours, string? Peer, double? T
         $"| {What} | {Number(Ours)} {Unit} | {Peer} | {(Theirs is { } theirs ? $"{Number(theirs)} {Unit}" : "")} "
         + $"| {(Theirs is { } other ? Number(Ours / other) : "")} | {Goal} | {(IsMet ? "yes" : "**no**")} |";
 
-    static string Number(double value) => Math.Abs(value) >= 100 ? $"{value:N0}" : $"{value:G3}";
+    public static string Number(double value) => Math.Abs(value) >= 100 ? $"{value:N0}" : $"{value:G3}";
 }
