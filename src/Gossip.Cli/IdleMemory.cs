@@ -1,14 +1,15 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Gossip.Cli;
 
 /// <summary>
-/// Gives memory back that a burst of requests left behind. A heap is collected when somebody allocates, so a node that has become quiet
-/// keeps what it grew to. docs/benchmarks.md has the figures.
+/// Gives memory back that the start or a burst of requests left behind. A heap is collected when somebody allocates, so a node that has
+/// become quiet keeps what it grew to. docs/benchmarks.md has the figures.
 /// </summary>
 sealed partial class IdleMemory : IDisposable
 {
-    static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(15);
+    static readonly TimeSpan FirstLook = TimeSpan.FromSeconds(10), LookEvery = TimeSpan.FromSeconds(15);
 
     /// <summary>Between two looks; what a quiet node allocates for its gossip is a tenth of it.</summary>
     const long QuietBytes = 8 << 20;
@@ -20,10 +21,10 @@ sealed partial class IdleMemory : IDisposable
     const int LooksUntilSecond = 5;
 
     readonly Timer timer;
-    long allocated, collectedAt;
+    long allocated, collectedAt = -WorthBytes; // the start counts as a burst
     int looksLeft;
 
-    public IdleMemory() => timer = new Timer(_ => Look(), null, LookEvery, LookEvery);
+    public IdleMemory() => timer = new Timer(_ => Look(), null, FirstLook, LookEvery);
 
     public void Dispose() => timer.Dispose();
 
@@ -37,7 +38,9 @@ sealed partial class IdleMemory : IDisposable
         else if (looksLeft == 0 || --looksLeft > 0) return;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         collectedAt = total;
-        if (OperatingSystem.IsLinux()) TrimNativeHeap();
+        if (!OperatingSystem.IsLinux()) return;
+        TrimNativeHeap();
+        if (!RuntimeFeature.IsDynamicCodeSupported) MappedPages.Release();
     }
 
     /// <summary>The C library keeps what the JIT compiler and TLS have freed. Only glibc can be told to return it.</summary>

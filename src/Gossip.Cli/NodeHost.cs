@@ -77,6 +77,7 @@ static class NodeHost
     /// <returns>0 when it was stopped, 1 when it could not go on.</returns>
     public static async Task<int> RunAsync(Settings settings, CancellationToken stop)
     {
+        if (settings.Acme is null && settings.Engines.All(engine => engine.Scheme == "unix")) SystemTrust.Disable();
         // System.CommandLine waits at SIGTERM only for an action whose task it has. Without this, all up to the announcement may run
         // before it has it, and a signal right after the announcement would end the process without a stop, with 143.
         await Task.Yield();
@@ -163,9 +164,9 @@ static class NodeHost
 
     static ILoggerFactory Logs() => LoggerFactory.Create(builder => builder
         .AddConsole(console => console.FormatterName = LogLine.Name)
-        .AddConsoleFormatter<LogLine, ConsoleFormatterOptions>()
         .AddFilter<ConsoleLoggerProvider>(null, LogLevel.Information)
-        .Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace));
+        .Services.AddSingleton<ConsoleFormatter, LogLine>()
+        .Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace));
 
     static async Task<ApiServer> ListenAsync(KubernetesApi api, IPEndPoint at, IPAddress? forPods)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Gossip.Core.Primitives;
 using Gossip.Runtimes.Pods;
 
@@ -16,8 +17,6 @@ sealed record PulledImage(string Id, ImmutableArray<string> Names, DateTimeOffse
 sealed class PulledImages(string root, RuntimeNews reports)
 {
     public const string FileName = "pulled-images.json";
-
-    static readonly JsonSerializerOptions Json = new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
     readonly string path = Path.Combine(root, FileName);
     readonly Lock gate = new();
@@ -40,7 +39,7 @@ sealed class PulledImages(string root, RuntimeNews reports)
         try
         {
             if (!File.Exists(path)) return;
-            var stored = JsonSerializer.Deserialize<PulledImage?[]>(File.ReadAllBytes(path), Json) ?? [];
+            var stored = JsonSerializer.Deserialize(File.ReadAllBytes(path), PulledImagesJson.Default.PulledImageArray) ?? [];
             lock (gate)
                 foreach (var image in stored.OfType<PulledImage>()) images[image.Id] = image;
         }
@@ -87,7 +86,8 @@ sealed class PulledImages(string root, RuntimeNews reports)
             if (!isUnsaved) return;
             try
             {
-                OwnerOnly.Write(path + ".new", JsonSerializer.SerializeToUtf8Bytes(images.Values.ToArray(), Json));
+                var json = JsonSerializer.SerializeToUtf8Bytes([.. images.Values], PulledImagesJson.Default.PulledImageArray);
+                OwnerOnly.Write(path + ".new", json);
                 File.Move(path + ".new", path, overwrite: true);
                 isUnsaved = false;
             }
@@ -98,3 +98,7 @@ sealed class PulledImages(string root, RuntimeNews reports)
         }
     }
 }
+
+[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(PulledImage[]))]
+sealed partial class PulledImagesJson : JsonSerializerContext;

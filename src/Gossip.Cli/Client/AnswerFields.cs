@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Gossip.Cli.Client;
 
@@ -31,11 +32,11 @@ static class AnswerFields
         item is JsonValue value && value.TryGetValue(out string? text) ? text : throw Lacks(field, "list of strings"))];
 
     /// <summary>A whole answer, or a part of one, in a shape of ours.</summary>
-    public static T As<T>(this JsonNode? answer) where T : class
+    public static T As<T>(this JsonNode? answer, JsonTypeInfo<T> shape) where T : class
     {
         try
         {
-            if (answer.Deserialize<T>(NodeClient.Json) is { } read) return read;
+            if (answer.Deserialize(shape) is { } read) return read;
         }
         catch (JsonException)
         {

@@ -1,10 +1,8 @@
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Gossip.Kubernetes.Security;
 using Gossip.Node.Sealing;
-using k8s;
 
 namespace Gossip.Cli.Client;
 
@@ -18,22 +16,9 @@ sealed record ApiCredentials(X509Certificate2Collection Roots, X509Certificate2?
     public static ApiCredentials Find(Uri server)
     {
         if (server.Scheme != Uri.UriSchemeHttps) return new ApiCredentials([]);
-        if (Kubeconfig.Find(server) is { } known)
-            return new ApiCredentials(known.SslCaCerts ?? [], CertificateOf(known), known.AccessToken);
+        if (Kubeconfig.Find(server) is { } known) return new ApiCredentials(known.Roots, known.Certificate, known.AccessToken);
         return ClusterKey.FindKnown() is { } key ? Of(key.Keyring) : new ApiCredentials([]);
     }
-
-    static X509Certificate2? CertificateOf(KubernetesClientConfiguration known)
-    {
-        var certificate = Text(known.ClientCertificateData, known.ClientCertificateFilePath);
-        var key = Text(known.ClientCertificateKeyData, known.ClientKeyFilePath);
-        return certificate is null || key is null ? null : X509Certificate2.CreateFromPem(certificate, key);
-    }
-
-    static string? Text(string? data, string? file) =>
-        data is { Length: > 0 } ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
-        : file is { Length: > 0 } ? File.ReadAllText(file)
-        : null;
 
     /// <summary>An administrator's, for an hour: whoever has the key may say that it is one.</summary>
     public static ApiCredentials Of(Keyring key)

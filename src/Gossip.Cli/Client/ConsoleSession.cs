@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Client;
 
@@ -105,7 +106,7 @@ sealed class ConsoleSession
     {
         try
         {
-            var size = JsonSerializer.SerializeToUtf8Bytes(new { Width = columns, Height = rows });
+            var size = JsonBytes.Of(new JsonObject { ["Width"] = columns, ["Height"] = rows });
             await SendAsync(socket, (byte[])[Size, .. size]);
         }
         catch (Exception over) when (over is WebSocketException or ObjectDisposedException or InvalidOperationException)

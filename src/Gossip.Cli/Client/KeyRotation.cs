@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Client;
@@ -99,7 +100,8 @@ sealed class KeyRotation(string file, Action<string> tell)
 
         async Task<IReadOnlyList<MemberInfo>> MembersAsync(string name, string url) =>
             Uri.TryCreate(url, UriKind.Absolute, out var at) && at.Scheme == Uri.UriSchemeHttps
-                ? (await AskAsync(clients, name, new Uri(at, Members), null, cancel)).Part("members").As<List<MemberInfo>>()
+                ? (await AskAsync(clients, name, new Uri(at, Members), null, cancel))
+                    .Part("members").As(ResponseJson.Default.ListMemberInfo)
                 : throw new CliFailure($"{name}: '{url}' is not an https URL, and keys are only sent over TLS");
     }
 
@@ -110,9 +112,11 @@ sealed class KeyRotation(string file, Action<string> tell)
         {
             foreach (var client in clients)
             {
-                using var answer = body is null ? await client.GetAsync(url, cancel) : await client.PutAsJsonAsync(url, body, cancel);
+                using var answer = body is null
+                    ? await client.GetAsync(url, cancel)
+                    : await client.PutAsJsonAsync(url, body, JsonTreeContext.Default.JsonNode, cancel);
                 if (answer.StatusCode == HttpStatusCode.Unauthorized && client != clients[^1]) continue;
-                var told = await answer.Content.ReadFromJsonAsync<JsonNode>(cancel);
+                var told = await answer.Content.ReadFromJsonAsync(JsonTreeContext.Default.JsonNode, cancel);
                 return answer.IsSuccessStatusCode ? told! : throw new CliFailure($"{name}: {told.TextOrNone("message")}");
             }
             throw new InvalidOperationException("there is always a client");

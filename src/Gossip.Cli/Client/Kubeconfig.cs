@@ -1,14 +1,9 @@
-using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security;
 using Gossip.Node.Sealing;
-using k8s;
-using k8s.KubeConfigModels;
-using YamlDotNet.Serialization;
 
 namespace Gossip.Cli.Client;
 
@@ -34,19 +29,20 @@ static class Kubeconfig
 
     /// <summary>The server that kubectl talks to now; null when it has none.</summary>
     public static string? CurrentServer =>
-        Load().FirstOrDefault(config => config.CurrentContext is { Length: > 0 }) is { } config
-            ? ServerOf(config, config.CurrentContext)
+        Load().Select(file => file.Config).FirstOrDefault(config => Current(config).Length > 0) is { } config
+            ? ServerOf(config, Current(config))
             : null;
 
     /// <summary>How kubectl talks to a server: in the current context if that is of it, else in the first that is.</summary>
-    public static KubernetesClientConfiguration? Find(Uri server)
+    /// <exception cref="CliFailure">A kubeconfig, or the credentials that it names, cannot be read.</exception>
+    public static KubeconfigAccess? Find(Uri server)
     {
-        var known = from config in Load()
-                    from context in config.Contexts ?? []
-                    where Uri.TryCreate(ServerOf(config, context.Name), UriKind.Absolute, out var one) && IsSame(one, server)
-                    orderby context.Name == config.CurrentContext descending
-                    select KubernetesClientConfiguration.BuildConfigFromConfigObject(config, context.Name);
-        return known.FirstOrDefault();
+        var known = from file in Load()
+                    from name in (file.Config["contexts"] as JsonArray ?? []).Select(context => context.Below("name").AsText())
+                    where Uri.TryCreate(ServerOf(file.Config, name), UriKind.Absolute, out var one) && IsSame(one, server)
+                    orderby name == Current(file.Config) descending
+                    select (file.Path, Cluster: PartOf(file.Config, name, "cluster"), User: PartOf(file.Config, name, "user"));
+        return known.FirstOrDefault() is ({ } path, var cluster, var user) ? KubeconfigAccess.Read(path, cluster, user) : null;
     }
 
     /// <summary>An entry each for a cluster, a user and the two together, which is the current one.</summary>
@@ -106,7 +102,7 @@ static class Kubeconfig
     }
 
     static JsonNode? Entry(JsonObject all, string list, string name) =>
-        (all[list] as JsonArray)?.FirstOrDefault(one => one?["name"].AsText() == name);
+        (all[list] as JsonArray)?.FirstOrDefault(one => one.Below("name").AsText() == name);
 
     static IEnumerable<JsonNode> Others(JsonObject all, string list, string name) =>
         (all[list] as JsonArray ?? []).OfType<JsonNode>().Where(one => one["name"].AsText() != name).Select(one => one.DeepClone());
@@ -121,7 +117,7 @@ static class Kubeconfig
             if (JsonNode.DeepEquals(before, all)) return;
             if (Path.GetDirectoryName(Path.GetFullPath(file)) is { } folder) OwnerOnly.CreateFolder(folder);
             var beside = $"{file}.{Environment.ProcessId}"; // a reader sees the old file or the new one
-            OwnerOnly.Write(beside, ToYaml(all));
+            OwnerOnly.Write(beside, YamlText.Of(all));
             File.Move(beside, file, overwrite: true);
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
@@ -130,59 +126,49 @@ static class Kubeconfig
         }
     }
 
-    public static string ToYaml(JsonObject config) =>
-        new SerializerBuilder().WithQuotingNecessaryStrings().Build().Serialize(Plain(config)!);
+    static JsonObject Read(string file) =>
+        Parse(file, $"cannot update {file}") ?? throw new CliFailure($"cannot update {file}: it holds no document");
 
-    static JsonObject Read(string file)
+    /// <summary>Null if the file has only comments.</summary>
+    static JsonObject? Parse(string file, string failure)
     {
         var set = ManifestReader.ReadFile(file, File.ReadAllBytes(file));
-        if (set.Faults is [var fault, ..]) throw new CliFailure($"cannot update {file}: {fault.Message}");
-        return set.Manifests is [var only]
-            ? (JsonObject)only.Root.DeepClone()
-            : throw new CliFailure($"cannot update {file}: it holds {set.Manifests.Length} documents, and a kubeconfig is one");
+        if (set.Faults is [var fault, ..]) throw new CliFailure($"{failure}: {fault.Message}");
+        return set.Manifests.Length <= 1
+            ? set.Manifests.FirstOrDefault()?.Root.DeepClone().AsObject()
+            : throw new CliFailure($"{failure}: it holds {set.Manifests.Length} documents, and a kubeconfig is one");
     }
 
-    static IEnumerable<K8SConfiguration> Load()
+    static IEnumerable<(string Path, JsonObject Config)> Load()
     {
         foreach (var file in Files.Select(name => new FileInfo(name)).Where(file => file.Exists && file.Length > 0))
         {
-            K8SConfiguration config;
+            JsonObject? config;
             try
             {
-                config = KubernetesClientConfiguration.LoadKubeConfig(file);
+                config = Parse(file.FullName, file.FullName);
             }
-            catch (Exception unreadable) when (unreadable is not OutOfMemoryException) // the library tells no kinds apart
+            catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
             {
                 throw new CliFailure($"{file.FullName}: {unreadable.Message}");
             }
-            yield return config;
+            if (config is not null) yield return (file.FullName, config);
         }
     }
 
-    static string? ServerOf(K8SConfiguration config, string context)
-    {
-        var cluster = config.Contexts?.FirstOrDefault(one => one.Name == context)?.ContextDetails?.Cluster;
-        return config.Clusters?.FirstOrDefault(one => one.Name == cluster)?.ClusterEndpoint?.Server;
-    }
+    static string Current(JsonObject config) => config["current-context"].AsText();
+
+    /// <summary>The <c>cluster</c> or the <c>user</c> of a context.</summary>
+    static JsonNode? PartOf(JsonObject config, string context, string part) =>
+        Entry(config, $"{part}s", Entry(config, "contexts", context).Below("context", part).AsText()).Below(part);
+
+    static string? ServerOf(JsonObject config, string context) =>
+        PartOf(config, context, "cluster").Below("server").AsText() is { Length: > 0 } server ? server : null;
 
     static bool IsSame(Uri one, Uri other) =>
         Uri.Compare(one, other, UriComponents.SchemeAndServer, UriFormat.Unescaped, StringComparison.OrdinalIgnoreCase) == 0;
 
-    static JsonArray Named(string name, string kind, JsonObject value) => [new JsonObject { ["name"] = name, [kind] = value }];
+    static JsonArray Named(string name, string kind, JsonObject value) => new(new JsonObject { ["name"] = name, [kind] = value });
 
     static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
-
-    static object? Plain(JsonNode? node) => node switch
-    {
-        null => null,
-        JsonObject fields => fields.ToDictionary(field => field.Key, field => Plain(field.Value)),
-        JsonArray items => items.Select(Plain).ToList(),
-        _ => node.GetValueKind() switch
-        {
-            JsonValueKind.True => true,
-            JsonValueKind.False => false,
-            JsonValueKind.Number => decimal.Parse(node.ToJsonString(), NumberStyles.Float, CultureInfo.InvariantCulture),
-            _ => node.AsText(),
-        },
-    };
 }

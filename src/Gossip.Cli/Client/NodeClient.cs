@@ -7,39 +7,12 @@ using System.Text.Json.Nodes;
 
 namespace Gossip.Cli.Client;
 
-/// <summary>A member as <c>/gossip/v1/members</c> tells it. Memory in bytes.</summary>
-sealed record MemberInfo(
-    string Name, string State, string Address, string Incarnation, string ApiUrl, bool Self, int Pods,
-    long FreeMilliCpu, long FreeMemory, IReadOnlyList<string> Runtimes)
-{
-    /// <summary>What is not as it should be with the node, a phrase each.</summary>
-    public IReadOnlyList<string> Conditions { get; init; } = [];
-
-    /// <summary>The version of Gossip that the member runs. Empty if the queried node runs 0.1.0, which reports none.</summary>
-    public string Version { get; init; } = "";
-}
-
-/// <summary>The explanation that <c>/gossip/v1/why/NAMESPACE/POD</c> gives; <paramref name="Lines"/> tell all of it to people.</summary>
-sealed record WhyInfo(
-    string Pod, string Owner, string Phase, bool Placed, string Node, string Headline, IReadOnlyList<WhyAnswerInfo> Answers,
-    IReadOnlyList<string> Remarks, IReadOnlyList<string> Lines);
-
-/// <param name="Score">Of a bid; -1 for a refusal.</param>
-sealed record WhyAnswerInfo(string Node, int Score, bool Won, string Why);
-
 /// <summary>
 /// The client of a node's HTTP API, for the CLI. Objects go by Kubernetes' paths; only what Kubernetes has no word for
 /// has paths of its own, under <c>/gossip/v1</c>. Throws <see cref="CliFailure"/> with the server's words.
 /// </summary>
 sealed class NodeClient : IDisposable
 {
-    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
-
     /// <summary>Of an answer that is read whole, in bytes: far more than 100,000 pods take.</summary>
     const int AnswerMax = 1 << 29;
 
@@ -84,10 +57,11 @@ sealed class NodeClient : IDisposable
     }
 
     public async Task<IReadOnlyList<MemberInfo>> MembersAsync(CancellationToken cancel) =>
-        (await GetAsync("gossip/v1/members", cancel)).Part("members").As<List<MemberInfo>>();
+        (await GetAsync("gossip/v1/members", cancel)).Part("members").As(ResponseJson.Default.ListMemberInfo);
 
     public async Task<WhyInfo> WhyAsync(string ns, string pod, CancellationToken cancel) =>
-        (await GetAsync($"gossip/v1/why/{Uri.EscapeDataString(ns)}/{Uri.EscapeDataString(pod)}", cancel)).As<WhyInfo>();
+        (await GetAsync($"gossip/v1/why/{Uri.EscapeDataString(ns)}/{Uri.EscapeDataString(pod)}", cancel))
+            .As(ResponseJson.Default.WhyInfo);
 
     public async Task<JsonNode> GetAsync(string path, CancellationToken cancel)
     {

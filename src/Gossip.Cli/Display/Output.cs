@@ -1,3 +1,6 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
 namespace Gossip.Cli.Display;
 
 #pragma warning disable RS0030 // The one place that writes lines to the console.
@@ -14,6 +17,9 @@ static class Output
 
     /// <summary>JSON by System.Text.Json's default encoder, which escapes all that a terminal could act on; its line breaks stay.</summary>
     public static void Json(string json) => Console.Out.WriteLine(json);
+
+    /// <inheritdoc cref="Json(string)"/>
+    public static void Json<T>(T value, JsonTypeInfo<T> shape) => Json(JsonSerializer.Serialize(value, shape));
 
     /// <summary>A line for people on standard error, after the program's name.</summary>
     public static void Note(string text) => Console.Error.WriteLine($"gossip: {ShownText.Of(text)}");

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Gossip.Cli.Client;
 using Gossip.Node;
 using Gossip.Node.Transport;
 
@@ -17,7 +16,8 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
 
     const int CurrentFormat = 1;
 
-    public int Format { get; init; } = CurrentFormat;
+    // Not init: generated JSON code sets such a property to zero when the file lacks it.
+    public int Format { get; set; } = CurrentFormat;
 
     /// <summary>The node has left its cluster, and its key and data were kept.</summary>
     public bool HasLeft { get; init; }
@@ -69,7 +69,7 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
         if (!File.Exists(paths.SettingsFile)) return null;
         try
         {
-            var node = JsonSerializer.Deserialize<InstalledNode>(File.ReadAllText(paths.SettingsFile), NodeClient.Json);
+            var node = JsonSerializer.Deserialize(File.ReadAllText(paths.SettingsFile), InstalledNodeJson.Default.InstalledNode);
             if (node?.Format > CurrentFormat) throw new CliFailure($"{paths.SettingsFile} is from a newer version: upgrade gossip");
             if (node is { Name: not null, Data: not null } && node.Flags["--bind"] is not null) return node;
             throw new JsonException("--name, --data or --bind is missing.");
@@ -80,7 +80,8 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
         }
     }
 
-    public void Save(NodePaths paths) => SecretFile.Replace(paths.SettingsFile, JsonSerializer.Serialize(this, NodeClient.Json) + "\n");
+    public void Save(NodePaths paths) =>
+        SecretFile.Replace(paths.SettingsFile, JsonSerializer.Serialize(this, InstalledNodeJson.Default.InstalledNode) + "\n");
 }
 
 /// <summary>What starts the node.</summary>
@@ -97,3 +98,10 @@ enum ServiceKind
     [JsonStringEnumMemberName("openrc")]
     OpenRc,
 }
+
+/// <summary>The format of <c>node.json</c>.</summary>
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web, WriteIndented = true, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true,
+    GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(InstalledNode))]
+sealed partial class InstalledNodeJson : JsonSerializerContext;

@@ -43,10 +43,10 @@ static class ApplyVerb
             var done = new JsonArray();
             await Applying.PerformAsync(node, ManifestPlan.Of(set, parsed.GetValue(ns)!), line =>
             {
-                if (wantsJson) done.Add(line);
+                if (wantsJson) done.Add((JsonNode)line);
                 else Output.Line(line);
             }, cancel);
-            if (wantsJson) Output.Json(done.ToJsonString(NodeClient.Json));
+            if (wantsJson) Output.Json(done.ToJsonString(ResponseJson.Default.Options));
             return 0;
         });
         return command;
@@ -70,7 +70,7 @@ static class ApplyVerb
             }
         }
         var faults = plan.Items("faults");
-        if (json) Output.Json(plan.ToJsonString(NodeClient.Json));
+        if (json) Output.Json(plan.ToJsonString(ResponseJson.Default.Options));
         else if (faults.Count == 0) Print(plan);
         else throw ManifestPlan.Refusal(faults.Select(Line));
         return faults.Count == 0 ? 0 : 2;

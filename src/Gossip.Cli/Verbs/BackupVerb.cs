@@ -38,7 +38,7 @@ static class BackupVerb
             var backup = await ClusterBackup.OfAsync(node, cancel);
             if (backup.HasSecrets && key is null && !parsed.GetValue(plain))
                 throw new CliFailure("the cluster has Secrets. Pass --key-file to encrypt them, or --plain to leave them readable", 2);
-            NewFile.Write("--to", path, backup.ToList(key?.Keyring).ToJsonString(NodeClient.Json) + "\n");
+            NewFile.Write("--to", path, backup.ToList(key?.Keyring).ToJsonString(ResponseJson.Default.Options) + "\n");
             if (parsed.GetValue(plain)) Output.Note("Secrets in this file are not encrypted. Store it as safely as you store them");
             else if (backup.HasSecrets)
                 Output.Note($"Secrets are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
@@ -46,7 +46,7 @@ static class BackupVerb
             if (parsed.GetValue(json))
             {
                 var counts = new JsonObject(kinds.Select(kind => KeyValuePair.Create(kind.Kind, (JsonNode?)kind.Count)));
-                Output.Json(new JsonObject { ["file"] = path, ["objects"] = counts }.ToJsonString(NodeClient.Json));
+                Output.Json(new JsonObject { ["file"] = path, ["objects"] = counts }.ToJsonString(ResponseJson.Default.Options));
                 return 0;
             }
             foreach (var (kind, count) in kinds) Output.Line($"{count,6}  {kind}");

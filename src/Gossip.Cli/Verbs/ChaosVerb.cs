@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using Gossip.Cli.Chaos;
-using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Verbs;
@@ -43,7 +41,7 @@ static class ChaosVerb
                 if (!quiet) Output.Line(what);
             });
             var report = await run.RunAsync(TimeSpan.FromMinutes(length), cancel);
-            if (quiet) Output.Json(JsonSerializer.Serialize(report, NodeClient.Json));
+            if (quiet) Output.Json(report, ReportJson.Default.ChaosReport);
             else Print(report);
             return report.Held ? 0 : 1;
         });

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
-using Gossip.Cli.Client;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Display;
 
@@ -35,7 +33,7 @@ static class DemoVerb
             await using (var cluster = await DemoCluster.StartAsync(Size, parsed.GetValue(port), SsdNode))
                 report = await screen.DuringAsync(() => new DemoScript(cluster, screen, cancel).RunAsync());
             screen.Report(report);
-            if (machine) Output.Json(JsonSerializer.Serialize(report, NodeClient.Json));
+            if (machine) Output.Json(report, ReportJson.Default.DemoReport);
             return report.Held ? 0 : 1;
         });
         return command;

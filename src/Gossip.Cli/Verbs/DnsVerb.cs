@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 
@@ -26,8 +25,8 @@ static class DnsVerb
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
             var path = $"gossip/v1/names/{Uri.EscapeDataString(parsed.GetValue(ns)!)}/{Uri.EscapeDataString(parsed.GetValue(name)!)}";
-            var found = (await node.GetAsync(path, cancel)).As<NameInfo>();
-            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(found, NodeClient.Json));
+            var found = (await node.GetAsync(path, cancel)).As(ResponseJson.Default.NameInfo);
+            if (parsed.GetValue(json)) Output.Json(found, ResponseJson.Default.NameInfo);
             else
             {
                 Output.Line(found.Name);

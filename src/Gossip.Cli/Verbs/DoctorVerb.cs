@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
@@ -51,7 +50,7 @@ static class DoctorVerb
                     : throw new CliFailure("--key-file decrypts a data directory: add --data DIR, or remove --key-file", 2);
             var key = ClusterKey.ReadOrFindKnown(parsed.GetValue(keyFile));
             var check = Look(parsed.GetValue(data)!, key?.Keyring);
-            if (parsed.GetValue(json)) Output.Json(ToJson(check).ToJsonString(NodeClient.Json));
+            if (parsed.GetValue(json)) Output.Json(ToJson(check).ToJsonString(ResponseJson.Default.Options));
             else foreach (var line in Lines(check)) Output.Line(line);
             return check.Damage.Length > 0 ? Damaged : 0;
         });
@@ -67,7 +66,7 @@ static class DoctorVerb
         var flags = isRunning ? await WithClusterRangesAsync(node, paths, cancel) : node.AllFlags;
         var findings = await MachineCheck.RunAsync(flags, checksPorts: !isRunning, cancel);
         var isHealthy = findings.All(finding => finding.Status != Severity.Error);
-        if (asJson) Output.Json(JsonSerializer.Serialize(new { healthy = isHealthy, checks = findings }, NodeClient.Json));
+        if (asJson) Output.Json(new DoctorReport(isHealthy, findings), ReportJson.Default.DoctorReport);
         else
             foreach (var finding in findings)
             {
@@ -84,7 +83,7 @@ static class DoctorVerb
         {
             var key = ClusterKey.ReadOrFindKnown(paths.KeyFile)!.Keyring;
             using var client = new NodeClient(node.ApiUrl.ToString(), credentials: ApiCredentials.Of(key));
-            var network = (await client.GetAsync("gossip/v1/network", cancel)).As<NetworkInfo>();
+            var network = (await client.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
             var legacy = ClusterRanges.Legacy;
             return node.AllFlags.With("--pod-range", network.PodRange ?? legacy.Pods.ToString())
                 .With("--service-range", network.ServiceRange ?? legacy.Services.ToString());

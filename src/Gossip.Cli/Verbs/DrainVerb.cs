@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Primitives;
@@ -69,7 +68,7 @@ static class DrainVerb
         : throw new CliFailure($"--timeout '{text}' is not a duration such as 90s or 10m", 2);
 
     static void Write(string node, bool drained, NodeDrain drain) =>
-        Output.Json(JsonSerializer.Serialize(new { node, drained, pods = drain.Pods }, NodeClient.Json));
+        Output.Json(new DrainReport(node, drained, drain.Pods), ReportJson.Default.DrainReport);
 
     internal static TextTable Table(IEnumerable<DrainedPod> pods)
     {

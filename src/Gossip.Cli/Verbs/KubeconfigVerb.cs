@@ -61,7 +61,7 @@ static class KubeconfigVerb
                 parsed.GetValue(context) ?? label, url, key.Keyring, name, groups, DateTimeOffset.UtcNow, ReadLife(parsed.GetValue(life)!));
             if (!parsed.GetValue(merge))
             {
-                foreach (var line in Kubeconfig.ToYaml(config).TrimEnd().Split('\n')) Output.Line(line.TrimEnd('\r'));
+                foreach (var line in YamlText.Of(config).TrimEnd().Split('\n')) Output.Line(line.TrimEnd('\r'));
                 return;
             }
             var file = Kubeconfig.Files[0];

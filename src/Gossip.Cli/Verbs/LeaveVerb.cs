@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
-using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
 
@@ -48,7 +46,7 @@ static class LeaveVerb
                     IsForced = parsed.GetValue(force),
                     DeletesData = parsed.GetValue(delete),
                 }.RunAsync(cancel));
-            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(report, NodeClient.Json));
+            if (parsed.GetValue(json)) Output.Json(report, ReportJson.Default.LeaveReport);
             else Print(report);
             return 0;
         });

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 
@@ -24,7 +23,7 @@ static class MembersVerb
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
             var members = await node.MembersAsync(cancel);
-            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(members, NodeClient.Json));
+            if (parsed.GetValue(json)) Output.Json(members, ResponseJson.Default.IReadOnlyListMemberInfo);
             else Screen.Draw(Table(members).Draw());
             return 0;
         });

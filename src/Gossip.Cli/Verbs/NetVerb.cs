@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 
@@ -28,8 +27,8 @@ static class NetVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
-            var network = (await node.GetAsync("gossip/v1/network", cancel)).As<NetworkInfo>();
-            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(network, NodeClient.Json));
+            var network = (await node.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
+            if (parsed.GetValue(json)) Output.Json(network, ResponseJson.Default.NetworkInfo);
             else
             {
                 if (network.PodRange is not null) Output.Line($"Pods: {network.PodRange}, Services: {network.ServiceRange}");
@@ -54,8 +53,8 @@ static class NetVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
-            var check = (await node.GetAsync("gossip/v1/network/check", cancel)).As<CheckInfo>();
-            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(check, NodeClient.Json));
+            var check = (await node.GetAsync("gossip/v1/network/check", cancel)).As(ResponseJson.Default.CheckInfo);
+            if (parsed.GetValue(json)) Output.Json(check, ResponseJson.Default.CheckInfo);
             else
             {
                 var table = new TextTable("FROM", "TO", "TOOK", "RESULT");

@@ -43,7 +43,7 @@ static class PlanVerb
                 ? await new Status(Screen.Console).StartAsync("planning", _ => AskAsync(node, set, @namespace, cancel))
                 : await AskAsync(node, set, @namespace, cancel);
             if (plan.Items("faults") is { Count: > 0 } faults) throw ManifestPlan.Refusal(faults.Select(ApplyVerb.Line));
-            if (wantsJson) Output.Json(plan.ToJsonString(NodeClient.Json));
+            if (wantsJson) Output.Json(plan.ToJsonString(ResponseJson.Default.Options));
             else if (isLive) Screen.Draw(PlanPage.Table(plan).Draw());
             else foreach (var line in PlanPage.Lines(plan)) Output.Line(line);
             if (!wantsJson) Output.Line(PlanPage.Summary(plan));

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
-using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
 
@@ -47,7 +45,7 @@ sealed class SetupOptions
         var paths = NodePaths.Current;
         var report = await SetupLock.RunAsync(
             paths, async () => await new NodeSetup(paths, await SetupPlan.MakeAsync(flags, paths, cancel)).RunAsync(cancel));
-        if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(report, NodeClient.Json));
+        if (parsed.GetValue(json)) Output.Json(report, ReportJson.Default.SetupReport);
         else Print(report, joined: seeds.Length > 0);
         return 0;
     }

@@ -104,22 +104,17 @@ static class SimVerb
     static int Run(SimOptions options, bool wantsJson, CancellationToken cancel)
     {
         var report = WithProgress(options, wantsJson, cancel);
-        if (wantsJson)
-            Output.Json(JsonSerializer.Serialize(new
-            {
-                seeds = report.SeedsRun,
-                violations = report.Violations.Count,
-                eventsPerSecond = Math.Round(report.EventsPerSecond),
-                eventsPerCoreSecond = Math.Round(report.EventsPerCoreSecond),
-                events = report.Events,
-                nodeSecondsPerCoreSecond = Math.Round(report.NodeSecondsPerCoreSecond),
-                neverRan = report.NeverRan,
-                hash = report.HashText,
-                replays = report.Violations.Select(violation => violation.Replay).Distinct(),
-            }));
+        if (wantsJson) Output.Json(JsonSerializer.Serialize(Summary(report), OneLine.SimSummary));
         else Print(report);
         return report.Violations.Count == 0 ? 0 : 1;
     }
+
+    static ReportJson OneLine => new(new JsonSerializerOptions(JsonSerializerDefaults.Web));
+
+    static SimSummary Summary(SimReport report) => new(
+        report.SeedsRun, report.Violations.Count, Math.Round(report.EventsPerSecond), Math.Round(report.EventsPerCoreSecond),
+        report.Events, Math.Round(report.NodeSecondsPerCoreSecond), report.NeverRan, report.HashText,
+        report.Violations.Select(violation => violation.Replay).Distinct());
 
     static SimReport WithProgress(SimOptions options, bool quiet, CancellationToken cancel)
     {

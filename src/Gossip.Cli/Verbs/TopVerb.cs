@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
@@ -11,8 +10,6 @@ namespace Gossip.Cli.Verbs;
 /// <summary>What pods use.</summary>
 static class TopVerb
 {
-    internal sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory);
-
     public static Command Create()
     {
         var ns = PodOptions.Namespace();
@@ -37,7 +34,7 @@ static class TopVerb
             var path = everywhere ? "pods" : $"namespaces/{Uri.EscapeDataString(parsed.GetValue(ns)!)}/pods";
             var list = await node.GetAsync($"apis/metrics.k8s.io/v1beta1/{path}", cancel);
             var used = list.Items("items").Select(Read).ToArray();
-            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(used, NodeClient.Json));
+            if (parsed.GetValue(json)) Output.Json(used, ReportJson.Default.PodUseArray);
             else Screen.Draw(Table(used, everywhere).Draw());
             return 0;
         });

@@ -65,7 +65,7 @@ static class VotersVerb
     {
         if (json)
         {
-            Output.Json(answer.ToJsonString(NodeClient.Json));
+            Output.Json(answer.ToJsonString(ResponseJson.Default.Options));
             return;
         }
         var names = answer.Texts("voters");

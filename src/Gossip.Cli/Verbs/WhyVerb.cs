@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 
@@ -27,7 +26,7 @@ static class WhyVerb
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
             var why = await node.WhyAsync(parsed.GetValue(ns)!, parsed.GetValue(pod)!, cancel);
-            if (parsed.GetValue(json)) Output.Json(JsonSerializer.Serialize(why, NodeClient.Json));
+            if (parsed.GetValue(json)) Output.Json(why, ResponseJson.Default.WhyInfo);
             else foreach (var line in why.Lines) Output.Line(line);
             return 0;
         });

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Replication;
@@ -99,7 +98,7 @@ sealed class Deleter(ClusterAccess node)
             if (owners.RemoveAll(owner => owner.Below("uid").AsText() == uid) == 0) continue;
             var others = held.Fields.Where(field => field.Path != Fields.OwnerReferences);
             if (owners.Count > 0)
-                others = others.Append(new ObjectField(Fields.OwnerReferences, JsonSerializer.SerializeToUtf8Bytes(owners)));
+                others = others.Append(new ObjectField(Fields.OwnerReferences, JsonBytes.Of(owners)));
             var version = held.Count > 0 ? held.Count : held.Version;
             if (await node.AskAsync(new ReplaceObject(held.Name, version, [.. others]), ct) is Refused refused)
                 return Statuses.Unavailable($"{held.Name} could not be kept: {refused.Message}; try again");

@@ -3,6 +3,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Models;
 using Gossip.Kubernetes.Patching;
 using Microsoft.AspNetCore.Http;
 
@@ -51,7 +52,7 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
     {
         var path = call.Path;
         if (path.Kind.Subresources.FirstOrDefault(known => known.Name == path.Subresource) is not { } subresource)
-            return path.Subresource == ManifestMapper.Status && path.Kind.Model.GetProperty("Status") is not null
+            return path.Subresource == ManifestMapper.Status && ModelFields.HasStatus(path.Kind.Model)
                 ? await StatusWrites.AnswerComputedAsync(call)
                 : Statuses.NotFoundPath($"{path.Kind.Plural}/{path.Subresource} is not supported");
         if (!subresource.Methods.Contains(call.Request.Method))

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
@@ -29,7 +28,7 @@ static class Rewriter
                 return Statuses.Conflict(kind, path.Name);
             // That of a node or a pod is not its object's own; the writer compares that with the view that was read.
             (wanted["metadata"] as JsonObject)?.Remove("resourceVersion");
-            (var submission, refused) = Submission.Read(JsonSerializer.SerializeToUtf8Bytes(wanted), call, shown);
+            (var submission, refused) = Submission.Read(JsonBytes.Of(wanted), call, shown);
             if (submission is null) return refused!;
             var answer = await new Writer(call.Cluster).ReplaceAsync(submission, call.Gone, found);
             if (answer.Code != 409 || tries == TriesMost) return answer;

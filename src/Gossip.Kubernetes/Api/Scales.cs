@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Api.Http;
@@ -71,7 +70,7 @@ static class Scales
             if (shown.Below("metadata", field) is { } value) metadata[field] = value.DeepClone();
         var paths = kind.Scale!;
         var spec = shown.Below("spec", "selector") ?? shown.Below("spec", "template", "metadata", "labels");
-        var selector = spec is null ? null : Selector.TryRead(JsonSerializer.SerializeToUtf8Bytes(spec), out _);
+        var selector = spec is null ? null : Selector.TryRead(JsonBytes.Of(spec), out _);
         return new JsonObject
         {
             ["kind"] = "Scale",

@@ -116,7 +116,7 @@ static class Ownership
     static void FollowLastApplied(JsonObject merged, JsonObject config, FieldManager by)
     {
         if (by.Name == Kubectl && merged.Below("metadata", "annotations") is JsonObject annotations && annotations.ContainsKey(LastApplied))
-            annotations[LastApplied] = config.ToJsonString(ManifestMapper.Plain) + "\n";
+            annotations[LastApplied] = config.ToJsonString(JsonBytes.PlainOptions) + "\n";
     }
 
     static string TimeOf(DateTimeOffset now) => ShownTime.Of(now.ToUnixTimeMilliseconds());

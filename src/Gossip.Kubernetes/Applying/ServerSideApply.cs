@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
@@ -31,7 +30,7 @@ static class ServerSideApply
             });
             if (answer.Code != 404 || path.Subresource.Length > 0) return answer;
             var (made, _) = Ownership.Apply(null, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
-            var (submission, refused) = Submission.Read(JsonSerializer.SerializeToUtf8Bytes(made), call);
+            var (submission, refused) = Submission.Read(JsonBytes.Of(made), call);
             if (submission is null) return refused!;
             answer = await new Writer(call.Cluster).CreateAsync(submission, call.Gone);
             if (answer.Body["reason"].AsText() != "AlreadyExists" || tries == Rewriter.TriesMost)

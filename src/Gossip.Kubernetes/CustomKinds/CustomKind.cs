@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
+using Gossip.Kubernetes.Models;
 
 namespace Gossip.Kubernetes.CustomKinds;
 
@@ -115,17 +116,4 @@ sealed class CustomKind : ServedKind
                 column.Below("priority").AsInteger() > 0, type.Length == 0 ? "string" : type);
         }
     }
-}
-
-/// <summary>What every custom object has; the rest says its schema.</summary>
-sealed class CustomObject
-{
-    [System.Text.Json.Serialization.JsonPropertyName("apiVersion")]
-    public string? ApiVersion { get; set; }
-
-    [System.Text.Json.Serialization.JsonPropertyName("kind")]
-    public string? Kind { get; set; }
-
-    [System.Text.Json.Serialization.JsonPropertyName("metadata")]
-    public k8s.Models.V1ObjectMeta? Metadata { get; set; }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
@@ -67,7 +66,7 @@ sealed partial class NodeManifests : IGossipManifests
             if (document is not null)
             {
                 (context.Request.QueryString, context.Request.ContentType) = (new QueryString(ApplyQuery), MediaTypes.ApplyPatch);
-                context.Request.Body = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(document, ManifestMapper.Plain));
+                context.Request.Body = new MemoryStream(JsonBytes.Plain(document));
             }
             var answer = await RouteAsync(context);
             if (answer.Code < 300 || answer.Code == StatusCodes.Status404NotFound && document is null) return;

@@ -25,7 +25,7 @@ sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account)
 
     /// <summary>What follows the token and a dot in the answer to each challenge (RFC 7638).</summary>
     public static string ThumbprintOf(ECDsa account) =>
-        Base64Url.EncodeToString(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(PublicKeyOf(account))));
+        Base64Url.EncodeToString(SHA256.HashData(JsonBytes.Of(PublicKeyOf(account))));
 
     /// <returns>The certificate and its chain, in PEM.</returns>
     /// <exception cref="AcmeException">The authority refuses; the message has its words.</exception>
@@ -155,13 +155,13 @@ sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account)
         else header["kid"] = accountUrl;
         var (head, body) = (Encode(header), payload is null ? "" : Encode(payload));
         var signature = Base64Url.EncodeToString(account.SignData(Encoding.ASCII.GetBytes($"{head}.{body}"), HashAlgorithmName.SHA256));
-        return JsonSerializer.SerializeToUtf8Bytes(new JsonObject { ["protected"] = head, ["payload"] = body, ["signature"] = signature });
+        return JsonBytes.Of(new JsonObject { ["protected"] = head, ["payload"] = body, ["signature"] = signature });
     }
 
     static JsonNode? ChallengeOf(JsonNode? authorization) =>
         (authorization.Below("challenges") as JsonArray)?.FirstOrDefault(one => one.Below("type").AsText() == "http-01");
 
-    static string Encode(JsonObject json) => Base64Url.EncodeToString(JsonSerializer.SerializeToUtf8Bytes(json));
+    static string Encode(JsonObject json) => Base64Url.EncodeToString(JsonBytes.Of(json));
 
     /// <summary>Its fields are in the order that the thumbprint needs.</summary>
     static JsonObject PublicKeyOf(ECDsa key)

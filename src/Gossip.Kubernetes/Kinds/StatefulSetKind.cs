@@ -43,7 +43,7 @@ sealed class StatefulSetKind : WorkloadKind
         pod = (JsonObject)complete.Below("spec", "template", "spec")!;
         if (pod["volumes"] is not JsonArray volumes) pod["volumes"] = volumes = [];
         foreach (var name in missing)
-            volumes.Add(new JsonObject { ["name"] = name, ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = name } });
+            volumes.Add((JsonNode)new JsonObject { ["name"] = name, ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = name } });
         return complete;
     }
 

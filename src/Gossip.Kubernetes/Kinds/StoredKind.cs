@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Models;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -19,7 +20,7 @@ abstract class StoredKind : ServedKind
         (Group, Version, ShortName, Namespaced, Model) = (names.Group, names.ApiVersion, shortName, namespaced, model);
     }
 
-    public override StatusRole StatusIs => Model.GetProperty("Status") is null ? StatusRole.Computed : StatusRole.WrittenApart;
+    public override StatusRole StatusIs => ModelFields.HasStatus(Model) ? StatusRole.WrittenApart : StatusRole.Computed;
 
     public override IReadOnlyList<Subresource> Subresources => StatusIs == StatusRole.WrittenApart ? [StatusWrites.Of(this)] : [];
 }

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Encodings.Web;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
@@ -31,9 +29,6 @@ static class ManifestMapper
         "name", "namespace", "generateName", "uid", "resourceVersion", "generation", "creationTimestamp",
         "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink",
     ];
-
-    /// <summary>Text as people write it; the escapes of HTML are of no use here.</summary>
-    internal static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>Why a top-level field cannot be a cell, or null: the tables' own cells have names of the same space.</summary>
     public static string? Reserved(string field) =>
@@ -120,5 +115,5 @@ static class ManifestMapper
             && (pair.First.Json.Span.SequenceEqual(pair.Second.Json.Span)
                 || JsonNode.DeepEquals(JsonNode.Parse(pair.First.Json.Span), JsonNode.Parse(pair.Second.Json.Span))));
 
-    static ReadOnlyMemory<byte> ToUtf8(JsonNode node) => JsonSerializer.SerializeToUtf8Bytes(node, Plain);
+    static ReadOnlyMemory<byte> ToUtf8(JsonNode node) => JsonBytes.Plain(node);
 }

@@ -1,10 +1,9 @@
 using System.Collections;
-using System.Reflection;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Models;
 using Gossip.Kubernetes.Patching;
 using k8s.Models;
 
@@ -30,9 +29,8 @@ static partial class ModelSchemas
         var (schema, properties) = (new JsonObject { ["type"] = "object" }, new JsonObject());
         schemas[name] = schema; // before its parts: some models are made of themselves
         if (Descriptions.Of(model.Name) is { Length: > 0 } description) schema["description"] = description;
-        foreach (var property in model.GetProperties())
+        foreach (var (field, property) in ModelFields.Of(model))
         {
-            if (property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name is not { } field) continue;
             var value = Value(property.PropertyType, schemas);
             if (Descriptions.Of($"{model.Name}.{property.Name}") is { Length: > 0 } text) value["description"] = text;
             AddMerging(value, model, field);

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.OpenApi;
 
@@ -40,7 +40,7 @@ static class OpenApiDocuments
     static byte[]? Find(string root, IReadOnlyList<ServedKind> all)
     {
         var kinds = all.Where(kind => kind.Root == root).ToArray();
-        return kinds.Length == 0 ? null : Made.GetValue(kinds[0], _ => JsonSerializer.SerializeToUtf8Bytes(Document(kinds)));
+        return kinds.Length == 0 ? null : Made.GetValue(kinds[0], _ => JsonBytes.Of(Document(kinds)));
     }
 
     static JsonObject Document(IReadOnlyList<ServedKind> kinds)

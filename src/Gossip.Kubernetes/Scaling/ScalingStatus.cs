@@ -19,7 +19,7 @@ static class ScalingStatus
         {
             ["type"] = type, ["status"] = word, ["lastTransitionTime"] = since, ["reason"] = reason, ["message"] = message,
         };
-        if (known is null) conditions.Add(said);
+        if (known is null) conditions.Add((JsonNode)said);
         else conditions[conditions.IndexOf(known)] = said;
     }
 

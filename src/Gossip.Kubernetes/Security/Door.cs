@@ -12,7 +12,7 @@ namespace Gossip.Kubernetes.Security;
 /// <param name="guard">Refuses what a web page can send.</param>
 /// <param name="identities">Null for an API without users, on loopback: then everybody may do everything.</param>
 /// <param name="audit">Null when nobody asked for one.</param>
-sealed class Door(RequestGuard guard, Identities? identities, Authorizer authorizer, Connections connections, AuditLog? audit) : IDisposable
+sealed class Door(RequestGuard guard, Identities? identities, Authorizer authorizer, Connections connections, AuditLog? audit)
 {
     /// <summary>Of one caller at once: informers of a whole cluster, and half of what there is left to others.</summary>
     const int Requests = 1088;
@@ -52,8 +52,6 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
         return await ShareAsync(context, caller)
             ?? (AccessReviews.IsOne(request) ? await AccessReviews.AnswerAsync(context, caller, table, identities?.Tokens) : null);
     }
-
-    public void Dispose() => shares.Dispose();
 
     ApiAnswer? Enter(HttpContext context, Caller caller)
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api.Http;
@@ -30,7 +29,7 @@ sealed record Shown(
             if (before.Deletion.Length > 0 && string.CompareOrdinal(metadata["deletionTimestamp"].AsText(), before.Deletion) > 0)
                 metadata["deletionTimestamp"] = before.Deletion;
             metadata["resourceVersion"] = before.Version;
-            var same = JsonSerializer.SerializeToUtf8Bytes(root, ManifestMapper.Plain);
+            var same = JsonBytes.Plain(root);
             if (same.AsSpan().SequenceEqual(before.Json)) return before with { Stamp = entry.Stamp };
         }
         return Of(kind, entry.Name, root, version, entry.Stamp);
@@ -42,7 +41,7 @@ sealed record Shown(
         metadata["resourceVersion"] = version;
         return new Shown(
             name, metadata["uid"].AsText(), version, metadata["deletionTimestamp"].AsText(),
-            JsonSerializer.SerializeToUtf8Bytes(root, ManifestMapper.Plain), Labels.Of(metadata["labels"].AsTexts()),
+            JsonBytes.Plain(root), Labels.Of(metadata["labels"].AsTexts()),
             FieldSelector.ValuesOf(kind, root), stamp);
     }
 

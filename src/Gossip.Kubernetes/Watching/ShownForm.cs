@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
@@ -84,5 +83,5 @@ sealed record ShownForm(ServedKind Kind, AnswerForm Form, string Include)
     static JsonObject MetadataOf(JsonObject shown) =>
         new() { ["kind"] = "PartialObjectMetadata", ["apiVersion"] = Meta, ["metadata"] = shown["metadata"]?.DeepClone() };
 
-    static byte[] Utf8(JsonObject json) => JsonSerializer.SerializeToUtf8Bytes(json, ManifestMapper.Plain);
+    static byte[] Utf8(JsonObject json) => JsonBytes.Plain(json);
 }

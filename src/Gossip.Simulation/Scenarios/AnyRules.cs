@@ -186,14 +186,15 @@ internal sealed class AnyRules(RandomStream random)
 
     static JsonArray Tolerations(RandomStream own) => own.Below(5) switch
     {
-        0 => [new JsonObject { ["operator"] = "Exists" }],
-        1 => [new JsonObject { ["key"] = "dedicated", ["value"] = "db", ["effect"] = "NoSchedule" }],
-        2 => [new JsonObject { ["key"] = "slow", ["operator"] = "Exists" }, new JsonObject { ["key"] = "flaky", ["operator"] = "Exists" }],
-        3 => [
-            new JsonObject { ["key"] = "broken", ["operator"] = "Exists", ["effect"] = "NoExecute", ["tolerationSeconds"] = own.Below(6) }],
-        _ => [
+        0 => new(new JsonObject { ["operator"] = "Exists" }),
+        1 => new(new JsonObject { ["key"] = "dedicated", ["value"] = "db", ["effect"] = "NoSchedule" }),
+        2 => new(
+            new JsonObject { ["key"] = "slow", ["operator"] = "Exists" }, new JsonObject { ["key"] = "flaky", ["operator"] = "Exists" }),
+        3 => new(
+            new JsonObject { ["key"] = "broken", ["operator"] = "Exists", ["effect"] = "NoExecute", ["tolerationSeconds"] = own.Below(6) }),
+        _ => new(
             new JsonObject { ["key"] = "dedicated", ["operator"] = "Exists" },
-            new JsonObject { ["key"] = "broken", ["operator"] = "Exists" }],
+            new JsonObject { ["key"] = "broken", ["operator"] = "Exists" }),
     };
 
     static JsonObject Spread(RandomStream own)
@@ -275,7 +276,7 @@ internal sealed class AnyRules(RandomStream random)
     static JsonArray Many(RandomStream own, int most, Func<JsonObject> one)
     {
         var items = new JsonArray();
-        for (var i = own.Below(most); i >= 0; i--) items.Add(one());
+        for (var i = own.Below(most); i >= 0; i--) items.Add((JsonNode)one());
         return items;
     }
 

@@ -34,7 +34,7 @@ public sealed class TablesTests
     [Theory]
     [MemberData(nameof(Hostile))]
     public void What_pods_use(string hostile, string shown) =>
-        AssertShown(TopVerb.Table([new TopVerb.PodUse(hostile, hostile, 1, 2)], everywhere: true).Draw(), shown, times: 2);
+        AssertShown(TopVerb.Table([new PodUse(hostile, hostile, 1, 2)], everywhere: true).Draw(), shown, times: 2);
 
     [Theory]
     [MemberData(nameof(Hostile))]

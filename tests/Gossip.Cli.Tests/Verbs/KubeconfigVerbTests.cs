@@ -72,6 +72,49 @@ public sealed class KubeconfigVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task Certificate_files_are_found_beside_the_kubeconfig()
+    {
+        var made = await VerbRun.RunAsync(null, "kubeconfig", "--key-file", await KeyAsync(), "--user", "ann");
+        var config = KubernetesClientConfiguration.BuildConfigFromConfigFile(new MemoryStream(Encoding.UTF8.GetBytes(made.Output)));
+        File.WriteAllText(In("ca.crt"), config.SslCaCerts.ExportCertificatePems());
+        File.WriteAllBytes(In("ann.crt"), Convert.FromBase64String(config.ClientCertificateData));
+        File.WriteAllBytes(In("ann.key"), Convert.FromBase64String(config.ClientCertificateKeyData));
+
+        var access = Access("certificate-authority: ca.crt", "client-certificate: ann.crt, client-key: ann.key");
+
+        Assert.Equal(config.SslCaCerts[0].Thumbprint, Assert.Single(access.Roots).Thumbprint);
+        Assert.Equal((CertificateOf(config).Thumbprint, true), (access.Certificate!.Thumbprint, access.Certificate.HasPrivateKey));
+    }
+
+    [Fact]
+    public void A_credential_plugin_gives_the_token()
+    {
+        File.WriteAllText(In("plugin"), """
+            case $KUBERNETES_EXEC_INFO in *'"kind":"ExecCredential"'*) echo "{\"status\": {\"token\": \"$1-$WHO\"}}" ;; esac
+            """);
+        var access = Access("", $$"""exec: {command: sh, args: ["{{In("plugin")}}", for], env: [{name: WHO, value: ann}]}""");
+        Assert.Equal("for-ann", access.AccessToken);
+    }
+
+    [Theory]
+    [InlineData("client-certificate: missing.crt", "missing.crt")]
+    [InlineData("client-certificate-data: '!'", "Base-64")]
+    [InlineData("exec: {command: sh, args: [-c, 'exit 3']}", "'sh' failed with exit code 3")]
+    [InlineData("exec: {command: sh, args: [-c, 'echo {}']}", "no token and no certificate")]
+    public void Credentials_that_cannot_be_read_are_an_error(string user, string cause) =>
+        Assert.Contains(cause, Assert.Throws<CliFailure>(() => Access("", user)).Message, StringComparison.Ordinal);
+
+    KubeconfigAccess Access(string cluster, string user)
+    {
+        File.WriteAllText(In("config"), $$"""
+            clusters: [{name: c, cluster: {server: "https://c:1", {{cluster}} } }]
+            users: [{name: u, user: { {{user}} } }]
+            contexts: [{name: x, context: {cluster: c, user: u} }]
+            """);
+        return Kubeconfig.Find(new Uri("https://c:1"))!;
+    }
+
+    [Fact]
     public async Task Remove_takes_out_the_context_of_that_server_and_nothing_else()
     {
         await File.WriteAllTextAsync(In("config"), "", TestContext.Current.CancellationToken);

@@ -29,7 +29,7 @@ static class AnswerWriter
         foreach (var warning in answer.Warnings) response.Headers.Append("Warning", $"299 - \"{Quoted(warning)}\"");
         if (answer.Raw is { } || answer.Items is null)
         {
-            var whole = answer.Raw ?? JsonSerializer.SerializeToUtf8Bytes(answer.Body, ManifestMapper.Plain);
+            var whole = answer.Raw ?? JsonBytes.Plain(answer.Body);
             response.ContentLength = whole.Length; // without it the end is a packet of its own
             await response.BodyWriter.WriteAsync(whole, context.RequestAborted);
             return;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Json;
 using Gossip.Core.Wire;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Protobuf;
@@ -38,7 +37,7 @@ static class Body
     {
         try
         {
-            return (JsonSerializer.SerializeToUtf8Bytes(KubernetesProtobuf.Read(protobuf), ManifestMapper.Plain), null);
+            return (JsonBytes.Plain(KubernetesProtobuf.Read(protobuf)), null);
         }
         catch (BadProtobuf bad)
         {

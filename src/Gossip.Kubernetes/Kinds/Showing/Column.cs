@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Manifests;
@@ -60,7 +59,7 @@ static class Cells
 
     /// <summary>Of a selector of labels.</summary>
     public static string Selector(JsonNode? selector) =>
-        selector is not null && Core.Templates.Selector.TryRead(JsonSerializer.SerializeToUtf8Bytes(selector), out _) is { } read
+        selector is not null && Core.Templates.Selector.TryRead(JsonBytes.Of(selector), out _) is { } read
             ? OrNone(LabelSelector.Format(read))
             : "<none>";
 

@@ -16,7 +16,7 @@ static class EndpointSubsets
             var resolved = Resolve(ports, cluster.View.PodIndex.Named(endpoints.Service.Namespace, one.PodName).FirstOrDefault());
             var key = resolved.ToJsonString();
             if (!subsets.TryGetValue(key, out var subset)) subsets[key] = subset = (resolved, [], []);
-            (isReady ? subset.Ready : subset.NotReady).Add(Address(one, endpoints.Service.Namespace));
+            (isReady ? subset.Ready : subset.NotReady).Add((JsonNode)Address(one, endpoints.Service.Namespace));
         }
         return [.. subsets.Values.Select(subset =>
         {

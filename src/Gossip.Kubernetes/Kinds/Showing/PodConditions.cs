@@ -15,7 +15,7 @@ static class PodConditions
         {
             var open = Condition("PodScheduled", false, pod.CreatedAt);
             if (pod.Phase == PodPhase.Pending) (open["reason"], open["message"]) = (Unplaced(pod), cluster.WhyPending(pod));
-            return [open];
+            return new JsonArray(open);
         }
         var status = standing.Status;
         var admitted = new WallTime(standing.AdmittedAt.UnixMilliseconds);
@@ -26,14 +26,12 @@ static class PodConditions
             .Where(spec => spec.Role != ContainerRole.Init && PodStatus.StateOf(spec, status) is not { Ready: true });
         var waits = Names(unready);
         var since = status.ReadySince.UnixMilliseconds > 0 ? status.ReadySince : prepared;
-        return
-        [
+        return new JsonArray(
             Condition("PodReadyToStartContainers", pod.Ip.Length > 0 && !hasEnded, prepared),
             Initialized(pod, status, prepared),
             Because(Condition("Ready", pod.Ready, since), why, $"containers with unready status: {waits}", hasEnded),
             Because(Condition("ContainersReady", pod.Ready, since), why, $"containers with unready status: {waits}", hasEnded),
-            Condition("PodScheduled", true, admitted),
-        ];
+            Condition("PodScheduled", true, admitted));
     }
 
     public static string Unplaced(PodView pod) => pod.Template.SchedulingGates.IsEmpty ? "Unschedulable" : "SchedulingGated";

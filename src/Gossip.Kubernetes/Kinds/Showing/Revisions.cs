@@ -1,11 +1,10 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
-using k8s;
+using Gossip.Kubernetes.Models;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
@@ -79,10 +78,10 @@ static class Revisions
     {
         try
         {
-            var read = KubernetesJson.Deserialize<V1PodTemplateSpec>(template.ToJsonString());
-            return Defaults.Without((JsonObject)JsonNode.Parse(KubernetesJson.Serialize(read))!, typeof(V1PodTemplateSpec));
+            var model = typeof(V1PodTemplateSpec);
+            return TypedForm.Of(template, model) is JsonObject typed ? Defaults.Without(typed, model) : null;
         }
-        catch (Exception unreadable) when (unreadable is JsonException or FormatException or ArgumentException)
+        catch (Exception unreadable) when (unreadable is FormatException or ArgumentException)
         {
             return null;
         }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Kinds;
@@ -11,7 +10,7 @@ sealed class BudgetSelectorRule : ManifestRule
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         if (manifest.Spec?["selector"] is JsonObject selector
-            && Selector.TryRead(JsonSerializer.SerializeToUtf8Bytes(selector), out var problem) is null)
+            && Selector.TryRead(JsonBytes.Of(selector), out var problem) is null)
             findings.Fault("spec.selector", selector, FaultReason.Invalid, problem);
     }
 }

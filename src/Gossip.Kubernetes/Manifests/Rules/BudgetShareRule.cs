@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gossip.Core.Tables;
 using Gossip.Kubernetes.Kinds;
 
@@ -13,7 +12,7 @@ sealed class BudgetShareRule : ManifestRule
     {
         if (manifest.Spec is not { } spec) return;
         foreach (var field in (string[])["minAvailable", "maxUnavailable"])
-            if (spec[field] is { } share && Share.TryRead(JsonSerializer.SerializeToUtf8Bytes(share)) is null)
+            if (spec[field] is { } share && Share.TryRead(JsonBytes.Of(share)) is null)
                 findings.Fault(
                     $"spec.{field}", share, FaultReason.Invalid,
                     $"is {share.ToJsonString()}: must be a number from 0, or a percentage such as \"50%\"");

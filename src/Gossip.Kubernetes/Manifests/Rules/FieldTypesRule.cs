@@ -1,10 +1,8 @@
 using System.Collections;
-using System.Collections.Concurrent;
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Models;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Manifests.Rules;
@@ -16,8 +14,6 @@ namespace Gossip.Kubernetes.Manifests.Rules;
 /// </summary>
 sealed class FieldTypesRule : ManifestRule
 {
-    static readonly ConcurrentDictionary<Type, Dictionary<string, Type>> Known = new();
-
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         if (kind.Schema is null) Check(manifest.Root, kind.Model, "", findings);
@@ -27,9 +23,10 @@ sealed class FieldTypesRule : ManifestRule
     /// <summary>The model of a field, or of the items of its list or map; null for what is plain or not known.</summary>
     public static Type? ModelOf(Type? owner, string field)
     {
-        if (owner is null || !IsModel(owner) || !Known.GetOrAdd(owner, FieldsOf).TryGetValue(field, out var type)) return null;
+        if (owner is null || !ModelFields.IsModel(owner) || !ModelFields.Of(owner).TryGetValue(field, out var property)) return null;
+        var type = property.PropertyType;
         if (type.IsGenericType) type = type.GetGenericArguments()[^1];
-        return IsModel(type) ? type : null;
+        return ModelFields.IsModel(type) ? type : null;
     }
 
     static void Check(JsonNode? node, Type type, string field, Findings findings)
@@ -37,7 +34,7 @@ sealed class FieldTypesRule : ManifestRule
         if (node is null) return;
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (type.IsGenericType && typeof(IEnumerable).IsAssignableFrom(type)) CheckMany(node, type, field, findings);
-        else if (IsModel(type)) CheckModel(node, type, field, findings);
+        else if (ModelFields.IsModel(type)) CheckModel(node, type, field, findings);
         else if (!Fits(node, type)) Wrong(node, NameOf(type), field, findings);
     }
 
@@ -63,11 +60,11 @@ sealed class FieldTypesRule : ManifestRule
             Wrong(node, "an object", field, findings);
             return;
         }
-        var known = Known.GetOrAdd(type, FieldsOf);
+        var known = ModelFields.Of(type);
         foreach (var (key, value) in fields)
         {
             var path = Findings.Key(field, key);
-            if (known.TryGetValue(key, out var valueType)) Check(value, valueType, path, findings);
+            if (known.TryGetValue(key, out var property)) Check(value, property.PropertyType, path, findings);
             else findings.Warn(path, value ?? fields, FaultReason.UnknownField, "is an unknown field; it is stored unchanged");
         }
     }
@@ -113,13 +110,4 @@ sealed class FieldTypesRule : ManifestRule
         : type == typeof(ResourceQuantity) ? "an amount such as 500m or 64Mi"
         : type == typeof(DateTime) ? "a time such as 2026-01-31T12:00:00Z"
         : "text";
-
-    static bool IsModel(Type type) =>
-        type.IsClass && type.Namespace == typeof(V1Pod).Namespace && type != typeof(IntOrString) && type != typeof(ResourceQuantity);
-
-    static Dictionary<string, Type> FieldsOf(Type type) =>
-        type.GetProperties()
-            .Select(property => (Name: property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name, property.PropertyType))
-            .Where(property => property.Name is not null)
-            .ToDictionary(property => property.Name!, property => property.PropertyType, StringComparer.Ordinal);
 }

@@ -29,7 +29,7 @@ sealed class NetworkPolicyRule : ManifestRule
 
     static void CheckSelector(JsonNode? selector, string field, Findings findings)
     {
-        if (selector is JsonObject && Selector.TryRead(JsonSerializer.SerializeToUtf8Bytes(selector), out var problem) is null)
+        if (selector is JsonObject && Selector.TryRead(JsonBytes.Of(selector), out var problem) is null)
             findings.Fault(field, selector, FaultReason.Invalid, problem);
     }
 

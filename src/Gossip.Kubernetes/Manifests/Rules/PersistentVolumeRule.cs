@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
@@ -14,7 +13,7 @@ sealed class PersistentVolumeRule : ManifestRule
         if (manifest.Spec is not { } spec) return;
         var faults = new TemplateFaults();
         var volume = VolumeSpec.Read(Uid.None, manifest.Name, path =>
-            manifest.Root.Below(path.Split('.')) is { } value ? JsonSerializer.SerializeToUtf8Bytes(value) : default, faults);
+            manifest.Root.Below(path.Split('.')) is { } value ? JsonBytes.Of(value) : default, faults);
         foreach (var (field, message) in faults.Found) findings.Fault(field, spec, FaultReason.Invalid, message);
         if (volume.Capacity <= 0)
             findings.Fault("spec.capacity.storage", spec, FaultReason.Missing, "is missing or not a quantity: claims are matched by it");

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Kinds;
@@ -24,7 +23,7 @@ sealed class PodTemplateRule : ManifestRule
 
     /// <summary>Of a template for Jobs, which is none of the object itself.</summary>
     static ParsedTemplate? TemplateOf(PodPart pod) => WorkloadSpec.ReadTemplate(
-        JobKind.Instance.TableKind, [new ObjectField("spec.template", JsonSerializer.SerializeToUtf8Bytes(pod.Template))]);
+        JobKind.Instance.TableKind, [new ObjectField("spec.template", JsonBytes.Of(pod.Template))]);
 
     /// <summary>One spelling of a path, whether a key was put into brackets or not.</summary>
     static string Plain(string field) => field.Replace('[', '.').Replace("]", "", StringComparison.Ordinal);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -22,7 +21,7 @@ sealed class WorkloadSelectorRule : ManifestRule
                     "spec.template.metadata.labels", template, FaultReason.Missing, "is missing: its pods are found by these labels");
             return;
         }
-        if (Selector.TryRead(JsonSerializer.SerializeToUtf8Bytes(selector), out var problem) is not { } parsed)
+        if (Selector.TryRead(JsonBytes.Of(selector), out var problem) is not { } parsed)
             findings.Fault("spec.selector", selector, FaultReason.Invalid, problem);
         else if (parsed.IsEmpty)
             findings.Fault("spec.selector", selector, FaultReason.Invalid, "selects everything: set matchLabels to labels of the template");

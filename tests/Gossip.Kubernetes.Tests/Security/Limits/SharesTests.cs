@@ -13,7 +13,7 @@ public sealed class SharesTests
     [Fact]
     public async Task One_caller_s_lists_wait_for_each_other_and_for_nobody_else()
     {
-        using var shares = new Shares(requests: 3, lists: 1);
+        var shares = new Shares(requests: 3, lists: 1);
         var first = new Answering();
         Assert.True(await shares.TryTakeAsync(first.Context, Ann, isList: true));
         var second = shares.TryTakeAsync(new Answering().Context, Ann, isList: true).AsTask();
@@ -25,6 +25,19 @@ public sealed class SharesTests
         await first.EndAsync();
         Assert.True(await second.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken));
         Assert.True(await shares.TryTakeAsync(new Answering().Context, Ann, isList: false));
+    }
+
+    [Fact]
+    public async Task A_list_that_is_aborted_while_it_waits_frees_its_request_and_no_turn()
+    {
+        var shares = new Shares(requests: 2, lists: 1);
+        Assert.True(await shares.TryTakeAsync(new Answering().Context, Ann, isList: true));
+        var aborted = new Answering { Context = { RequestAborted = new CancellationToken(canceled: true) } };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => shares.TryTakeAsync(aborted.Context, Ann, isList: true).AsTask());
+
+        await aborted.EndAsync();
+
+        Assert.False(shares.TryTakeAsync(new Answering().Context, Ann, isList: true).IsCompleted); // neither rejected nor served
     }
 
     /// <summary>A request whose answer ends when the test says so.</summary>

@@ -1,0 +1,23 @@
+namespace Gossip.Cli.Client;
+
+/// <summary>A member as <c>/gossip/v1/members</c> tells it. Memory in bytes.</summary>
+sealed record MemberInfo(
+    string Name, string State, string Address, string Incarnation, string ApiUrl, bool Self, int Pods,
+    long FreeMilliCpu, long FreeMemory, IReadOnlyList<string> Runtimes)
+{
+    // Not init: generated JSON code sets such a property to null when the response lacks it.
+
+    /// <summary>What is not as it should be with the node, a phrase each.</summary>
+    public IReadOnlyList<string> Conditions { get; set; } = [];
+
+    /// <summary>The version of Gossip that the member runs. Empty if the queried node runs 0.1.0, which reports none.</summary>
+    public string Version { get; set; } = "";
+}
+
+/// <summary>The explanation that <c>/gossip/v1/why/NAMESPACE/POD</c> gives; <paramref name="Lines"/> tell all of it to people.</summary>
+sealed record WhyInfo(
+    string Pod, string Owner, string Phase, bool Placed, string Node, string Headline, IReadOnlyList<WhyAnswerInfo> Answers,
+    IReadOnlyList<string> Remarks, IReadOnlyList<string> Lines);
+
+/// <param name="Score">Of a bid; -1 for a refusal.</param>
+sealed record WhyAnswerInfo(string Node, int Score, bool Won, string Why);

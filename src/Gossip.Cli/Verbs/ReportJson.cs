@@ -1,0 +1,33 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Gossip.Cli.Chaos;
+using Gossip.Cli.Client;
+using Gossip.Cli.Demo;
+using Gossip.Cli.Doctor;
+using Gossip.Cli.Setup;
+
+namespace Gossip.Cli.Verbs;
+
+sealed record DoctorReport(bool Healthy, IEnumerable<Finding> Checks);
+
+sealed record DrainReport(string Node, bool Drained, IReadOnlyList<DrainedPod> Pods);
+
+sealed record SimSummary(
+    int Seeds, int Violations, double EventsPerSecond, double EventsPerCoreSecond, long Events, double NodeSecondsPerCoreSecond,
+    IEnumerable<string> NeverRan, string Hash, IEnumerable<string> Replays);
+
+sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory);
+
+/// <summary>What commands print with <c>--json</c>.</summary>
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web, WriteIndented = true, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true,
+    GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(ChaosReport))]
+[JsonSerializable(typeof(DemoReport))]
+[JsonSerializable(typeof(DoctorReport))]
+[JsonSerializable(typeof(DrainReport))]
+[JsonSerializable(typeof(LeaveReport))]
+[JsonSerializable(typeof(PodUse[]))]
+[JsonSerializable(typeof(SetupReport))]
+[JsonSerializable(typeof(SimSummary))]
+sealed partial class ReportJson : JsonSerializerContext;
