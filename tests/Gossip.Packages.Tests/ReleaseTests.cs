@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Gossip.Packages.Tests;
 
@@ -12,12 +13,29 @@ public sealed class ReleaseTests(Workshop workshop)
 
     public static string Runtime => IsArm ? "linux-arm64" : "linux-x64";
 
-    [Theory]
-    [InlineData("linux-x64", "amd64", 62)] // EM_X86_64
-    [InlineData("linux-arm64", "arm64", 183)] // EM_AARCH64
-    public async Task Each_architecture_has_an_executable_and_a_package_of_it(string runtime, string architecture, int machine)
+    [Fact]
+    public Task This_architecture_has_a_native_executable_and_a_package_of_it() => CheckAsync(IsArm);
+
+    [Fact]
+    [ReleaseTest]
+    public async Task The_other_architecture_has_them_too_and_its_executable_simulates_alike()
     {
-        var executable = await File.ReadAllBytesAsync(Path.Combine(workshop.Release, $"gossip-{workshop.Version}-{runtime}"));
+        var other = await CheckAsync(!IsArm);
+        var processor = IsArm ? "x86_64" : "aarch64";
+        string[] sim = ["sim", "--nodes", "3", "--pods", "3", "--seeds", "1", "--json"];
+
+        var emulated = await Command.RunAsync(workshop.Root, [], $"qemu-{processor}", ["-L", $"/usr/{processor}-linux-gnu", other, .. sim]);
+
+        Assert.Equal(Hash(await Command.RunAsync(workshop.Root, [], Executable(Runtime), sim)), Hash(emulated));
+        static string Hash(string report) => (string)JsonNode.Parse(report)!["hash"]!;
+    }
+
+    /// <returns>The executable.</returns>
+    async Task<string> CheckAsync(bool isArm)
+    {
+        var (runtime, architecture, machine) = isArm ? ("linux-arm64", "arm64", 183) : ("linux-x64", "amd64", 62); // EM_AARCH64, EM_X86_64
+        var executable = await File.ReadAllBytesAsync(Executable(runtime));
+        Assert.True(executable.AsSpan().IndexOf("gossip.runtimeconfig.json"u8) < 0, "not native: run scripts/install-test-tools");
         Assert.Equal(machine, BinaryPrimitives.ReadUInt16LittleEndian(executable.AsSpan(18))); // e_machine of the ELF header
 
         var tree = Path.Combine(workshop.Root, $"unpacked-{architecture}");
@@ -27,6 +45,9 @@ public sealed class ReleaseTests(Workshop workshop)
         Assert.Equal(
             $"Architecture: {architecture}\nVersion: {workshop.Version.Replace('-', '~')}\n",
             await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Architecture", "Version"));
+        var depends = await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Depends");
+        Assert.Matches(@"^libc6 \(>= 2\.\d+\), libssl3", depends);
+        return Executable(runtime);
     }
 
     [Fact]
@@ -73,6 +94,8 @@ public sealed class ReleaseTests(Workshop workshop)
         Assert.Contains(steps, step => step.GetProperty("what").GetString()!.StartsWith("ten web servers run", StringComparison.Ordinal));
         Assert.All(steps, step => Assert.True(step.GetProperty("held").GetBoolean(), step.ToString()));
     }
+
+    string Executable(string runtime) => Path.Combine(workshop.Release, $"gossip-{workshop.Version}-{runtime}");
 
     string Deb(string architecture) => Path.Combine(workshop.Release, $"gossip_{workshop.Version}_{architecture}.deb");
 }
