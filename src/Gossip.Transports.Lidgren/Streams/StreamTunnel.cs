@@ -93,8 +93,10 @@ sealed class StreamTunnel : IAsyncDisposable
                     return;
                 }
                 // The peer may have restarted. Find out now, or the response to its first frame would go to a stream that it has lost.
+                // A stream that is still connecting is left out: the check could overtake its first packet.
                 foreach (var (_, other) in open)
-                    if (other.Peer == from && other.Id % 2 == 0) SendId(from, PacketKind.StreamCheck, other.Id);
+                    if (other.Peer == from && other.Id % 2 == 0 && other.Stream.Connected.IsCompleted)
+                        SendId(from, PacketKind.StreamCheck, other.Id);
                 link = Add(id, from);
                 _ = ExpireAsync(link);
             }
@@ -219,6 +221,7 @@ sealed class StreamTunnel : IAsyncDisposable
                 {
                     Attach(incoming, connection);
                     connection.Approve();
+                    engine.OnSent(); // the response may have to be repeated
                 }
                 else connection.Deny();
                 break;
