@@ -74,6 +74,18 @@ public class WriteOrderTests
     }
 
     [Fact]
+    public void A_create_in_the_first_moment_after_a_restart_finds_the_object_that_was_made_meanwhile()
+    {
+        var cluster = Formed(4).Kill(0);
+        List<Reply> replies = [];
+        var create = new CreateObject(Counters.Name, "v1", []);
+        cluster.World.Nodes[1].Ask(create, replies.Add);
+        cluster.For(3.Seconds()).Restart(0).World.Nodes[0].Ask(create, replies.Add);
+        cluster.For(1.Seconds());
+        Assert.True(replies is [ObjectStored, Refused { Because: RefusedBecause.AlreadyExists }], string.Join(", ", replies));
+    }
+
+    [Fact]
     public void Of_creates_through_all_nodes_one_succeeds()
     {
         var cluster = Formed(5);

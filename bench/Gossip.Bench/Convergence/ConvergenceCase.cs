@@ -6,7 +6,7 @@ namespace Gossip.Bench.Convergence;
 /// <summary>One row of the summary.</summary>
 sealed record ConvergenceCase(Scenario Scenario, int Nodes, int LossPercent, bool IsBaseline)
 {
-    /// <summary>BenchmarkDotNet passes nothing from a benchmark to a column, so the benchmarks run in this process and leave it here.</summary>
+    /// <summary>BenchmarkDotNet passes no value from a benchmark to a column, so the benchmarks run in this process.</summary>
     public static ConcurrentDictionary<ConvergenceCase, ConvergenceResult> Results { get; } = new();
 
     public ConvergenceResult? Result => Results.GetValueOrDefault(this);

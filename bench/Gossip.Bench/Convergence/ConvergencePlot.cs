@@ -23,8 +23,9 @@ static class ConvergencePlot
         svg.Add(Text(Left, 26, "Nodes that have converged, over virtual time", 15));
         foreach (var (i, isBaseline, loss) in (ReadOnlySpan<(int, bool, int)>)[(0, false, 0), (1, false, 10), (2, true, 0), (3, true, 10)])
         {
-            var x = 440 + i % 2 * 130 + i / 2 * 235;
-            svg.Add(Line($"M{x} 22h22", isBaseline, loss), Text(x + 27, 26, loss > 0 ? "10 % loss" : isBaseline ? "memberlist" : "Gossip", 12));
+            var x = 470 + i * 110;
+            var label = loss > 0 ? "10 % loss" : isBaseline ? "memberlist" : "Gossip";
+            svg.Add(Line($"M{x} 22h22", isBaseline, loss), Text(x + 27, 26, label, 12));
         }
         foreach (var (i, rows) in scenarios.Index())
         {

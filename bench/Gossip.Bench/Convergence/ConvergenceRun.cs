@@ -17,7 +17,7 @@ public enum Scenario
     /// <summary>A machine loses power, until every other node has declared it dead.</summary>
     Crash,
 
-    /// <summary>Two halves have declared each other dead and taken ten writes each. From the heal until all know all members and writes.</summary>
+    /// <summary>Two halves have declared each other dead and taken ten writes each. From the heal until all know everything.</summary>
     Heal,
 
     /// <summary>A workload of 100 pods is created, until every node knows where each runs.</summary>
@@ -30,7 +30,8 @@ public enum Scenario
 sealed record ConvergenceResult(IReadOnlyList<(TimeSpan At, double Share)> Curve, double Messages, double Bytes)
 {
     /// <summary>When that share of the nodes had converged; null for never.</summary>
-    public TimeSpan? Until(double share) => Curve.Where(point => point.Share >= share).Select(point => (TimeSpan?)point.At).FirstOrDefault();
+    public TimeSpan? Until(double share) =>
+        Curve.Where(point => point.Share >= share).Select(point => (TimeSpan?)point.At).FirstOrDefault();
 }
 
 /// <summary>One scenario on one cluster.</summary>
@@ -63,8 +64,8 @@ sealed class ConvergenceRun(ISimulatedCluster cluster, int nodes, ulong seed)
         cluster.RunFor(Tail);
         var (sent, idle) = (after - before, cluster.Network.SentByAll - after);
         double BeyondIdle(long all, long whenIdle) => Math.Max(0, all - whenIdle * (took / Tail)) / nodes;
-        return new ConvergenceResult(
-            curve, BeyondIdle(sent.Messages, idle.Messages), BeyondIdle(sent.Bytes(cluster.SealOverhead), idle.Bytes(cluster.SealOverhead)));
+        var bytes = BeyondIdle(sent.Bytes(cluster.SealOverhead), idle.Bytes(cluster.SealOverhead));
+        return new ConvergenceResult(curve, BeyondIdle(sent.Messages, idle.Messages), bytes);
     }
 
     /// <summary>Returns whether a node has converged.</summary>

@@ -14,7 +14,7 @@ using Gossip.Simulation.Scenarios;
 
 namespace Gossip.Bench.Convergence;
 
-/// <summary>Whole nodes with default timings. A write is a ConfigMap, and takes the path of an API request: home nodes, fsync, push.</summary>
+/// <summary>Whole nodes with default timings. A write creates a ConfigMap as the API does: home nodes, fsync, push.</summary>
 sealed class GossipCluster : ISimulatedCluster
 {
     const int PodsPerNode = 20;
@@ -70,7 +70,8 @@ sealed class GossipCluster : ISimulatedCluster
         {
             if (change is not { Before: null, After: { } row }) return;
             if (row.Kind == RowKind.Object) Objects[node.Index]++;
-            else if (row.Kind == RowKind.Admission) Placed[node.Index].Add(AdmissionCodec.ReadBirth(row[Fields.Birth]!.Value.Value).Run.Pod);
+            else if (row.Kind == RowKind.Admission)
+                Placed[node.Index].Add(AdmissionCodec.ReadBirth(row[Fields.Birth]!.Value.Value).Run.Pod);
         }
     }
 }

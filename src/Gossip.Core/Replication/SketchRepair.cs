@@ -54,7 +54,8 @@ sealed class SketchRepair(Replica replica, Outbox outbox)
             if (own > 0 && own >= theirs) step.Rows.Add(uid);
             if (theirs > 0 && theirs >= own) step.States.Add(new RowProgress(uid, 0));
         }
-        if (diff.IsFirst || step.Rows.Count + step.Removed.Count + step.States.Count > 0) Send(step, isFirst: false, diff.Writers, to, turn);
+        if (diff.IsFirst || step.Rows.Count + step.Removed.Count + step.States.Count > 0)
+            Send(step, isFirst: false, diff.Writers, to, turn);
     }
 
     void Send(Step step, bool isFirst, ImmutableArray<WriterId> writers, NodeAddress to, Turn turn)

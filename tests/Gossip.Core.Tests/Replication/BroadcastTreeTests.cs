@@ -70,7 +70,8 @@ public sealed class BroadcastTreeTests
     public void Nobody_gets_an_update_twice_when_member_lists_differ(ulong seed)
     {
         var ring = Ring(60);
-        Member[] ListOf(NodeId node) => [.. ring.Where(member => StableHash.Mix(StableHash.Mix(seed, node.Value), member.Id.Value) % 4 > 0)];
+        Member[] ListOf(NodeId node) =>
+            [.. ring.Where(member => StableHash.Mix(StableHash.Mix(seed, node.Value), member.Id.Value) % 4 > 0)];
         var origin = ring[seed % 60].Id;
         var reached = Broadcast(origin, ListOf).Select(one => one.To).Append(origin).ToList();
         Assert.Equal(reached.Distinct(), reached);
