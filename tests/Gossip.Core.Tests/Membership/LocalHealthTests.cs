@@ -136,6 +136,20 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
+    public void A_node_whose_network_returns_just_after_its_first_verdict_keeps_that_verdict_to_itself()
+    {
+        var net = Settled(10);
+        var alone = net.Nodes[1];
+        Isolate(net, alone);
+        net.Run(Seconds(120), () => alone.Swim.Live.Length < 10);
+        net.Reaches = (_, _) => true;
+        net.Run(Seconds(60));
+        Assert.True(net.Agree(10));
+        Assert.All(net.Nodes.Where(node => node != alone),
+            node => Assert.DoesNotContain(node.Saw, saw => saw.State == MemberState.Dead && saw.Node != alone.Id));
+    }
+
+    [Fact]
     public void Two_that_are_cut_off_from_many_are_each_other_s_witness()
     {
         var took = Enumerable.Range(1, 5).Select(seed =>
