@@ -8,9 +8,6 @@ enum Anomaly
     /// <summary>Its messages wait, in both directions, while its timers run. This is the anomaly of Lifeguard's paper.</summary>
     Blocked,
 
-    /// <summary>Its process does not run, as under SIGSTOP.</summary>
-    Paused,
-
     /// <summary>It receives nothing. Taking turns with good times, this is the flip-flop of Rapid's paper.</summary>
     Deaf,
 
@@ -93,10 +90,9 @@ sealed record Anomalies(BaselineOptions? Baseline, int Nodes, int Faulty, Anomal
     {
         for (var node = 0; node < Faulty; node++)
         {
-            if (Kind > Anomaly.Paused) SetLinks(run, node, isOn);
-            else if (!isOn) run.Resume(node);
-            else if (Kind == Anomaly.Paused) run.Pause(node);
-            else run.Network.Hold(node);
+            if (Kind != Anomaly.Blocked) SetLinks(run, node, isOn);
+            else if (isOn) run.Network.Hold(node);
+            else run.Release(node);
         }
     }
 

@@ -33,7 +33,7 @@ static class LifeguardBench
         var nodes = Options.Between("--nodes", "Cluster size for rapid", 1000, 100, 5000);
         var seed = new Option<ulong>("--seed") { Description = "Seed of the simulation", DefaultValueFactory = _ => 1 };
         var only = new Option<string?>("--only") { Description = "Run one part" }
-            .AcceptOnlyFromAmong("blocked", "paused", "detection", "rapid");
+            .AcceptOnlyFromAmong("blocked", "detection", "rapid");
         var command = new Command("lifeguard", "False deaths and detection times, against plain SWIM and memberlist")
         {
             every, nodes, seed, only,
@@ -41,22 +41,21 @@ static class LifeguardBench
         command.SetAction(parsed =>
         {
             bool Runs(string part) => (parsed.GetValue(only) ?? part) == part;
-            if (Runs("blocked")) Intervals(Anomaly.Blocked, parsed.GetValue(every), parsed.GetValue(seed));
-            if (Runs("paused")) Intervals(Anomaly.Paused, parsed.GetValue(every), parsed.GetValue(seed));
+            if (Runs("blocked")) Intervals(parsed.GetValue(every), parsed.GetValue(seed));
             if (Runs("detection")) Detection(parsed.GetValue(seed));
             if (Runs("rapid")) Rapid(parsed.GetValue(nodes), parsed.GetValue(seed));
         });
         return command;
     }
 
-    static void Intervals(Anomaly kind, int every, ulong seed)
+    static void Intervals(int every, ulong seed)
     {
         var cells = Grid.Where((_, index) => index % every == 0).ToArray();
-        Console.WriteLine($"\n{kind}: {Members} members, {cells.Length} of the grid's {Grid.Length} cells, {Total.TotalSeconds} s each");
+        Console.WriteLine($"\nBlocked: {Members} members, {cells.Length} of the grid's {Grid.Length} cells, {Total.TotalSeconds} s each");
         Compare(baseline => cells.Select((cell, index) =>
         {
             if (!Console.IsErrorRedirected) Console.Error.Write($"cell {index + 1} of {cells.Length}   \r");
-            return new Anomalies(baseline, Members, cell.Faulty, kind, seed * 1000 + (ulong)index)
+            return new Anomalies(baseline, Members, cell.Faulty, Anomaly.Blocked, seed * 1000 + (ulong)index)
                 .Repeat(TimeSpan.FromMilliseconds(cell.Duration), TimeSpan.FromMilliseconds(cell.Interval), Total);
         }).Aggregate((sum, one) => sum + one));
     }

@@ -25,10 +25,9 @@ abstract class MemberRun
     public abstract int LiveAt(int node);
 
     public abstract void RunFor(TimeSpan time);
-    public abstract void Pause(int node);
 
-    /// <summary>Ends a pause, or a <see cref="SimNetwork.Hold"/>.</summary>
-    public abstract void Resume(int node);
+    /// <summary>Ends a <see cref="SimNetwork.Hold"/>.</summary>
+    public virtual void Release(int node) => Network.Release(node);
 
     /// <param name="baseline">Null for Gossip with its default timings.</param>
     /// <param name="joins">The nodes start a millisecond apart and join through the first. Otherwise they know each other.</param>
@@ -55,18 +54,11 @@ abstract class MemberRun
         public override TimeSpan Elapsed => world.Elapsed;
         public override long Bytes => Network.SentByAll.Bytes(Limits.SealOverhead);
         public override int LiveAt(int node) => world.Nodes[node].Machine?.LiveMembers ?? 0;
-        public override void Pause(int node) => world.Nodes[node].Pause();
 
         public override void RunFor(TimeSpan time)
         {
             world.RunFor(time);
             if (world.Violations.Count > 0) throw new ScenarioFailed(world.Violations);
-        }
-
-        public override void Resume(int node)
-        {
-            world.Nodes[node].Resume();
-            Network.Release(node);
         }
     }
 
@@ -98,7 +90,6 @@ abstract class MemberRun
         public override long Bytes => Network.SentByAll.Bytes(BaselineOptions.SealOverhead);
         public override int LiveAt(int node) => cluster.Nodes[node].Members.LiveCount;
         public override void RunFor(TimeSpan time) => cluster.RunFor(time);
-        public override void Pause(int node) => cluster.Pause(node);
-        public override void Resume(int node) => cluster.Resume(node);
+        public override void Release(int node) => cluster.Resume(node);
     }
 }

@@ -51,6 +51,21 @@ public sealed class SwimTests
     }
 
     [Fact]
+    public void Sixteen_nodes_that_start_within_moments_agree_as_soon_as_the_last_has_joined()
+    {
+        for (var seed = 1UL; seed <= 20; seed++)
+        {
+            var net = new SwimNet(seed) { Timings = NodeTimings.Lan };
+            for (var i = 0; i < 16; i++)
+            {
+                net.Run(TimeSpan.FromMilliseconds(seed - 1.0));
+                net.Add();
+            }
+            Assert.InRange(net.Run(10 * Second, () => net.Agree(16)).TotalMilliseconds, 0, 10);
+        }
+    }
+
+    [Fact]
     public void A_node_that_joins_is_known_to_all_without_a_gossip_tick()
     {
         var net = SwimNet.Joined(16, 1, NodeTimings.Lan with { GossipFanout = 0 });
