@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What the executables weigh: size on disk, time from the start to the first ready line, and resident memory 30 seconds later.
+# What the executables weigh: size on disk, time from the start to the first ready line, and resident memory five seconds later.
 # A host app (examples/SampleNode) as an ordinary build and compiled ahead of time; `gossip` likewise, as scripts/release compiles it.
 # Each is started five times, in turns, on a port of its own choice; the middle of the five is printed. Needs clang and zlib.
 # Usage: bench/footprint.sh [GOSSIP]    GOSSIP is a released executable; without it, one is built.
@@ -33,7 +33,7 @@ start() {
   node=$!
   until grep -q "$ready" "$log"; do kill -0 "$node" || { cat "$log" >&2; exit 1; }; sleep 0.005; done
   took=$((($(date +%s%N) - from) / 1000000))
-  sleep 30
+  sleep 5 # before `gossip` unmaps the code of its start
   resident=$(awk '/^VmRSS/ { print $2 }' "/proc/$node/status")
   kill -TERM "$node"; wait "$node" || true
   node=

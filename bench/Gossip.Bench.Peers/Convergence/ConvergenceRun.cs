@@ -46,12 +46,14 @@ sealed class ConvergenceRun(int nodes, bool isQuick, string[] rows)
         var isAkka = system == Figures.Akka;
         if (isAkka && !rows.Contains("write")) return;
 
+        if (!isAkka) Measurements.Uncache(system == Figures.Gossip ? Executable : SerfCluster.Executable);
         // This start is not counted: it warms the page cache and this program's client.
         var cluster = Create(system);
         await Measurements.StartAsync(cluster);
         if (!isAkka && (rows.Contains("idle") || rows.Contains("objects")))
         {
-            var idle = await IdleAsync(cluster);
+            Record(system, Figure.StartMemory, Measurements.ResidentMegabytes(cluster));
+            var idle = await IdleAsync(cluster, settle: 30); // by then a Gossip node has returned the memory of its start
             Record(system, Figure.Cpu, idle.CpuPercent);
             Record(system, Figure.Traffic, idle.KilobytesPerSecond);
             Record(system, Figure.Memory, idle.ResidentMegabytes);
@@ -67,7 +69,7 @@ sealed class ConvergenceRun(int nodes, bool isQuick, string[] rows)
         if (rows.Contains("objects") && cluster is GossipCluster store)
         {
             await store.StoreAsync(Objects);
-            Record(system, Figure.TrafficWithObjects, (await IdleAsync(cluster)).KilobytesPerSecond);
+            Record(system, Figure.TrafficWithObjects, (await IdleAsync(cluster, settle: 10)).KilobytesPerSecond);
         }
         run.Dispose();
         if (!isAkka) await StartAndFailAsync(system);
@@ -102,8 +104,8 @@ sealed class ConvergenceRun(int nodes, bool isQuick, string[] rows)
     }
 
     /// <summary>Over 30 s, which is one period of serf's state exchange.</summary>
-    Task<IdleCost> IdleAsync(PeerCluster cluster) =>
-        Measurements.IdleAsync(cluster, TimeSpan.FromSeconds(run.Count(15, 4)), TimeSpan.FromSeconds(run.Count(30, 5)));
+    Task<IdleCost> IdleAsync(PeerCluster cluster, int settle) =>
+        Measurements.IdleAsync(cluster, TimeSpan.FromSeconds(run.Count(settle, 4)), TimeSpan.FromSeconds(run.Count(30, 5)));
 
     PeerCluster Create(string system) => system switch
     {

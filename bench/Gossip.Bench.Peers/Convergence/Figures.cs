@@ -1,6 +1,6 @@
 namespace Gossip.Bench.Peers.Convergence;
 
-enum Figure { WriteMedian, WriteWorst, Start, Cpu, Traffic, TrafficWithObjects, Memory, PrivateMemory, Kill, Stop }
+enum Figure { WriteMedian, WriteWorst, Start, Cpu, Traffic, TrafficWithObjects, StartMemory, Memory, PrivateMemory, Kill, Stop }
 
 /// <summary>The results of all systems, and the goals that they are held against.</summary>
 sealed class Figures
@@ -25,7 +25,8 @@ sealed class Figures
             BesideSerf(Figure.Traffic, "Idle traffic", "kB/s", 1.5),
             Line(Figure.TrafficWithObjects, $"Idle traffic with {objects:N0} objects", "kB/s", Of(Gossip, Figure.Traffic),
                 "at most 1.2 times Gossip's without", (_, ratio) => AtMost(ratio, 1.2)),
-            Line(Figure.Memory, "Idle resident memory", "MB", Of(Serf, Figure.Memory), "at most 40 MB", (ours, _) => AtMost(ours, 40)),
+            Resident(Figure.StartMemory, "Resident memory after the start"),
+            Resident(Figure.Memory, "Idle resident memory; Gossip unmaps unused code within 30 s"),
             Line(Figure.PrivateMemory, "Of that, private", "MB", Of(Serf, Figure.PrivateMemory), "", (_, _) => null),
             BesideSerf(Figure.Kill, "kill -9 seen by all", "s", 1),
             BesideSerf(Figure.Stop, "SIGSTOP seen by all", "s", 1),
@@ -36,6 +37,9 @@ sealed class Figures
     string? Write(Figure figure, string which, double max) => Line(
         figure, $"Write seen on every node, {which}", "ms", new[] { Of(Serf, figure), Of(Akka, figure) }.Min(),
         $"at most {max} ms, and 0.2 times the best peer", (ours, ratio) => AtMost(ours, max) & AtMost(ratio, 0.2));
+
+    string? Resident(Figure figure, string what) =>
+        Line(figure, what, "MB", Of(Serf, figure), "at most 40 MB", (ours, _) => AtMost(ours, 40));
 
     string? BesideSerf(Figure figure, string what, string unit, double max) => Line(
         figure, what, unit, Of(Serf, figure), max == 1 ? "at most serf's" : $"at most {max} times serf", (_, ratio) => AtMost(ratio, max));

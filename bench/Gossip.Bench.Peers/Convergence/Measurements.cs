@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 namespace Gossip.Bench.Peers.Convergence;
 
 /// <summary>For each node, over a time without clients.</summary>
+/// <param name="PrivateMegabytes">Resident memory that no file backs: processes cannot share it, and the kernel cannot drop it.</param>
 readonly record struct IdleCost(double CpuPercent, double KilobytesPerSecond, double ResidentMegabytes, double PrivateMegabytes);
 
 /// <summary>The measurements, which are the same for every system.</summary>
@@ -68,9 +69,25 @@ static class Measurements
         await Task.Delay(window);
         var nodeSeconds = clock.Elapsed.TotalSeconds * cluster.Size;
         var cost = new IdleCost(100 * (CpuSeconds(cluster) - cpu) / nodeSeconds, (LoopbackBytes() - sent) / 1e3 / nodeSeconds,
-            cluster.Processes.Average(process => process.WorkingSet64) / 1e6, cluster.Processes.Average(AnonymousBytes) / 1e6);
+            ResidentMegabytes(cluster), cluster.Processes.Average(process => StatusBytes(process, "RssAnon:")) / 1e6);
         await AgreeAsync(cluster, cluster.Size); // a cluster that fell apart would look cheap
         return cost;
+    }
+
+    public static double ResidentMegabytes(PeerCluster cluster) =>
+        cluster.Processes.Average(process => StatusBytes(process, "VmRSS:")) / 1e6;
+
+    /// <summary>
+    /// Drops a program from the page cache, so that it is read from disk as after a boot. A file that was just written is cached in
+    /// large blocks, which the kernel maps whole and counts as resident.
+    /// </summary>
+    public static void Uncache(string executable)
+    {
+        const int DontNeed = 4; // POSIX_FADV_DONTNEED
+        using var file = File.OpenHandle(executable);
+        var descriptor = (int)file.DangerousGetHandle();
+        _ = Fsync(descriptor);
+        _ = Fadvise(descriptor, 0, 0, DontNeed);
     }
 
     /// <summary>Until each of the first nodes has listed that many members.</summary>
@@ -94,9 +111,8 @@ static class Measurements
         return process.TotalProcessorTime.TotalSeconds;
     });
 
-    /// <summary>The resident memory that no file backs, which processes cannot share and the kernel cannot drop.</summary>
-    static long AnonymousBytes(Process process) => File.ReadLines($"/proc/{process.Id}/status")
-        .Where(line => line.StartsWith("RssAnon:", StringComparison.Ordinal)).Sum(line => 1024 * long.Parse(line["RssAnon:".Length..^2]));
+    static long StatusBytes(Process process, string field) => File.ReadLines($"/proc/{process.Id}/status")
+        .Where(line => line.StartsWith(field, StringComparison.Ordinal)).Sum(line => 1024 * long.Parse(line[field.Length..^2]));
 
     /// <summary>All that was sent in this network namespace, with the packets' headers.</summary>
     static long LoopbackBytes() => File.ReadLines("/proc/self/net/dev")
@@ -105,4 +121,10 @@ static class Measurements
 
     [DllImport("libc", EntryPoint = "kill")]
     static extern int Kill(int pid, int signal);
+
+    [DllImport("libc", EntryPoint = "fsync")]
+    static extern int Fsync(int descriptor);
+
+    [DllImport("libc", EntryPoint = "posix_fadvise")]
+    static extern int Fadvise(int descriptor, long offset, long length, int advice);
 }

@@ -21,6 +21,10 @@ sealed class SerfCluster : PeerCluster
         run.OnDispose(Disconnect);
     }
 
+    public static string Executable =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(path => Path.Combine(path, "serf")).FirstOrDefault(File.Exists)
+            ?? throw new IOException("serf is not on the PATH. On Debian: apt install serf");
+
     public override async Task<int> CountMembersAsync(int node)
     {
         try
@@ -68,7 +72,8 @@ sealed class SerfCluster : PeerCluster
     protected override ProcessStartInfo Command(int node)
     {
         string[] join = node == 0 ? [] : [$"-join=127.0.0.1:{ports[0]}"];
-        return new("serf", ["agent", $"-node=n{node}", $"-bind=127.0.0.1:{ports[node]}", $"-rpc-addr=127.0.0.1:{rpcPorts[node]}", .. join]);
+        return new(Executable,
+            ["agent", $"-node=n{node}", $"-bind=127.0.0.1:{ports[node]}", $"-rpc-addr=127.0.0.1:{rpcPorts[node]}", .. join]);
     }
 
     static string Text(object map, string key) => ((Dictionary<object, object>)map)[key] switch
