@@ -48,17 +48,23 @@ public sealed class NatTests
         var second = await StartAsync(nodes, "second", link.Machines[1]);
         await UntilAliveAsync(5, a, office, link.Machines[1]);
         await seed.KillAsync();
-        await UntilExecWorksAsync(a, "office", "echo marker >/proc/$(cat $POD_PID)/fd/1");
-        while (await lines.ReadLineAsync(Cancel) is var line and not "marker") Assert.NotNull(line);
+        await UntilFollowedAsync("relay-lost");
 
         await link.Machines[2].MoveAsync("192.0.2.99", isAlone: false); // drops every mapping of that router
-        await UntilExecWorksAsync(link.Machines[1], "b", "true");
+        await UntilFollowedAsync("address-changed");
         await UntilAliveAsync(4, a, b, office, link.Machines[1]);
         await UntilExecWorksAsync(a, "b", "true");
 
         await second.KillAsync();
         await UntilAliveAsync(2, a, b);
         await UntilExecWorksAsync(a, "b", "true");
+
+        async Task UntilFollowedAsync(string marker)
+        {
+            await UntilExecWorksAsync(a, "office", $"echo {marker} >>/proc/$(cat $POD_PID)/fd/1");
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+            while (await lines.ReadLineAsync(timeout.Token) is var line && line != marker) Assert.NotNull(line);
+        }
     }
 
     [Fact, ReleaseTest]
