@@ -65,7 +65,9 @@ static class ConvergenceCommand
 
     static Option<string[]> Choice(string name, string description, string[] all) => new Option<string[]>(name)
     {
-        Description = description, AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => all,
+        Description = description,
+        AllowMultipleArgumentsPerToken = true,
+        DefaultValueFactory = _ => all,
     }.AcceptOnlyFromAmong(all);
 
     static int Fail(string message)

@@ -12,6 +12,18 @@ namespace Gossip.Kubernetes.Models;
 static class ModelTypes
 {
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Every model is listed here.")]
+    public static PropertyInfo[] PropertiesOf(Type model)
+    {
+        Keep1();
+        Keep2();
+        Keep3();
+        Keep4();
+        Keep5();
+        Keep6();
+        return model.GetProperties();
+    }
+
+    // One alphabetical list, in parts.
     [DynamicDependency(PublicProperties, typeof(CustomObject))]
     [DynamicDependency(PublicProperties, typeof(Apiextensionsv1ServiceReference))]
     [DynamicDependency(PublicProperties, typeof(Apiextensionsv1WebhookClientConfig))]
@@ -72,6 +84,8 @@ static class ModelTypes
     [DynamicDependency(PublicProperties, typeof(V1CustomResourceDefinitionNames))]
     [DynamicDependency(PublicProperties, typeof(V1CustomResourceDefinitionSpec))]
     [DynamicDependency(PublicProperties, typeof(V1CustomResourceDefinitionStatus))]
+    static void Keep1() { }
+
     [DynamicDependency(PublicProperties, typeof(V1CustomResourceDefinitionVersion))]
     [DynamicDependency(PublicProperties, typeof(V1CustomResourceSubresourceScale))]
     [DynamicDependency(PublicProperties, typeof(V1CustomResourceSubresources))]
@@ -132,6 +146,8 @@ static class ModelTypes
     [DynamicDependency(PublicProperties, typeof(V1IPBlock))]
     [DynamicDependency(PublicProperties, typeof(V1ISCSIPersistentVolumeSource))]
     [DynamicDependency(PublicProperties, typeof(V1ISCSIVolumeSource))]
+    static void Keep2() { }
+
     [DynamicDependency(PublicProperties, typeof(V1ImageVolumeSource))]
     [DynamicDependency(PublicProperties, typeof(V1ImageVolumeStatus))]
     [DynamicDependency(PublicProperties, typeof(V1Ingress))]
@@ -192,6 +208,8 @@ static class ModelTypes
     [DynamicDependency(PublicProperties, typeof(V1NodeConfigSource))]
     [DynamicDependency(PublicProperties, typeof(V1NodeConfigStatus))]
     [DynamicDependency(PublicProperties, typeof(V1NodeDaemonEndpoints))]
+    static void Keep3() { }
+
     [DynamicDependency(PublicProperties, typeof(V1NodeFeatures))]
     [DynamicDependency(PublicProperties, typeof(V1NodePodPreemptionPolicy))]
     [DynamicDependency(PublicProperties, typeof(V1NodeRuntimeHandler))]
@@ -252,6 +270,8 @@ static class ModelTypes
     [DynamicDependency(PublicProperties, typeof(V1PreferredSchedulingTerm))]
     [DynamicDependency(PublicProperties, typeof(V1PriorityClass))]
     [DynamicDependency(PublicProperties, typeof(V1Probe))]
+    static void Keep4() { }
+
     [DynamicDependency(PublicProperties, typeof(V1ProjectedVolumeSource))]
     [DynamicDependency(PublicProperties, typeof(V1QuobyteVolumeSource))]
     [DynamicDependency(PublicProperties, typeof(V1RBDPersistentVolumeSource))]
@@ -312,6 +332,8 @@ static class ModelTypes
     [DynamicDependency(PublicProperties, typeof(V1StorageClass))]
     [DynamicDependency(PublicProperties, typeof(V1StorageOSPersistentVolumeSource))]
     [DynamicDependency(PublicProperties, typeof(V1StorageOSVolumeSource))]
+    static void Keep5() { }
+
     [DynamicDependency(PublicProperties, typeof(V1SuccessPolicy))]
     [DynamicDependency(PublicProperties, typeof(V1SuccessPolicyRule))]
     [DynamicDependency(PublicProperties, typeof(V1Sysctl))]
@@ -368,5 +390,5 @@ static class ModelTypes
     [DynamicDependency(PublicProperties, typeof(V2PodsMetricStatus))]
     [DynamicDependency(PublicProperties, typeof(V2ResourceMetricSource))]
     [DynamicDependency(PublicProperties, typeof(V2ResourceMetricStatus))]
-    public static PropertyInfo[] PropertiesOf(Type model) => model.GetProperties();
+    static void Keep6() { }
 }

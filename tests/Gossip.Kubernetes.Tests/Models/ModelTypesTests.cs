@@ -14,7 +14,8 @@ public sealed class ModelTypesTests
         var used = new HashSet<Type>();
         foreach (var model in ServedKinds.All.Select(kind => kind.Model).Append(typeof(CustomObject))) Add(model);
 
-        var listed = typeof(ModelTypes).GetMethod(nameof(ModelTypes.PropertiesOf))!.GetCustomAttributes<DynamicDependencyAttribute>()
+        var listed = typeof(ModelTypes).GetMethods(BindingFlags.Static | BindingFlags.NonPublic)
+            .SelectMany(method => method.GetCustomAttributes<DynamicDependencyAttribute>())
             .Select(dependency => dependency.Type!).ToHashSet();
 
         Assert.Empty(used.Except(listed));
