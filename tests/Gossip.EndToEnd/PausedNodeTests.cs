@@ -9,18 +9,21 @@ public sealed class PausedNodeTests
     /// <summary>Longer than the 3 s that a suspicion lasts.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(4.5);
 
+    /// <summary>By the shell's builtin: the program <c>kill</c> is not on every system.</summary>
+    static async Task SignalAsync(params string[] arguments) => await Command.OkAsync("sh", ["-c", "kill \"$@\"", "sh", .. arguments]);
+
     [Fact]
     public async Task A_node_whose_suspicion_expires_while_it_is_stopped_declares_nobody_dead()
     {
         await using var cluster = await LocalCluster.StartAsync(2);
         var ids = cluster.Nodes.Select(node => node.ProcessId.ToString(CultureInfo.InvariantCulture)).ToArray();
-        await Command.OkAsync("kill", "-STOP", ids[1]);
+        await SignalAsync("-STOP", ids[1]);
         await LocalCluster.UntilAsync("node-2 is suspected", async () =>
             (await cluster[0].GetAsync("gossip/v1/members"))["members"]!.AsArray().Any(one => (string?)one!["state"] == "Suspect"));
-        await Command.OkAsync("kill", "-STOP", ids[0]);
+        await SignalAsync("-STOP", ids[0]);
         await Task.Delay(Pause);
 
-        await Command.OkAsync("kill", "-CONT", ids[0], ids[1]);
+        await SignalAsync("-CONT", ids[0], ids[1]);
 
         await cluster.UntilAllAreAliveAsync();
         await cluster.UntilAtEveryNodeAsync("the stall is logged", node => Task.FromResult(node.Said().Contains("Stalled")));

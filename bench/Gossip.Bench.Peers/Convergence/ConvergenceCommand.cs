@@ -51,6 +51,9 @@ static class ConvergenceCommand
         var start = new ProcessStartInfo("unshare",
             ["--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", Setup, "sh", .. HostProcess.Self, .. args]);
         start.Environment[IsInside] = "1";
+        // Inside, this user has another id. Its directories would be in the way of the user who really has that id.
+        var temporary = Directory.CreateTempSubdirectory("gossip-convergence-");
+        start.Environment["TMPDIR"] = temporary.FullName;
         try
         {
             using var inner = Process.Start(start)!;
@@ -60,6 +63,10 @@ static class ConvergenceCommand
         catch (Win32Exception missing)
         {
             return Fail($"cannot run unshare: {missing.Message}. The benchmark needs Linux, util-linux and iproute2");
+        }
+        finally
+        {
+            temporary.Delete(recursive: true);
         }
     }
 
