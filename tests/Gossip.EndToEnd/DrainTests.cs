@@ -43,9 +43,13 @@ public sealed class DrainTests
         Assert.Contains("SchedulingDisabled", await kubectl.OkAsync($"get node {node}"), StringComparison.Ordinal);
 
         // Nothing to spare: kubectl goes on trying until its time is over, and nothing has moved.
-        var refused = await kubectl.RunAsync($"drain {node} --timeout=3s");
-        Assert.NotEqual(0, refused.Code);
-        Assert.Contains("Cannot evict pod as it would violate the pod's disruption budget.", refused.Error, StringComparison.Ordinal);
+        // In a cluster's first seconds the reason is another: no node has taken the budget over yet.
+        await LocalCluster.UntilAsync("the budget forbids the eviction", async () =>
+        {
+            var refused = await kubectl.RunAsync($"drain {node} --timeout=3s");
+            Assert.NotEqual(0, refused.Code);
+            return refused.Error.Contains("Cannot evict pod as it would violate the pod's disruption budget.", StringComparison.Ordinal);
+        });
         Assert.NotEqual(0, await PodsOnAsync(cluster[0], node));
 
         await kubectl.OkAsync(

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 using Gossip.Cli.Demo;
 using Gossip.Runtimes.Processes;
 
@@ -114,7 +115,11 @@ public sealed class LocalCluster : IAsyncDisposable
         }
         await Task.WhenAll(nodes.Select(node => node.UntilReadyAsync()));
         await UntilAllAreAliveAsync();
+        await UntilAtEveryNodeAsync("all take pods", async node => NoneIsStarting(await node.GetAsync("gossip/v1/members")));
     }
+
+    /// <summary>A node is a member a moment before it bids, and the others learn both by gossip.</summary>
+    public static bool NoneIsStarting(JsonNode members) => !members.ToJsonString().Contains("NotReady: starting", StringComparison.Ordinal);
 
     public async ValueTask DisposeAsync()
     {

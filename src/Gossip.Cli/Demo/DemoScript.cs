@@ -59,6 +59,8 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         });
         Tell($"{count} members agree", agreed, $"each of {count} sees {count} alive");
         figures.Add(new DemoFigure("all members agree, from the last node listening", clock.Elapsed.TotalSeconds, 2));
+        // Otherwise the first pods would go only to the nodes that started first.
+        await UntilAsync(async () => (await node.MembersAsync(cancel)).All(member => !member.Conditions.Contains("NotReady: starting")));
     }
 
     async Task PlaceAsync()

@@ -48,6 +48,9 @@ public sealed class MachineCluster : IAsyncDisposable
             }
             await LocalCluster.UntilAsync("every node knows the others", async () => apart is not null
                 || (await cluster.GetAsync(cluster.nodes.Length - 1, "api/v1/nodes"))["items"]!.AsArray().Count == cluster.nodes.Length);
+            for (var i = 0; apart is null && i < cluster.nodes.Length; i++)
+                await LocalCluster.UntilAsync(
+                    "all take pods", async () => LocalCluster.NoneIsStarting(await cluster.GetAsync(i, "gossip/v1/members")));
             return cluster;
         }
         catch
