@@ -143,7 +143,9 @@ internal sealed class QueueScenario : IScenario
         World.Cut(..1);
         var probes = World.Nodes.Select(_ => users.Create(TimeSpan.Zero, TimeSpan.Zero, failures: 0)).ToArray();
         foreach (var node in World.Nodes) users.Enqueue(node, probes[node.Index]);
-        if (!World.RunUntil(() => probes.All(item => item.Outcomes.ContainsValue(ItemState.Succeeded)), 4 * Recovery, Seconds(1, 1)))
+        // The lone host can take longer to give up on its peers than this scenario keeps a result, which then ends as expired.
+        static bool HasRun(SimItem item) => item.Successes > 0 && item.Outcomes.Values.Any(state => state is null or ItemState.Succeeded);
+        if (!World.RunUntil(() => probes.All(HasRun), 4 * Recovery, Seconds(1, 1)))
             World.Violate("Q8", null, "a side of a partition does not run the items that it enqueues");
     }
 
