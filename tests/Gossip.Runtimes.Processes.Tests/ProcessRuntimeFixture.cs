@@ -20,7 +20,8 @@ public abstract class ProcessRuntimeFixture : PodVolumesContract
 
     protected override IPodRuntime Create() =>
         new ProcessRuntime(
-            new ProcessRuntimeOptions(folder.FullName, NodeId.Of("node-1"), Notes.Add, LogLimit: 100_000)
+            // With the same node id, tests that run in parallel would reuse each other's addresses and device names.
+            new ProcessRuntimeOptions(folder.FullName, NodeId.Of(folder.Name), Notes.Add, LogLimit: 100_000)
             {
                 Isolation = Isolation, Runc = Runc,
             });
