@@ -274,6 +274,8 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
 
         // The holder's death ended the network namespace, and the kernel removes its devices asynchronously.
         await UntilAsync(() => !Directory.Exists($"/sys/class/net/{PodNetwork.Device(ip)}"));
+        // The adoption kills the containers. The processes that waited for them end by themselves.
+        await UntilAsync(() => ProcessTable.Members(0, $"{PodEnvironment.Mark}={Folder}").Count == 0);
         AssertNothingLeft(ip);
     }
 
