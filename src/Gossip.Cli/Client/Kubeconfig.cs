@@ -132,7 +132,7 @@ static class Kubeconfig
     /// <summary>Null if the file has only comments.</summary>
     static JsonObject? Parse(string file, string failure)
     {
-        var set = ManifestReader.ReadFile(file, File.ReadAllBytes(file));
+        var set = DocumentReader.ReadFile(file, File.ReadAllBytes(file));
         if (set.Faults is [var fault, ..]) throw new CliFailure($"{failure}: {fault.Message}");
         return set.Manifests.Length <= 1
             ? set.Manifests.FirstOrDefault()?.Root.DeepClone().AsObject()

@@ -4,6 +4,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
 using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security;
 
 namespace Gossip.Cli.Verbs;

@@ -211,7 +211,7 @@ sealed class Writer(ClusterAccess node)
     static JsonObject WouldBecome(JsonObject wanted, JsonObject present, JsonArray managers, bool ofStatus)
     {
         var (metadata, before) = ((JsonObject)wanted["metadata"]!, present["metadata"] as JsonObject ?? []);
-        foreach (var field in ManifestMapper.ServerSet)
+        foreach (var field in DocumentFields.ServerSet)
         {
             metadata.Remove(field);
             if (before[field] is { } said) metadata[field] = said.DeepClone();

@@ -78,7 +78,7 @@ static class Ownership
         var users = (JsonObject)root.DeepClone();
         foreach (var field in (string[])["apiVersion", "kind", "status"]) users.Remove(field);
         if (users["metadata"] is not JsonObject metadata) return users;
-        foreach (var field in ManifestMapper.ServerSet) metadata.Remove(field);
+        foreach (var field in DocumentFields.ServerSet) metadata.Remove(field);
         if (metadata.Count == 0) users.Remove("metadata");
         return users;
     }

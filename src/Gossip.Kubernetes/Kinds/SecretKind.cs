@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -36,20 +35,7 @@ sealed class SecretKind : ServedKind
     /// <summary>Helm begins each revision of a release by creating its record.</summary>
     public override bool IsMadeOnce(JsonObject root) => TypeOf(root) == "helm.sh/release.v1";
 
-    /// <summary>What was written as text is data like the rest, in one spelling of base64.</summary>
-    public override JsonObject Normalize(JsonObject root)
-    {
-        if (root["data"] is not (null or JsonObject) || root["stringData"] is not (null or JsonObject)) return root;
-        var normal = (JsonObject)root.DeepClone();
-        var data = normal["data"] as JsonObject ?? [];
-        foreach (var (key, value) in data.ToArray())
-            if (value is not null && Base64.TryRead(value.AsText()) is { } bytes) data[key] = Convert.ToBase64String(bytes);
-        foreach (var (key, value) in (normal["stringData"] as JsonObject)?.ToArray() ?? [])
-            if (value is not null) data[key] = Convert.ToBase64String(Encoding.UTF8.GetBytes(value.AsText()));
-        normal.Remove("stringData");
-        if (data.Count > 0 && data.Parent is null) normal["data"] = data;
-        return normal;
-    }
+    public override JsonObject Normalize(JsonObject root) => NormalForms.OfSecret(root);
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {

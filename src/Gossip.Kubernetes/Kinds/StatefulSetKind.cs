@@ -30,22 +30,7 @@ sealed class StatefulSetKind : WorkloadKind
 
     protected override bool IsRolledOut => true;
 
-    /// <summary>The volumes of its claim templates are volumes of its pods, as Kubernetes' controller makes them.</summary>
-    public override JsonObject Normalize(JsonObject root)
-    {
-        if (root.Below("spec", "volumeClaimTemplates") is not JsonArray { Count: > 0 } claims) return root;
-        if (root.Below("spec", "template", "spec") is not JsonObject pod) return root;
-        var there = (pod["volumes"] as JsonArray ?? []).Select(volume => volume.Below("name").AsText()).ToHashSet(StringComparer.Ordinal);
-        var missing = claims.Select(claim => claim.Below("metadata", "name").AsText())
-            .Where(name => name.Length > 0 && !there.Contains(name)).Distinct(StringComparer.Ordinal).ToArray();
-        if (missing.Length == 0) return root;
-        var complete = (JsonObject)root.DeepClone();
-        pod = (JsonObject)complete.Below("spec", "template", "spec")!;
-        if (pod["volumes"] is not JsonArray volumes) pod["volumes"] = volumes = [];
-        foreach (var name in missing)
-            volumes.Add((JsonNode)new JsonObject { ["name"] = name, ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = name } });
-        return complete;
-    }
+    public override JsonObject Normalize(JsonObject root) => NormalForms.OfStatefulSet(root);
 
     public override PodPart? PodOf(JsonObject root) => base.PodOf(Normalize(root));
 

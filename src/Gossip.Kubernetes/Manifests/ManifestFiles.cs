@@ -52,7 +52,7 @@ static class ManifestFiles
         using var bytes = new MemoryStream();
         var chunk = new byte[64 << 10];
         while (bytes.Length <= ManifestLimits.InputBytes && stream.Read(chunk) is > 0 and var read) bytes.Write(chunk.AsSpan(0, read));
-        var set = ManifestReader.ReadFile(source, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
+        var set = DocumentReader.ReadFile(source, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
         return set.Manifests.IsEmpty && set.Faults.IsEmpty ? Unreadable(source, "contains no object") : set;
     }
 

@@ -61,7 +61,7 @@ static class Planner
         var action = PlanAction.Create;
         if (view is not null && Find(view, one.Name) is { } present)
         {
-            changes = [.. Differing(present.Fields.Where(field => ManifestMapper.IsUsers(field.Path)), fields)];
+            changes = [.. Differing(present.Fields.Where(field => DocumentFields.IsUsers(field.Path)), fields)];
             action = changes.IsEmpty ? PlanAction.Unchanged : PlanAction.Replace;
         }
         return new PlanStep(action, one.Name, one.Manifest.ApiVersion, fields, changes, [.. one.Kind.Outlook(one.Manifest, view, all)]);

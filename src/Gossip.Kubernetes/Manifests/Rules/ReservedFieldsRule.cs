@@ -7,6 +7,6 @@ sealed class ReservedFieldsRule : ManifestRule
 {
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
-        foreach (var (field, value) in manifest.Root) findings.FaultIf(ManifestMapper.Reserved(field), field, value ?? manifest.Root);
+        foreach (var (field, value) in manifest.Root) findings.FaultIf(DocumentFields.Reserved(field), field, value ?? manifest.Root);
     }
 }

@@ -1,10 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Kubernetes.Manifests;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Gossip.Cli.Client;
+namespace Gossip.Kubernetes.Manifests;
 
 /// <summary>Writes a JSON tree as a YAML document in block style.</summary>
 static class YamlText
