@@ -53,7 +53,8 @@ static class CommandLine
         var root = new RootCommand("Gossip, a peer-to-peer scheduler")
         {
             DemoVerb.Create(), InitVerb.Create(), JoinVerb.Create(), LeaveVerb.Create(), RunVerb.Create(),
-            ApplyVerb.Create(), PlanVerb.Create(), WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
+            ApplyVerb.Create(), PlanVerb.Create(), DeleteVerb.Create(), ConvertVerb.Create(),
+            WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
             AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(),
             MembersVerb.Create(), VotersVerb.Create(), NetVerb.Create(), DnsVerb.Create(), DrainVerb.Create(), UncordonVerb.Create(),
             BackupVerb.Create(), RestoreVerb.Create(), DoctorVerb.Create(),

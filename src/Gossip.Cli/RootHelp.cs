@@ -8,8 +8,8 @@ namespace Gossip.Cli;
 /// <param name="standard">Prints the help of each single command.</param>
 sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousCommandLineAction
 {
-    /// <summary>These are only named, in the last line.</summary>
-    static readonly string[] Rare = ["attach", "boot", "chaos", "cp", "dns", "hello", "sim", "uncordon"];
+    /// <summary>These are only named, in the last lines.</summary>
+    static readonly string[] Rare = ["attach", "boot", "chaos", "convert", "cp", "dns", "hello", "keygen", "sim", "uncordon"];
 
     public override bool ClearsParseErrors => true;
 
@@ -21,7 +21,8 @@ sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousComman
         Output.Line("Usage: gossip COMMAND [OPTIONS] | gossip COMMAND --help | gossip --version");
         foreach (var command in root.Subcommands.Where(command => !Rare.Contains(command.Name)))
             Output.Line($"  {command.Name,-11} {Summary(command)}");
-        Output.Line($"More commands: {string.Join(", ", Rare)}");
+        Output.Line($"More commands: {string.Join(", ", Rare[..(Rare.Length / 2)])},");
+        Output.Line($"  {string.Join(", ", Rare[(Rare.Length / 2)..])}");
         return 0;
     }
 }

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Verbs;
+using Gossip.Formats;
+using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Sealing;
 
@@ -27,10 +29,10 @@ public sealed class EncodingTests : IDisposable
         var file = Write("one.yaml", Encode(Yaml, encoding, hasMark));
         Write("two.json", Encode(Json, encoding, hasMark));
 
-        var set = ManifestFiles.Read([file, directory.FullName, "-"], new MemoryStream(Encode(Yaml, encoding, hasMark)));
+        var set = InputFiles.Read([file, directory.FullName, "-"], new DiskFiles(new MemoryStream(Encode(Yaml, encoding, hasMark))));
 
-        Assert.Empty(set.Faults);
-        Assert.Equal(Enumerable.Repeat(Greeting, 4), set.Manifests.Select(manifest => (string?)manifest.Root["data"]!["text"]));
+        Assert.Empty(set.Diagnostics.Errors);
+        Assert.Equal(Enumerable.Repeat(Greeting, 4), set.Kubernetes.Select(manifest => (string?)manifest.Root["data"]!["text"]));
     }
 
     [Theory]
@@ -62,10 +64,10 @@ public sealed class EncodingTests : IDisposable
     [Fact]
     public void A_truncated_UTF_16_file_is_rejected()
     {
-        var set = ManifestFiles.Read(["-"], new MemoryStream(Encode(Yaml, "utf-16", hasMark: true)[..^1]));
+        var set = InputFiles.Read(["-"], new DiskFiles(new MemoryStream(Encode(Yaml, "utf-16", hasMark: true)[..^1])));
 
-        Assert.Empty(set.Manifests);
-        Assert.Contains("is not valid UTF-16 text", Assert.Single(set.Faults).Message, StringComparison.Ordinal);
+        Assert.Empty(set.Kubernetes);
+        Assert.Contains("is not valid UTF-16 text", Assert.Single(set.Diagnostics.Errors).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,9 +75,9 @@ public sealed class EncodingTests : IDisposable
     {
         var text = Yaml + new string('\n', ManifestLimits.InputBytes / 2) + "---\n" + Yaml;
 
-        var set = ManifestFiles.Read(["-"], new MemoryStream(Encode(text, "utf-16", hasMark: true)));
+        var set = InputFiles.Read(["-"], new DiskFiles(new MemoryStream(Encode(text, "utf-16", hasMark: true))));
 
-        Assert.Equal(FaultReason.TooLarge, Assert.Single(set.Faults).Reason);
+        Assert.Equal(FaultReason.TooLarge, Assert.Single(set.Diagnostics.Errors).Reason);
     }
 
     static byte[] Encode(string text, string encoding, bool hasMark) =>

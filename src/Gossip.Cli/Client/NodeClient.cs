@@ -113,6 +113,14 @@ sealed class NodeClient : IDisposable
         return (response.StatusCode, Said(response, status));
     }
 
+    /// <summary>A request for which some error codes are expected. With one of those, the body is null.</summary>
+    public async Task<(HttpStatusCode Code, JsonNode? Body)> TryAsync(
+        HttpMethod method, string path, JsonNode? body, HttpStatusCode[] expected, CancellationToken cancel)
+    {
+        using var response = await SendAsync(method, path, body, cancel);
+        return (response.StatusCode, expected.Contains(response.StatusCode) ? null : await ReadAsync(response, cancel));
+    }
+
     /// <summary>GET of a stream, whose end may be far.</summary>
     public async Task<Stream> StreamAsync(string path, CancellationToken cancel)
     {

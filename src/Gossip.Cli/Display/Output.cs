@@ -21,6 +21,13 @@ static class Output
     /// <inheritdoc cref="Json(string)"/>
     public static void Json<T>(T value, JsonTypeInfo<T> shape) => Json(JsonSerializer.Serialize(value, shape));
 
+    /// <summary>Text that a program may read, so only a terminal gets it with control characters escaped.</summary>
+    public static void Document(string text)
+    {
+        if (IsRedirected) Console.Out.Write(text);
+        else foreach (var line in text.TrimEnd('\n').Split('\n')) Line(line);
+    }
+
     /// <summary>A line for people on standard error, after the program's name.</summary>
     public static void Note(string text) => Console.Error.WriteLine($"gossip: {ShownText.Of(text)}");
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Kubernetes.Plans;
 
 namespace Gossip.Cli.Verbs;
 
@@ -12,59 +11,50 @@ static class ApplyVerb
 {
     public static Command Create()
     {
-        var files = ManifestOptions.Files();
+        var files = new ManifestOptions();
         var dry = new Option<bool>("--dry-run") { Description = "Print the plan and change nothing; needs no running node" };
-        var ns = ManifestOptions.Namespace();
-        var server = ServerOption.Create();
-        var json = ServerOption.Json();
-        var command = new Command("apply", """
-            Create or update objects from manifests.
+        var wait = new Option<bool>("--wait") { Description = "Wait until every workload is ready, or say why one is not" };
+        var timeout = new Option<string>("--timeout") { Description = "How long to wait, such as 90s or 10m", DefaultValueFactory = _ => "5m" };
+        var command = files.AddTo(new Command("apply", """
+            Run manifests, Compose files, systemd units or Score files.
 
-            If one manifest is invalid, nothing is changed. Reads YAML and JSON in UTF-8,
-            UTF-16 or UTF-32.
+            If one file is invalid, nothing is changed. What an application's files no longer
+            have is removed, except volumes. Reads UTF-8, UTF-16 and UTF-32.
 
             Examples:
               gossip apply -f examples/manifests/hello.yaml
+              gossip apply -f compose.yaml --wait
+              gossip apply -f web@.service --instance 1 --instance 2
               gossip apply --dry-run -f manifests/
               cat web.yaml | gossip apply -f - --server https://127.0.0.1:8081
-            """) { files, dry, ns, server, json };
+            """), dry, wait, timeout);
         command.SetAction(async (parsed, cancel) =>
         {
-            var set = ManifestFiles.Read(parsed.GetValue(files)!, Console.OpenStandardInput());
-            set = set with { Manifests = [.. set.Manifests.Select(one => one with { Root = SealedSecrets.Open(one.Root, null) })] };
-            var wantsJson = parsed.GetValue(json);
-            using var node = new NodeClient(parsed.GetValue(server)!);
-            if (parsed.GetValue(dry))
-            {
-                var serverNamed = parsed.GetResult(server) is { Implicit: false }
-                    || Environment.GetEnvironmentVariable(ServerOption.Variable) is not null;
-                return await PrintAsync(set, parsed.GetValue(ns)!, node, serverNamed, wantsJson, cancel);
-            }
-            var done = new JsonArray();
-            await Applying.PerformAsync(node, ManifestPlan.Of(set, parsed.GetValue(ns)!), line =>
-            {
-                if (wantsJson) done.Add((JsonNode)line);
-                else Output.Line(line);
-            }, cancel);
-            if (wantsJson) Output.Json(done.ToJsonString(ResponseJson.Default.Options));
+            var (limit, json) = (DrainVerb.ReadTimeout(parsed.GetValue(timeout)!), parsed.GetValue(files.Json));
+            using var node = new NodeClient(parsed.GetValue(files.Server)!);
+            var conversion = await files.ReadAsync(parsed, node, needsCluster: !parsed.GetValue(dry), cancel);
+            var input = new CheckedFiles(conversion, files.Namespace(parsed));
+            if (parsed.GetValue(dry)) return await PrintAsync(input, node, files.IsServerNamed(parsed), json, cancel);
+            input.ThrowIfInvalid().PrintWarnings();
+            var store = new ApiObjectStore(node);
+            await ChangePrinter.PerformAsync(store, await input.PlanChangesAsync(store, cancel), json, cancel);
+            if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, conversion.Applications, limit, json, cancel);
             return 0;
         });
         return command;
     }
 
     /// <summary>The plan as a node sees it; without one, what the manifests alone tell.</summary>
-    static async Task<int> PrintAsync(ManifestSet set, string ns, NodeClient node, bool serverNamed, bool json, CancellationToken cancel)
+    static async Task<int> PrintAsync(CheckedFiles input, NodeClient node, bool serverNamed, bool json, CancellationToken cancel)
     {
-        var plan = Planner.Plan(set, view: null, ns).ToJson();
-        if (plan.Items("faults").Count == 0)
+        var plan = input.Offline.ToJson();
+        if (input.Offline.IsSound)
         {
             try
             {
-                var documents = new JsonArray([.. set.Manifests.Select(manifest => manifest.Root.DeepClone())]);
-                plan = (await node.PostAsync($"gossip/v1/plan?namespace={Uri.EscapeDataString(ns)}",
-                    new JsonObject { ["apiVersion"] = "v1", ["kind"] = "List", ["items"] = documents }, cancel)).Fields();
+                plan = await input.AskForPlanAsync(node, place: false, cancel);
             }
-            catch (CliFailure unreachable) when (!serverNamed)
+            catch (CliFailure unreachable) when (!serverNamed && unreachable.Details.Count == 0)
             {
                 if (!json) Output.Note($"planned without a cluster: {unreachable.Message}");
             }

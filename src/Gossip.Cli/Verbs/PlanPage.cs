@@ -56,6 +56,11 @@ static class PlanPage
             }
             if (head.Length > 0) yield return new Row(head, "", "");
         }
+        foreach (var step in plan.Items("steps").Where(step => step.TextOrNone("action") is "recreate" or "delete" or "keep"))
+        {
+            var name = $"{step.TextOrNone("namespace")}/{step.TextOrNone("name")}".TrimStart('/');
+            yield return new Row($"{step.TextOrNone("action")} {step.TextOrNone("kind")} {name}", "", "");
+        }
     }
 
     static IEnumerable<Row> Parts(JsonNode? workload)

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
-using Gossip.Kubernetes.Manifests;
 using Spectre.Console;
 
 namespace Gossip.Cli.Verbs;
@@ -15,14 +13,12 @@ static class PlanVerb
 
     public static Command Create()
     {
-        var files = ManifestOptions.Files();
-        var ns = ManifestOptions.Namespace();
-        var server = ServerOption.Create();
-        var json = ServerOption.Json();
-        var command = new Command("plan", """
+        var files = new ManifestOptions();
+        var command = files.AddTo(new Command("plan", """
             Show where the pods in manifests would run, and change nothing.
 
-            Also shows which pods would be evicted, and which would not fit and why. A plan
+            Takes the same files as apply. Also shows which objects would be removed,
+            which pods would be evicted, and which would not fit and why. A plan
             compares all nodes and the scheduler samples a few, so real placements may
             differ. Exits with 0 if every pod fits, 1 if one does not, and 2 if a manifest
             is invalid.
@@ -30,18 +26,18 @@ static class PlanVerb
             Examples:
               gossip plan -f examples/manifests/hello.yaml
               gossip plan -f manifests/ --json
-            """) { files, ns, server, json };
+            """));
         command.SetAction(async (parsed, cancel) =>
         {
-            var set = ManifestFiles.Read(parsed.GetValue(files)!, Console.OpenStandardInput());
-            var @namespace = parsed.GetValue(ns)!;
-            ManifestPlan.Of(set, @namespace); // faults are told by file and line, which only we know
-            using var node = new NodeClient(parsed.GetValue(server)!, Patience);
-            var wantsJson = parsed.GetValue(json);
+            using var node = new NodeClient(parsed.GetValue(files.Server)!, Patience);
+            var conversion = await files.ReadAsync(parsed, node, needsCluster: true, cancel);
+            var input = new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid();
+            var wantsJson = parsed.GetValue(files.Json);
             var isLive = !wantsJson && Screen.IsLive;
+            if (!wantsJson) input.PrintWarnings();
             var plan = isLive
-                ? await new Status(Screen.Console).StartAsync("planning", _ => AskAsync(node, set, @namespace, cancel))
-                : await AskAsync(node, set, @namespace, cancel);
+                ? await new Status(Screen.Console).StartAsync("planning", _ => input.AskForPlanAsync(node, place: true, cancel))
+                : await input.AskForPlanAsync(node, place: true, cancel);
             if (plan.Items("faults") is { Count: > 0 } faults) throw ManifestPlan.Refusal(faults.Select(ApplyVerb.Line));
             if (wantsJson) Output.Json(plan.ToJsonString(ResponseJson.Default.Options));
             else if (isLive) Screen.Draw(PlanPage.Table(plan).Draw());
@@ -50,12 +46,5 @@ static class PlanVerb
             return plan.Part("placement").Flag("fits") ? 0 : 1;
         });
         return command;
-    }
-
-    static async Task<JsonObject> AskAsync(NodeClient node, ManifestSet set, string ns, CancellationToken cancel)
-    {
-        var documents = new JsonArray([.. set.Manifests.Select(manifest => manifest.Root.DeepClone())]);
-        return (await node.PostAsync($"gossip/v1/plan?place=true&namespace={Uri.EscapeDataString(ns)}",
-            new JsonObject { ["apiVersion"] = "v1", ["kind"] = "List", ["items"] = documents }, cancel)).Fields();
     }
 }

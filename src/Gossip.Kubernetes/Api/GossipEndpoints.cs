@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Kinds;
@@ -22,6 +24,7 @@ sealed class GossipEndpoints(ClusterAccess node)
         Show("network", (_, cluster) => new ApiAnswer(200, NetworkDocuments.Network(cluster.View)));
         Find("names/{namespace}/{name}", ServiceKind.Instance, (cluster, ns, name) => NetworkDocuments.Find(cluster.View, ns, name));
         Find("why/{namespace}/{name}", PodKind.Instance, GossipDocuments.Explain);
+        Show("ready/{namespace}/{kind}/{name}", (context, cluster) => new ApiAnswer(200, Ready(context, cluster)));
         Find("nodes/{name}/pods", NodeKind.Instance, (cluster, _, name) => GossipDocuments.PodsOn(cluster.View, name));
         routes.Get(Root + "network/check", async context =>
             new ApiAnswer(200, NetworkDocuments.Check(await node.Pods.CheckNetworkAsync(context.RequestAborted))));
@@ -38,6 +41,14 @@ sealed class GossipEndpoints(ClusterAccess node)
             Show(pattern, (context, cluster) => find(cluster, context.Routed("namespace"), context.Routed("name")) is { } found
                 ? new ApiAnswer(200, found)
                 : Statuses.NotFound(kind, context.Routed("name")));
+    }
+
+    /// <summary>Whoever may list a namespace's pods may ask, so only workloads are looked up.</summary>
+    static JsonObject Ready(HttpContext context, ClusterIndex cluster)
+    {
+        var name = new ObjectName(context.Routed("kind"), context.Routed("namespace"), context.Routed("name"));
+        var readiness = Readiness.AppliesTo(name.Kind) ? Readiness.Of(name, cluster.View) : new(ReadyState.Ready, "has no pods");
+        return new JsonObject { ["state"] = readiness.State.ToString(), ["message"] = readiness.Message };
     }
 
     async Task<ApiAnswer> PlanAsync(HttpRequest request, CancellationToken gone)

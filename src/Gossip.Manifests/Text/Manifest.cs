@@ -16,7 +16,7 @@ readonly record struct Position(int Line, int Column)
 
 /// <summary>One document of an input, as sent: every field, known or not, numbers as they were written.</summary>
 /// <param name="Source">The file's name, or <c>stdin</c>, or <c>request body</c>.</param>
-/// <param name="Document">Its number in the source, from 1.</param>
+/// <param name="Document">Its number in the source, from 1. 0 for an object that was converted from another format.</param>
 /// <param name="Root">The document itself.</param>
 /// <param name="Positions">Where its nodes were read.</param>
 sealed record Manifest(string Source, int Document, JsonObject Root, IReadOnlyDictionary<JsonNode, Position> Positions)
@@ -120,6 +120,7 @@ sealed record ManifestFault(
     public override string ToString()
     {
         var place = At.IsKnown ? $"{Source}:{At.Line}:{At.Column}" : Source;
+        if (Document == 0) return string.Join(": ", ((string[])[place, About, Field, Message]).Where(part => part.Length > 0));
         var document = About.Length == 0 ? $"document {Document}" : $"document {Document} ({About})";
         return Field.Length == 0 ? $"{place}: {document}: {Message}" : $"{place}: {document}: {Field}: {Message}";
     }

@@ -31,6 +31,14 @@ static class YamlScalar
         return TryOther(text, out var number) ? (JsonValue)JsonNode.Parse(number)! : JsonValue.Create(text);
     }
 
+    /// <summary>As go-yaml 3 reads it, for Compose and Score: <c>yes</c> and <c>off</c> are text. So is what JSON cannot say.</summary>
+    public static JsonValue? ResolveAs12(string text)
+    {
+        var value = Resolve(text, out var problem);
+        var isOldBoolean = value is not null && value.TryGetValue(out bool _) && text[0] is not ('t' or 'T' or 'f' or 'F');
+        return problem is not null || isOldBoolean ? JsonValue.Create(text) : value;
+    }
+
     /// <summary>The grammar of RFC 8259, so that the text itself is the value.</summary>
     static bool IsJsonNumber(ReadOnlySpan<char> text)
     {

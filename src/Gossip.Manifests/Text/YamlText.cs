@@ -48,6 +48,8 @@ static class YamlText
     static Scalar Text(string text)
     {
         var isPlain = YamlScalar.Resolve(text, out _)?.GetValueKind() == JsonValueKind.String && text != "<<";
-        return new Scalar(default, default, text, isPlain ? ScalarStyle.Any : ScalarStyle.DoubleQuoted, true, true);
+        var style = !isPlain || text.Any(c => char.IsControl(c) && c != '\n' || c is '\u2028' or '\u2029') ? ScalarStyle.DoubleQuoted
+            : text.Contains('\n', StringComparison.Ordinal) ? ScalarStyle.Literal : ScalarStyle.Any;
+        return new Scalar(default, default, text, style, true, true);
     }
 }

@@ -19,14 +19,16 @@ sealed class YamlTree
 {
     readonly Parser parser;
     readonly Dictionary<JsonNode, Position> positions;
-    readonly Dictionary<string, (JsonNode? Node, int Size)> anchors = new(StringComparer.Ordinal);
+    readonly Dictionary<string, (JsonNode? Node, int Size, int Height)> anchors = new(StringComparer.Ordinal);
     readonly Action<Position, string> twice;
-    int nodes;
+    readonly YamlKeys? keys;
+    int nodes, deepest;
 
     /// <param name="twice">Hears of each key that appears again; its last value counts.</param>
-    public YamlTree(string text, Dictionary<JsonNode, Position> positions, Action<Position, string> twice)
+    /// <param name="keys">If given, the text is YAML 1.2, and the positions and tags of its keys are recorded here.</param>
+    public YamlTree(string text, Dictionary<JsonNode, Position> positions, Action<Position, string> twice, YamlKeys? keys = null)
     {
-        (this.positions, this.twice) = (positions, twice);
+        (this.positions, this.twice, this.keys) = (positions, twice, keys);
         parser = new Parser(new StringReader(text));
     }
 
@@ -71,8 +73,12 @@ sealed class YamlTree
         Count(1);
         var before = nodes;
         var at = Here();
-        if (parser.Current is AnchorAlias alias) return Expand(alias);
+        if (parser.Current is AnchorAlias alias) return Expand(alias, depth);
         var start = parser.Current as NodeEvent ?? throw Bad("is not YAML: a value was expected");
+        if (keys is not null && TagOf(start) is ['!', _, ..] and not (YamlKeys.Reset or YamlKeys.Override))
+            throw Bad($"the tag {TagOf(start)} is not supported: remove it");
+        var deepestBefore = deepest;
+        deepest = depth;
         JsonNode? node = start switch
         {
             Scalar scalar => ReadScalar(scalar),
@@ -81,17 +87,24 @@ sealed class YamlTree
             _ => throw Bad("is not YAML: a value was expected"),
         };
         if (node is not null) positions[node] = at;
-        if (!start.Anchor.IsEmpty) anchors[start.Anchor.Value] = (node, nodes - before + 1);
+        if (!start.Anchor.IsEmpty) anchors[start.Anchor.Value] = (node, nodes - before + 1, deepest - depth);
+        deepest = Math.Max(deepest, deepestBefore);
         return node;
     }
 
-    JsonNode? Expand(AnchorAlias alias)
+    JsonNode? Expand(AnchorAlias alias, int depth)
     {
         if (!anchors.TryGetValue(alias.Value.Value, out var anchor)) throw Bad($"the alias *{alias.Value.Value} has no anchor before it");
         Count(anchor.Size);
+        if (depth + anchor.Height > ManifestLimits.Depth) throw Bad($"nests deeper than {ManifestLimits.Depth} levels");
+        deepest = Math.Max(deepest, depth + anchor.Height);
         Next();
-        return anchor.Node?.DeepClone();
+        return Copy(anchor.Node);
     }
+
+    JsonNode? Copy(JsonNode? node) => keys is null ? node?.DeepClone() : keys.Copy(node, positions);
+
+    static string TagOf(ParsingEvent? at) => at is NodeEvent { Tag.IsEmpty: false } tagged ? tagged.Tag.Value : "";
 
     JsonValue? ReadScalar(Scalar scalar)
     {
@@ -125,11 +138,17 @@ sealed class YamlTree
                 continue;
             }
             if (fields.ContainsKey(key.Value)) twice(at, key.Value);
+            keys?.Add(fields, key.Value, at, TagOf(parser.Current));
             fields[key.Value] = Read(depth + 1);
         }
         Next();
-        foreach (var (name, value) in merged?.SelectMany(source => source) ?? [])
-            if (!fields.ContainsKey(name)) fields[name] = value?.DeepClone();
+        foreach (var source in merged ?? [])
+            foreach (var (name, value) in source)
+            {
+                if (fields.ContainsKey(name)) continue;
+                fields[name] = Copy(value);
+                keys?.CopyKey(source, fields, name);
+            }
         return fields;
     }
 
@@ -142,12 +161,14 @@ sealed class YamlTree
 
     JsonValue? Resolve(Scalar scalar)
     {
-        var tag = scalar.Tag.IsEmpty ? "" : scalar.Tag.Value;
+        var tag = TagOf(scalar);
+        if (keys is not null && tag is YamlKeys.Reset or YamlKeys.Override) tag = "";
         if (tag is "!" or "tag:yaml.org,2002:str") return JsonValue.Create(scalar.Value);
         if (tag.Length > 0
             && tag is not ("tag:yaml.org,2002:int" or "tag:yaml.org,2002:float" or "tag:yaml.org,2002:bool" or "tag:yaml.org,2002:null"))
             throw Bad($"the tag {tag} is not supported: remove it");
         if (tag.Length == 0 && scalar.Style != ScalarStyle.Plain) return JsonValue.Create(scalar.Value);
+        if (keys is not null) return YamlScalar.ResolveAs12(scalar.Value);
         return YamlScalar.Resolve(scalar.Value, out var problem) is var value && problem is null ? value : throw Bad(problem);
     }
 

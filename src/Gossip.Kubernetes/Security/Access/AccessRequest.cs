@@ -73,6 +73,7 @@ readonly ref struct AccessRequest
         {
             "members" => new AccessRequest { Verb = "list", Resource = "nodes" },
             "nodes" => new AccessRequest { Verb = "list", Resource = "pods" },
+            "ready" => new AccessRequest { Verb = "list", Resource = "pods", Namespace = first },
             "why" => new AccessRequest { Verb = "get", Resource = "pods", Namespace = first, Name = second },
             "pods" when third is "copy" =>
                 new AccessRequest { Verb = "create", Resource = "pods", Subresource = "exec", Namespace = first, Name = second },

@@ -1,0 +1,44 @@
+using Gossip.Cli.Display;
+using Gossip.Core.Primitives;
+using Gossip.Formats;
+using Gossip.Formats.Applying;
+using Spectre.Console;
+
+namespace Gossip.Cli.Client;
+
+/// <summary>Waits for workloads. A terminal gets a live table, anything else a line on standard error for each change.</summary>
+static class WaitPrinter
+{
+    /// <exception cref="CliFailure">Says what is not ready, and why.</exception>
+    public static async Task WaitAsync(
+        IObjectStore store, IReadOnlyList<Application> applications, TimeSpan timeout, bool json, CancellationToken cancel)
+    {
+        var known = new SortedDictionary<ObjectName, Readiness>();
+        var open = json || !Screen.IsLive
+            ? await ReadinessWait.RunAsync(store, applications, timeout, (name, now) => Output.Note($"{name}: {now.Message}"), cancel)
+            : await Screen.Console.Live(Table(known).Draw()).StartAsync(live =>
+                ReadinessWait.RunAsync(store, applications, timeout, (name, now) =>
+                {
+                    known[name] = now;
+                    live.UpdateTarget(Table(known).Draw());
+                }, cancel));
+        if (open.Count == 0) return;
+        var hasFailed = open.Any(each => each.Readiness.State == ReadyState.Failed);
+        throw new CliFailure(
+            $"{(hasFailed ? "a workload has failed" : $"not ready after {timeout.TotalSeconds:0} s")}. 'gossip why POD' and 'gossip logs POD' say more:",
+            1, open.Select(each => $"{each.Name}: {each.Readiness.Message}"));
+    }
+
+    static TextTable Table(SortedDictionary<ObjectName, Readiness> known)
+    {
+        var table = new TextTable("WORKLOAD", "STATE");
+        foreach (var (name, now) in known)
+            table.Add(name.ToString(), new Cell(now.Message, now.State switch
+            {
+                ReadyState.Ready => Tone.Good,
+                ReadyState.Failed => Tone.Bad,
+                _ => Tone.Waiting,
+            }));
+        return table;
+    }
+}

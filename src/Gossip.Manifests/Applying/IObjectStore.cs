@@ -1,0 +1,26 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Formats.Applying;
+
+/// <summary>The cluster's objects: through the API for the CLI, and through its own node for a host app.</summary>
+interface IObjectStore
+{
+    TimeProvider Time { get; }
+
+    /// <summary>Null if there is none.</summary>
+    Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel);
+
+    Task<IReadOnlyList<Inventory>> InventoriesAsync(string @namespace, CancellationToken cancel);
+
+    /// <returns>False if the name is taken.</returns>
+    Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel);
+
+    /// <returns>False if the object is gone, or no longer has the document's <c>resourceVersion</c>.</returns>
+    Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel);
+
+    /// <returns>False if there was none.</returns>
+    Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel);
+
+    Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel);
+}

@@ -1,0 +1,90 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Explain;
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+
+namespace Gossip.Formats.Applying;
+
+enum ReadyState : byte
+{
+    Waiting,
+    Ready,
+
+    /// <summary>Waiting longer will not help.</summary>
+    Failed,
+}
+
+/// <summary>Whether a workload runs as it was applied.</summary>
+/// <param name="Message">How far it is, and what holds it up.</param>
+sealed record Readiness(ReadyState State, string Message)
+{
+    /// <summary>Other objects are ready as soon as they are written.</summary>
+    public static bool AppliesTo(string kind) =>
+        kind is "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet" or "ReplicationController" or "Job" or "Pod";
+
+    public static Readiness Of(ObjectName name, ClusterView view)
+    {
+        if (view.ObjectIndex.Find(name) is not { Deleting: false } held) return new(ReadyState.Waiting, "does not exist");
+        PodView[] pods = [.. view.PodIndex.OfOwner(held.Uid).Where(pod => !pod.Deleting)];
+        return name.Kind switch
+        {
+            "Job" => OfJob(held, pods, view),
+            "Pod" => pods switch
+            {
+                [{ Phase: PodPhase.Failed } failed, ..] => new(ReadyState.Failed, WhyNotReady(failed, view)),
+                [{ Ready: true } or { Phase: PodPhase.Succeeded }, ..] => new(ReadyState.Ready, "ready"),
+                _ => new(ReadyState.Waiting, $"not ready{Cause(pods, view)}"),
+            },
+            _ => OfReplicas(held, pods, view),
+        };
+    }
+
+    static Readiness OfJob(ObjectView job, PodView[] pods, ClusterView view) => job.Job switch
+    {
+        { EndedAt: not null, Failure: "" } => new(ReadyState.Ready, "completed"),
+        { EndedAt: not null } ended => new(ReadyState.Failed, $"failed: {ended.Message}{Cause(pods, view)}"),
+        _ when IsTrue(job, "spec.suspend") => new(ReadyState.Ready, "suspended"),
+        _ => new(ReadyState.Waiting, $"not completed{Cause(pods, view)}"),
+    };
+
+    static Readiness OfReplicas(ObjectView held, PodView[] pods, ClusterView view)
+    {
+        var template = held[Fields.Template] is { } json ? PodTemplateReader.TryRead(json, out _)?.Hash : null;
+        PodView[] current = RollsOutFully(held) ? [.. pods.Where(pod => pod.Id.Template == template)] : pods;
+        var isDaemon = held.Name.Kind == "DaemonSet";
+        var wanted = isDaemon ? pods.DistinctBy(pod => pod.Id.Key).Count() : WorkloadSpec.ReadReplicas(held[Fields.Replicas] ?? default);
+        var ready = current.Count(pod => pod.Ready);
+        if (isDaemon && wanted == 0) return new(ReadyState.Ready, "matches no node");
+        var count = $"{ready} of {wanted} pods ready";
+        if (held.Rollout is { Failed: not 0 } rollout && rollout.Failed == template && ready < wanted)
+            return new(ReadyState.Failed, $"{count}; the rollout failed: {rollout.Failure}");
+        if (ready < wanted) return new(ReadyState.Waiting, count + Cause(current.Length > 0 ? current : pods, view));
+        return pods.Length > current.Length ? new(ReadyState.Waiting, $"{count}; old pods are still running") : new(ReadyState.Ready, count);
+    }
+
+    /// <summary>These settings keep old pods on purpose.</summary>
+    static bool RollsOutFully(ObjectView held)
+    {
+        var strategy = held["spec.updateStrategy"] is { } json ? JsonNode.Parse(json.Span) as JsonObject : null;
+        return !IsTrue(held, "spec.paused") && strategy?["type"]?.ToString() != "OnDelete"
+            && (strategy?["rollingUpdate"] as JsonObject)?["partition"]?.ToString() is null or "0";
+    }
+
+    static bool IsTrue(ObjectView held, string path) => held[path]?.Span.SequenceEqual("true"u8) == true;
+
+    static string Cause(PodView[] pods, ClusterView view) =>
+        pods.FirstOrDefault(pod => !pod.Ready && pod.Phase != PodPhase.Succeeded) is { } first ? $"; {WhyNotReady(first, view)}" : "";
+
+    static string WhyNotReady(PodView pod, ClusterView view)
+    {
+        if (pod.Standing is not { Status: var status }) return $"{pod.Name}: {Why.Explain(pod, view).Headline}";
+        var reasons = status.Containers.Where(container => container.Reason is not ("" or "Completed" or "PodInitializing"))
+            .Select(container => $"{container.Reason}: {container.Message}".TrimEnd(':', ' ')).Append(status.Message);
+        var probe = view.Events.LastOrDefault(seen => seen.Reason == "Unhealthy" && seen.About == new ObjectName("Pod", pod.Namespace, pod.Name));
+        return $"{pod.Name} on {pod.NodeName}: {reasons.FirstOrDefault(reason => reason.Length > 0) ?? probe?.Message ?? "starting"}";
+    }
+}

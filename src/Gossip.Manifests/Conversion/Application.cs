@@ -1,0 +1,41 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Formats;
+
+/// <summary>Objects that are applied, updated and deleted together.</summary>
+/// <param name="format">One of <see cref="FileFormats"/>.</param>
+/// <param name="name">A DNS label, unique for its format in its namespace. Empty for Kubernetes manifests that were given no name.</param>
+sealed class Application(string format, string name, string @namespace)
+{
+    public string Format => format;
+
+    public string Name => name;
+
+    public string Namespace => @namespace;
+
+    /// <summary>Whether the cluster keeps an <see cref="Inventory"/> of it.</summary>
+    public bool IsTracked => name.Length > 0;
+
+    /// <summary>In the order in which they are written.</summary>
+    public List<Manifest> Objects { get; } = [];
+
+    /// <summary>What the converter wants to remember, under ConfigMap keys. Never a secret.</summary>
+    public SortedDictionary<string, string> Record { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Adds a converted object. Errors in it are reported at this position of this file.</summary>
+    public void Add(JsonObject root, string file, Position at) =>
+        Objects.Add(new Manifest(file, 0, root, new Dictionary<JsonNode, Position> { [root] = at }));
+
+    /// <summary>An object without a namespace of its own is in the application's.</summary>
+    public ObjectName NameOf(Manifest manifest) => new(
+        manifest.Kind, ObjectMeta.IsClusterScoped(manifest.Kind) ? "" : manifest.Namespace is { Length: > 0 } own ? own : @namespace,
+        manifest.Name);
+}
+
+/// <summary>The values of <see cref="Application.Format"/>. They are stored in the cluster.</summary>
+static class FileFormats
+{
+    public const string Kubernetes = "kubernetes", Unit = "unit", Compose = "compose", Score = "score", Component = "component";
+}

@@ -1,0 +1,28 @@
+using System.Collections;
+
+namespace Gossip.Formats;
+
+/// <summary>Everything besides its files that a converter may read. The same context and files give the same objects.</summary>
+/// <param name="Applied">The inventories of the target namespace and of <see cref="Inventory.ComponentsNamespace"/>.</param>
+sealed record ConvertContext(ApplicationOptions Options, IFileSystem Files, IReadOnlyList<Inventory> Applied, Diagnostics Diagnostics)
+{
+    public string Namespace => Options.Namespace ?? ObjectMeta.DefaultNamespace;
+
+    public IReadOnlyDictionary<string, string> Environment { get; } = Options.Environment
+        ?? System.Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+            .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? "", StringComparer.Ordinal);
+
+    /// <summary>A file that another refers to. Null if it does not exist, and with an error if it cannot be read.</summary>
+    public SourceFile? ReadText(string path)
+    {
+        try
+        {
+            return Files.Read(path, SourceFile.MaxBytes) is { } bytes ? SourceFile.Decode(path, bytes, Diagnostics) : null;
+        }
+        catch (IOException failed)
+        {
+            Diagnostics.Error(path, default, "", $"cannot be read: {failed.Message}");
+            return null;
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Formats;
+
+/// <summary>Collects the errors and warnings of a conversion. One error is enough for nothing to be applied.</summary>
+sealed class Diagnostics
+{
+    const int MaxReported = 1_000;
+
+    readonly List<ManifestFault> errors = [], warnings = [];
+    readonly HashSet<ManifestFault> seen = [];
+
+    public IReadOnlyList<ManifestFault> Errors => errors;
+
+    public IReadOnlyList<ManifestFault> Warnings => warnings;
+
+    /// <param name="key">As the user wrote it, such as <c>services.web.build</c>. Empty if the error is not about a key.</param>
+    /// <param name="message">The cause and the remedy, with the key as its subject: <c>is not supported: push the image</c>.</param>
+    public void Error(string file, Position at, string key, string message) => Error(new(file, 0, at, "", key, FaultReason.Invalid, message));
+
+    public void Warn(string file, Position at, string key, string message) => Warn(new(file, 0, at, "", key, FaultReason.Unsupported, message));
+
+    public void Error(ManifestFault fault) => Add(errors, fault);
+
+    public void Warn(ManifestFault fault) => Add(warnings, fault);
+
+    /// <summary>A template or an anchor repeats the same line many times, and it is reported once.</summary>
+    void Add(List<ManifestFault> list, ManifestFault fault)
+    {
+        if (list.Count > MaxReported || !seen.Add(fault)) return;
+        list.Add(list.Count < MaxReported ? fault : fault with { Field = "", Message = "there are more messages, which are not shown" });
+    }
+}

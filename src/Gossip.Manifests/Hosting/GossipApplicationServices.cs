@@ -1,0 +1,18 @@
+using System.ComponentModel;
+using Gossip;
+using Gossip.Formats.Hosting;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Lets a host app apply Compose files, units, Score workloads and manifests.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class GossipApplicationServices
+{
+    /// <summary>Adds <see cref="IGossipApplications"/> for the node that <c>AddGossip</c> adds.</summary>
+    public static IServiceCollection AddGossipApplications(this IServiceCollection services)
+    {
+        services.TryAddSingleton<IGossipApplications, NodeApplications>();
+        return services;
+    }
+}

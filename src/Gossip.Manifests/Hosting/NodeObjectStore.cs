@@ -1,0 +1,100 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Core.Tables;
+using Gossip.Formats.Applying;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Node;
+
+namespace Gossip.Formats.Hosting;
+
+/// <summary>The cluster's objects, through the node in this process.</summary>
+sealed class NodeObjectStore(GossipNode node) : IObjectStore
+{
+    /// <summary>The kinds that need nothing from the API server before they are stored, with their API versions.</summary>
+    static readonly Dictionary<string, string> Versions = new(StringComparer.Ordinal)
+    {
+        ["ConfigMap"] = "v1",
+        ["Namespace"] = "v1",
+        ["PersistentVolume"] = "v1",
+        ["PersistentVolumeClaim"] = "v1",
+        ["Pod"] = "v1",
+        ["Secret"] = "v1",
+        ["Service"] = "v1",
+        ["ServiceAccount"] = "v1",
+        ["DaemonSet"] = "apps/v1",
+        ["Deployment"] = "apps/v1",
+        ["StatefulSet"] = "apps/v1",
+        ["CronJob"] = "batch/v1",
+        ["Job"] = "batch/v1",
+        ["Ingress"] = "networking.k8s.io/v1",
+        ["NetworkPolicy"] = "networking.k8s.io/v1",
+        ["PodDisruptionBudget"] = "policy/v1",
+    };
+
+    /// <summary>Hosts that start together apply before their voters are elected.</summary>
+    static readonly TimeSpan VotersWait = TimeSpan.FromSeconds(30), RetryDelay = TimeSpan.FromMilliseconds(500);
+
+    public TimeProvider Time => node.App.Time;
+
+    /// <summary>Why a node would reject the object; null if it would not.</summary>
+    public static string? Check(ObjectName name, JsonObject document)
+    {
+        if (!Versions.TryGetValue(name.Kind, out var version))
+            return $"the kind '{name.Kind}' is not supported here: apply it with IGossipManifests, or use one of {string.Join(", ", Versions.Keys)}";
+        if (document["apiVersion"].AsText() != version) return $"apiVersion: must be {version}";
+        if ((name.Kind == "Service" ? Names.ServiceName(name.Name) : Names.Subdomain(name.Name)) is { } problem) return $"metadata.name: {problem}";
+        return ObjectRules.Check(name, DocumentFields.Of(NormalForms.Of(document)))?.Message;
+    }
+
+    public async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
+    {
+        await node.AskAsync(new RefreshObject(name), cancel);
+        if ((await node.LookAsync(cancel)).ObjectIndex.Find(name) is not { } held) return null;
+        var document = DocumentFields.ToJson(name, held.ApiVersion, held.Fields);
+        document["metadata"]!["resourceVersion"] = (held.Count > 0 ? held.Count : held.Version).ToString(CultureInfo.InvariantCulture);
+        if (held.Deleting) document["metadata"]!["deletionTimestamp"] = "";
+        return document;
+    }
+
+    public async Task<IReadOnlyList<Inventory>> InventoriesAsync(string @namespace, CancellationToken cancel) =>
+    [
+        .. (await node.LookAsync(cancel)).ObjectIndex.OfKind(ConfigMapKind.Kind, @namespace)
+            .Where(held => held is { Deleting: false, NameConflict: false } && held.Name.Name.StartsWith("gossip.", StringComparison.Ordinal))
+            .Select(held => Inventory.Read(DocumentFields.ToJson(held.Name, held.ApiVersion, held.Fields))).OfType<Inventory>(),
+    ];
+
+    public async Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    {
+        if (name.Namespace is not ("" or ObjectMeta.DefaultNamespace) && await FindAsync(new("Namespace", "", name.Namespace), cancel) is null)
+            throw new GossipRefusedException($"{name} was rejected: its namespace does not exist. Add the Namespace to the files.");
+        return await AskAsync(name, new CreateObject(name, document["apiVersion"].AsText(), DocumentFields.Of(NormalForms.Of(document))), cancel);
+    }
+
+    public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    {
+        // A version that was copied from another node's API means nothing here.
+        var version = document.Annotation(ObjectMeta.Generate).Length > 0
+            && ulong.TryParse(document.Below("metadata", "resourceVersion").AsText(), CultureInfo.InvariantCulture, out var read) ? read : 0;
+        return AskAsync(name, new ReplaceObject(name, version, DocumentFields.Of(NormalForms.Of(document))), cancel);
+    }
+
+    public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) => AskAsync(name, new DeleteObject(name, null), cancel);
+
+    public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) => Readiness.Of(name, await node.LookAsync(cancel));
+
+    async Task<bool> AskAsync(ObjectName name, Request request, CancellationToken cancel)
+    {
+        for (var started = Time.GetTimestamp(); ; await Task.Delay(RetryDelay, Time, cancel))
+        {
+            if (await node.AskAsync(request, cancel) is not Refused refused) return true;
+            if (refused.Because is RefusedBecause.AlreadyExists or RefusedBecause.Conflict) return false;
+            if (refused.Because is RefusedBecause.NotFound && request is not CreateObject) return false;
+            if (refused.Because is not RefusedBecause.Unavailable || Time.GetElapsedTime(started) > VotersWait)
+                throw new GossipRefusedException($"{name} was rejected: {refused.Message}");
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Formats.Compose;
+using Gossip.Formats.Score;
+using Gossip.Formats.Units;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Formats.Input;
+
+/// <summary>The applications that some files describe. Nothing may be applied while there are errors.</summary>
+sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Diagnostics)
+{
+    /// <summary>Every object. One that applications share is there once.</summary>
+    public IEnumerable<Manifest> Objects
+    {
+        get
+        {
+            var shared = new HashSet<(ObjectName, string)>();
+            return from application in Applications
+                   from manifest in application.Objects
+                   where manifest.Root.Annotation(ObjectMeta.Shared) != "true"
+                       || shared.Add((application.NameOf(manifest), manifest.Root.Annotation(ObjectMeta.Checksum)))
+                   select manifest;
+        }
+    }
+
+    /// <param name="applied">As <see cref="ConvertContext.Applied"/>.</param>
+    public static Conversion Of(InputFiles input, ApplicationOptions options, IReadOnlyList<Inventory> applied)
+    {
+        var context = new ConvertContext(options, input.Files, applied, input.Diagnostics);
+        CheckOptions(input, context);
+        List<Application> applications = [];
+        if (input.Kubernetes.Count > 0)
+        {
+            var name = input.Compose.Count == 0 ? options.Name : null;
+            if (name is not null && Names.Label(name) is { } problem) context.Diagnostics.Error("--name", default, "", problem);
+            applications.Add(new Application(FileFormats.Kubernetes, name ?? "", context.Namespace));
+            applications[0].Objects.AddRange(input.Kubernetes);
+        }
+        if (input.Score.Count > 0) applications.AddRange(ScoreConverter.Convert(input.Score, context));
+        if (input.Compose.Count > 0) applications.AddRange(ComposeConverter.Convert(input.Compose, context));
+        if (input.Units.Count > 0) applications.AddRange(UnitConverter.Convert(input.Units, context));
+        foreach (var application in applications.Where(application => application.IsTracked)) Mark(application);
+        return new Conversion(applications, input.Diagnostics);
+    }
+
+    /// <summary>The objects as <c>gossip convert</c> prints them: after the namespaces that they need.</summary>
+    public IEnumerable<JsonObject> Documents()
+    {
+        var listed = Objects.Where(manifest => manifest.Kind == "Namespace").Select(manifest => manifest.Name);
+        return Applications.Where(application => application is { IsTracked: true, Objects.Count: > 0 })
+            .Select(application => application.Namespace).Except([ObjectMeta.DefaultNamespace, .. listed])
+            .Select(name => ObjectMeta.New("v1", "Namespace", name)).Concat(Objects.Select(manifest => manifest.Root));
+    }
+
+    public string ToYaml() => string.Join("---\n", Documents().Select(document => YamlText.Of(document).ReplaceLineEndings("\n")));
+
+    static void CheckOptions(InputFiles input, ConvertContext context)
+    {
+        var options = context.Options;
+        if (Names.Label(context.Namespace) is { } problem) context.Diagnostics.Error("--namespace", default, "", problem);
+        if (options.Profiles.Count > 0 && input.Compose.Count == 0) Unused("--profile", "a Compose file");
+        if (options.EnvFiles.Count > 0 && input.Compose.Count == 0) Unused("--env-file", "a Compose file");
+        if (options.Instances.Count > 0 && input.Units.Count == 0) Unused("--instance", "a template unit");
+        if (options.Name is not null && input.Compose.Count + input.Kubernetes.Count + input.Units.Count == 0)
+            Unused("--name", "a Compose file, a unit or a Kubernetes manifest");
+
+        void Unused(string option, string needs) => context.Diagnostics.Warn(option, default, "", $"has no effect without {needs}");
+    }
+
+    static void Mark(Application application)
+    {
+        foreach (var manifest in application.Objects)
+        {
+            var root = manifest.Root.WithLabel(ObjectMeta.InventoryNamespace, application.Namespace);
+            if (root.Annotation(ObjectMeta.Shared) != "true") root.WithLabel(ObjectMeta.ApplicationName, application.Name);
+            if (!ObjectMeta.IsClusterScoped(manifest.Kind) && manifest.Metadata is { } metadata) metadata["namespace"] ??= application.Namespace;
+            (root.Below("metadata", "annotations") as JsonObject)?.Remove(ObjectMeta.Checksum);
+            root.WithAnnotation(ObjectMeta.Checksum, ObjectMeta.HashOf(root));
+        }
+    }
+}
