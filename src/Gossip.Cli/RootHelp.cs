@@ -9,7 +9,8 @@ namespace Gossip.Cli;
 sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousCommandLineAction
 {
     /// <summary>These are only named, in the last lines.</summary>
-    static readonly string[] Rare = ["attach", "boot", "chaos", "convert", "cp", "dns", "hello", "keygen", "sim", "uncordon"];
+    static readonly string[] Rare =
+        ["attach", "boot", "chaos", "convert", "cp", "dns", "hello", "key", "keygen", "sim", "uncordon"];
 
     public override bool ClearsParseErrors => true;
 

@@ -40,8 +40,8 @@ public sealed class HelpTests
         Assert.Equal(0, run.ExitCode);
         Assert.InRange(lines.Length, 1, 23); // and the prompt
         Assert.All(lines, line => Assert.InRange(line.Length, 1, 80));
-        Assert.All(CommandLine.Root().Subcommands, command =>
-            Assert.Matches(new Regex($"^  {command.Name} +[A-Z]|^More commands:.* {command.Name}\\b", RegexOptions.Multiline), run.Output));
+        Assert.All(CommandLine.Root().Subcommands, command => Assert.Matches(
+            new Regex($"^  {command.Name} +[A-Z]|^More commands:(.*\n)?.* {command.Name}\\b", RegexOptions.Multiline), run.Output));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Manifests;
@@ -76,19 +77,19 @@ sealed partial class InputFiles
     void AddByContent(string path, byte[] bytes)
     {
         var set = DocumentReader.ReadFile(path, bytes);
-        if (!set.Manifests.Any(HasType) && SourceFile.Decode(path, bytes, new Diagnostics()) is { } file)
-        {
-            if (UnitStart().IsMatch(file.Text)) Units.Add(file);
-            else if (IsCompose(file, set)) Compose.Add(file);
-            else AddDocuments(path, bytes, set);
-        }
+        var untyped = set.Manifests.Any(HasType) ? null : Preview(bytes);
+        if (untyped is not null && UnitStart().IsMatch(untyped)) AddText(Units, path, bytes);
+        else if (untyped is not null && IsCompose(path, untyped, set)) AddText(Compose, path, bytes);
         else AddDocuments(path, bytes, set);
     }
 
+    /// <summary>The text with invalid bytes replaced, which is good enough to recognise its format.</summary>
+    static string Preview(byte[] bytes) => Encoding.GetEncoding(TextEncodings.Detect(bytes).CodePage).GetString(bytes).TrimStart('\uFEFF');
+
     /// <summary>A tag such as <c>!reset</c> is an error in a manifest, so the text has to be searched as well.</summary>
-    static bool IsCompose(SourceFile file, ManifestSet set) => set.Faults.IsEmpty
-        ? set.Manifests.Any(manifest => FileNames.IsCompose(file.Path) || ComposeKeys.Any(manifest.Root.ContainsKey))
-        : !TypeKey().IsMatch(file.Text) && (FileNames.IsCompose(file.Path) || ComposeKey().IsMatch(file.Text));
+    static bool IsCompose(string path, string text, ManifestSet set) => set.Faults.IsEmpty
+        ? set.Manifests.Any(manifest => FileNames.IsCompose(path) || ComposeKeys.Any(manifest.Root.ContainsKey))
+        : !TypeKey().IsMatch(text) && (FileNames.IsCompose(path) || ComposeKey().IsMatch(text));
 
     void AddDocuments(string path, byte[] bytes, ManifestSet set)
     {

@@ -48,7 +48,10 @@ static class YamlText
     static Scalar Text(string text)
     {
         var isPlain = YamlScalar.Resolve(text, out _)?.GetValueKind() == JsonValueKind.String && text != "<<";
-        var style = !isPlain || text.Any(c => char.IsControl(c) && c != '\n' || c is '\u2028' or '\u2029') ? ScalarStyle.DoubleQuoted
+        // The emitter's block style loses leading whitespace and unusual line breaks.
+        var needsEscapes = text is ['\n' or ' ', ..]
+            || text.Any(c => char.IsControl(c) && c != '\n' || c is '\u2028' or '\u2029' or '\uFEFF');
+        var style = !isPlain || needsEscapes ? ScalarStyle.DoubleQuoted
             : text.Contains('\n', StringComparison.Ordinal) ? ScalarStyle.Literal : ScalarStyle.Any;
         return new Scalar(default, default, text, style, true, true);
     }

@@ -42,6 +42,8 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
     [
         ("apply", ["-f", "{manifest}"], ["--server", "--json", "--dry-run"]),
         ("plan", ["-f", "{manifest}"], ["--server", "--json"]),
+        ("delete", ["-f", "{manifest}"], ["--server", "--json"]),
+        ("convert", ["-f", "{manifest}"], ["--json"]),
         ("members", [], ["--server", "--json"]),
         ("voters", [], ["--server", "--json"]),
         ("voters add", ["n1"], ["--server", "--json"]),
@@ -64,8 +66,10 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
 
     static readonly Case[] Others =
     [
-        new("apply", "--filename", ["-f", "{manifest}"], "{other}"), new("plan", "--filename", ["-f", "{manifest}"], "{other}"),
-        new("apply", "--namespace", ["-f", "{manifest}"], "shop"), new("plan", "--namespace", ["-f", "{manifest}"], "shop"),
+        .. from verb in (string[])["apply", "plan", "delete", "convert"]
+           from option in (string[])["--filename", "--namespace", "--name", "--profile", "--env-file", "--instance"]
+           select new Case(verb, option, ["-f", "{manifest}"], option == "--filename" ? "{other}" : "Shop"),
+        new("apply", "--timeout", ["-f", "{manifest}"], "soon"),
         new("dns", "--namespace", ["web"], "shop"), new("why", "--namespace", ["pod"], "shop"), new("top", "--namespace", [], "shop"),
         new("cp", "--namespace", ["pod:/file", "{folder}"], "shop"),
         new("logs", "--namespace", ["pod"], "shop"), new("exec", "--namespace", ["pod", "--", "ls"], "shop"),
@@ -94,6 +98,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
     /// <summary>Of verbs that start nodes of their own, or never write the same twice; the tests named run them.</summary>
     static readonly (string Verb, string Option, string Test)[] Elsewhere =
     [
+        ("apply", "--wait", "ApplicationTests"), ("delete", "--volumes", "ApplicationTests"), ("convert", "--server", "ApplicationTests"),
         ("keygen", "--to", "KubeconfigVerbTests.A_key_is_written_for_its_user_alone"),
         .. ((string[])["--key-file", "--cluster", "--server", "--user", "--group", "--for", "--context", "--merge", "--remove"])
             .Select(option => ("kubeconfig", option, "KubeconfigVerbTests")),
