@@ -114,6 +114,7 @@ public sealed class ApplicationTests
     {
         var file = Path.Combine(cluster.Folder, "shop.yaml");
         await File.WriteAllTextAsync(file, string.Join("\n---\n", documents));
-        return await GossipProgram.RunAsync([.. words, "-f", file, "-n", "shop", "--name", "shop", "-s", cluster[0].Api.BaseAddress!.ToString()]);
+        return await GossipProgram.RunAsync(
+            [.. words, "-f", file, "-n", "shop", "--name", "shop", "-s", cluster[0].Api.BaseAddress!.ToString()]);
     }
 }

@@ -92,6 +92,26 @@ public sealed class ApplicationsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_Score_workload_that_leaves_its_file_is_removed_but_not_one_of_another_file_of_that_name()
+    {
+        static ApplicationFiles Score(params string[] names)
+        {
+            var files = ApplicationFiles.FromText("score.yaml", string.Join("\n---\n", names.Select(name =>
+                $"apiVersion: score.dev/v1b1\nmetadata:\n  name: {name}\ncontainers:\n  main:\n    image: nginx")));
+            files.Options.Namespace = "shop";
+            return files;
+        }
+        await RunAsync(0, apps => apps.ApplyAsync(Score("one", "two")));
+        await RunAsync(0, apps => apps.ApplyAsync(Score("other")));
+
+        var result = await RunAsync(1, apps => apps.ApplyAsync(Score("one")));
+
+        Assert.Equal(
+            ["Deployment/shop/one unchanged", "Deployment/shop/two deleted"], Lines(result).Where(line => line.StartsWith("Deployment")));
+        Assert.Equal(["gossip.score.one", "gossip.score.other", "one", "other"], (await NamesAsync()).Distinct());
+    }
+
+    [Fact]
     public async Task Deleting_keeps_the_data_and_the_password_for_the_next_apply()
     {
         var files = Files(Claim, Web, Password);
@@ -109,7 +129,8 @@ public sealed class ApplicationsTests : IAsyncLifetime
     public async Task Hosts_that_apply_at_once_agree_on_one_password()
     {
         var files = Files(Settings, Web, Migration, Password);
-        await FinishAsync(Task.WhenAll(cluster.Hosts.Select(host => host.Services.GetRequiredService<IGossipApplications>().ApplyAsync(files))));
+        await FinishAsync(Task.WhenAll(
+            cluster.Hosts.Select(host => host.Services.GetRequiredService<IGossipApplications>().ApplyAsync(files))));
 
         Assert.Single(new HashSet<string>([await PasswordAsync(0), await PasswordAsync(1), await PasswordAsync(2)]));
         Assert.Equal(["db", "gossip.kubernetes.shop", "migrate", "settings", "web"], await NamesAsync());
@@ -186,7 +207,8 @@ public sealed class ApplicationsTests : IAsyncLifetime
 
     async Task<string[]> NamesAsync() => [.. (await ObjectsAsync()).Select(held => held.Name.Name).Order(StringComparer.Ordinal)];
 
-    async Task<string[]> VersionsAsync() => [.. (await ObjectsAsync()).Select(held => $"{held.Name} {held.Uid} {held.SharedVersion} {held.Count}")];
+    async Task<string[]> VersionsAsync() =>
+        [.. (await ObjectsAsync()).Select(held => $"{held.Name} {held.Uid} {held.SharedVersion} {held.Count}")];
 
     async Task<string> PasswordAsync(int host) =>
         Convert.ToHexString((await ObjectsAsync(host)).Single(held => held.Name.Name == "db")["data.password"]!.Value.Span);

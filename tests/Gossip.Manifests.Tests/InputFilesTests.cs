@@ -60,7 +60,8 @@ public sealed class InputFilesTests
 
     [Fact]
     public void An_instance_without_a_file_is_read_from_its_template() =>
-        Assert.Equal("web@1.service", Assert.Single(InputFiles.Read(["u/web@1.service"], new MemoryFiles().Add("u/web@.service", Unit)).Units).Name);
+        Assert.Equal("web@1.service",
+            Assert.Single(InputFiles.Read(["u/web@1.service"], new MemoryFiles().Add("u/web@.service", Unit)).Units).Name);
 
     [Theory]
     [InlineData("missing.yaml", "does not exist")]

@@ -13,7 +13,10 @@ static class Manual
     {
         var table = new StringBuilder("| Key | Support | Note |\n|---|---|---|\n");
         foreach (var row in keys.GroupBy(key => (key.Support, key.Note)).OrderBy(row => row.Key.Support))
-            table.Append($"| {string.Join(", ", row.Select(key => $"`{key.Key}`"))} | {row.Key.Support} | {row.Key.Note.Replace("|", "\\|")} |\n");
+        {
+            var names = string.Join(", ", row.Select(key => $"`{key.Key}`"));
+            table.Append($"| {names} | {row.Key.Support} | {row.Key.Note.Replace("|", "\\|")} |\n");
+        }
         AssertSection(page, marker, table.ToString());
     }
 

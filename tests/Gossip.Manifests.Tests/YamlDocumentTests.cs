@@ -10,7 +10,8 @@ public sealed class YamlDocumentTests
     static readonly string[] Pieces =
     [
         "a", "yes", "~", "0644", "1e3", " ", "\n", "\n\n", "\t", "\r", ": ", "- ", "#", "'", "\"", "\\", "---", "...", "|", ">", "&a", "*a",
-        "<<", "!reset", "[", "]", "{", "}", ",", "?", "%", "ü", "🙂", "\u0085", "\u2028", "\uFEFF", "\0", "\u001b", "services:", "[Unit]",
+        "<<", "!reset", "[", "]", "{", "}", ",", "?", "%", "ü", "🙂", "\u0085", "\u2028", "\uFEFF", "\0", "\u001b",
+        "services:", "[Unit]",
     ];
 
     [Fact]

@@ -33,7 +33,8 @@ sealed class ApiObjectStore(NodeClient node) : IObjectStore
     {
         var collection = @namespace.Length == 0 ? "api/v1/configmaps" : CollectionOf(new("ConfigMap", @namespace, ""), "v1");
         HttpStatusCode[] expected = @namespace == Inventory.ComponentsNamespace ? [HttpStatusCode.Forbidden] : [];
-        var (_, list) = await node.TryAsync(HttpMethod.Get, $"{collection}?labelSelector={Uri.EscapeDataString(Inventory.Label)}", null, expected, cancel);
+        var path = $"{collection}?labelSelector={Uri.EscapeDataString(Inventory.Label)}";
+        var (_, list) = await node.TryAsync(HttpMethod.Get, path, null, expected, cancel);
         return list is null ? [] : [.. list.Items("items").OfType<JsonObject>().Select(Inventory.Read).OfType<Inventory>()];
     }
 
@@ -43,7 +44,9 @@ sealed class ApiObjectStore(NodeClient node) : IObjectStore
     /// <summary>A version that the user wrote is a precondition, so its conflict is an error. Only our own is retried.</summary>
     public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) => TryAsync(
         HttpMethod.Put, PathOf(name, document.TextOrNone("apiVersion")), document,
-        document.Annotation(ObjectMeta.Generate).Length > 0 ? [HttpStatusCode.NotFound, HttpStatusCode.Conflict] : [HttpStatusCode.NotFound],
+        document.Annotation(ObjectMeta.Generate).Length > 0
+            ? [HttpStatusCode.NotFound, HttpStatusCode.Conflict]
+            : [HttpStatusCode.NotFound],
         cancel);
 
     public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>
@@ -52,8 +55,10 @@ sealed class ApiObjectStore(NodeClient node) : IObjectStore
     public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel)
     {
         var state = await node.FindAsync($"gossip/v1/ready/{name.Namespace}/{name.Kind}/{name.Name}", cancel)
-            ?? throw new CliFailure($"the node at {node.Server} is too old to report readiness: upgrade it, or choose another with --server");
-        return new Readiness(Enum.TryParse<ReadyState>(state.Text("state"), out var known) ? known : ReadyState.Waiting, state.Text("message"));
+            ?? throw new CliFailure(
+                $"the node at {node.Server} is too old to report readiness: upgrade it, or choose another with --server");
+        return new Readiness(
+            Enum.TryParse<ReadyState>(state.Text("state"), out var known) ? known : ReadyState.Waiting, state.Text("message"));
     }
 
     async Task<bool> TryAsync(HttpMethod method, string path, JsonNode? body, HttpStatusCode[] expected, CancellationToken cancel) =>

@@ -24,7 +24,8 @@ static class ChangePrinter
         {
             throw new CliFailure(refused.Message);
         }
-        if (json) Output.Json(new JsonArray([.. done.Select(change => (JsonNode)change.ToString())]).ToJsonString(ResponseJson.Default.Options));
+        if (json)
+            Output.Json(new JsonArray([.. done.Select(change => (JsonNode)change.ToString())]).ToJsonString(ResponseJson.Default.Options));
         return done;
     }
 }

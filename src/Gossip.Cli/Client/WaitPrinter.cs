@@ -23,10 +23,12 @@ static class WaitPrinter
                     live.UpdateTarget(Table(known).Draw());
                 }, cancel));
         if (open.Count == 0) return;
-        var hasFailed = open.Any(each => each.Readiness.State == ReadyState.Failed);
+        var outcome = open.Any(each => each.Readiness.State == ReadyState.Failed)
+            ? "a workload has failed"
+            : $"not ready after {timeout.TotalSeconds:0} s";
         throw new CliFailure(
-            $"{(hasFailed ? "a workload has failed" : $"not ready after {timeout.TotalSeconds:0} s")}. 'gossip why POD' and 'gossip logs POD' say more:",
-            1, open.Select(each => $"{each.Name}: {each.Readiness.Message}"));
+            $"{outcome}. 'gossip why POD' and 'gossip logs POD' say more:", 1,
+            open.Select(each => $"{each.Name}: {each.Readiness.Message}"));
     }
 
     static TextTable Table(SortedDictionary<ObjectName, Readiness> known)

@@ -14,7 +14,10 @@ static class ApplyVerb
         var files = new ManifestOptions();
         var dry = new Option<bool>("--dry-run") { Description = "Print the plan and change nothing; needs no running node" };
         var wait = new Option<bool>("--wait") { Description = "Wait until every workload is ready, or say why one is not" };
-        var timeout = new Option<string>("--timeout") { Description = "How long to wait, such as 90s or 10m", DefaultValueFactory = _ => "5m" };
+        var timeout = new Option<string>("--timeout")
+        {
+            Description = "How long --wait waits, such as 90s or 10m", DefaultValueFactory = _ => "5m",
+        };
         var command = files.AddTo(new Command("apply", """
             Run manifests, Compose files, systemd units or Score files.
 

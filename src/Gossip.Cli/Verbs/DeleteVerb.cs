@@ -29,7 +29,8 @@ static class DeleteVerb
             using var node = new NodeClient(parsed.GetValue(files.Server)!);
             var conversion = await files.ReadAsync(parsed, node, needsCluster: true, cancel);
             new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid();
-            foreach (var unused in conversion.Diagnostics.Warnings.Where(warning => warning.Source.StartsWith("--", StringComparison.Ordinal)))
+            // Keys without an effect do not matter now, but options without one do.
+            foreach (var unused in conversion.Diagnostics.Warnings.Where(warning => warning.Source is ['-', '-', ..]))
                 Output.Note($"warning: {unused}");
             var store = new ApiObjectStore(node);
             var plan = await ChangePlan.OfDeleteAsync(store, conversion.Applications, parsed.GetValue(volumes), cancel);

@@ -4,7 +4,9 @@ using Gossip.Node;
 
 namespace Gossip.Formats.Applying;
 
-/// <summary>Performs a <see cref="ChangePlan"/>. Several callers may perform the same one at once, and an interrupted one can be repeated.</summary>
+/// <summary>
+/// Performs a <see cref="ChangePlan"/>. Several callers may perform the same one at once, and an interrupted one can be repeated.
+/// </summary>
 sealed class Applier(IObjectStore store)
 {
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
@@ -36,7 +38,8 @@ sealed class Applier(IObjectStore store)
         }
         foreach (var write in plan.Writes.Where(write => !IsNamespace(write))) report(await WriteAsync(write, cancel));
         foreach (var removal in plan.Removals)
-            if (removal.Action == ObjectAction.Kept || await store.DeleteAsync(removal.Name, cancel)) report(new(removal.Name, removal.Action));
+            if (removal.Action == ObjectAction.Kept || await store.DeleteAsync(removal.Name, cancel))
+                report(new(removal.Name, removal.Action));
         foreach (var (stored, after) in pending)
         {
             if (after is null) await store.DeleteAsync(stored.StoredAs, cancel);

@@ -32,8 +32,11 @@ sealed class ChangePlan
         var plan = await ReadInventoriesAsync(store, applications, cancel);
         var tracked = applications.Where(application => application.IsTracked).Select(Inventory.Of).ToArray();
         Inventory[] others = [.. plan.before.Values.ExceptBy(tracked.Select(own => own.StoredAs), other => other.StoredAs)];
+        Inventory[] dropped = [.. others.Where(other => applications.Any(application => plan.WasInFileOf(application, other)))];
+        others = [.. others.Except(dropped)];
         var objects = applications.SelectMany(application => application.Objects, (application, manifest) => (application, manifest))
-            .DistinctBy(each => each.application.NameOf(each.manifest)).OrderBy(each => IsNeededFirst(each.manifest.Kind) ? 0 : 1).ToArray();
+            .DistinctBy(each => each.application.NameOf(each.manifest))
+            .OrderBy(each => IsNeededFirst(each.manifest.Kind) ? 0 : 1).ToArray();
         var listed = objects.Where(each => each.manifest.Kind == "Namespace").Select(each => each.manifest.Name);
         foreach (var @namespace in tracked.Select(own => own.Namespace).Except([ObjectMeta.DefaultNamespace, .. listed]))
         {
@@ -58,6 +61,11 @@ sealed class ChangePlan
             var data = removals.Where(removal => removal.Action == ObjectAction.Kept && HoldsData(removal.Present!));
             plan.Inventories.Add((stored, after with { Objects = [.. after.Objects, .. data.Select(removal => removal.Name)] }));
         }
+        foreach (var gone in dropped)
+        {
+            await plan.PlanRemovalsAsync(gone, gone.Objects.Except(written), others, volumes: false, cancel);
+            plan.Inventories.Add((gone, null));
+        }
         return plan;
     }
 
@@ -78,7 +86,8 @@ sealed class ChangePlan
         return plan;
     }
 
-    static async Task<ChangePlan> ReadInventoriesAsync(IObjectStore store, IReadOnlyList<Application> applications, CancellationToken cancel)
+    static async Task<ChangePlan> ReadInventoriesAsync(
+        IObjectStore store, IReadOnlyList<Application> applications, CancellationToken cancel)
     {
         var plan = new ChangePlan(store);
         foreach (var group in applications.Where(application => application.IsTracked).GroupBy(application => application.Namespace))
@@ -93,6 +102,14 @@ sealed class ChangePlan
         }
         return plan;
     }
+
+    /// <summary>
+    /// A file's name alone proves nothing, because most are called score.yaml. Both must have been applied from it together.
+    /// </summary>
+    bool WasInFileOf(Application application, Inventory other) =>
+        application.FileName is { } file && (other.Format, other.Namespace) == (application.Format, application.Namespace)
+        && before.GetValueOrDefault(Inventory.Of(application).StoredAs)?.Record.GetValueOrDefault(Inventory.FileKey) is { } shared
+        && shared.StartsWith($"{file}\n", StringComparison.Ordinal) && other.Record.GetValueOrDefault(Inventory.FileKey) == shared;
 
     async Task<List<PlannedChange>> PlanRemovalsAsync(
         Inventory owner, IEnumerable<ObjectName> names, Inventory[] others, bool volumes, CancellationToken cancel)
@@ -110,7 +127,9 @@ sealed class ChangePlan
         return planned;
     }
 
-    /// <summary>Kubernetes manifests name their objects themselves, so they may take over any. A converted name may clash by chance.</summary>
+    /// <summary>
+    /// Kubernetes manifests name their objects themselves, so they may take over any. A converted name may clash by chance.
+    /// </summary>
     static string? WhyTaken(Application application, Manifest wanted, JsonObject? present, Inventory[] others)
     {
         if (application.Format == FileFormats.Kubernetes || present is null || ObjectUpdate.IsDeleting(present)) return null;

@@ -12,7 +12,11 @@ static class ObjectUpdate
     const string PasswordCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
     const int PasswordLength = 32;
 
-    public static bool IsDeleting(JsonObject? present) => present.Below("metadata", "deletionTimestamp") is not null;
+    /// <summary>
+    /// A plain manifest may be applied just to remove a finalizer, so an object that waits for one still counts as present.
+    /// </summary>
+    public static bool IsDeleting(JsonObject? present) => present.Below("metadata", "deletionTimestamp") is not null
+        && (present.Below("metadata", "finalizers") is not JsonArray { Count: > 0 } || present!.Annotation(ObjectMeta.Checksum).Length > 0);
 
     /// <param name="present">Null if there is none.</param>
     /// <returns>The action, and the document to write for it.</returns>
@@ -26,7 +30,8 @@ static class ObjectUpdate
         var isSame = present.Annotation(ObjectMeta.Checksum) == checksum;
         if (wanted["kind"].AsText() is "Job" or "Pod") return (isSame ? ObjectAction.Unchanged : ObjectAction.Recreated, document);
         // A file without a replica count leaves it to kubectl scale or an autoscaler.
-        if (document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas) spec["replicas"] ??= replicas.DeepClone();
+        if (document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas)
+            spec["replicas"] ??= replicas.DeepClone();
         return (isSame && Contains(present, NormalForms.Of(document)) ? ObjectAction.Unchanged : ObjectAction.Replaced, document);
     }
 
@@ -34,7 +39,8 @@ static class ObjectUpdate
     static JsonObject WithGeneratedKeys(JsonObject wanted, JsonObject? present)
     {
         var document = (JsonObject)wanted.DeepClone();
-        var keys = wanted.Annotation(ObjectMeta.Generate).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var keys = wanted.Annotation(ObjectMeta.Generate)
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (keys.Length == 0 || wanted["kind"].AsText() != "Secret") return document;
         var data = document["data"] ??= new JsonObject();
         foreach (var key in keys)

@@ -63,7 +63,8 @@ sealed record Readiness(ReadyState State, string Message)
         if (held.Rollout is { Failed: not 0 } rollout && rollout.Failed == template && ready < wanted)
             return new(ReadyState.Failed, $"{count}; the rollout failed: {rollout.Failure}");
         if (ready < wanted) return new(ReadyState.Waiting, count + Cause(current.Length > 0 ? current : pods, view));
-        return pods.Length > current.Length ? new(ReadyState.Waiting, $"{count}; old pods are still running") : new(ReadyState.Ready, count);
+        if (pods.Length > current.Length) return new(ReadyState.Waiting, $"{count}; old pods are still running");
+        return new(ReadyState.Ready, count);
     }
 
     /// <summary>These settings keep old pods on purpose.</summary>
@@ -84,7 +85,8 @@ sealed record Readiness(ReadyState State, string Message)
         if (pod.Standing is not { Status: var status }) return $"{pod.Name}: {Why.Explain(pod, view).Headline}";
         var reasons = status.Containers.Where(container => container.Reason is not ("" or "Completed" or "PodInitializing"))
             .Select(container => $"{container.Reason}: {container.Message}".TrimEnd(':', ' ')).Append(status.Message);
-        var probe = view.Events.LastOrDefault(seen => seen.Reason == "Unhealthy" && seen.About == new ObjectName("Pod", pod.Namespace, pod.Name));
+        var probe = view.Events.LastOrDefault(seen =>
+            seen.Reason == "Unhealthy" && seen.About == new ObjectName("Pod", pod.Namespace, pod.Name));
         return $"{pod.Name} on {pod.NodeName}: {reasons.FirstOrDefault(reason => reason.Length > 0) ?? probe?.Message ?? "starting"}";
     }
 }

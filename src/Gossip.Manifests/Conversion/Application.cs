@@ -18,6 +18,9 @@ sealed class Application(string format, string name, string @namespace)
     /// <summary>Whether the cluster keeps an <see cref="Inventory"/> of it.</summary>
     public bool IsTracked => name.Length > 0;
 
+    /// <summary>The name of its file, if that format can have several applications in one.</summary>
+    public string? FileName { get; set; }
+
     /// <summary>In the order in which they are written.</summary>
     public List<Manifest> Objects { get; } = [];
 

@@ -16,9 +16,11 @@ sealed class Diagnostics
 
     /// <param name="key">As the user wrote it, such as <c>services.web.build</c>. Empty if the error is not about a key.</param>
     /// <param name="message">The cause and the remedy, with the key as its subject: <c>is not supported: push the image</c>.</param>
-    public void Error(string file, Position at, string key, string message) => Error(new(file, 0, at, "", key, FaultReason.Invalid, message));
+    public void Error(string file, Position at, string key, string message) =>
+        Error(new(file, 0, at, "", key, FaultReason.Invalid, message));
 
-    public void Warn(string file, Position at, string key, string message) => Warn(new(file, 0, at, "", key, FaultReason.Unsupported, message));
+    public void Warn(string file, Position at, string key, string message) =>
+        Warn(new(file, 0, at, "", key, FaultReason.Unsupported, message));
 
     public void Error(ManifestFault fault) => Add(errors, fault);
 

@@ -15,12 +15,16 @@ sealed record Inventory(
     /// <summary>Components in this namespace serve all others.</summary>
     public const string ComponentsNamespace = "gossip-components";
 
+    /// <summary>In the record of a workload that shares its file with others: the file's name, then all their names, a line each.</summary>
+    public const string FileKey = "shared-file";
+
     const string ObjectsKey = "objects", RecordPrefix = "record.";
 
     public ObjectName StoredAs => new("ConfigMap", Namespace, $"gossip.{Format}.{Name}");
 
     public static Inventory Of(Application application) =>
-        new(application.Format, application.Name, application.Namespace, [.. application.Objects.Select(application.NameOf)], application.Record);
+        new(application.Format, application.Name, application.Namespace,
+            [.. application.Objects.Select(application.NameOf)], application.Record);
 
     /// <summary>Null if the ConfigMap is no inventory.</summary>
     public static Inventory? Read(JsonObject configMap)

@@ -11,7 +11,8 @@ sealed record YamlDocument(SourceFile File, int Number, JsonObject Root, Diction
     public static List<YamlDocument> ReadAll(SourceFile file, Diagnostics diagnostics)
     {
         var (documents, positions, keys) = (new List<YamlDocument>(), new Dictionary<JsonNode, Position>(), new YamlKeys());
-        var yaml = new YamlTree(file.Text, positions, (at, key) => diagnostics.Error(file.Path, at, key, "appears twice: remove one"), keys);
+        var yaml = new YamlTree(
+            file.Text, positions, (at, key) => diagnostics.Error(file.Path, at, key, "appears twice: remove one"), keys);
         try
         {
             for (var number = 1; yaml.TryRead(out var document, out var at); number++)

@@ -14,7 +14,9 @@ public sealed record ApplyResult(IReadOnlyList<ObjectChange> Changes, IReadOnlyL
 /// </summary>
 public interface IGossipApplications
 {
-    /// <summary>Creates and updates objects, and removes those that the files no longer have, except volumes. Every host may call it.</summary>
+    /// <summary>
+    /// Creates and updates objects, and removes those that the files no longer have, except volumes. Every host may call it.
+    /// </summary>
     Task<ApplyResult> ApplyAsync(ApplicationFiles files, CancellationToken cancel = default);
 
     /// <summary>What <see cref="ApplyAsync"/> would do.</summary>

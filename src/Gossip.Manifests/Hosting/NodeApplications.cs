@@ -23,7 +23,8 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
     public async Task<ApplyResult> PlanAsync(ApplicationFiles files, CancellationToken cancel = default)
     {
         var (plan, warnings) = await PlanChangesAsync(files, cancel);
-        return new ApplyResult([.. plan.Writes.Concat(plan.Removals).Select(change => new ObjectChange(change.Name, change.Action))], warnings);
+        return new ApplyResult(
+            [.. plan.Writes.Concat(plan.Removals).Select(change => new ObjectChange(change.Name, change.Action))], warnings);
     }
 
     public async Task<ApplyResult> DeleteAsync(ApplicationFiles files, bool volumes = false, CancellationToken cancel = default)
@@ -32,11 +33,13 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
         return new ApplyResult(await PerformAsync(await ChangePlan.OfDeleteAsync(store, applications, volumes, cancel), cancel), []);
     }
 
-    public async Task WaitAsync(ApplicationFiles files, TimeSpan timeout, IProgress<string>? progress = null, CancellationToken cancel = default)
+    public async Task WaitAsync(
+        ApplicationFiles files, TimeSpan timeout, IProgress<string>? progress = null, CancellationToken cancel = default)
     {
         var applications = (await ReadAsync(files, cancel)).Applications;
         var limit = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout;
-        var open = await ReadinessWait.RunAsync(store, applications, limit, (name, now) => progress?.Report($"{name}: {now.Message}"), cancel);
+        var open = await ReadinessWait.RunAsync(
+            store, applications, limit, (name, now) => progress?.Report($"{name}: {now.Message}"), cancel);
         if (open.Count == 0) return;
         var lines = string.Join('\n', open.Select(each => $"{each.Name}: {each.Readiness.Message}"));
         throw open.Any(each => each.Readiness.State == ReadyState.Failed)
@@ -44,7 +47,8 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
             : new TimeoutException($"The application is not ready after {timeout.TotalSeconds:0} s:\n{lines}");
     }
 
-    public async Task<string> ConvertAsync(ApplicationFiles files, CancellationToken cancel = default) => (await ReadAsync(files, cancel)).ToYaml();
+    public async Task<string> ConvertAsync(ApplicationFiles files, CancellationToken cancel = default) =>
+        (await ReadAsync(files, cancel)).ToYaml();
 
     async Task<(ChangePlan Plan, string[] Warnings)> PlanChangesAsync(ApplicationFiles files, CancellationToken cancel)
     {
@@ -73,7 +77,8 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
             {
                 var name = application.NameOf(manifest);
                 if ((seen.Add(name) ? NodeObjectStore.Check(name, manifest.Root) : "is defined twice: rename or remove one") is { } problem)
-                    conversion.Diagnostics.Error(manifest.Source, manifest.Where(manifest.Root), $"{name.Kind} {name.Name}".Trim(), problem);
+                    conversion.Diagnostics.Error(
+                        manifest.Source, manifest.Where(manifest.Root), $"{name.Kind} {name.Name}".Trim(), problem);
             }
         ThrowIfInvalid(conversion.Diagnostics);
         return conversion;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
@@ -44,10 +45,12 @@ sealed class NodeObjectStore(GossipNode node) : IObjectStore
     public static string? Check(ObjectName name, JsonObject document)
     {
         if (!Versions.TryGetValue(name.Kind, out var version))
-            return $"the kind '{name.Kind}' is not supported here: apply it with IGossipManifests, or use one of {string.Join(", ", Versions.Keys)}";
+            return $"the kind '{name.Kind}' is not supported here: apply it with IGossipManifests, "
+                + $"or use one of {string.Join(", ", Versions.Keys)}";
         if (document["apiVersion"].AsText() != version) return $"apiVersion: must be {version}";
-        if ((name.Kind == "Service" ? Names.ServiceName(name.Name) : Names.Subdomain(name.Name)) is { } problem) return $"metadata.name: {problem}";
-        return ObjectRules.Check(name, DocumentFields.Of(NormalForms.Of(document)))?.Message;
+        if ((name.Kind == "Service" ? Names.ServiceName(name.Name) : Names.Subdomain(name.Name)) is { } problem)
+            return $"metadata.name: {problem}";
+        return ObjectRules.Check(name, FieldsOf(document))?.Message;
     }
 
     public async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
@@ -63,28 +66,34 @@ sealed class NodeObjectStore(GossipNode node) : IObjectStore
     public async Task<IReadOnlyList<Inventory>> InventoriesAsync(string @namespace, CancellationToken cancel) =>
     [
         .. (await node.LookAsync(cancel)).ObjectIndex.OfKind(ConfigMapKind.Kind, @namespace)
-            .Where(held => held is { Deleting: false, NameConflict: false } && held.Name.Name.StartsWith("gossip.", StringComparison.Ordinal))
+            .Where(held => held is { Deleting: false, NameConflict: false })
+            .Where(held => held.Name.Name.StartsWith("gossip.", StringComparison.Ordinal))
             .Select(held => Inventory.Read(DocumentFields.ToJson(held.Name, held.ApiVersion, held.Fields))).OfType<Inventory>(),
     ];
 
     public async Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel)
     {
-        if (name.Namespace is not ("" or ObjectMeta.DefaultNamespace) && await FindAsync(new("Namespace", "", name.Namespace), cancel) is null)
+        if (name.Namespace is not ("" or ObjectMeta.DefaultNamespace)
+            && await FindAsync(new("Namespace", "", name.Namespace), cancel) is null)
             throw new GossipRefusedException($"{name} was rejected: its namespace does not exist. Add the Namespace to the files.");
-        return await AskAsync(name, new CreateObject(name, document["apiVersion"].AsText(), DocumentFields.Of(NormalForms.Of(document))), cancel);
+        return await AskAsync(name, new CreateObject(name, document["apiVersion"].AsText(), FieldsOf(document)), cancel);
     }
 
     public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
     {
         // A version that was copied from another node's API means nothing here.
         var version = document.Annotation(ObjectMeta.Generate).Length > 0
-            && ulong.TryParse(document.Below("metadata", "resourceVersion").AsText(), CultureInfo.InvariantCulture, out var read) ? read : 0;
-        return AskAsync(name, new ReplaceObject(name, version, DocumentFields.Of(NormalForms.Of(document))), cancel);
+            && ulong.TryParse(document.Below("metadata", "resourceVersion").AsText(), CultureInfo.InvariantCulture, out var read)
+                ? read : 0;
+        return AskAsync(name, new ReplaceObject(name, version, FieldsOf(document)), cancel);
     }
 
     public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) => AskAsync(name, new DeleteObject(name, null), cancel);
 
-    public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) => Readiness.Of(name, await node.LookAsync(cancel));
+    public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) =>
+        Readiness.Of(name, await node.LookAsync(cancel));
+
+    static ImmutableArray<ObjectField> FieldsOf(JsonObject document) => DocumentFields.Of(NormalForms.Of(document));
 
     async Task<bool> AskAsync(ObjectName name, Request request, CancellationToken cancel)
     {

@@ -40,6 +40,7 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
         if (input.Score.Count > 0) applications.AddRange(ScoreConverter.Convert(input.Score, context));
         if (input.Compose.Count > 0) applications.AddRange(ComposeConverter.Convert(input.Compose, context));
         if (input.Units.Count > 0) applications.AddRange(UnitConverter.Convert(input.Units, context));
+        RecordScoreFiles(input.Score, applications);
         foreach (var application in applications.Where(application => application.IsTracked)) Mark(application);
         return new Conversion(applications, input.Diagnostics);
     }
@@ -68,13 +69,28 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
         void Unused(string option, string needs) => context.Diagnostics.Warn(option, default, "", $"has no effect without {needs}");
     }
 
+    /// <summary>So that a later apply can tell that a workload has left its file.</summary>
+    static void RecordScoreFiles(List<YamlDocument> documents, List<Application> applications)
+    {
+        foreach (var file in documents.Where(document => document.Root["kind"] is null).GroupBy(document => document.File))
+        {
+            var names = file.Select(document => document.Root.Below("metadata", "name").AsText()).Order(StringComparer.Ordinal).ToArray();
+            foreach (var application in applications.Where(each => each.Format == FileFormats.Score && names.Contains(each.Name)))
+            {
+                application.FileName = file.Key.Name;
+                if (names.Length > 1) application.Record[Inventory.FileKey] = string.Join('\n', names.Prepend(file.Key.Name));
+            }
+        }
+    }
+
     static void Mark(Application application)
     {
         foreach (var manifest in application.Objects)
         {
             var root = manifest.Root.WithLabel(ObjectMeta.InventoryNamespace, application.Namespace);
             if (root.Annotation(ObjectMeta.Shared) != "true") root.WithLabel(ObjectMeta.ApplicationName, application.Name);
-            if (!ObjectMeta.IsClusterScoped(manifest.Kind) && manifest.Metadata is { } metadata) metadata["namespace"] ??= application.Namespace;
+            if (!ObjectMeta.IsClusterScoped(manifest.Kind) && manifest.Metadata is { } metadata)
+                metadata["namespace"] ??= application.Namespace;
             (root.Below("metadata", "annotations") as JsonObject)?.Remove(ObjectMeta.Checksum);
             root.WithAnnotation(ObjectMeta.Checksum, ObjectMeta.HashOf(root));
         }

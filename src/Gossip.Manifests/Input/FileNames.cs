@@ -28,9 +28,11 @@ static class FileNames
     /// <summary>The files that Docker Compose would read in a directory with these entries: none, or one and its override.</summary>
     public static string[] ComposeProject(IReadOnlyList<string> entries)
     {
-        string? First(IEnumerable<string> names) => names.SelectMany(name => entries.Where(path => Path.GetFileName(path) == name)).FirstOrDefault();
+        string? First(IEnumerable<string> names) =>
+            names.SelectMany(name => entries.Where(path => Path.GetFileName(path) == name)).FirstOrDefault();
         if (First(ComposeDefaults) is not { } main) return [];
-        return First(ComposeDefaults.Select(name => name.Replace(".y", ".override.y", StringComparison.Ordinal))) is { } more ? [main, more] : [main];
+        var overrides = ComposeDefaults.Select(name => name.Replace(".y", ".override.y", StringComparison.Ordinal));
+        return First(overrides) is { } more ? [main, more] : [main];
     }
 
     static string Extension(string path) => Path.GetExtension(path).ToLowerInvariant();

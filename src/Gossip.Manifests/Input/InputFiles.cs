@@ -55,7 +55,8 @@ sealed partial class InputFiles
         var chosen = FileNames.ComposeProject(known) is [var main, ..] project && !ReadsAsKubernetes(main) ? project
             : known.Any(FileNames.IsYamlOrJson) ? [.. known.Where(FileNames.IsYamlOrJson)]
             : known;
-        if (chosen.Length == 0) Diagnostics.Error(directory, default, "", "has no file that ends in .yaml, .yml, .json, .service or .timer");
+        if (chosen.Length == 0)
+            Diagnostics.Error(directory, default, "", "has no file that ends in .yaml, .yml, .json, .service or .timer");
         foreach (var skipped in known.Except(chosen))
             Diagnostics.Warn(skipped, default, "", "is not applied with this directory: name it with -f if you want it");
         foreach (var path in chosen) AddFile(path);
