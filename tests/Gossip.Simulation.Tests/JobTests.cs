@@ -13,6 +13,17 @@ public class JobTests
         Cluster.Of(5).Seed(seed).Pods(5).For(5.Seconds()).Job(30, 6).For(3.Seconds()).Kill(1).For(5.Seconds()).LoseMachine(2)
             .For(5.Seconds()).Restart(1).Restart(2).ExpectJobsDone();
 
+    [Fact]
+    public void A_pod_after_a_job_starts_only_when_the_job_has_succeeded()
+    {
+        var cluster = Cluster.Of(3).Seed(1).For(5.Seconds()).Annotated("late", "\"gossip.dev/after-jobs\":\"first\"").For(10.Seconds());
+        Assert.Empty(cluster.Running("late"));
+        cluster.World.Nodes[0].Ask(Jobs.Job("first", 4, 1), reply => Assert.IsType<ObjectStored>(reply));
+        for (var step = 0; step < 600 && cluster.For(TimeSpan.FromMilliseconds(200)).Running("late").Count == 0; step++) { }
+        Assert.Single(cluster.Running("late"));
+        Assert.Equal(4, cluster.World.Completed.Count);
+    }
+
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void Each_minute_has_one_job_though_a_node_dies_at_each(ulong seed)
     {

@@ -65,7 +65,18 @@ sealed class NameTable
                     : [.. service.Hosts.Select(host => new NameTarget($"{host.Host}.{called}", host.Address, port.Number))]);
             }
         }
+        AddAliases(services);
         return this;
+    }
+
+    /// <summary>An alias never hides another name. Services that share one answer together.</summary>
+    void AddAliases(ImmutableArray<ServiceName> services)
+    {
+        var aliases = services.SelectMany(service => service.DnsAliases
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(alias => (Name: $"{alias}.{service.Namespace}.{Services}", Of: $"{service.Name}.{service.Namespace}.{Services}")));
+        foreach (var alias in aliases.GroupBy(one => one.Name, one => names[one.Of], StringComparer.OrdinalIgnoreCase))
+            names.TryAdd(alias.Key, alias.First() with { Addresses = [.. alias.SelectMany(answer => answer.Addresses).Distinct()] });
     }
 
     /// <summary>Whether the cluster answers for a name; others know the rest.</summary>

@@ -223,7 +223,7 @@ sealed class NetworkPlanner
             .. spec.Ports.Where(port => port.Name.Length > 0).Select(port => new NamedPort(
                 port.Name, port.Protocol, spec.IsHeadless && behind is [var first, ..] ? first.On(port) : port.Number)),
         ],
-        [.. behind.Select(one => new NamedHost(one.Host, one.Address))]);
+        [.. behind.Select(one => new NamedHost(one.Host, one.Address))]) { DnsAliases = spec.DnsAliases };
 
     /// <summary>A pod that names the service as its subdomain has its own name there; any other one its address with hyphens.</summary>
     static string HostOf(PodView pod, Ipv4 address, string service)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Network;
@@ -47,7 +48,7 @@ readonly record struct ServicePort(string Name, PortProtocol Protocol, ushort Nu
 sealed record ServiceSpec(
     ServiceType Type, Ipv4? Address, bool IsHeadless, string Alias, ImmutableArray<ServicePort> Ports, ImmutableArray<Ipv4> ExternalIps)
 {
-    public const string AddressField = "spec.clusterIP", PortsField = "spec.ports";
+    public const string AddressField = "spec.clusterIP", PortsField = "spec.ports", AliasesAnnotation = "gossip.dev/dns-aliases";
 
     /// <summary>A client stays with its pod for as long as the pods are the same.</summary>
     public bool KeepsClients { get; init; }
@@ -60,6 +61,9 @@ sealed record ServiceSpec(
 
     /// <summary>Its name leads to pods that are not ready as well.</summary>
     public bool ShowsUnready { get; init; }
+
+    /// <summary>More names in its namespace, separated by commas. Unlike its own, they may have dots and underscores.</summary>
+    public string DnsAliases { get; init; } = "";
 
     /// <summary>It wants an address of its own.</summary>
     public bool HasAddress => Type != ServiceType.ExternalName && !IsHeadless;
@@ -86,6 +90,7 @@ sealed record ServiceSpec(
             IsLocalOutside = Text(json("spec.externalTrafficPolicy")) == "Local",
             IsLocalInside = Text(json("spec.internalTrafficPolicy")) == "Local",
             ShowsUnready = json("spec.publishNotReadyAddresses").Span.SequenceEqual("true"u8),
+            DnsAliases = JsonTexts.TryParse(json(Fields.Annotations)) is { } all ? JsonTexts.Text(all, AliasesAnnotation) ?? "" : "",
         };
     }
 

@@ -157,9 +157,12 @@ sealed record FarPod(string Namespace, string Name);
 sealed record ServiceName(
     string Namespace, string Name, Ipv4? Address, string Alias, ImmutableArray<NamedPort> Ports, ImmutableArray<NamedHost> Hosts)
 {
+    /// <summary>More names in its namespace, separated by commas.</summary>
+    public string DnsAliases { get; init; } = "";
+
     /// <inheritdoc/>
     public bool Equals(ServiceName? other) => ReferenceEquals(this, other) || other is not null && Namespace == other.Namespace
-        && Name == other.Name && Address == other.Address && Alias == other.Alias
+        && Name == other.Name && Address == other.Address && Alias == other.Alias && DnsAliases == other.DnsAliases
         && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan()) && Hosts.AsSpan().SequenceEqual(other.Hosts.AsSpan());
 
     /// <inheritdoc/>

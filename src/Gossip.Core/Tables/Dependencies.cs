@@ -29,12 +29,38 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         return null;
     }
 
+    /// <summary>Why a Job or a started Service holds the pod back; null if none does. Neither matters once the pod has started.</summary>
+    public string? Awaited(PodTemplate template, string @namespace, Instant now)
+    {
+        foreach (var name in template.AfterJobs)
+        {
+            var state = slots.Objects.Find(new ObjectName(JobKind.Kind, @namespace, name)) switch
+            {
+                null or { IsDeleting: true } => "does not exist",
+                { End: null } => "has not completed",
+                { End.Failure.Length: > 0 } => "has failed",
+                _ => null,
+            };
+            if (state is not null) return $"job/{name} {state}";
+        }
+        foreach (var name in template.AfterStarted)
+            if (!HasStarted(new ObjectName(ServiceKind.Kind, @namespace, name), now)) return $"svc/{name} has no running pod";
+        return null;
+    }
+
+    /// <summary>A Job's pod may end before this node has seen it run.</summary>
+    bool HasStarted(ObjectName service, Instant now) =>
+        slots.Objects.Find(service) is { } held && SelectorOf(held) is { IsEmpty: false } selector
+        && slots.Slots.Any(slot => slot.Workload.Namespace == service.Namespace && selector.Matches(slot.Template.Labels)
+            && (slot.Succeeded || slot.IsDesired && slots.Standing(slot, now) is { Status.Phase: PodPhase.Running }));
+
     /// <summary>Whether a pod is one of those that serve what the other depends on.</summary>
     public static bool Serves(Slot slot, Slot dependent, SlotTable slots)
     {
         var @namespace = dependent.Workload.Namespace;
         if (!string.Equals(slot.Workload.Namespace, @namespace, StringComparison.Ordinal)) return false;
-        foreach (var name in dependent.Template.DependsOn)
+        if (slot.Workload.Kind == JobKind.Kind && dependent.Template.AfterJobs.Contains(slot.Workload.Name)) return true;
+        foreach (var name in dependent.Template.DependsOn.AddRange(dependent.Template.AfterStarted))
         {
             if (slots.Objects.Find(new ObjectName(ServiceKind.Kind, @namespace, name)) is not { } held) continue;
             if (SelectorOf(held) is { IsEmpty: false } selector && selector.Matches(slot.Template.Labels)) return true;

@@ -9,6 +9,8 @@ sealed class AnnotationReader(TemplateFaults faults, Labels annotations)
 {
     public const string LossGrace = "gossip.dev/loss-grace";
     public const string DependsOn = "gossip.dev/depends-on";
+    public const string AfterJobs = "gossip.dev/after-jobs";
+    public const string AfterStarted = "gossip.dev/after-started";
     public const string OnDependencyLoss = "gossip.dev/on-dependency-loss";
     public const string PidsLimit = "gossip.dev/pids-limit";
     public const string Gang = "gossip.dev/gang";
@@ -56,6 +58,21 @@ sealed class AnnotationReader(TemplateFaults faults, Labels annotations)
         }
         if (read.Count > ServicesMax) Refuse(DependsOn, $"names {read.Count} services, at most {ServicesMax}");
         return read.DrainToImmutable();
+    }
+
+    public ImmutableArray<string> ReadAfterJobs() => ReadNames(AfterJobs, "Job", name => NameGrammar.IsDnsName(name));
+
+    public ImmutableArray<string> ReadAfterStarted() => ReadNames(AfterStarted, "Service", name => NameGrammar.IsServiceName(name));
+
+    ImmutableArray<string> ReadNames(string annotation, string kind, Func<string, bool> isName)
+    {
+        if (annotations[annotation] is not { } text) return [];
+        ImmutableArray<string> names = [.. text.Split(',').Select(part => part.Trim(' ')).Distinct(StringComparer.Ordinal)];
+        if (names.FirstOrDefault(name => !isName(name)) is { } wrong)
+            Refuse(annotation, $"\"{wrong}\" is not the name of a {kind}: write names with commas between them");
+        else if (names.Length > ServicesMax) Refuse(annotation, $"names {names.Length} {kind}s, at most {ServicesMax}");
+        else return names;
+        return [];
     }
 
     public bool ReadRestartsWithDependencies()

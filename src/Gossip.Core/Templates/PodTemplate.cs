@@ -149,6 +149,14 @@ public sealed record PodTemplate(
     /// </summary>
     public ImmutableArray<string> DependsOn { get; init; } = [];
 
+    /// <summary>Jobs of its namespace that must succeed before it starts. Annotation <c>gossip.dev/after-jobs</c>.</summary>
+    internal ImmutableArray<string> AfterJobs { get; init; } = [];
+
+    /// <summary>Services that need a running pod, ready or not, before it starts. Annotation <c>gossip.dev/after-started</c>.</summary>
+    internal ImmutableArray<string> AfterStarted { get; init; } = [];
+
+    internal bool HasDependencies => !DependsOn.IsEmpty || !AfterJobs.IsEmpty || !AfterStarted.IsEmpty;
+
     /// <summary>Its containers start anew when such a service was lost. Annotation <c>gossip.dev/on-dependency-loss: restart</c>.</summary>
     public bool RestartsWithDependencies { get; init; }
 

@@ -125,6 +125,7 @@ public sealed class PodTemplateReader
             PullSecrets = ReadPullSecrets(spec),
             PidsLimit = gossips.ReadPidsLimit(),
             DependsOn = gossips.ReadDependencies(),
+            AfterJobs = gossips.ReadAfterJobs(), AfterStarted = gossips.ReadAfterStarted(),
             RestartsWithDependencies = gossips.ReadRestartsWithDependencies(),
             Gang = gossips.ReadGang(),
             IsSingleton = gossips.ReadSingleton(),

@@ -31,6 +31,22 @@ public class NetworkPlannerTests
     static string Backends(Balancer balancer) => string.Join(' ', balancer.To.Select(one => $"{one.Address}:{one.Port}"));
 
     [Fact]
+    public void A_headless_service_without_ports_resolves_by_its_name_and_its_aliases()
+    {
+        cluster.Create(new ObjectName("Service", "default", "taken"), Field("spec.clusterIP", "\"10.96.5.6\""));
+        cluster.Create("hello", 1);
+        cluster.Admit(cluster.Wanted[0], "n0");
+        cluster.Create(
+            new ObjectName("Service", "default", "hello"), Field("spec.selector", """{"app":"hello"}"""),
+            Field("spec.clusterIP", "\"None\""), Field("metadata.annotations", """{"gossip.dev/dns-aliases":"My_db, db.local,taken"}"""));
+        var names = new NameTable(planner.Plan(cluster.View).Names);
+        string? Find(string name) => names.Find($"{name}.svc.cluster.local")?.Addresses.Single().ToString();
+        Assert.All(["hello.default", "my_DB.default", "db.local.default"], name => Assert.Equal("127.0.0.1", Find(name)));
+        Assert.Equal("10.96.5.6", Find("taken.default"));
+        Assert.Null(Find("my_db.other"));
+    }
+
+    [Fact]
     public void Who_is_suspected_gets_nothing_while_others_are_ready_and_who_is_dead_never()
     {
         const string Ports = """[{"port":80,"targetPort":8080}]""";

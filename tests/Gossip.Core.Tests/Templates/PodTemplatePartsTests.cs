@@ -199,6 +199,8 @@ public class PodTemplatePartsTests
     [InlineData("gossip.dev/depends-on", "svc/")]
     [InlineData("gossip.dev/depends-on", "other/db")]
     [InlineData("gossip.dev/depends-on", "a,,b")]
+    [InlineData("gossip.dev/after-jobs", "a,,b")]
+    [InlineData("gossip.dev/after-started", "a.b")]
     [InlineData("gossip.dev/on-dependency-loss", "maybe")]
     [InlineData("gossip.dev/rebalance", "yes")]
     [InlineData("gossip.dev/gang", "train")]
