@@ -168,7 +168,18 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     /// <summary>Everything this node knows, as of now.</summary>
     /// <exception cref="InvalidOperationException">The node has stopped.</exception>
     public async Task<ClusterView> LookAsync(CancellationToken cancel = default) =>
-        await AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen seen ? seen.View : throw NotRunning();
+        await AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen seen ? Show(seen.View) : throw NotRunning();
+
+    /// <summary>The version of the last view that the app was given. A cached view must be no older.</summary>
+    internal ulong ShownVersion => Volatile.Read(ref shownVersion);
+
+    ulong shownVersion;
+
+    ClusterView Show(ClusterView view)
+    {
+        Volatile.Write(ref shownVersion, view.Version);
+        return view;
+    }
 
     /// <summary>
     /// The next view whose version is greater than <paramref name="version"/>, at once when there is one. Views come at most
@@ -179,7 +190,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     {
         try
         {
-            return await Running.Loop.ChangesSinceAsync(version, cancel).ConfigureAwait(false);
+            return Show(await Running.Loop.ChangesSinceAsync(version, cancel).ConfigureAwait(false));
         }
         catch (ChannelClosedException)
         {

@@ -20,6 +20,7 @@ public sealed class GossipHttpTests
     {
         await using var cluster = new TestCluster();
         var port = FreePorts.Take();
+        using var listening = new SemaphoreSlim(0);
         async Task AnswerAsync(WorkloadContext context, CancellationToken stop)
         {
             var builder = WebApplication.CreateSlimBuilder();
@@ -29,15 +30,17 @@ public sealed class GossipHttpTests
             await using var app = builder.Build();
             app.MapGet("/", () => Results.Text(context.Node));
             await app.StartAsync(stop);
+            listening.Release();
             await Task.Delay(Timeout.Infinite, stop);
         }
         foreach (var (name, address) in ((string, string)[])[("a", "127.0.0.1"), ("b", "127.0.0.2")])
             await cluster.StartAsync(name, options =>
             {
                 options.BindAddress = address;
-                options.AddWorkload("mailer", 2, AnswerAsync);
+                options.AddOnEveryHost("mailer", AnswerAsync);
             });
-        await TestCluster.UntilAsync( // one may have to move first
+        for (var i = 0; i < 2; i++) Assert.True(await listening.WaitAsync(TimeSpan.FromSeconds(60))); // ready does not mean listening
+        await TestCluster.UntilAsync(
             cluster["a"], view => view.Pods.Where(pod => pod.Ready).Select(pod => pod.NodeName).Distinct().Count() == 2);
 
         var services = new ServiceCollection().AddSingleton(cluster["a"]);
@@ -58,6 +61,22 @@ public sealed class GossipHttpTests
         Assert.Equal("a", await mail.GetStringAsync($"http://127.0.0.1:{port}/"));
         var refused = await Assert.ThrowsAsync<HttpRequestException>(() => mail.GetStringAsync("http://post:81/"));
         Assert.Contains("no replica of post is ready on port 81", refused.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_name_resolves_as_soon_as_the_app_has_seen_it()
+    {
+        await using var cluster = new TestCluster();
+        var node = await cluster.StartAsync("a");
+        var picker = new Gossip.Node.Cluster.ReplicaPicker(node);
+        ObjectField[] fields = [new("spec.selector", """{"app":"none"}"""u8.ToArray()), new("spec.ports", """[{"port":80}]"""u8.ToArray())];
+        foreach (var name in (string[])["one", "two", "three"])
+        {
+            Assert.Null(await picker.FindAsync(name, 80, default));
+            await node.AskAsync(new CreateObject(new ObjectName("Service", "default", name), "v1", [.. fields]));
+            await node.LookAsync();
+            Assert.NotNull(await picker.FindAsync(name, 80, default));
+        }
     }
 
     /// <summary>Of 40 calls: that one of two gets none of them happens once in 5 * 10^11.</summary>

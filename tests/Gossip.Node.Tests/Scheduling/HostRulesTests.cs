@@ -87,7 +87,8 @@ public sealed class HostRulesTests
         await RunAsync(b, "two"); // the loop is alive, and nobody calls the rule a second time
         await TestCluster.UntilAsync(b, view => Tells(view, "two", "host filter asleep has not returned for"));
         Assert.Equal(1, Volatile.Read(ref calls));
-        Assert.Contains("host filter asleep", (await b.LookAsync()).Nodes.Single().Member.Capacity.HostFault, StringComparison.Ordinal);
+        await TestCluster.UntilAsync( // a node announces its capacity at intervals
+            b, view => view.Nodes.Single().Member.Capacity.HostFault.Contains("host filter asleep", StringComparison.Ordinal));
 
         var a = await StartAsync(cluster, "a");
         await TestCluster.UntilAsync(a, view => view.Pods.Count(pod => pod is { NodeName: "a", Ready: true }) == 2);

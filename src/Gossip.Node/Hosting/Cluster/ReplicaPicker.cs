@@ -91,7 +91,9 @@ sealed class ReplicaPicker(GossipNode node)
     async ValueTask<Snapshot?> LookAsync(CancellationToken cancel)
     {
         if (node.Current is not { } running) return null;
-        if (snapshot is { } recent && Time.GetElapsedTime(recent.At) < MaxViewAge) return recent;
+        // An app that has just seen a replica become ready must be able to call it.
+        if (snapshot is { } recent && Time.GetElapsedTime(recent.At) < MaxViewAge && recent.View.Version >= node.ShownVersion)
+            return recent;
         if (await running.Loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is not Seen seen) return null;
         lock (planning)
             return snapshot = snapshot?.View.Version == seen.View.Version
