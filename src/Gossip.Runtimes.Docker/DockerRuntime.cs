@@ -175,6 +175,8 @@ public sealed class DockerRuntime : IPodRuntime
                 relabel: pod.IsLabelled.Value, await engine.VersionAsync(cancel).ConfigureAwait(false));
             if (!pod.Launch.Template.HostProcesses && pod.Find(spec.Target) is { End: null } target)
                 recipe.HostConfig!.PidMode = $"container:{target.Id}";
+            await VolumeFiller.FillAsync(engine, pod.Launch.Template, spec, pod.Volumes, recipe, pod.Folder.ContainerPath(name), cancel)
+                .ConfigureAwait(false);
             var id = await engine.CreateAsync(recipe, warning => Warn(pod, name, attempt, warning), cancel).ConfigureAwait(false);
             var container = new DockerContainer(name, attempt, id) { Image = image.ID };
             if (new[] { spec.StopSignal, image.Config?.StopSignal }.FirstOrDefault(one => !string.IsNullOrEmpty(one)) is { } signal)

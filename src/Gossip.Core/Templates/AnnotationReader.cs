@@ -11,6 +11,8 @@ sealed class AnnotationReader(TemplateFaults faults, Labels annotations)
     public const string DependsOn = "gossip.dev/depends-on";
     public const string AfterJobs = "gossip.dev/after-jobs";
     public const string AfterStarted = "gossip.dev/after-started";
+    public const string StartDelay = "gossip.dev/start-delay";
+    public const string FillVolumes = "gossip.dev/fill-volumes";
     public const string OnDependencyLoss = "gossip.dev/on-dependency-loss";
     public const string PidsLimit = "gossip.dev/pids-limit";
     public const string Gang = "gossip.dev/gang";
@@ -29,7 +31,7 @@ sealed class AnnotationReader(TemplateFaults faults, Labels annotations)
     const int ServicesMax = 32;
 
     /// <summary>Linux's own bound, on any machine of 64 bits.</summary>
-    const int PidsMax = 4_194_304;
+    public const int PidsMax = 4_194_304;
 
     public TimeSpan? ReadLossGrace()
     {
@@ -58,6 +60,14 @@ sealed class AnnotationReader(TemplateFaults faults, Labels annotations)
         }
         if (read.Count > ServicesMax) Refuse(DependsOn, $"names {read.Count} services, at most {ServicesMax}");
         return read.DrainToImmutable();
+    }
+
+    public TimeSpan ReadStartDelay()
+    {
+        if (annotations[StartDelay] is not { } text) return TimeSpan.Zero;
+        if (Duration.TryRead(text, out var delay)) return delay;
+        Refuse(StartDelay, $"\"{text}\" is not a duration such as 500ms or 10s");
+        return TimeSpan.Zero;
     }
 
     public ImmutableArray<string> ReadAfterJobs() => ReadNames(AfterJobs, "Job", name => NameGrammar.IsDnsName(name));

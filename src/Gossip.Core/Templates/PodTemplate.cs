@@ -155,6 +155,9 @@ public sealed record PodTemplate(
     /// <summary>Services that need a running pod, ready or not, before it starts. Annotation <c>gossip.dev/after-started</c>.</summary>
     internal ImmutableArray<string> AfterStarted { get; init; } = [];
 
+    /// <summary>Between getting its address and starting its first container. Annotation <c>gossip.dev/start-delay</c>.</summary>
+    internal TimeSpan StartDelay { get; init; }
+
     internal bool HasDependencies => !DependsOn.IsEmpty || !AfterJobs.IsEmpty || !AfterStarted.IsEmpty;
 
     /// <summary>Its containers start anew when such a service was lost. Annotation <c>gossip.dev/on-dependency-loss: restart</c>.</summary>

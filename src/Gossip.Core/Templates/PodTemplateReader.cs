@@ -125,7 +125,7 @@ public sealed class PodTemplateReader
             PullSecrets = ReadPullSecrets(spec),
             PidsLimit = gossips.ReadPidsLimit(),
             DependsOn = gossips.ReadDependencies(),
-            AfterJobs = gossips.ReadAfterJobs(), AfterStarted = gossips.ReadAfterStarted(),
+            AfterJobs = gossips.ReadAfterJobs(), AfterStarted = gossips.ReadAfterStarted(), StartDelay = gossips.ReadStartDelay(),
             RestartsWithDependencies = gossips.ReadRestartsWithDependencies(),
             Gang = gossips.ReadGang(),
             IsSingleton = gossips.ReadSingleton(),

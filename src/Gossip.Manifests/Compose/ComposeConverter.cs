@@ -1,10 +1,49 @@
+using Gossip.Formats.Compose.Loading;
+using Gossip.Formats.Compose.Mapping;
+using Gossip.Formats.Compose.Model;
+
 namespace Gossip.Formats.Compose;
 
+/// <summary>Turns the files of one Compose project into an application: first into the resolved model, then into objects.</summary>
 static class ComposeConverter
 {
     public static IReadOnlyList<Application> Convert(IReadOnlyList<SourceFile> files, ConvertContext context)
     {
-        foreach (var path in files.Select(file => file.Path)) context.Diagnostics.Error(path, default, "", "has a format that is not supported");
-        return [];
+        if (new ProjectLoader(context).Load(files) is not { } project) return [];
+        ReportUnsupported(project.Root, "", context.Diagnostics);
+        var target = new Target(project, context);
+        var (networks, ports, carried) = (new Networks(target), new PublishedPorts(target), new CarriedFiles(target));
+        networks.AddPolicies();
+        // A pod that waits for a Job must not see the result of the Job that this apply replaces.
+        foreach (var service in target.Services.OrderByDescending(service => service.IsJob))
+        {
+            var mounts = new Mounts(service, target, carried);
+            var containerPorts = ports.Publish(service, networks.IsInternal(service));
+            networks.AddName(service, containerPorts);
+            new Workload(service, target, mounts, containerPorts).Add();
+        }
+        // Objects that were made from invalid keys would only repeat those errors in other words.
+        return context.Diagnostics.Errors.Count == 0 ? [target.Application] : [];
+    }
+
+    /// <summary>Runs on the resolved model, so a key that was reset, or whose profile is off, is not reported.</summary>
+    static void ReportUnsupported(Entry section, string path, Diagnostics diagnostics)
+    {
+        foreach (var (name, value) in section.Fields.Where(field => field.Value.IsSet))
+        {
+            var key = ComposeKeys.Find(ComposeKeys.Join(path, name))!;
+            if (key.Path == "services.build" && !section["image"].IsSet) continue; // an error, at the missing image
+            if (key.Support == Support.Warning) diagnostics.Warn(value, $"has no effect: {key.Note}");
+            if (key.Support == Support.Rejected && !(key.Shape == Shape.Flag && !value.IsTrue))
+                diagnostics.Error(value, $"is not supported: {key.Note}");
+            IEnumerable<Entry> below = key.Shape switch
+            {
+                Shape.Section => [value],
+                Shape.Sections => value.Items,
+                Shape.Named => value.Fields.Values,
+                _ => [],
+            };
+            foreach (var each in below) ReportUnsupported(each, key.Path, diagnostics);
+        }
     }
 }

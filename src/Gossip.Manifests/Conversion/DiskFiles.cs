@@ -33,6 +33,25 @@ sealed class DiskFiles(Stream? standardInput = null) : IFileSystem
         }
     }
 
+    public FileFacts? Describe(string path)
+    {
+        if (!IsPath(path) || !Path.Exists(path)) return null;
+        try
+        {
+            var file = new FileInfo(path);
+            var isLink = file.LinkTarget is not null;
+            if (Directory.Exists(path)) return new FileFacts(IsDirectory: true, IsLink: isLink);
+            if (isLink) file = (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)!;
+            // Docker Desktop shows every file of Windows as executable.
+            var mode = OperatingSystem.IsWindows() ? UnixFileMode.UserExecute | UnixFileMode.OtherRead : file.UnixFileMode;
+            return new FileFacts(false, file.Length, mode.HasFlag(UnixFileMode.UserExecute), !mode.HasFlag(UnixFileMode.OtherRead), isLink);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     static bool IsPath(string path) => path.Length > 0 && !path.Contains('\0', StringComparison.Ordinal);
 
     static byte[] Read(Stream stream, int maxBytes)

@@ -13,4 +13,10 @@ interface IFileSystem
     /// <summary>The paths of a directory's files and subdirectories, in ordinal order. Null if no directory is there.</summary>
     /// <exception cref="IOException">The directory exists and cannot be read.</exception>
     IReadOnlyList<string>? List(string path);
+
+    /// <summary>Null if nothing can be found there. For a link, the facts are those of its target.</summary>
+    FileFacts? Describe(string path);
 }
+
+/// <param name="IsPrivate">Other users may not read it.</param>
+sealed record FileFacts(bool IsDirectory, long Length = 0, bool IsExecutable = false, bool IsPrivate = false, bool IsLink = false);

@@ -28,6 +28,11 @@ sealed class MemoryFiles : IFileSystem
 
     public byte[]? Read(string path, int maxBytes) => files.GetValueOrDefault(FullPath(path));
 
+    /// <summary>There are no modes here, so a script is known by its first line.</summary>
+    public FileFacts? Describe(string path) => files.TryGetValue(FullPath(path), out var bytes)
+        ? new FileFacts(IsDirectory: false, bytes.Length, IsExecutable: bytes.AsSpan().StartsWith("#!"u8))
+        : List(path) is null ? null : new FileFacts(IsDirectory: true);
+
     public IReadOnlyList<string>? List(string path)
     {
         var prefix = $"{FullPath(path).TrimEnd('/')}/";

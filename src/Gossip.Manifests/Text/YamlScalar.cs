@@ -74,7 +74,7 @@ static class YamlScalar
         var plain = text.Replace("_", "", StringComparison.Ordinal);
         var negative = plain is ['-', ..];
         var digits = plain.AsSpan(plain is ['-' or '+', ..] ? 1 : 0);
-        if (digits.IsEmpty || digits[0] is not ((>= '0' and <= '9') or '.')) return false;
+        if (digits is not ([>= '0' and <= '9', ..] or ['.', >= '0' and <= '9', ..])) return false;
         var radix = digits switch
         {
             ['0', 'x', ..] => 16,

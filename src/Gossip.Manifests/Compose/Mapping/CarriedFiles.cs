@@ -1,0 +1,148 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
+using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
+using static Gossip.Formats.Compose.Mapping.Json;
+
+namespace Gossip.Formats.Compose.Mapping;
+
+/// <summary>A volume with files that are stored in the cluster.</summary>
+/// <param name="SubPath">The one file to mount; null for the whole directory.</param>
+sealed record Carried((string Kind, JsonObject Fields) Source, string? SubPath, string Hash);
+
+/// <summary>Puts secrets, configs and small bind mounts into Secrets and ConfigMaps, so that they reach every node.</summary>
+sealed class CarriedFiles(Target target)
+{
+    const int Readable = 0b100_100_100, Plain = 0b110_100_100, Executable = 0b111_101_101, Permissions = 0b111_111_111;
+    const string UseImage = "put the files in the image, or use a named volume";
+
+    readonly IFileSystem disk = target.Context.Files;
+    readonly Diagnostics diagnostics = target.Diagnostics;
+    readonly Dictionary<(string Kind, string Key), string?> stored = []; // their hashes
+    int budget = ComposeLimits.ProjectBytes;
+
+    /// <param name="Path">Below the mount.</param>
+    /// <param name="IsPrivate">Not for a ConfigMap, which more users may read.</param>
+    sealed record File(string Key, string Path, byte[] Content, int? Mode = null, bool IsPrivate = false);
+
+    public Carried? OfBind(Entry mount, Service service)
+    {
+        var (source, files) = (mount["source"].Text!, new List<File>());
+        var facts = disk.Describe(source);
+        var isDirectory = facts?.IsDirectory == true;
+        if (!mount["read_only"].IsTrue && facts?.IsDirectory != false)
+            return Fail(mount, "is writable, and the nodes do not have this directory: add :ro to send a copy, or use a named volume");
+        if (facts is null) return Fail(mount, $"names {source}, which does not exist: check the path");
+        if (!mount["read_only"].IsTrue) diagnostics.Warn(mount, "becomes a read-only copy: add :ro, or use a named volume to write");
+        var entries = 0;
+        if (!TryCollect(source, isDirectory ? "" : "file", mount, files, ref entries)) return null;
+        var name = $"{service.Name}-{Target.LabelOf(mount["target"].Text!)}-{ObjectMeta.HashOf(mount["target"].Text)[..4]}";
+        var isSecret = files.Any(file => file.IsPrivate);
+        return new Carried(SourceOf(name, isSecret, files), isDirectory ? null : "file", Store(name, isSecret, files, mount));
+    }
+
+    /// <param name="kind"><c>secrets</c> or <c>configs</c>.</param>
+    public Carried? OfUse(Entry use, string kind)
+    {
+        var key = use["source"].Text!;
+        if (target.Project.Root[kind][key] is not { IsSet: true } resource) return null;
+        // A config that is made from a variable may well hold a password.
+        var isSecret = kind == "secrets" || resource["environment"].IsSet || HasPrivateFile(resource);
+        var (name, dataKey) = (Target.LabelOf(resource["name"].Text!), key.TrimStart('.').PadRight(1, '_'));
+        if (!stored.TryGetValue((kind, key), out var hash))
+        {
+            if (resource["external"].IsTrue)
+                diagnostics.Warn(resource["external"], $"needs an object in the namespace {target.Application.Namespace}: "
+                    + $"kubectl create {(isSecret ? "secret generic" : "configmap")} {name} --from-file={dataKey}=FILE");
+            stored[(kind, key)] = hash = resource["external"].IsTrue ? ""
+                : ContentOf(resource) is { } content ? Store(name, isSecret, [new File(dataKey, dataKey, content)], resource)
+                : null;
+        }
+        var isScript = resource["file"].Text is { } path && disk.Describe(path)?.IsExecutable == true;
+        var mode = (int?)use["mode"].Number & Permissions ?? (isScript ? Executable : Readable);
+        return hash is null ? null : new Carried(SourceOf(name, isSecret, [new File(dataKey, dataKey, [], mode)]), dataKey, hash);
+    }
+
+    bool HasPrivateFile(Entry resource) => resource["file"].Text is { } path && disk.Describe(path)?.IsPrivate == true;
+
+    byte[]? ContentOf(Entry resource)
+    {
+        var (file, variable, content) = (resource["file"], resource["environment"], resource["content"]);
+        if (((Entry[])[file, variable, content]).Count(source => source.IsSet) != 1)
+            Fail(resource, "needs exactly one source, such as 'file', 'environment' or 'external: true'");
+        else if (file.IsSet)
+        {
+            var (files, entries) = (new List<File>(), 0);
+            if (disk.Describe(file.Text!)?.IsDirectory != false) Fail(file, $"names {file.Text}, which is not a file: check the path");
+            else if (TryCollect(file.Text!, "file", file, files, ref entries)) return files[0].Content;
+        }
+        else if ((content.Text ?? target.Project.Variables.GetValueOrDefault(variable.Text!)) is { } text)
+            return Encoding.UTF8.GetBytes(text);
+        else Fail(variable, $"needs the variable {variable.Text}: set it, or add it to .env");
+        return null;
+    }
+
+    /// <summary>Links inside a directory are not followed: in a container they would lead to other files.</summary>
+    bool TryCollect(string path, string below, Entry at, List<File> files, ref int entries)
+    {
+        try
+        {
+            var facts = disk.Describe(path);
+            var problem = ++entries > ComposeLimits.MountEntries ? $"has more than {ComposeLimits.MountEntries} entries: {UseImage}"
+                : below.Count(c => c == '/') > ComposeLimits.Depth ? $"nests deeper than {ComposeLimits.Depth} levels: {UseImage}"
+                : facts is null || facts.IsLink && entries > 1 ? $"contains the link {below}: replace it with a copy"
+                : facts.IsDirectory ? null
+                : Add(path, below, facts, files);
+            if (problem is not null) Fail(at, problem);
+            foreach (var child in problem is null && facts!.IsDirectory ? disk.List(path) ?? [] : [])
+                if (!TryCollect(child, $"{below}/{Path.GetFileName(child)}".TrimStart('/'), at, files, ref entries)) return false;
+            return problem is null;
+        }
+        catch (IOException failed)
+        {
+            Fail(at, $"cannot be read: {failed.Message}");
+            return false;
+        }
+    }
+
+    /// <returns>The problem, if there is one.</returns>
+    string? Add(string path, string below, FileFacts facts, List<File> files)
+    {
+        // Pipes and devices have no length, and reading one might never end.
+        var content = facts.Length == 0 ? [] : disk.Read(path, ComposeLimits.MountBytes) ?? [];
+        if (content.Length + files.Sum(file => file.Content.Length) > ComposeLimits.MountBytes)
+            return $"is larger than {ComposeLimits.MountBytes >> 10} KiB: {UseImage}";
+        if ((budget -= content.Length) < 0) return $"brings the project's files over {ComposeLimits.ProjectBytes >> 20} MiB: {UseImage}";
+        var isPrivate = facts.IsPrivate || content.AsSpan().IndexOf("PRIVATE KEY-----"u8) >= 0
+            || Path.GetFileName(path).Split('.').Contains("env");
+        var key = Names.ConfigKey(below) is null ? below : $"{Target.LabelOf(below)}.{ObjectMeta.HashOf(below)}";
+        files.Add(new File(key, below, content, facts.IsExecutable ? Executable : Plain, isPrivate));
+        return null;
+    }
+
+    /// <returns>A hash of the content.</returns>
+    string Store(string name, bool isSecret, IReadOnlyList<File> files, Entry source)
+    {
+        // JSON escapes some characters with six bytes, so a large text could outgrow its object.
+        var isSmall = files.Sum(file => file.Content.Length) < ComposeLimits.MountBytes / 5;
+        var byForm = files.ToLookup(file => !isSecret && isSmall && Utf8.IsValid(file.Content) && !file.Content.Contains((byte)0));
+        var root = ObjectMeta.New("v1", isSecret ? "Secret" : "ConfigMap", name)
+            .Set("data", TextMap(byForm[true].Select(file => (file.Key, (string?)Encoding.UTF8.GetString(file.Content)))))
+            .Set(isSecret ? "data" : "binaryData",
+                TextMap(byForm[false].Select(file => (file.Key, (string?)Convert.ToBase64String(file.Content)))));
+        target.Add(root, source);
+        return ObjectMeta.HashOf(root);
+    }
+
+    static (string, JsonObject) SourceOf(string name, bool isSecret, IEnumerable<File> files) => (
+        isSecret ? "secret" : "configMap",
+        Map((isSecret ? "secretName" : "name", name),
+            ("items", List(files.Select(file => Map(("key", file.Key), ("path", file.Path), ("mode", file.Mode))))))!);
+
+    Carried? Fail(Entry at, string message)
+    {
+        diagnostics.Error(at, message);
+        return null;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Gossip.Core.Network;
+using Gossip.Formats.Compose.Model;
+using static Gossip.Formats.Compose.Mapping.Json;
+
+namespace Gossip.Formats.Compose.Mapping;
+
+/// <summary>A port of a service's container.</summary>
+/// <param name="IsPublic">It may be called from anywhere, whatever networks the service is on.</param>
+sealed record PodPort(int Number, string Protocol, bool IsPublic = false, int? HostPort = null, string? HostIp = null)
+{
+    public string? NamedProtocol => Protocol == "tcp" ? null : Protocol.ToUpperInvariant();
+
+    public JsonObject? ToContainerPort() =>
+        Map(("containerPort", Number), ("protocol", NamedProtocol), ("hostPort", HostPort), ("hostIP", HostIp));
+
+    public JsonObject ToServicePort(int port) =>
+        Map(("name", $"{Protocol}-{port}"), ("port", port), ("targetPort", port == Number ? null : Number), ("protocol", NamedProtocol))!;
+}
+
+/// <summary>Opens each of <c>ports</c> on every node where that is possible and meant, and otherwise on the pod's node.</summary>
+sealed class PublishedPorts(Target target)
+{
+    /// <summary>No LoadBalancer gets these.</summary>
+    static readonly int[] Reserved = [22, 53, 4789, 7373, 51820];
+
+    readonly Dictionary<int, Service> owners = [];
+    readonly Diagnostics diagnostics = target.Diagnostics;
+
+    /// <summary>The Service that a port is in.</summary>
+    sealed record Front(string Suffix, string? Type, string? Address = null);
+
+    /// <returns>The container's ports.</returns>
+    public IReadOnlyList<PodPort> Publish(Service service, bool isInternal)
+    {
+        var written = service["ports"].Items;
+        if (written.Count > 0 && (service.UsesHostNetwork || isInternal))
+        {
+            diagnostics.Warn(service["ports"], isInternal
+                ? "has no effect: the service is on no network that reaches the outside"
+                : "has no effect with network_mode: host");
+            written = [];
+        }
+        if (written.Count > ComposeLimits.PortsPerService)
+            diagnostics.Error(service["ports"], $"has more than {ComposeLimits.PortsPerService} ports: use network_mode: host");
+        List<(Front Front, JsonObject Port)> fronts = [];
+        List<PodPort> ports =
+            [.. written.Take(ComposeLimits.PortsPerService).Select(port => Open(port, service, fronts)).OfType<PodPort>()];
+        foreach (var front in fronts.GroupBy(each => each.Front, each => each.Port))
+        {
+            var spec = Map(
+                ("type", front.Key.Type), ("externalIPs", List(front.Key.Address)), ("selector", TextMap(service.Labels)),
+                ("ports", List(front.DistinctBy(port => port["name"]!.ToString()))));
+            target.Add(ObjectMeta.New("v1", "Service", $"{service.Name}-{front.Key.Suffix}").Set("spec", spec), service["ports"]);
+        }
+        var exposed = Exposed(service).ExceptBy(ports.Select(port => (port.Number, port.Protocol)), port => (port.Number, port.Protocol));
+        return [.. ports.Distinct().Concat(exposed).Take(ComposeLimits.PortsPerService)];
+    }
+
+    PodPort? Open(Entry entry, Service service, List<(Front, JsonObject)> fronts)
+    {
+        var range = entry["published"].Text is { Length: > 0 } text ? Scalars.PortRange(text) : (0, 1);
+        var address = IPAddress.Any;
+        if (entry["target"].Number is not (>= 1 and <= ushort.MaxValue) || range is null) return Fail(entry, "needs ports from 1 to 65535");
+        if (entry["host_ip"].Text is { Length: > 0 } ip && !IPAddress.TryParse(ip, out address))
+            return Fail(entry["host_ip"], $"has '{ip}' where an IP address belongs");
+        var (port, published) = (new PodPort((int)entry["target"].Number!, entry["protocol"].Text!, IsPublic: true), range.Value.First);
+        var isAnywhere = address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+        var isLocal = IPAddress.IsLoopback(address);
+        if (entry["mode"].Text == "host" || isLocal || Reserved.Contains(published)
+            || !isAnywhere && address.AddressFamily != AddressFamily.InterNetwork)
+        {
+            if (entry["mode"].Text != "host")
+                diagnostics.Warn(entry, isAnywhere
+                    ? $"answers only on the pod's node, since machines may need port {published}: publish another to have it on all"
+                    : $"answers only at {address} of the pod's node: use kubectl port-forward from elsewhere");
+            var hostPort = published == 0 ? port.Number : published;
+            return port with { IsPublic = !isLocal, HostPort = hostPort, HostIp = isAnywhere ? null : $"{address}" };
+        }
+        if (isAnywhere && published != 0 && !owners.TryAdd(published, service) && owners[published].Key != service.Key)
+            return Fail(entry, $"publishes port {published}, and so does the service '{owners[published].Key}': change one");
+        var isNodePort = (uint)(published - AddressPlan.FirstNodePort) < AddressPlan.NodePorts;
+        var front = !isAnywhere ? new Front($"at-{ObjectMeta.HashOf($"{address}")[..6]}", null, $"{address}")
+            : published == 0 || isNodePort ? new Front("nodeport", "NodePort")
+            : new Front("published", "LoadBalancer");
+        fronts.Add((front, port.ToServicePort(published == 0 ? port.Number : published)
+            .Set("nodePort", isAnywhere && isNodePort ? published : null).Set("appProtocol", entry["app_protocol"].Text)));
+        return port;
+    }
+
+    /// <summary>These only document the service: others can call any port.</summary>
+    IEnumerable<PodPort> Exposed(Service service)
+    {
+        foreach (var item in service["expose"].Items)
+        {
+            var parts = item.Text!.ToLowerInvariant().Split('/', 2);
+            if (Scalars.PortRange(parts[0]) is not { First: > 0 } range || parts is [_, not ("tcp" or "udp" or "sctp")])
+                Fail(item, "is not a port: write 80, 8000-8009 or 53/udp");
+            else if (range.Count == 1 && !service.UsesHostNetwork)
+                yield return new PodPort(range.First, parts.ElementAtOrDefault(1) ?? "tcp");
+        }
+    }
+
+    PodPort? Fail(Entry at, string message)
+    {
+        diagnostics.Error(at, message);
+        return null;
+    }
+}

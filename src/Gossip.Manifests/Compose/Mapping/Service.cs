@@ -1,0 +1,49 @@
+using System.Text.Json.Nodes;
+using Gossip.Formats.Compose.Model;
+using static Gossip.Formats.Compose.Mapping.Json;
+
+namespace Gossip.Formats.Compose.Mapping;
+
+/// <summary>A service of the resolved project.</summary>
+/// <param name="Key">Its name in the file.</param>
+/// <param name="Name">The name of its workload and its Service.</param>
+sealed record Service(string Key, string Name, string Application, Entry Entry, Project Project)
+{
+    public const string Completed = "service_completed_successfully";
+
+    public Entry this[string key] => Entry[key];
+
+    public Entry Deploy => Entry["deploy"];
+
+    public Entry Replicas => Deploy["replicas"].Or(Entry["scale"]);
+
+    public bool IsGlobal => Deploy["mode"].Text == "global";
+
+    public bool UsesHostNetwork => Entry["network_mode"].Text == "host";
+
+    public Entry Restart => Deploy["restart_policy"]["condition"].Or(Entry["restart"]);
+
+    public bool NeverRestarts => Restart.Text is "no" or "none";
+
+    /// <summary>Compose has no word for a one-off task, and most servers leave <c>restart</c> at its default of "no".</summary>
+    public bool IsJob => Deploy["mode"].Text == "replicated-job" || Conditions.Contains(Completed)
+        || NeverRestarts && !MayBeServer;
+
+    public bool MayBeServer => IsGlobal || Conditions.Any() || Entry["ports"].IsSet || Entry["expose"].IsSet || Entry["healthcheck"].IsSet;
+
+    /// <summary>The keys of its named volumes.</summary>
+    public IEnumerable<string> Volumes =>
+        Entry["volumes"].Items.Where(mount => mount["type"].Text == "volume").Select(mount => mount["source"].Text).OfType<string>();
+
+    /// <summary>Whether its pods are not free to move between nodes.</summary>
+    public bool IsPinned => IsGlobal || Deploy["placement"]["constraints"].Texts.Any(text =>
+        text.Split("==", StringSplitOptions.TrimEntries) is [var key, _]
+        && (key == "node.hostname" || key.StartsWith("node.labels.", StringComparison.Ordinal)));
+
+    IEnumerable<string> Conditions =>
+        Project.Services.Fields.Values.Select(other => other["depends_on"][Key]["condition"].Text).OfType<string>();
+
+    public (string Key, string? Value)[] Labels => [("app.kubernetes.io/name", Name), ("app.kubernetes.io/part-of", Application)];
+
+    public JsonObject Selector() => Map(("matchLabels", TextMap(Labels)))!;
+}

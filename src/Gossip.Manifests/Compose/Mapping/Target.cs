@@ -1,0 +1,55 @@
+using System.Text.Json.Nodes;
+using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Formats.Compose.Mapping;
+
+/// <summary>The application that a project becomes, and the names of its objects.</summary>
+sealed class Target
+{
+    /// <summary>Leaves room in a DNS label for a suffix such as <c>-published</c>.</summary>
+    const int MaxName = 50, HashLength = 6;
+
+    readonly Dictionary<(string Kind, string Name), Entry> added = [];
+
+    public Target(Project project, ConvertContext context)
+    {
+        (Project, Context) = (project, context);
+        var name = LabelOf(project.Name);
+        Application = new Application(FileFormats.Compose, name, context.Options.Namespace ?? name);
+        Services = [.. project.Services.Fields.Select(each => new Service(each.Key, ServiceNameOf(each.Key), name, each.Value, project))];
+    }
+
+    public Project Project { get; }
+
+    public ConvertContext Context { get; }
+
+    public Diagnostics Diagnostics => Context.Diagnostics;
+
+    public Application Application { get; }
+
+    public IReadOnlyList<Service> Services { get; }
+
+    /// <summary>The nearest DNS label.</summary>
+    public static string LabelOf(string name)
+    {
+        var label = string.Concat(name.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-')).Trim('-');
+        return label.Length is > 0 and <= MaxName
+            ? label
+            : label[..Math.Min(label.Length, MaxName - HashLength)] + ObjectMeta.HashOf(name)[..HashLength];
+    }
+
+    static string ServiceNameOf(string key) => LabelOf(key) is [>= 'a', ..] label ? label : $"s-{LabelOf(key)}";
+
+    /// <summary>Adds the object once, however many services use it.</summary>
+    /// <param name="source">What it is made from. Two sources cannot have one name.</param>
+    public void Add(JsonObject root, Entry source)
+    {
+        var (kind, name) = (root["kind"].AsText(), root.Below("metadata", "name").AsText());
+        // Parsed again, because a number that was built as an int cannot be read as a long.
+        if (added.TryAdd((kind, name), source))
+            Application.Add(JsonNode.Parse(JsonBytes.Plain(root))!.AsObject(), source.Origin.File, source.Origin.At);
+        else if (added[(kind, name)] is var other && !ReferenceEquals(other, source))
+            Diagnostics.Error(source, $"would be the {kind} {name}, and so would {other.Origin.Key}: rename one");
+    }
+}

@@ -1,0 +1,157 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Templates;
+using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
+using static Gossip.Formats.Compose.Mapping.Json;
+
+namespace Gossip.Formats.Compose.Mapping;
+
+/// <summary>The Deployment, DaemonSet or Job of a service.</summary>
+sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyList<PodPort> ports)
+{
+    const int DefaultGraceSeconds = 10;
+
+    readonly Diagnostics diagnostics = target.Diagnostics;
+    readonly Placement placement = new(service, target.Diagnostics);
+    readonly Entry update = service.Deploy["update_config"];
+
+    /// <summary>A second pod could not have the same ports.</summary>
+    bool HoldsNodePorts => service.UsesHostNetwork || ports.Any(port => port.HostPort is not null);
+
+    public void Add()
+    {
+        Check();
+        var root = service.IsJob ? ObjectMeta.New("batch/v1", "Job", service.Name)
+            : ObjectMeta.New("apps/v1", service.IsGlobal ? "DaemonSet" : "Deployment", service.Name);
+        var (labels, annotations) = Metadata(service.Deploy["labels"]);
+        foreach (var (key, value) in labels.Concat(service.Labels)) root.WithLabel(key, value!);
+        foreach (var (key, value) in annotations) root.WithAnnotation(key, value!);
+        if (update["failure_action"].Text == "rollback" && root["kind"].AsText() == "Deployment")
+            root.WithAnnotation("gossip.dev/auto-rollback", "true");
+        target.Add(root.Set("spec", (service.IsJob ? JobSpec() : LastingSpec()).Set("template", Template())), service.Entry);
+    }
+
+    void Check()
+    {
+        var (restart, mode) = (service.Restart, service.Deploy["mode"]);
+        if (service["restart"].Text?.Split(':') is not (null or ["" or "no" or "always" or "unless-stopped" or "on-failure"])
+            && RestartLimit() is null)
+            diagnostics.Error(service["restart"], "must be \"no\", always, unless-stopped, on-failure or on-failure:COUNT");
+        else if (service.IsJob && restart.Text is "always" or "unless-stopped" or "any")
+            diagnostics.Warn(restart, "has no effect after a success: the service runs once, as a Job");
+        else if (!service.IsJob && restart.Text is not (null or "" or "always" or "unless-stopped" or "any"))
+            diagnostics.Warn(restart, $"'{restart.Text}' counts as always: for a one-off task, set deploy.mode: replicated-job");
+        else if (!restart.IsSet && !service.IsJob && !service.MayBeServer && service["command"].IsSet && service["depends_on"].IsSet)
+            diagnostics.Warn(service.Entry, "is restarted whenever it exits: set restart to \"no\" for a one-off task, or to always");
+        if (!service.IsJob && service.Deploy["restart_policy"]["max_attempts"] is { IsSet: true } attempts)
+            diagnostics.Warn(attempts, "has no effect: a service that is not a Job is restarted without limit");
+        if (mode.Text == "global-job" || service.IsGlobal && service.IsJob)
+            diagnostics.Error(mode, "cannot run a one-off task on every node: use replicated-job");
+        if (service.IsGlobal && service.Replicas.IsSet) diagnostics.Error(service.Replicas, "cannot be combined with mode: global");
+        if (service["scale"].IsSet && service["scale"].Text != service.Replicas.Text)
+            diagnostics.Error(service["scale"], "differs from deploy.replicas: remove one");
+        if (service.IsJob && update.IsSet) diagnostics.Warn(update, "has no effect: a changed Job runs again");
+        if (update["failure_action"].Text is "continue" || update["failure_action"].Text is "rollback" && service.IsGlobal)
+            diagnostics.Warn(update["failure_action"], "has no effect here: a failed update pauses");
+        if (update["order"].Text == "start-first" && (mounts.HoldsData || HoldsNodePorts))
+            diagnostics.Warn(update["order"], "has no effect: the old pod must first release its volumes and the node's ports");
+    }
+
+    int? RestartLimit() => service["restart"].Text?.Split(':') is ["on-failure", var count] ? Scalars.Count(count) : null;
+
+    JsonObject JobSpec()
+    {
+        var count = (int?)service.Replicas.Number;
+        var retries = service.NeverRestarts || !service.Restart.IsSet
+            ? 0
+            : (int?)service.Deploy["restart_policy"]["max_attempts"].Number ?? RestartLimit();
+        return Map(("completions", count), ("parallelism", count), ("backoffLimit", retries)) ?? [];
+    }
+
+    JsonObject LastingSpec() => Map(
+        ("replicas", (int?)service.Replicas.Number), ("selector", service.Selector()),
+        ("minReadySeconds", update["delay"].Number > 0 ? Container.WholeSeconds(update["delay"], 0) : null),
+        (service.IsGlobal ? "updateStrategy" : "strategy", Strategy()))!;
+
+    JsonObject? Strategy()
+    {
+        if (mounts.HoldsData && !service.IsGlobal && !(update.IsSet && service.Replicas.Number > 1)) return Map(("type", "Recreate"));
+        var mustStopFirst = mounts.HoldsData || HoldsNodePorts || placement.IsOnePerNode;
+        if (!update.IsSet && !mustStopFirst) return null;
+        JsonNode batch = update["parallelism"].Number is 0 ? "100%" : (JsonNode)(int)(update["parallelism"].Number ?? 1);
+        var startsFirst = update["order"].Text == "start-first" && !mustStopFirst;
+        return Map(("rollingUpdate", Map(("maxSurge", startsFirst ? batch : 0), ("maxUnavailable", startsFirst ? 0 : batch))));
+    }
+
+    JsonObject Template()
+    {
+        var (labels, annotations) = Metadata(service["labels"]);
+        foreach (var (key, value) in service["annotations"].Fields)
+            if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
+            else annotations.Add((key, value.Text));
+        var pids = service.Deploy["resources"]["limits"]["pids"].Or(service["pids_limit"]).Number;
+        string?[] versions = [.. mounts.Hashes, .. RestartedWith().Select(other => other.ToString())];
+        (string, string?)[] own =
+        [
+            // Other nodes' rules and DNS must know the pod's address before its first connection.
+            (AnnotationReader.StartDelay, service.UsesHostNetwork ? null : "1s"),
+            .. annotations, .. Dependencies(),
+            (AnnotationReader.Handover, mounts.HoldsData ? "stop-first" : null),
+            (AnnotationReader.PidsLimit, pids is null ? null : Scalars.Format(pids > 0 ? pids.Value : AnnotationReader.PidsMax)),
+            (AnnotationReader.FillVolumes, Joined(mounts.Filled)),
+            ("gossip.dev/inputs", versions.Length == 0 ? null : ObjectMeta.HashOf(string.Join('\n', versions))),
+        ];
+        var metadata = Map(
+            ("labels", TextMap([.. labels, .. service.Labels, .. Networks.LabelsOf(service)])), ("annotations", TextMap(own)));
+        return Map(("metadata", metadata), ("spec", PodSpec()))!;
+    }
+
+    JsonObject PodSpec()
+    {
+        var security = new Security(service, diagnostics);
+        var container = new Container(service, diagnostics).ToJson().Set("ports", List(ports.Select(port => port.ToContainerPort())))
+            .Set("volumeMounts", List(mounts.VolumeMounts)).Set("securityContext", security.OfContainer());
+        return Map(
+        [
+            ("containers", List(container)), ("volumes", List(mounts.Volumes)), ("restartPolicy", service.IsJob ? "Never" : null),
+            ("enableServiceLinks", false), .. new NameResolution(service, diagnostics).Fields(),
+            ("terminationGracePeriodSeconds",
+                service["stop_grace_period"].Number is 0 ? 0 : Container.WholeSeconds(service["stop_grace_period"], DefaultGraceSeconds)),
+            ("hostPID", IfTrue(security.SharesWithHost("pid"))), ("hostIPC", IfTrue(security.SharesWithHost("ipc"))),
+            ("securityContext", security.OfPod()), ("affinity", placement.Affinity()), ("topologySpreadConstraints", placement.Spread()),
+        ])!;
+    }
+
+    IEnumerable<(string, string?)> Dependencies()
+    {
+        List<string> started = [], healthy = [], completed = [];
+        foreach (var other in target.Services.Where(other => other.Replicas.Number is not 0))
+        {
+            if (service["depends_on"][other.Key] is not { IsSet: true } dependency) continue;
+            var needsHealth = dependency["condition"].Text == "service_healthy";
+            if (needsHealth && !Container.HasHealthCheck(other))
+                diagnostics.Warn(dependency, $"waits only for '{other.Key}' to run: give that service a healthcheck with a test");
+            (dependency["condition"].Text == Service.Completed ? completed : needsHealth ? healthy : started).Add(other.Name);
+        }
+        return
+        [
+            (AnnotationReader.AfterStarted, Joined(started)), (AnnotationReader.DependsOn, Joined(healthy.Select(name => $"svc/{name}"))),
+            (AnnotationReader.AfterJobs, Joined(completed)),
+        ];
+    }
+
+    IEnumerable<Entry> RestartedWith() =>
+        service["depends_on"].Fields.Where(each => each.Value["restart"].IsTrue).Select(each => target.Project.Services[each.Key]);
+
+    static string? Joined(IEnumerable<string> names) => string.Join(',', names) is { Length: > 0 } text ? text : null;
+
+    /// <summary>Docker's labels take any value. Those that a Kubernetes label cannot hold become annotations.</summary>
+    (List<(string, string?)> Labels, List<(string, string?)> Annotations) Metadata(Entry written)
+    {
+        List<(string, string?)> labels = [], annotations = [];
+        foreach (var (key, value) in written.Fields)
+            if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
+            else (Names.Value(value.Text ?? "") is null ? labels : annotations).Add((key, value.Text ?? ""));
+        return (labels, annotations);
+    }
+}

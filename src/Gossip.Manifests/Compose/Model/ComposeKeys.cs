@@ -1,0 +1,218 @@
+using static Gossip.Formats.Compose.Model.Shape;
+
+namespace Gossip.Formats.Compose.Model;
+
+/// <summary>The type of a key's value in the long syntax.</summary>
+enum Shape : byte
+{
+    Text,
+    Flag,
+    Count,
+    Number,
+    Size,
+    Duration,
+    FileMode,
+
+    /// <summary>Relative to the file, and absolute once loaded.</summary>
+    LocalPath,
+
+    /// <summary>A list of texts, or one.</summary>
+    Texts,
+
+    /// <summary>A list of words, or a text to split.</summary>
+    Command,
+
+    /// <summary>A mapping, or a list of <c>KEY=VALUE</c>.</summary>
+    Pairs,
+
+    /// <summary>A mapping of known keys.</summary>
+    Section,
+
+    /// <summary>A list of such mappings.</summary>
+    Sections,
+
+    /// <summary>Such mappings under names that the user chooses.</summary>
+    Named,
+
+    /// <summary>Not looked into, because it is warned about or rejected as a whole.</summary>
+    Opaque,
+}
+
+/// <param name="Path">Without the names and indexes: <c>services.ports.target</c>.</param>
+/// <param name="Choices">The allowed texts; empty for any.</param>
+sealed record ComposeKey(string Path, Shape Shape, Support Support, string Note, string[] Choices);
+
+/// <summary>Every key of the Compose specification. The loader, the warnings and docs/compose.md all follow this table.</summary>
+static class ComposeKeys
+{
+    const string Engine = "the runtime has no such setting";
+
+    public static IReadOnlyList<ComposeKey> All { get; } =
+        [.. Project(), .. Container(), .. Security(), .. Resources(), .. Network(), .. Storage(), .. Deployment()];
+
+    static readonly Dictionary<string, ComposeKey> ByPath = All.ToDictionary(key => key.Path, StringComparer.Ordinal);
+
+    public static ComposeKey? Find(string path) => ByPath.GetValueOrDefault(path);
+
+    public static string Join(string parent, string key) => parent.Length == 0 ? key : $"{parent}.{key}";
+
+    static ComposeKey[] Project() =>
+    [
+        .. Yes("", "The application and its namespace", ("name", Text)),
+        .. Warn("", "it is obsolete, so remove it", ("version", Text)),
+        .. Yes("", "See the tables below", ("services", Named), ("networks", Named), ("volumes", Named), ("secrets", Named),
+            ("configs", Named)),
+        .. Yes("", "As in Compose", ("include", Sections), ("include.path", Texts), ("include.env_file", Texts),
+            ("include.project_directory", LocalPath)),
+        .. Yes("services", "As in Compose", ("extends", Section), ("extends.service", Text), ("extends.file", LocalPath),
+            ("profiles", Texts)),
+        .. No("", "run the model's server as a service", ("models", Opaque), ("services.models", Opaque)),
+        .. No("services", "run it as a service with an image", ("provider", Opaque)),
+        .. Warn("services", "it is for development on one machine", ("develop", Opaque), ("attach", Flag)),
+        .. Warn("services", "nodes pull `image`, so build and push it first", ("build", Opaque)),
+    ];
+
+    static ComposeKey[] Container() =>
+    [
+        .. Yes("services", "The container's settings", ("image", Text), ("command", Command), ("entrypoint", Command),
+            ("working_dir", Text), ("tty", Flag), ("stdin_open", Flag), ("stop_signal", Text), ("stop_grace_period", Duration)),
+        .. Yes("services", "`always`, `never` or `missing`", ("pull_policy", Text)),
+        .. Yes("services", "Variables in the pod template", ("environment", Pairs), ("env_file", Sections), ("env_file.path", LocalPath),
+            ("env_file.required", Flag), ("env_file.format=raw", Text)),
+        .. Yes("services", "The pod's labels and annotations", ("labels", Pairs), ("label_file", Texts), ("annotations", Pairs)),
+        .. Yes("services", "A readiness probe", ("healthcheck", Section), ("healthcheck.test", Texts), ("healthcheck.disable", Flag),
+            ("healthcheck.interval", Duration), ("healthcheck.timeout", Duration), ("healthcheck.retries", Count),
+            ("healthcheck.start_period", Duration), ("healthcheck.start_interval", Duration)),
+        .. Yes("services", "See [start order](#start-order-and-one-off-services)", ("restart", Text), ("depends_on", Named),
+            ("depends_on.condition=service_started|service_healthy|service_completed_successfully", Text),
+            ("depends_on.required", Flag), ("depends_on.restart", Flag)),
+        .. Hook("services.post_start"), .. Hook("services.pre_stop"),
+        .. Warn("services", "the command is process 1, so put an init such as tini in the image", ("init", Flag)),
+        .. Warn("services", "read the output with `gossip logs`", ("logging", Opaque)),
+        .. Warn("services", "each node pulls the image for its own platform", ("platform", Text)),
+        .. Warn("services", Engine, ("pull_refresh_after", Text)),
+    ];
+
+    static ComposeKey[] Hook(string hook) =>
+    [
+        .. Yes("", "A lifecycle hook, with one command", (hook, Sections), ($"{hook}.command", Command)),
+        .. No(hook, "a hook runs with the container's settings, so set this in its command", ("user", Text), ("privileged", Flag),
+            ("working_dir", Text), ("environment", Pairs)),
+    ];
+
+    static ComposeKey[] Security() =>
+    [
+        .. Yes("services", "The security context", ("cap_add", Texts), ("cap_drop", Texts), ("privileged", Flag), ("read_only", Flag),
+            ("sysctls", Pairs)),
+        .. Yes("services", "Numbers, or `root`", ("user", Text), ("group_add", Texts)),
+        .. Yes("services", "`no-new-privileges` and `seccomp=unconfined`", ("security_opt", Texts)),
+        .. Yes("services", "`host`", ("pid", Text), ("ipc", Text)),
+        .. No("services", "remove it, since the node's engine decides this", ("runtime", Text), ("isolation", Text), ("userns_mode", Text),
+            ("uts", Text), ("cgroup", Text), ("cgroup_parent", Text), ("credential_spec", Opaque)),
+        .. No("services", "mount the path under `volumes`, with `privileged: true` for a device", ("devices", Opaque),
+            ("device_cgroup_rules", Texts), ("use_api_socket", Flag)),
+    ];
+
+    static ComposeKey[] Resources() =>
+    [
+        .. Yes("services", "Limits", ("cpus", Number), ("cpu_quota", Number), ("cpu_period", Number), ("mem_limit", Size),
+            ("pids_limit", Number), ("deploy.resources", Section), ("deploy.resources.limits", Section),
+            ("deploy.resources.limits.cpus", Number), ("deploy.resources.limits.memory", Size), ("deploy.resources.limits.pids", Number)),
+        .. Yes("services", "Requests, which the scheduler reserves", ("mem_reservation", Size), ("deploy.resources.reservations", Section),
+            ("deploy.resources.reservations.cpus", Number), ("deploy.resources.reservations.memory", Size)),
+        .. Warn("services", "set `deploy.resources.reservations.cpus`", ("cpu_shares", Number)),
+        .. Warn("services", "a container with a memory limit gets no swap", ("memswap_limit", Size), ("mem_swappiness", Count)),
+        .. Warn("services", "set `default-ulimits` in the nodes' engines", ("ulimits", Opaque)),
+        .. Warn("services", Engine, ("oom_kill_disable", Flag), ("oom_score_adj", Number)),
+        .. No("services", "remove it, or limit the service with `cpus` and `mem_limit`", ("cpuset", Text), ("cpu_count", Count),
+            ("cpu_percent", Count), ("cpu_rt_period", Text), ("cpu_rt_runtime", Text), ("blkio_config", Opaque), ("storage_opt", Opaque)),
+        .. No("services", "remove it, since the runtime passes no devices to containers", ("gpus", Opaque),
+            ("deploy.resources.reservations.devices", Opaque), ("deploy.resources.reservations.generic_resources", Opaque)),
+    ];
+
+    static ComposeKey[] Network() =>
+    [
+        .. Yes("services", "See [ports](#ports)", ("ports", Sections), ("ports.target", Count), ("ports.published", Text),
+            ("ports.host_ip", Text), ("ports.protocol=tcp|udp|sctp", Text), ("ports.mode=ingress|host", Text), ("ports.name", Text),
+            ("ports.app_protocol", Text), ("expose", Texts)),
+        .. Yes("services", "See [names and networks](#names-and-networks)", ("networks", Named), ("networks.aliases", Texts),
+            ("container_name", Text), ("hostname", Text), ("links", Texts)),
+        .. Yes("services", "`host`, `none` or `bridge`", ("network_mode", Text)),
+        .. Yes("services", "The pod's hosts file and resolver", ("extra_hosts", Texts), ("dns_search", Texts), ("dns_opt", Texts)),
+        .. Warn("services", "the cluster resolves names, and forwards others to the node's resolvers", ("dns", Texts),
+            ("domainname", Text)),
+        .. Warn("services", "call a service of another project as SERVICE.PROJECT", ("external_links", Texts)),
+        .. Warn("services", "a pod has one interface, with an address from its node, so call services by name", ("mac_address", Text),
+            ("networks.ipv4_address", Text), ("networks.ipv6_address", Text), ("networks.link_local_ips", Texts),
+            ("networks.mac_address", Text), ("networks.interface_name", Text), ("networks.driver_opts", Pairs),
+            ("networks.priority", Number), ("networks.gw_priority", Number)),
+        .. Yes("networks", "NetworkPolicies", ("name", Text), ("external", Flag), ("internal", Flag)),
+        .. Yes("networks", "`bridge` and `overlay` both span the cluster", ("driver", Text)),
+        .. Warn("networks", "all pods are on the cluster's IPv4 network", ("driver_opts", Pairs), ("ipam", Opaque), ("enable_ipv4", Flag),
+            ("enable_ipv6", Flag), ("attachable", Flag)),
+    ];
+
+    static ComposeKey[] Storage() =>
+    [
+        .. Yes("services", "See [volumes and files](#volumes-and-files)", ("volumes", Sections),
+            ("volumes.type=bind|volume|tmpfs|cluster|npipe|image", Text), ("volumes.source", Text), ("volumes.target", Text),
+            ("volumes.read_only", Flag), ("volumes.bind", Section), ("volumes.bind.create_host_path", Flag),
+            ("volumes.bind.propagation=private|rprivate|shared|rshared|slave|rslave", Text), ("volumes.volume", Section),
+            ("volumes.volume.nocopy", Flag), ("volumes.volume.subpath", Text)),
+        .. Yes("services", "A volume in memory", ("tmpfs", Texts), ("shm_size", Size), ("volumes.tmpfs", Section),
+            ("volumes.tmpfs.size", Size)),
+        .. Warn("services.volumes", Engine, ("consistency", Text), ("bind.selinux", Text), ("bind.recursive", Text),
+            ("volume.labels", Pairs), ("tmpfs.mode", Shape.FileMode)),
+        .. No("services", "share a named volume instead", ("volumes_from", Texts), ("volumes.image", Opaque)),
+        .. Yes("volumes", "A PersistentVolumeClaim", ("name", Text), ("external", Flag)),
+        .. Yes("volumes", "The driver `local`, with `size`, or the `type` `nfs`, `tmpfs` or `none`", ("driver", Text),
+            ("driver_opts", Pairs)),
+        .. Files("secrets"), .. Files("configs"),
+        .. Yes("configs", "A Secret or a ConfigMap", ("content", Text)),
+        .. No("secrets", "give the content with `file` or `environment`", ("driver", Text), ("driver_opts", Pairs)),
+        .. Warn("", "label the object with `kubectl label`", ("networks.labels", Pairs), ("volumes.labels", Pairs),
+            ("secrets.labels", Pairs), ("configs.labels", Pairs)),
+    ];
+
+    static ComposeKey[] Files(string kind) =>
+    [
+        .. Yes(kind, "A Secret or a ConfigMap", ("name", Text), ("file", LocalPath), ("environment", Text), ("external", Flag)),
+        .. No(kind, "give the content with `file` or `environment`", ("template_driver", Text)),
+        .. Yes("services", "A read-only file", (kind, Sections), ($"{kind}.source", Text), ($"{kind}.target", Text),
+            ($"{kind}.mode", Shape.FileMode)),
+        .. Warn($"services.{kind}", "the file belongs to root, so its `mode` must let others read it", ("uid", Text), ("gid", Text)),
+    ];
+
+    static ComposeKey[] Deployment() =>
+    [
+        .. Yes("services", "A Deployment, a DaemonSet or a Job", ("scale", Count), ("deploy", Section), ("deploy.replicas", Count),
+            ("deploy.mode=replicated|global|replicated-job|global-job", Text), ("deploy.labels", Pairs)),
+        .. Yes("services.deploy", "See [placement and updates](#placement-and-updates)", ("placement", Section),
+            ("placement.constraints", Texts), ("placement.preferences", Sections), ("placement.preferences.spread", Text),
+            ("placement.max_replicas_per_node", Count), ("update_config", Section), ("update_config.parallelism", Count),
+            ("update_config.delay", Duration), ("update_config.order=start-first|stop-first", Text),
+            ("update_config.failure_action=pause|rollback|continue", Text)),
+        .. Yes("services.deploy", "As `restart`", ("restart_policy", Section), ("restart_policy.condition=none|on-failure|any", Text),
+            ("restart_policy.max_attempts", Count)),
+        .. Warn("services.deploy", "restarts have a doubling back-off", ("restart_policy.delay", Duration),
+            ("restart_policy.window", Duration)),
+        .. Warn("services.deploy", "an update fails after ten minutes without progress, and rolls back at the same pace",
+            ("update_config.monitor", Duration), ("update_config.max_failure_ratio", Number), ("rollback_config", Opaque)),
+        .. Warn("services.deploy", "a name always resolves to the pods' addresses", ("endpoint_mode", Text)),
+    ];
+
+    static IEnumerable<ComposeKey> Yes(string parent, string note, params (string, Shape)[] keys) =>
+        Rows(parent, Support.Supported, note, keys);
+
+    static IEnumerable<ComposeKey> Warn(string parent, string note, params (string, Shape)[] keys) =>
+        Rows(parent, Support.Warning, note, keys);
+
+    static IEnumerable<ComposeKey> No(string parent, string note, params (string, Shape)[] keys) =>
+        Rows(parent, Support.Rejected, note, keys);
+
+    /// <param name="keys">A name may end in its choices: <c>mode=ingress|host</c>.</param>
+    static IEnumerable<ComposeKey> Rows(string parent, Support support, string note, (string Name, Shape Shape)[] keys) =>
+        from key in keys
+        let parts = key.Name.Split('=', '|')
+        select new ComposeKey(Join(parent, parts[0]), key.Shape, support, note, parts[1..]);
+}

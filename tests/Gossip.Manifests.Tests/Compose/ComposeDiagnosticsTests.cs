@@ -1,0 +1,149 @@
+using Gossip.Formats.Compose.Model;
+using static Gossip.Formats.Tests.Compose.ComposeFile;
+
+namespace Gossip.Formats.Tests.Compose;
+
+public class ComposeDiagnosticsTests
+{
+    [Theory]
+    [InlineData("imgae: a", "services.web.imgae: is not a key of Compose")]
+    [InlineData("deploy.replicas: 1", "is not a key of Compose")]
+    [InlineData("deploy: {replicas: many}", "services.web.deploy.replicas: must be a whole number")]
+    [InlineData("user: '${WHO:?say who}'", "services.web.user: needs the variable WHO: say who")]
+    [InlineData("user: '${WHO'", "has ${ without }")]
+    [InlineData("user: postgres", "must be a number")]
+    [InlineData("ports: ['80:99999']", "services.web.ports[0]: is not a port")]
+    [InlineData("ports: ['localhost:80:80']", "where an IP address belongs")]
+    [InlineData("ports: ['1000-2000:1000-2000']", "more than 256 ports")]
+    [InlineData("volumes: ['./data:/d']", "add :ro to send a copy, or use a named volume")]
+    [InlineData("volumes: ['./gone:/d:ro']", "does not exist")]
+    [InlineData("volumes: ['/srv/data:/d']", "whichever node it ran on")]
+    [InlineData("volumes: ['data:/d']", "add it under the top-level key volumes")]
+    [InlineData("depends_on: [web]", "forms a cycle")]
+    [InlineData("depends_on: [db]", "is not a service")]
+    [InlineData("extends: web", "forms a cycle")]
+    [InlineData("env_file: gone.env", "services.web.env_file: names /app/gone.env")]
+    [InlineData("security_opt: ['apparmor=strict']", "is not supported")]
+    [InlineData("network_mode: 'service:vpn'", "a pod of its own")]
+    [InlineData("restart: sometimes", "must be \"no\", always")]
+    [InlineData("deploy: {placement: {constraints: [engine.labels.a==b]}}", "compare node.hostname")]
+    public void An_error_has_its_file_its_line_and_a_remedy(string keys, string message)
+    {
+        var error = Assert.Single(Web(keys).Errors);
+        Assert.StartsWith("compose.yaml:3:", error);
+        Assert.Contains(message, error);
+    }
+
+    [Fact]
+    public void All_errors_come_at_once_each_from_the_file_that_has_the_key()
+    {
+        var files = new MemoryFiles().Add("base.yaml", "services:\n  base:\n    image: a\n    cpuset: '0'")
+            .Add("compose.yaml", "services:\n  a:\n    extends: {file: base.yaml, service: base}\n  b:\n    build: .\n    gpus: all")
+            .Add("compose.override.yaml", "services:\n  b:\n    gpus: !reset null\n    tty: maybe").Add(".env", "A=1\nnot a variable");
+        Assert.Equal(
+            [".env:2", "/app/base.yaml:4", "compose.override.yaml:4", "compose.yaml:5"],
+            Converted.Of(files, ["compose.yaml", "compose.override.yaml"]).Errors.Select(error => string.Join(':', error.Split(':')[..2]))
+                .Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("services: {a_b: {image: a}, a-b: {image: a}}", "rename one")]
+    [InlineData("services: {a: {image: a, ports: ['80:80']}, b: {image: a, ports: ['80:81']}}", "so does the service 'a'")]
+    [InlineData("services: {a: {image: a, profiles: [p]}}", "pass --profile")]
+    [InlineData("include: [compose.yaml]", "remove the cycle")]
+    [InlineData("services: {}", "has no services")]
+    public void A_project_that_cannot_work_is_rejected(string text, string message) =>
+        Assert.Contains(Convert(text).Errors, error => error.Contains(message));
+
+    [Theory]
+    [InlineData("command: migrate, depends_on: [a]", "is restarted whenever it exits")]
+    [InlineData("volumes: ['x:/x', 'y:/y']", "other services may put on several")]
+    [InlineData("depends_on: {a: {condition: service_healthy}}", "give that service a healthcheck")]
+    [InlineData("build: .", "build and push it first")]
+    [InlineData("command: a && b", "no shell runs the command")]
+    [InlineData("working_dir: /$NOWHERE", "NOWHERE, which is not set")]
+    [InlineData("volumes: ['./compose.yaml:/c']", "becomes a read-only copy")]
+    [InlineData("volumes: ['/var/run/docker.sock:/s']", "of the node that runs the pod")]
+    public void What_differs_from_one_machine_gets_a_warning(string keys, string message)
+    {
+        var converted = Web(keys, "  a: {image: a, volumes: ['x:/x']}\n  b: {image: b, volumes: ['y:/y']}\nvolumes: {x: , y: }");
+        Assert.Contains(message, Assert.Single(converted.Valid().Warnings));
+    }
+
+    [Fact]
+    public void Each_unsupported_key_is_reported_by_name_and_each_key_checks_its_type()
+    {
+        foreach (var key in ComposeKeys.All)
+        {
+            var name = $".{key.Path.Split('.')[^1]}: ".TrimStart(key.Path.Contains('.') ? ' ' : '.');
+            if (key.Shape != Shape.Opaque)
+                Assert.Contains(Convert(FileWith(key, "[[{a: b}]]")).Errors, error => error.Contains(name[..^2]));
+            if (key.Support == Support.Supported) continue;
+            var converted = Convert(FileWith(key, key.Shape switch { Shape.Flag => "true", Shape.Pairs => "[a=b]", _ => "0" }));
+            var said = key.Support == Support.Warning ? converted.Warnings : converted.Errors;
+            Assert.True(said.Any(line => line.Contains(name) && line.Contains(key.Note)), key.Path);
+        }
+    }
+
+    /// <summary>A file whose one service uses all that it declares, with this key at its depth.</summary>
+    static string FileWith(ComposeKey key, string value)
+    {
+        var steps = key.Path.Split('.');
+        var text = $"{steps[^1]}: {value}";
+        for (var depth = steps.Length - 1; depth > 0; depth--)
+        {
+            var parent = ComposeKeys.Find(string.Join('.', steps[..depth]))!;
+            var needed = parent.Path switch
+            {
+                "services" => "image: a",
+                "services.volumes" => "type: volume, target: /a",
+                "services.secrets" or "services.configs" => "source: it",
+                "services.post_start" or "services.pre_stop" => "command: a",
+                _ => "",
+            };
+            var others = needed.Split(", ").Where(one => one != "" && !one.StartsWith($"{steps[depth]}:"));
+            var map = $"{{{string.Join(", ", others.Append(text))}}}";
+            var written = parent.Shape switch { Shape.Named => $"{{it: {map}}}", Shape.Sections => $"[{map}]", _ => map };
+            text = $"{steps[depth - 1]}: {written}";
+        }
+        var use = steps is [_, _, ..] && steps[0] != "include" ? $", {steps[0]}: ['it{(steps[0] == "volumes" ? ":/a" : "")}']" : "";
+        return steps[0] == "services" ? text : $"{text}\nservices: {{a: {{image: a{use}}}}}";
+    }
+
+    [Fact]
+    public void Sizes_and_nesting_are_bounded()
+    {
+        var doubling = string.Join('\n', Enumerable.Range(1, 60).Select(i => $"V{i}=$V{i - 1}$V{i - 1}").Prepend("V0=x"));
+        var nested = string.Concat(Enumerable.Repeat("${A:-", 5000)) + new string('}', 5000);
+        var services = string.Join(',', Enumerable.Range(0, 257).Select(i => $"s{i}: {{image: a}}"));
+        Assert.Contains("expand to over 16 MiB", Web("tty: true", "", (".env", doubling)).Errors[0]);
+        Assert.Contains("deeper than 32", Web($"user: '{nested}'").Errors[0]);
+        Assert.Contains("more than 256 services", Convert($"services: {{{services}}}").Errors[0]);
+        Assert.Contains("larger than 700 KiB", Web("volumes: ['./a:/a:ro']", "", ("a", new string('a', 800 << 10))).Errors[0]);
+        Web("volumes: ['./a:/a:ro']", "", ("a", new string('\u0001', 700 << 10))).Valid();
+    }
+
+    [Fact]
+    public void A_link_in_a_mounted_directory_is_not_followed()
+    {
+        var directory = Directory.CreateTempSubdirectory("gossip-compose-");
+        try
+        {
+            File.WriteAllText(Path.Combine(directory.FullName, "compose.yaml"), "services: {a: {image: a, volumes: ['.:/a:ro']}}");
+            Directory.CreateSymbolicLink(Path.Combine(directory.FullName, "loop"), directory.FullName);
+            Assert.Contains("contains the link loop", Assert.Single(Converted.Of(new DiskFiles(), [directory.FullName]).Errors));
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Theory]
+    [InlineData("project-keys", "")]
+    [InlineData("service-keys", "services.")]
+    public void The_manual_lists_every_key(string marker, string prefix) => Manual.AssertTable("compose.md", marker,
+        from key in ComposeKeys.All
+        where key.Path.StartsWith("services.") == prefix.Length > 0
+        select new KeySupport(key.Path[prefix.Length..], key.Support, char.ToUpperInvariant(key.Note[0]) + key.Note[1..]));
+}
