@@ -53,7 +53,7 @@ static class CommandLine
         var root = new RootCommand("Gossip, a peer-to-peer scheduler")
         {
             DemoVerb.Create(), InitVerb.Create(), JoinVerb.Create(), LeaveVerb.Create(), RunVerb.Create(),
-            ApplyVerb.Create(), PlanVerb.Create(), DeleteVerb.Create(), ConvertVerb.Create(),
+            ApplyVerb.Create(), PlanVerb.Create(), DeleteVerb.Create(), ConvertVerb.Create(), ComponentsVerb.Create(),
             WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
             AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(),
             MembersVerb.Create(), VotersVerb.Create(), NetVerb.Create(), DnsVerb.Create(), DrainVerb.Create(), UncordonVerb.Create(),

@@ -40,7 +40,7 @@ public static class TestImage
         foreach (var program in programs)
         {
             files.Add(program);
-            files.UnionWith(await LibrariesAsync(program));
+            if (IsBinary(program)) files.UnionWith((await LibrariesAsync(program)).Select(library => Path.GetFullPath(library)));
         }
         var tar = new MemoryStream();
         await using (var writer = new TarWriter(tar, leaveOpen: true))
@@ -55,6 +55,12 @@ public static class TestImage
         }
         tar.Position = 0;
         return tar;
+    }
+
+    static bool IsBinary(string file)
+    {
+        using var reader = new BinaryReader(File.OpenRead(file));
+        return reader.ReadBytes(4).AsSpan().SequenceEqual("\u007fELF"u8);
     }
 
     static void Write(TarWriter writer, string path, byte[] content) =>

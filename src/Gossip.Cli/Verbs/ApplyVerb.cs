@@ -41,6 +41,7 @@ static class ApplyVerb
             input.ThrowIfInvalid().PrintWarnings();
             var store = new ApiObjectStore(node);
             await ChangePrinter.PerformAsync(store, await input.PlanChangesAsync(store, cancel), json, cancel);
+            await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);
             if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, conversion.Applications, limit, json, cancel);
             return 0;
         });

@@ -39,6 +39,7 @@ static class DeleteVerb
                 Output.Note("nothing from these files is in the cluster; check --namespace and --name");
             else if (!parsed.GetValue(volumes) && plan.Removals.Any(removal => removal.Action == ObjectAction.Kept))
                 Output.Note("what holds data or is shared was kept; --volumes deletes the data too");
+            await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);
             return 0;
         });
         return command;

@@ -5,6 +5,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Doctor;
 using Gossip.Cli.Setup;
+using Gossip.Formats.Score;
 
 namespace Gossip.Cli.Verbs;
 
@@ -23,6 +24,7 @@ sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory);
     JsonSerializerDefaults.Web, WriteIndented = true, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true,
     GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ChaosReport))]
+[JsonSerializable(typeof(ComponentReport[]))]
 [JsonSerializable(typeof(DemoReport))]
 [JsonSerializable(typeof(DoctorReport))]
 [JsonSerializable(typeof(DrainReport))]
