@@ -80,7 +80,7 @@ public sealed class ApplicationTests
 
         var failed = await TryAsync(cluster, [Migration.Replace("exit 0", "exit 3")], "apply", "--wait");
         Assert.Equal(1, failed.ExitCode);
-        Assert.Contains("a workload has failed", failed.Error);
+        Assert.Contains("the application has failed", failed.Error);
 
         var late = await TryAsync(cluster, [Web.Replace("name: main", "name: main, resources: {requests: {cpu: 9000}}")],
             "apply", "--wait", "--timeout", "1s");

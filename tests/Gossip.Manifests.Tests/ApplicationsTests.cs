@@ -177,6 +177,19 @@ public sealed class ApplicationsTests : IAsyncLifetime
         Assert.Matches("Deployment/shop/web: 0 of 1 pods ready; web-.*: pending: .*runtime", error.Message);
     }
 
+    [Fact]
+    public async Task Waiting_fails_at_once_if_a_published_port_is_taken()
+    {
+        static string Balancer(string name) =>
+            $"apiVersion: v1\nkind: Service\nmetadata: {{ name: {name} }}\nspec: {{ type: LoadBalancer, ports: [{{ port: 8000 }}] }}";
+        var (files, apps) = (Files(Balancer("a"), Balancer("b")), cluster.Hosts[0].Services.GetRequiredService<IGossipApplications>());
+        await FinishAsync(apps.ApplyAsync(files));
+
+        var error = await Assert.ThrowsAsync<GossipRefusedException>(() => FinishAsync(apps.WaitAsync(files, TimeSpan.FromMinutes(1))));
+
+        Assert.Contains("Service/shop/b: port 8000 of the nodes belongs to an older service", error.Message);
+    }
+
     static ApplicationFiles Files(params string[] documents)
     {
         var files = ApplicationFiles.FromText("shop.yaml", string.Join("\n---\n", documents));

@@ -24,16 +24,33 @@ static class WaitPrinter
                 }, cancel));
         if (open.Count == 0) return;
         var outcome = open.Any(each => each.Readiness.State == ReadyState.Failed)
-            ? "a workload has failed"
+            ? "the application has failed"
             : $"not ready after {timeout.TotalSeconds:0} s";
         throw new CliFailure(
             $"{outcome}. 'gossip why POD' and 'gossip logs POD' say more:", 1,
             open.Select(each => $"{each.Name}: {each.Readiness.Message}"));
     }
 
+    /// <summary>Without waiting, a published port that is taken would go unnoticed.</summary>
+    public static async Task WarnOfTakenPortsAsync(IObjectStore store, IEnumerable<Application> applications, CancellationToken cancel)
+    {
+        foreach (var name in ReadinessWait.AwaitedIn(applications.Where(each => each.IsTracked)).Where(name => name.Kind == "Service"))
+        {
+            try
+            {
+                if (await store.ReadinessAsync(name, cancel) is { State: ReadyState.Failed } taken)
+                    Output.Note($"warning: {name}: {taken.Message}");
+            }
+            catch (CliFailure unknown)
+            {
+                Output.Note($"warning: {name}: its ports were not checked: {unknown.Message}");
+            }
+        }
+    }
+
     static TextTable Table(SortedDictionary<ObjectName, Readiness> known)
     {
-        var table = new TextTable("WORKLOAD", "STATE");
+        var table = new TextTable("OBJECT", "STATE");
         foreach (var (name, now) in known)
             table.Add(name.ToString(), new Cell(now.Message, now.State switch
             {

@@ -43,6 +43,7 @@ static class ApplyVerb
             await ChangePrinter.PerformAsync(store, await input.PlanChangesAsync(store, cancel), json, cancel);
             await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);
             if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, conversion.Applications, limit, json, cancel);
+            else await WaitPrinter.WarnOfTakenPortsAsync(store, conversion.Applications, cancel);
             return 0;
         });
         return command;

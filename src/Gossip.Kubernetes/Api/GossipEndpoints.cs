@@ -43,7 +43,7 @@ sealed class GossipEndpoints(ClusterAccess node)
                 : Statuses.NotFound(kind, context.Routed("name")));
     }
 
-    /// <summary>Whoever may list a namespace's pods may ask, so only workloads are looked up.</summary>
+    /// <summary>Whoever may list a namespace's pods may ask, so only workloads and Services are looked up.</summary>
     static JsonObject Ready(HttpContext context, ClusterIndex cluster)
     {
         var name = new ObjectName(context.Routed("kind"), context.Routed("namespace"), context.Routed("name"));

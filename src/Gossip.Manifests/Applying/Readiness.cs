@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -18,13 +19,13 @@ enum ReadyState : byte
     Failed,
 }
 
-/// <summary>Whether a workload runs as it was applied.</summary>
+/// <summary>Whether a workload or a load balancer runs as it was applied.</summary>
 /// <param name="Message">How far it is, and what holds it up.</param>
 sealed record Readiness(ReadyState State, string Message)
 {
     /// <summary>Other objects are ready as soon as they are written.</summary>
     public static bool AppliesTo(string kind) =>
-        kind is "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet" or "ReplicationController" or "Job" or "Pod";
+        kind is "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet" or "ReplicationController" or "Job" or "Pod" or "Service";
 
     public static Readiness Of(ObjectName name, ClusterView view)
     {
@@ -32,6 +33,9 @@ sealed record Readiness(ReadyState State, string Message)
         PodView[] pods = [.. view.PodIndex.OfOwner(held.Uid).Where(pod => !pod.Deleting)];
         return name.Kind switch
         {
+            "Service" => LoadBalancers.Judge(view).GetValueOrDefault(name) is { Length: > 0 } taken
+                ? new(ReadyState.Failed, taken)
+                : new(ReadyState.Ready, "has its ports"),
             "Job" => OfJob(held, pods, view),
             "Pod" => pods switch
             {

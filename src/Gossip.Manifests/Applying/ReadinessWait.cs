@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Applying;
 
@@ -14,7 +15,7 @@ static class ReadinessWait
         IObjectStore store, IEnumerable<Application> applications, TimeSpan timeout, Action<ObjectName, Readiness> report,
         CancellationToken cancel)
     {
-        var names = WorkloadsOf(applications);
+        var names = AwaitedIn(applications);
         var (known, started) = (new Dictionary<ObjectName, Readiness>(), store.Time.GetTimestamp());
         while (true)
         {
@@ -32,7 +33,12 @@ static class ReadinessWait
         }
     }
 
-    public static ObjectName[] WorkloadsOf(IEnumerable<Application> applications) =>
-        [.. applications.SelectMany(application => application.Objects.Select(application.NameOf))
-            .Where(name => Readiness.AppliesTo(name.Kind)).Distinct()];
+    /// <summary>Of Services, only a load balancer can fail: its ports may be taken.</summary>
+    public static ObjectName[] AwaitedIn(IEnumerable<Application> applications) =>
+    [
+        .. (from application in applications
+            from manifest in application.Objects
+            where manifest.Kind == "Service" ? manifest.Spec.Below("type").AsText() == "LoadBalancer" : Readiness.AppliesTo(manifest.Kind)
+            select application.NameOf(manifest)).Distinct(),
+    ];
 }

@@ -28,7 +28,7 @@ public interface IGossipApplications
 
     /// <summary>Waits until the files' workloads are ready and their Jobs have completed.</summary>
     /// <param name="progress">Gets a line whenever a workload's state changes.</param>
-    /// <exception cref="GossipRefusedException">A Job or a rollout has failed.</exception>
+    /// <exception cref="GossipRefusedException">A Job or a rollout has failed, or a published port is taken.</exception>
     /// <exception cref="TimeoutException">The message says what is not ready, and why.</exception>
     Task WaitAsync(ApplicationFiles files, TimeSpan timeout, IProgress<string>? progress = null, CancellationToken cancel = default);
 

@@ -94,7 +94,7 @@ sealed class FieldTypesRule : ManifestRule
         var kind = value.GetValueKind();
         if (type == typeof(bool)) return kind is JsonValueKind.True or JsonValueKind.False;
         if (type == typeof(int)) return value.TryGetValue<int>(out _);
-        if (type == typeof(long)) return value.TryGetValue<long>(out _);
+        if (type == typeof(long)) return value.AsInteger() is not null;
         if (type == typeof(double)) return kind == JsonValueKind.Number;
         if (type == typeof(IntOrString)) return kind == JsonValueKind.String || value.TryGetValue<int>(out _);
         if (type == typeof(ResourceQuantity)) return kind is JsonValueKind.String or JsonValueKind.Number;
