@@ -8,6 +8,9 @@ $SIG{INT} = $SIG{TERM} = sub { exit };
 $SIG{PIPE} = 'IGNORE';
 $SIG{ALRM} = sub { die "timeout\n" };
 
+open my $settings, '<', '/app/redis.conf' or die "cannot read redis.conf: $!\n";
+my ($redis_address, $redis_password) = split ' ', <$settings>;
+
 sub sql {
     my ($statement, %values) = @_;
     my @variables = map { "--set=$_=$values{$_}" } keys %values;
@@ -21,9 +24,9 @@ sub sql {
 }
 
 sub redis {
-    my $redis = IO::Socket::INET->new($ENV{REDIS_ADDRESS}) or die "cannot reach redis: $!\n";
+    my $redis = IO::Socket::INET->new($redis_address) or die "cannot reach redis: $!\n";
     my $reply;
-    for my $command (['AUTH', $ENV{REDIS_PASSWORD}], \@_) {
+    for my $command (['AUTH', $redis_password], \@_) {
         print $redis '*' . @$command . "\r\n", map { '$' . length . "\r\n$_\r\n" } @$command;
         ($reply = <$redis> // '-closed') =~ /^-/ and die "redis: $reply";
     }

@@ -7,10 +7,10 @@ containers:
     command: [perl, /app/notes.pl]
     files:
       /app/notes.pl: { source: notes.pl, noExpand: true }
+      /app/redis.conf:
+        content: ${resources.cache.host}:${resources.cache.port} ${resources.cache.password}
     variables:
       DATABASE_URL: ${resources.db.url}
-      REDIS_ADDRESS: ${resources.cache.host}:${resources.cache.port}
-      REDIS_PASSWORD: ${resources.cache.password}
     readinessProbe:
       httpGet: { path: /, port: 8080 }
 service:

@@ -46,13 +46,23 @@ sealed class CheckedFiles(Conversion conversion, string defaultNamespace)
             new JsonObject { ["apiVersion"] = "v1", ["kind"] = "List", ["items"] = new JsonArray([.. documents]) }, cancel)).Fields();
         if (changes is null) return plan;
         plan["warnings"] = Offline.ToJson()["warnings"]!.DeepClone();
-        foreach (var change in changes.Writes.Where(write => write.Action == ObjectAction.Recreated).Concat(changes.Removals))
+        var more = changes.Writes.Where(write => write.Action == ObjectAction.Recreated).Concat(changes.Removals)
+            .Select(change => new ObjectChange(change.Name, change.Action));
+        foreach (var change in more.Concat(changes.Components))
             plan.Items("steps").Add((JsonNode)new JsonObject
             {
-                ["action"] = change.Action switch { ObjectAction.Recreated => "recreate", ObjectAction.Deleted => "delete", _ => "keep" },
-                ["kind"] = change.Name.Kind,
-                ["namespace"] = change.Name.Namespace,
-                ["name"] = change.Name.Name,
+                ["action"] = change.Action switch
+                {
+                    ObjectAction.Created => "create",
+                    ObjectAction.Replaced => "replace",
+                    ObjectAction.Unchanged => "unchanged",
+                    ObjectAction.Recreated => "recreate",
+                    ObjectAction.Deleted => "delete",
+                    _ => "keep",
+                },
+                ["kind"] = change.Kind,
+                ["namespace"] = change.Namespace,
+                ["name"] = change.Name,
                 ["changes"] = new JsonArray(),
                 ["outlook"] = new JsonArray(),
             });

@@ -118,6 +118,9 @@ sealed class NodeClient : IDisposable
         HttpMethod method, string path, JsonNode? body, HttpStatusCode[] expected, CancellationToken cancel)
     {
         using var response = await SendAsync(method, path, body, cancel);
+        // Only the cluster knows whether a node acts on these kinds. Other warnings were found in the files already.
+        if (body?["kind"]?.ToString() is "Ingress" or "NetworkPolicy")
+            foreach (var warning in response.Headers.Warning) Display.Output.Note($"warning: {warning.Text.Trim('"')}");
         return (response.StatusCode, expected.Contains(response.StatusCode) ? null : await ReadAsync(response, cancel));
     }
 

@@ -30,14 +30,16 @@ static class ComponentsVerb
         {
             if (parsed.GetValue(json) && parsed.GetValue(yaml)) throw new CliFailure("choose either --json or --yaml", 2);
             using var node = new NodeClient(parsed.GetValue(server)!);
-            var (all, wanted) = (await ReadAsync(node, parsed.GetValue(ns), cancel), parsed.GetValue(name));
+            var isServerNamed = parsed.GetResult(server) is { Implicit: false }
+                || Environment.GetEnvironmentVariable(ServerOption.Variable) is not null;
+            var (all, wanted) = (await ReadAsync(node, parsed.GetValue(ns), needsCluster: isServerNamed, cancel), parsed.GetValue(name));
             ComponentReport[] shown = [.. all.Where(each => wanted is null || each.Name == wanted)];
             if (shown.Length == 0)
                 throw new CliFailure($"there is no component '{wanted}': use one of {Field.List(all.Select(each => each.Name))}");
             if (parsed.GetValue(json)) Output.Json(shown, ReportJson.Default.ComponentReportArray);
             else if (parsed.GetValue(yaml)) Output.Document(string.Join("---\n", shown.Select(each => each.Manifest)));
             else if (wanted is null) List(shown);
-            else foreach (var component in shown) Show(component);
+            else Show(shown);
             return 0;
         });
         return command;
@@ -51,7 +53,7 @@ static class ComponentsVerb
         if (changed.Count == 0) return;
         try
         {
-            foreach (var each in await ReadAsync(node, null, cancel))
+            foreach (var each in await ReadAsync(node, null, needsCluster: true, cancel))
             {
                 if (each.Scope == ComponentReport.BuiltIn || !changed.Contains((each.Name, each.Namespace))) continue;
                 if (each.Deleted)
@@ -68,12 +70,20 @@ static class ComponentsVerb
         static string Names(UserReport[] users) => Field.List(users.Select(user => $"{user.Namespace}/{user.Workload}"));
     }
 
-    static async Task<ComponentReport[]> ReadAsync(NodeClient node, string? @namespace, CancellationToken cancel)
+    static async Task<ComponentReport[]> ReadAsync(NodeClient node, string? @namespace, bool needsCluster, CancellationToken cancel)
     {
         var (store, diagnostics) = (new ApiObjectStore(node), new Diagnostics());
-        var applied = @namespace is null
-            ? await store.InventoriesAsync("", cancel)
-            : await new Applier(store).ReadAppliedAsync(@namespace, cancel);
+        IReadOnlyList<Inventory> applied = [];
+        try
+        {
+            applied = @namespace is null
+                ? await store.InventoriesAsync("", cancel)
+                : await new Applier(store).ReadAppliedAsync(@namespace, cancel);
+        }
+        catch (CliFailure failed) when (!needsCluster)
+        {
+            Output.Note($"showing only the built-in components, without users: {failed.Message}");
+        }
         var reports = ComponentReport.AllOf(applied, diagnostics);
         foreach (var warning in diagnostics.Warnings) Output.Note($"warning: {warning}");
         return reports;
@@ -90,6 +100,15 @@ static class ComponentsVerb
         Screen.Draw(table.Draw());
     }
 
+    static void Show(ComponentReport[] namesakes)
+    {
+        for (var i = 0; i < namesakes.Length; i++)
+        {
+            if (i > 0) Output.Line();
+            Show(namesakes[i]);
+        }
+    }
+
     static void Show(ComponentReport component)
     {
         Output.Line($"{component.Name} ({ScopeOf(component)}){(component.Description.Length > 0 ? ": " : "")}{component.Description}");
@@ -97,8 +116,8 @@ static class ComponentsVerb
         Output.Line($"Needs:    {Field.List(component.Needs)}");
         Output.Line($"Outputs:  {Field.List(component.Outputs.Select(output => output.Secret ? $"{output.Name} (secret)" : output.Name))}");
         Output.Line($"Used by:  {Field.List(component.Users.Select(user => $"{NameOf(user)} as {user.Instance}"))}");
-        Output.Line();
         if (component.Inputs.Length == 0) return;
+        Output.Line();
         var inputs = new TextTable("INPUT", "TYPE", "DEFAULT", "DESCRIPTION");
         foreach (var input in component.Inputs)
             inputs.Add(input.Name, input.Type, input.Required ? "(required)" : Scope.TextOf(input.Default), input.Description);

@@ -56,7 +56,8 @@ static class PlanPage
             }
             if (head.Length > 0) yield return new Row(head, "", "");
         }
-        foreach (var step in plan.Items("steps").Where(step => step.TextOrNone("action") is "recreate" or "delete" or "keep"))
+        foreach (var step in plan.Items("steps").Where(
+            step => step.TextOrNone("action") is "recreate" or "delete" or "keep" || step.TextOrNone("kind") == "Component"))
         {
             var name = $"{step.TextOrNone("namespace")}/{step.TextOrNone("name")}".TrimStart('/');
             yield return new Row($"{step.TextOrNone("action")} {step.TextOrNone("kind")} {name}", "", "");

@@ -45,6 +45,7 @@ sealed class Applier(IObjectStore store)
             if (after is null) await store.DeleteAsync(stored.StoredAs, cancel);
             else await StoreAsync(stored, after, cancel);
         }
+        foreach (var component in plan.Components) report(component);
     }
 
     static bool IsNamespace(PlannedChange write) => write.Name.Kind == "Namespace";

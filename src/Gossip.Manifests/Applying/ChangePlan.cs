@@ -25,6 +25,19 @@ sealed class ChangePlan
     /// <summary>Each application's inventory as it is stored now, and as it will be. Null for none.</summary>
     public List<(Inventory? Before, Inventory? After)> Inventories { get; } = [];
 
+    /// <summary>A published component has no objects: its inventory is all there is to report.</summary>
+    public IEnumerable<ObjectChange> Components =>
+        from each in Inventories
+        let inventory = each.After ?? each.Before
+        where inventory?.Format == FileFormats.Component
+        select new ObjectChange("Component", inventory.Namespace, inventory.Name, each switch
+        {
+            (null, _) => ObjectAction.Created,
+            (_, null) => ObjectAction.Deleted,
+            var (stored, after) =>
+                JsonNode.DeepEquals(stored.ToConfigMap(), after.ToConfigMap()) ? ObjectAction.Unchanged : ObjectAction.Replaced,
+        });
+
     /// <summary>An object that is not the application's own is an error in <paramref name="diagnostics"/>.</summary>
     public static async Task<ChangePlan> OfApplyAsync(
         IObjectStore store, IReadOnlyList<Application> applications, Diagnostics diagnostics, CancellationToken cancel)

@@ -23,8 +23,8 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
     public async Task<ApplyResult> PlanAsync(ApplicationFiles files, CancellationToken cancel = default)
     {
         var (plan, warnings) = await PlanChangesAsync(files, cancel);
-        return new ApplyResult(
-            [.. plan.Writes.Concat(plan.Removals).Select(change => new ObjectChange(change.Name, change.Action))], warnings);
+        var changes = plan.Writes.Concat(plan.Removals).Select(change => new ObjectChange(change.Name, change.Action));
+        return new ApplyResult([.. changes, .. plan.Components], warnings);
     }
 
     public async Task<ApplyResult> DeleteAsync(ApplicationFiles files, bool volumes = false, CancellationToken cancel = default)

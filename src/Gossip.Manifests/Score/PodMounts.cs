@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
+using Gossip.Core.Pods.Configuration;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Score;
@@ -11,12 +12,20 @@ sealed class PodMounts(Workload workload, Scope scope, IFileSystem disk)
     /// <summary>What a ConfigMap of 1 MiB holds if all of it is base64.</summary>
     public const int MaxFileBytes = 700 << 10;
 
+    /// <summary>Of one file: 30 secrets, and the text around them.</summary>
+    const int MaxParts = 61;
+
+    const string WholeFile = "file";
+
     readonly JsonObject configMap = ObjectMeta.New("v1", "ConfigMap", $"{workload.Name}-files");
     readonly Dictionary<string, JsonObject> volumes = [];
     long fileBytes;
 
     /// <summary>Null if no file needs one.</summary>
     public JsonObject? ConfigMap => PodTemplates.HasContent(configMap) ? configMap : null;
+
+    /// <summary>The volumes for <see cref="FilesResolver.JoinAnnotation"/>.</summary>
+    public SortedSet<string> Joined { get; } = new(StringComparer.Ordinal);
 
     public bool HasClaim => volumes.Values.Any(volume => volume.ContainsKey("persistentVolumeClaim"));
 
@@ -70,33 +79,35 @@ sealed class PodMounts(Workload workload, Scope scope, IFileSystem disk)
         if (fileBytes > MaxFileBytes || Read(file) is not { } bytes) return null;
         var text = Utf8.IsValid(bytes) && !bytes.Contains((byte)0) && !file["binaryContent"].Exists ? Encoding.UTF8.GetString(bytes) : null;
         if (text is not null && !file["noExpand"].IsTrue) text = scope.ExpandText(file[file["source"].Exists ? "source" : "content"], text);
-        var item = new JsonObject { ["key"] = ObjectMeta.HashOf(JsonValue.Create(identity)), ["path"] = "file" };
-        if (file["mode"].Exists) item["mode"] = Convert.ToInt32(file["mode"].Text, 8);
-        JsonObject volume;
-        if (SecretText.Whole(text ?? "") is var (secret, key))
+        string?[] parts = SecretText.IsIn(text ?? "") ? [.. SecretText.Split(text!).Take(MaxParts + 1)] : [text];
+        fileBytes += text is null ? bytes.Length : Encoding.UTF8.GetByteCount(text);
+        if (fileBytes > MaxFileBytes || parts.Length > MaxParts)
         {
-            item["key"] = key;
-            volume = new() { ["secret"] = new JsonObject { ["secretName"] = secret, ["items"] = new JsonArray(item) } };
+            file.Error($"is over the limit of {MaxFileBytes >> 10} KiB for a workload's files, or of {MaxParts / 2} secrets in one file");
+            return null;
         }
-        else if (TryStore(file, item["key"].AsText(), text, bytes))
-            volume = new() { ["configMap"] = new JsonObject { ["name"] = $"{workload.Name}-files", ["items"] = new JsonArray(item) } };
-        else return null;
-        return new JsonObject { ["name"] = Declare("file", volume), ["subPath"] = "file", ["readOnly"] = true };
+        // A file with a secret in its text is stored in parts, which the pod's node joins.
+        var (key, isJoined) = (ObjectMeta.HashOf(JsonValue.Create(identity)), parts.Length > 1);
+        var sources = parts.Select((part, i) => Source(part, bytes, $"{key}-{i}", isJoined ? $"{i:D3}" : WholeFile));
+        var projected = new JsonObject { ["sources"] = new JsonArray([.. sources]) };
+        if (file["mode"].Exists) projected["defaultMode"] = InputTypes.Number(Convert.ToInt32(file["mode"].Text, 8));
+        var name = Declare("file", new JsonObject { ["projected"] = projected });
+        if (isJoined) Joined.Add(name);
+        return new JsonObject { ["name"] = name, ["subPath"] = isJoined ? FilesResolver.JoinedFile : WholeFile, ["readOnly"] = true };
     }
 
-    bool TryStore(Field file, string key, string? text, byte[] bytes)
+    /// <summary>A source of a projected volume: the key of a Secret, or one that is added to the ConfigMap.</summary>
+    /// <param name="text">Null for a binary file.</param>
+    JsonObject Source(string? text, byte[] bytes, string key, string path)
     {
-        fileBytes += text is null ? bytes.Length : Encoding.UTF8.GetByteCount(text);
-        if (SecretText.IsIn(text ?? ""))
-            file.Error("mixes a secret with other text: pass it in a variable, or as the whole content of a file, without a line end");
-        else if (fileBytes > MaxFileBytes)
-            file.Error($"makes the workload's files larger than {MaxFileBytes >> 10} KiB: put it in the image");
-        else
+        if (SecretText.Whole(text ?? "") is var (secret, secretKey)) return Of("secret", secret, secretKey);
+        (configMap[text is null ? "binaryData" : "data"] ??= new JsonObject())[key] = text ?? Convert.ToBase64String(bytes);
+        return Of("configMap", configMap.Below("metadata", "name").AsText(), key);
+
+        JsonObject Of(string kind, string name, string item) => new()
         {
-            (configMap[text is null ? "binaryData" : "data"] ??= new JsonObject())[key] = text ?? Convert.ToBase64String(bytes);
-            return true;
-        }
-        return false;
+            [kind] = new JsonObject { ["name"] = name, ["items"] = new JsonArray(new JsonObject { ["key"] = item, ["path"] = path }) },
+        };
     }
 
     byte[]? Read(Field file)

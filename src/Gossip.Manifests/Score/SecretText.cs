@@ -14,6 +14,9 @@ static partial class SecretText
 
     public static bool IsIn(string text) => text.Contains('\0', StringComparison.Ordinal);
 
+    /// <summary>A text's references and what is between them, in order.</summary>
+    public static IEnumerable<string> Split(string text) => Separator().Split(text).Where(part => part.Length > 0);
+
     /// <summary>Null unless the text is one reference and nothing else.</summary>
     public static (string Secret, string Key)? Whole(string text) =>
         text.Split('\0') is ["", var secret, var key, ""] ? (secret, key) : null;
@@ -59,4 +62,7 @@ static partial class SecretText
 
     [GeneratedRegex(@"\x00([^\x00]*)\x00([^\x00]*)\x00")]
     private static partial Regex Reference();
+
+    [GeneratedRegex(@"(\x00[^\x00]*\x00[^\x00]*\x00)")]
+    private static partial Regex Separator();
 }

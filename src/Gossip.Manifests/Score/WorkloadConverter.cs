@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Kubernetes.Manifests;
+using Gossip.Core.Pods.Configuration;
 
 namespace Gossip.Formats.Score;
 
@@ -62,6 +62,7 @@ sealed class WorkloadConverter
             else template.WithAnnotation(annotation.Name, annotation.Text);
         }
         template["spec"] = new PodContainers(scope, mounts).Convert(workload.Root["containers"]);
+        if (mounts.Joined.Count > 0) template.WithAnnotation(FilesResolver.JoinAnnotation, string.Join(',', mounts.Joined));
         var secrets = instances.SelectMany(instance => instance.Objects).Where(PodTemplates.HasSecretContent);
         PodTemplates.Annotate(template, Record.WaitsFor, mounts.ConfigMap is { } files ? secrets.Append(files) : secrets);
         var root = ObjectMeta.New("apps/v1", "Deployment", workload.Name);

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
 using static Gossip.Formats.Tests.Score.ScoreFiles;
 
@@ -48,23 +49,40 @@ public sealed class WorkloadTests
     {
         var file = Workload("web", "db: { type: redis }", """
             files: { /a: { content: "${metadata.name}$$", mode: "0600" }, /b: { binaryContent: AP8= }, /c: { source: c.txt },
-              /d: { source: c.txt, noExpand: true }, /e: { content: "${resources.db.password}" } }
+              /d: { source: c.txt, noExpand: true }, /e: { content: "${resources.db.password}" },
+              /f: { content: "a=${resources.db.password}${resources.db.password};" } }
             """);
         Converted With(string text) => Converted.Of(new MemoryFiles().Add("x/score.yaml", file).Add("x/c.txt", text), ["x/score.yaml"]);
         var converted = With("I am ${metadata.name}\r\n");
 
         var (pod, stored) = (converted["Deployment", "web"].Template(), converted["ConfigMap", "web-files"]);
-        var sources = converted["Deployment", "web"].Container()["volumeMounts"]!.AsArray()
-            .Select(mount => pod.Below("spec", "volumes")!.AsArray().Single(volume => volume!["name"].AsText() == mount!["name"].AsText())!)
-            .ToArray();
-        var items = sources[..4].Select(volume => volume.Below("configMap", "items")![0]!).ToArray();
-        var contents =
-            items.Select(item => (stored.Below("data", item["key"].AsText()) ?? stored.Below("binaryData", item["key"].AsText())).AsText());
-        Assert.Equal(["web$", "AP8=", "I am web\r\n", "I am ${metadata.name}\r\n"], contents);
-        Assert.Equal(0b110_000_000, items[0]["mode"].AsInteger());
-        Assert.Equal(converted.OfKind("Secret").Single().Name(), sources[4].Below("secret", "secretName").AsText());
+        var volumes = pod.Below("spec", "volumes")!.AsArray()
+            .ToDictionary(volume => volume!["name"].AsText(), volume => volume!["projected"]!);
+        string[] names =
+            [.. converted["Deployment", "web"].Container()["volumeMounts"]!.AsArray().Select(mount => mount!["name"].AsText())];
+        var password = $"<{converted.OfKind("Secret").Single().Name()}>";
+        Assert.Equal(
+            ["web$", "AP8=", "I am web\r\n", "I am ${metadata.name}\r\n", password, $"a={password}{password};"],
+            names.Select(name => string.Concat(volumes[name]["sources"]!.AsArray().Select(Content))));
+        Assert.Equal(0b110_000_000, volumes[names[0]]["defaultMode"].AsInteger());
+        Assert.Equal(names[5], pod.Annotation("gossip.dev/join-files"));
         Assert.NotEqual(pod.ToJsonString(), With("other")["Deployment", "web"].Template().ToJsonString());
         Assert.Empty(converted.Warnings);
+
+        string Content(JsonNode? source) => source.Below("configMap", "items")?[0]!["key"].AsText() is { } key
+            ? (stored.Below("data", key) ?? stored.Below("binaryData", key)).AsText()
+            : $"<{source.Below("secret", "name")}>";
+    }
+
+    [Theory]
+    [InlineData(30, 0)]
+    [InlineData(31, 1)]
+    public void A_file_may_have_thirty_secrets(int secrets, int errors)
+    {
+        var content = string.Concat(Enumerable.Repeat("a=${resources.db.password}", secrets));
+
+        Assert.Equal(
+            errors, Convert(Workload("web", "db: { type: redis }", $"files: {{ /a: {{ content: '{content};' }} }}")).Errors.Length);
     }
 
     [Fact]
@@ -130,7 +148,6 @@ public sealed class WorkloadTests
     [InlineData("", "variables: { A: '${HOME}' }", "write $$ for a dollar sign")]
     [InlineData("", "variables: { A: 80 }", "variables.A: must be a string: put it in quotes")]
     [InlineData("", "variables: { A: \"\\0other\\0key\\0\" }", "variables.A: contains a NUL")]
-    [InlineData("db: { type: redis }", "files: { /a: { content: 'p=${resources.db.password}' } }", "files./a: mixes a secret")]
     [InlineData("", "files: { /a: { source: gone.txt } }", "gone.txt is not a file")]
     [InlineData("", "files: { /a: { source: a, content: b } }", "exactly one of")]
     [InlineData("", "files: [{ content: b }]", "files[0].target: is missing")]

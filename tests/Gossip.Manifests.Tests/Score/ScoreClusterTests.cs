@@ -6,8 +6,8 @@ using static Gossip.Formats.Tests.Score.ScoreFiles;
 
 namespace Gossip.Formats.Tests.Score;
 
-/// <summary>Generated passwords and shared instances, on hosts with a fake network and clock.</summary>
-public sealed class PasswordTests
+/// <summary>Generated passwords, shared instances and publishing, on hosts with a fake network and clock.</summary>
+public sealed class ScoreClusterTests
 {
     static readonly ApplicationFiles Web = User("web"), Admin = User("admin");
 
@@ -57,6 +57,30 @@ public sealed class PasswordTests
         Assert.Empty(await KindsAsync(cluster, 0));
     }
 
+    [Fact]
+    public async Task A_component_that_one_host_publishes_serves_another_until_it_is_deleted()
+    {
+        await using var cluster = await StartAsync(2);
+        var (first, second) = (Published("one"), Published("two"));
+        var user = ApplicationFiles.FromText("score.yaml", Workload("web", "r: { type: thing }", "variables: { A: '${resources.r.a}' }"));
+
+        await AssertAsync("created", apps => apps.ApplyAsync(first));
+        await AssertAsync("unchanged", apps => apps.ApplyAsync(first));
+        await AssertAsync("replaced", apps => apps.PlanAsync(second));
+        Assert.Contains("value: one", await cluster.RunAsync(Applications(cluster, 1).ConvertAsync(user)));
+        await AssertAsync("deleted", apps => apps.DeleteAsync(first));
+        await Assert.ThrowsAsync<GossipRefusedException>(() => RunAsync(cluster, 1, apps => apps.ApplyAsync(user)));
+
+        static ApplicationFiles Published(string value) =>
+            ApplicationFiles.FromText("a.yaml", Component("thing", $"outputs: {{ a: {value} }}"));
+
+        async Task AssertAsync(string action, Func<IGossipApplications, Task<ApplyResult>> call) =>
+            Assert.Equal($"Component/gossip-components/thing {action}", (await RunAsync(cluster, 0, call)).Changes[^1].ToString());
+    }
+
+    static IGossipApplications Applications(TestCluster cluster, int host) =>
+        cluster.Hosts[host].Services.GetRequiredService<IGossipApplications>();
+
     static ApplicationFiles User(string name) =>
         ApplicationFiles.FromText("score.yaml", Workload(name, "db: { type: postgres, id: main }"));
 
@@ -65,7 +89,7 @@ public sealed class PasswordTests
 
     static async Task<ApplyResult> RunAsync(TestCluster cluster, int host, Func<IGossipApplications, Task<ApplyResult>> call)
     {
-        var result = await cluster.RunAsync(call(cluster.Hosts[host].Services.GetRequiredService<IGossipApplications>()));
+        var result = await cluster.RunAsync(call(Applications(cluster, host)));
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
         return result;
     }
