@@ -20,6 +20,12 @@ sealed record CronTerms(
 {
     const string ScheduleField = "spec.schedule", ZoneField = "spec.timeZone", JobField = "spec.jobTemplate";
 
+    /// <summary>If set, it takes the place of <see cref="Schedule"/>.</summary>
+    public TimerSchedule? Timer { get; init; }
+
+    /// <summary>When the CronJob was created. The timer's intervals count from there.</summary>
+    public DateTimeOffset Created { get; init; }
+
     /// <summary>Null with the problem when the schedule cannot be read.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
     public static CronTerms? Read(Func<string, ReadOnlyMemory<byte>> json, out TemplateProblem problem)
@@ -36,6 +42,13 @@ sealed record CronTerms(
             problem = new TemplateProblem(ZoneField, $"\"{name}\" is not a time zone known to this node: use a name like Europe/Berlin");
             return null;
         }
+        TimerSchedule? timer = null;
+        if (Annotation(json(Fields.Annotations), TimerSchedule.Key) is { } calendar && (timer = TimerSchedule.Parse(calendar)) is null)
+        {
+            problem = new TemplateProblem(
+                $"metadata.annotations[{TimerSchedule.Key}]", "is not valid: write calendar events such as 'Mon *-*-* 08:00:30; hourly'");
+            return null;
+        }
         var within = WorkloadSpec.ReadNumber(json("spec.startingDeadlineSeconds"), -1);
         return new CronTerms(
             schedule, zone, json("spec.suspend").Span.SequenceEqual("true"u8),
@@ -46,7 +59,7 @@ sealed record CronTerms(
                 _ => CronConcurrency.Allow,
             },
             within >= 0 ? TimeSpan.FromSeconds(within) : null, WorkloadSpec.ReadNumber(json("spec.successfulJobsHistoryLimit"), 3),
-            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField));
+            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField)) { Timer = timer };
     }
 
     /// <summary>The last tick after one time and not after the other; null when there is none.</summary>
@@ -58,12 +71,13 @@ sealed record CronTerms(
         {
             var from = until - after > step ? until - step : after;
             DateTimeOffset? last = null;
-            foreach (var tick in Schedule.GetOccurrences(from, until, Zone, fromInclusive: false, toInclusive: true)) last = tick;
+            for (var tick = NextAfter(from); tick <= until; tick = NextAfter(tick.Value)) last = tick;
             if (last is not null || from == after) return last;
         }
     }
 
-    public DateTimeOffset? NextAfter(DateTimeOffset time) => Schedule.GetNextOccurrence(time, Zone);
+    public DateTimeOffset? NextAfter(DateTimeOffset time) =>
+        Timer is null ? Schedule.GetNextOccurrence(time, Zone) : Timer.NextAfter(time, Created);
 
     /// <summary>The fields of a Job made of the template; null when it is none.</summary>
     public IReadOnlyCollection<ObjectField>? JobFields()
@@ -88,6 +102,20 @@ sealed record CronTerms(
         void Add(string path, JsonElement value)
         {
             if (value.ValueKind != JsonValueKind.Null) fields.Add(new ObjectField(path, Encoding.UTF8.GetBytes(value.GetRawText())));
+        }
+    }
+
+    static string? Annotation(ReadOnlyMemory<byte> annotations, string key)
+    {
+        if (annotations.IsEmpty) return null;
+        try
+        {
+            using var document = JsonDocument.Parse(annotations);
+            return JsonTexts.Text(document.RootElement, key);
+        }
+        catch (Exception broken) when (JsonTexts.IsBroken(broken))
+        {
+            return null;
         }
     }
 

@@ -196,6 +196,9 @@ public sealed record PodTemplate(
     /// </summary>
     public bool StopsFirst { get; init; }
 
+    /// <summary>Not stored with a running pod, so read it from the slot's template.</summary>
+    internal PodRelations Relations { get; init; } = PodRelations.None;
+
     /// <summary>Many for a service, few for a machine of thousands of pods, and a fork bomb ends at it.</summary>
     public const int DefaultPidsLimit = 1024;
 

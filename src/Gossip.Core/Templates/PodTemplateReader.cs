@@ -84,6 +84,7 @@ public sealed class PodTemplateReader
         if (ApiAccess.IsWanted(spec, runtime))
             (volumes, init, main) = (volumes.Add(ApiAccess.Volume), ApiAccess.Mount(init), ApiAccess.Mount(main));
         TemplateRules.Check(init, main, volumes, faults);
+        RestartAnnotations.Check(annotations, faults);
         faults.RefuseIf(
             runtime == RuntimeNames.InProcess && volumes.Length > 0, "spec.volumes",
             "are not supported with runtimeClassName in-process: the pod shares its app's files");
@@ -133,7 +134,7 @@ public sealed class PodTemplateReader
             StopsAlone = gossips.ReadStopsAlone(),
             MayMove = gossips.ReadMayMove(),
             SpreadsFirst = gossips.ReadSpreadsFirst(),
-            StopsFirst = gossips.ReadStopsFirst(),
+            StopsFirst = gossips.ReadStopsFirst(), Relations = PodRelations.Read(annotations, faults),
         };
     }
 

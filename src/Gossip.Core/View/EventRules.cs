@@ -109,7 +109,8 @@ static class EventRules
         if (after.Status.Draining && before is not { Status.Draining: true })
         {
             var tells = after.Status.Reason
-                is PodReasons.TopologyConflict or PodReasons.TaintedOut or PodReasons.Preempted or PodReasons.OutgrewNode;
+                is PodReasons.TopologyConflict or PodReasons.TaintedOut or PodReasons.Preempted or PodReasons.OutgrewNode
+                or PodReasons.DependencyLost;
             events.Note(
                 about, uid, false, "Killing", $"Draining on {node}: {(tells ? after.Status.Message : "an older replica is running")}", at);
         }

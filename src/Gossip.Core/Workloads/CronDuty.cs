@@ -27,6 +27,7 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
     public Instant? Look(CatalogObject cron, Turn turn)
     {
         if (writing.Contains(cron.Uid) || CronTerms.Read(cron.Json, out _) is not { } terms) return null;
+        terms = terms with { Created = DateTimeOffset.FromUnixTimeSeconds(cron.CreatedAt.UnixMilliseconds / 1000) };
         var now = turn.Wall.ToDateTimeOffset();
         var jobs = slots.Objects.Between(JobName(cron, "0"), JobName(cron, ":")) // ':' comes after the digits
             .Where(job => job is { IsDeleting: false, NameConflict: false } && CronOwner.Of(job) == cron.Uid).ToArray();
@@ -35,7 +36,9 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         var last = facts.NumberOf(cron.Uid, Fields.Ticked) is > 0 and var minute
             ? DateTimeOffset.FromUnixTimeSeconds(60L * minute)
             : DateTimeOffset.FromUnixTimeMilliseconds(cron.CreatedAt.UnixMilliseconds);
-        if (terms.LastWithin(last, now) is { } tick) Tick(cron, terms, tick, now, jobs, turn);
+        // The fact holds only the minute. Within it, the Jobs' names say which seconds are dealt with.
+        if (terms.LastWithin(last, now) is { } tick && !jobs.Any(job => terms.Timer is not null && IsLaterInMinute(job, cron, tick)))
+            Tick(cron, terms, tick, now, jobs, turn);
         var next = terms.NextAfter(now) - now;
         return turn.Monotonic + (next < LookAgain ? next.Value : LookAgain);
     }
@@ -46,17 +49,27 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         var isLate = now - tick > terms.StartWithin;
         if (!isLate && terms.Concurrency == CronConcurrency.Forbid && active.Length > 0) return; // made up for when that one is over
         var minute = (uint)(tick.ToUnixTimeSeconds() / 60);
-        var name = JobName(cron, minute.ToString(CultureInfo.InvariantCulture));
+        var name = JobName(cron, tick);
         if (!isLate && !slots.Objects.Every(name).Any())
         {
             if (terms.Concurrency == CronConcurrency.Replace) Delete(active, turn);
             Create(cron, terms, name, turn);
         }
+        else if (minute == facts.NumberOf(cron.Uid, Fields.Ticked)) return;
         writing.Add(cron.Uid);
         facts.Raise(cron.Uid, Fields.Ticked, minute, default, turn, (_, _) => writing.Remove(cron.Uid));
     }
 
     static ObjectName JobName(CatalogObject cron, string minute) => new(JobKind.Kind, cron.Name.Namespace, $"{cron.Name.Name}-{minute}");
+
+    static ObjectName JobName(CatalogObject cron, DateTimeOffset tick) => JobName(cron, tick.Second == 0
+        ? string.Create(CultureInfo.InvariantCulture, $"{tick.ToUnixTimeSeconds() / 60}")
+        : string.Create(CultureInfo.InvariantCulture, $"{tick.ToUnixTimeSeconds() / 60}-{tick.Second:00}"));
+
+    /// <summary>A node whose clock is ahead may have started a later tick already.</summary>
+    static bool IsLaterInMinute(CatalogObject job, CatalogObject cron, DateTimeOffset tick) =>
+        job.Name.Name.StartsWith(JobName(cron, tick.AddSeconds(-tick.Second)).Name, StringComparison.Ordinal)
+        && string.CompareOrdinal(job.Name.Name, JobName(cron, tick).Name) > 0;
 
     void Create(CatalogObject cron, CronTerms terms, ObjectName name, Turn turn)
     {

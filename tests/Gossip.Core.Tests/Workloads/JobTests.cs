@@ -147,6 +147,22 @@ public class JobTests
         Assert.NotEqual(first.Name, Jobs[1].Name);
     }
 
+    [Theory]
+    [InlineData("*:*:5/20"), InlineData("+5s/20s")]
+    public void A_calendar_annotation_makes_one_job_for_each_of_its_seconds(string calendar)
+    {
+        Schedule("0 0 30 2 *", Field("metadata.annotations", $$"""{"gossip.dev/calendar":"{{calendar}}"}"""));
+        Look();
+        for (var look = 0; look < 40; look++)
+        {
+            cluster.Pass(TimeSpan.FromSeconds(1));
+            Look();
+        }
+        long[] ticks =
+            [.. Jobs.Select(job => job.Name.Name.Split('-')).Select(name => long.Parse(name[1]) * 60 + long.Parse(name[2])).Order()];
+        Assert.Equal(Enumerable.Range(0, Math.Max(3, ticks.Length)).Select(index => ticks[0] / 20 * 20 + 5 + 20 * index), ticks);
+    }
+
     [Fact]
     public void A_clock_that_is_behind_the_last_tick_waits_for_the_next()
     {

@@ -21,7 +21,8 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
     /// <summary>Tallies made since the last look, which do not count yet what is placed already.</summary>
     public List<Tally> Fresh { get; } = [];
 
-    public static bool HasRules(PodTemplate pod) => !pod.PodAffinity.IsNone || !pod.TopologySpread.IsEmpty;
+    public static bool HasRules(PodTemplate pod) => !pod.PodAffinity.IsNone || !pod.TopologySpread.IsEmpty
+        || !pod.Relations.Conflicts.IsEmpty || !pod.Relations.Replaces.IsEmpty;
 
     public PlacementRules Make(PodTemplate pod, string @namespace)
     {
@@ -29,8 +30,13 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
         // An existing pod counts for one required term only if it is one of all of them: Kubernetes' documented rule.
         ImmutableArray<PodSet> all = [.. affinity.Required.Select(term => term.Pods)];
         Tally Members(PodTerm term) => Get(TallyOf.Members, [term.Pods], @namespace, Plain(term.TopologyKey), true);
+        Tally Units(TallyOf of, string pattern) => Get(of, [], @namespace, Plain(PodRelations.NodeLabel), true, unitPattern: pattern);
+        var follows = pod.Relations.Follows;
         Tally[] carried =
         [
+            .. pod.Relations.Conflicts.Select(pattern => Units(TallyOf.Refusers, pattern)),
+            .. pod.Relations.Replaces.Select(
+                unit => Get(TallyOf.Refusers, [PodsOf(unit)], @namespace, Plain(PodRelations.NodeLabel), true)),
             .. affinity.RequiredAnti.Select(term => Get(TallyOf.Refusers, [term.Pods], @namespace, Plain(term.TopologyKey), true)),
             .. affinity.Required.Select(term => Get(TallyOf.Drawn, [term.Pods], @namespace, Plain(term.TopologyKey), true, weight: 1)),
             .. affinity.Preferred.Select(
@@ -40,9 +46,11 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
         ];
         var rules = new PlacementRules(pod, @namespace)
         {
-            Affinity = [.. affinity.Required.Select(term => Get(TallyOf.Members, all, @namespace, Plain(term.TopologyKey), true))],
+            Affinity = [.. affinity.Required.Select(
+                term => Get(TallyOf.Members, follows ? [term.Pods] : all, @namespace, Plain(term.TopologyKey), countsLeaving: !follows))],
             DrawsItself = all.All(set => set.Matches(pod.Labels, @namespace, @namespace, namespaces.Of)),
-            AntiAffinity = [.. affinity.RequiredAnti.Select(Members)],
+            AntiAffinity = [
+                .. affinity.RequiredAnti.Select(Members), .. pod.Relations.Conflicts.Select(pattern => Units(TallyOf.Members, pattern))],
             Preferred = [
                 .. affinity.Preferred.Select(liked => new Draw(Members(liked.Term), liked.Weight)),
                 .. affinity.PreferredAnti.Select(shunned => new Draw(Members(shunned.Term), -shunned.Weight))],
@@ -71,15 +79,20 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
         return dropped;
     }
 
-    Tally Get(TallyOf of, ImmutableArray<PodSet> sets, string @namespace, Domains by, bool countsLeaving, int weight = 0)
+    static PodSet PodsOf(string unit) => new(new Selector(Labels.Of((PodRelations.UnitLabel, unit)), []), [], false);
+
+    Tally Get(
+        TallyOf of, ImmutableArray<PodSet> sets, string @namespace, Domains by, bool countsLeaving, int weight = 0,
+        string? unitPattern = null)
     {
         var text = new StringBuilder().Append(CultureInfo.InvariantCulture, $"{of} {weight} {countsLeaving} ");
         Part(text, by.Identity);
         foreach (var set in sets) Identify(text, set, @namespace);
+        if (unitPattern is not null) Pair(text.Append(" units"), new(@namespace, unitPattern));
         var identity = text.ToString();
         if (tallies.TryGetValue(identity, out var tally)) return tally;
         by.Users++;
-        tallies.Add(identity, tally = new Tally(identity, of, sets, @namespace, by, countsLeaving, weight, namespaces));
+        tallies.Add(identity, tally = new Tally(identity, of, sets, @namespace, by, countsLeaving, weight, namespaces, unitPattern));
         Fresh.Add(tally);
         return tally;
     }

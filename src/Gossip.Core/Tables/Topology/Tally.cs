@@ -21,7 +21,7 @@ enum TallyOf : byte
 /// </summary>
 sealed class Tally(
     string identity, TallyOf of, ImmutableArray<PodSet> sets, string @namespace, Domains domains, bool countsLeaving, int weight,
-    NamespaceBook namespaces)
+    NamespaceBook namespaces, string? unitPattern = null)
 {
     readonly Dictionary<string, int> pods = new(StringComparer.Ordinal); // of domains that have any
     readonly List<int> domainsWith = [0]; // by how many pods; those without any are not kept
@@ -52,6 +52,8 @@ sealed class Tally(
     /// <summary>All its sets speak of such a pod.</summary>
     public bool SpeaksOf(PodTemplate pod, string podNamespace)
     {
+        if (unitPattern is not null)
+            return podNamespace == @namespace && pod.Annotations[PodRelations.UnitNameKey] is { } unit && Glob.Matches(unitPattern, unit);
         foreach (var set in sets)
             if (!set.Matches(pod.Labels, podNamespace, @namespace, namespaces.Of)) return false;
         return true;
@@ -106,7 +108,7 @@ sealed class Tally(
 
     /// <summary>The pods it speaks of, for people.</summary>
     public override string ToString() =>
-        words ??= string.Join(" and ", sets.Select(set => set.ToString()).Distinct(StringComparer.Ordinal));
+        words ??= unitPattern ?? string.Join(" and ", sets.Select(set => set.ToString()).Distinct(StringComparer.Ordinal));
 
     string? words; // every node that it keeps a pod away from says them
 }
