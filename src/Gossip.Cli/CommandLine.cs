@@ -55,7 +55,7 @@ static class CommandLine
             DemoVerb.Create(), InitVerb.Create(), JoinVerb.Create(), LeaveVerb.Create(), RunVerb.Create(),
             ApplyVerb.Create(), PlanVerb.Create(), DeleteVerb.Create(), ConvertVerb.Create(), ComponentsVerb.Create(),
             WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
-            AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(),
+            AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(), UnitsVerb.Create(),
             MembersVerb.Create(), VotersVerb.Create(), NetVerb.Create(), DnsVerb.Create(), DrainVerb.Create(), UncordonVerb.Create(),
             BackupVerb.Create(), RestoreVerb.Create(), DoctorVerb.Create(),
             KubeconfigVerb.Create(), KeygenVerb.Create(), KeyVerb.Create(),

@@ -32,4 +32,7 @@ sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory);
 [JsonSerializable(typeof(PodUse[]))]
 [JsonSerializable(typeof(SetupReport))]
 [JsonSerializable(typeof(SimSummary))]
+[JsonSerializable(typeof(string[]))]
+[JsonSerializable(typeof(UnitReport[]))]
+[JsonSerializable(typeof(UnitStatus[]))]
 sealed partial class ReportJson : JsonSerializerContext;

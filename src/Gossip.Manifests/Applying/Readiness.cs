@@ -66,10 +66,18 @@ sealed record Readiness(ReadyState State, string Message)
         var count = $"{ready} of {wanted} pods ready";
         if (held.Rollout is { Failed: not 0 } rollout && rollout.Failed == template && ready < wanted)
             return new(ReadyState.Failed, $"{count}; the rollout failed: {rollout.Failure}");
+        // A pod that remains after its container has ended will never be ready.
+        PodView[] ended = [.. current.Where(pod => RestartAnnotations.Remains(pod.Template.Annotations) && ExitCode(pod) is not null)];
+        if (ended.FirstOrDefault(pod => ExitCode(pod) is not (0 or Units.UnitRunner.Skipped)) is { } failed)
+            return new(ReadyState.Failed, $"ended with exit code {ExitCode(failed)}; {WhyNotReady(failed, view)}");
+        if (ended.Length > 0) (ready, count) = (ready + ended.Length, $"{count}, {ended.Length} ended");
         if (ready < wanted) return new(ReadyState.Waiting, count + Cause(current.Length > 0 ? current : pods, view));
         if (pods.Length > current.Length) return new(ReadyState.Waiting, $"{count}; old pods are still running");
         return new(ReadyState.Ready, count);
     }
+
+    static int? ExitCode(PodView pod) =>
+        pod.Standing is { Status.Containers: [.., { Stage: ContainerStage.Terminated } last] } ? last.ExitCode : null;
 
     /// <summary>These settings keep old pods on purpose.</summary>
     static bool RollsOutFully(ObjectView held)

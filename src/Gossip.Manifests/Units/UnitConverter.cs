@@ -1,10 +1,81 @@
 namespace Gossip.Formats.Units;
 
+/// <summary>
+/// Turns each service, with its timer, into an application. Its objects do not depend on which other units exist: the nodes resolve
+/// references when they place and start pods. Units applied earlier only supply a missing half of such a pair, and serve for checks.
+/// </summary>
 static class UnitConverter
 {
     public static IReadOnlyList<Application> Convert(IReadOnlyList<SourceFile> files, ConvertContext context)
     {
-        foreach (var path in files.Select(file => file.Path)) context.Diagnostics.Error(path, default, "", "has a format that is not supported");
-        return [];
+        AppliedUnit[] applied =
+            [.. context.Applied.Where(each => each.Namespace == context.Namespace).Select(AppliedUnit.Of).OfType<AppliedUnit>()];
+        var pairs = Pair(files, applied, context);
+        var known = pairs.SelectMany(pair => new[] { pair.Service.Name, pair.Timer?.Name })
+            .Concat(applied.SelectMany(unit => new[] { unit.Service, unit.Timer })).ToHashSet();
+        var workloads = pairs.ConvertAll(pair => new UnitWorkload(pair.Service, pair.Timer, context.Namespace, known.Contains));
+
+        var all = applied.DistinctBy(unit => unit.Workload.Name).ToDictionary(unit => unit.Workload.Name, StringComparer.Ordinal);
+        foreach (var (record, service) in workloads.Zip(pairs, (workload, pair) => (workload.Record, pair.Service)))
+        {
+            if (all.TryGetValue(record.Workload.Name, out var other) && other.Service != record.Service)
+                service.Error(null, $"would be named {record.Workload.Name} in the cluster, as {other.Service} is: rename one of them");
+            all[record.Workload.Name] = record;
+        }
+        foreach (var workload in workloads) CheckLinks(workload, all);
+        return workloads.ConvertAll(workload => workload.ToApplication());
+    }
+
+    static List<(Unit Service, Unit? Timer)> Pair(IReadOnlyList<SourceFile> files, AppliedUnit[] applied, ConvertContext context)
+    {
+        var loader = new UnitLoader(context);
+        var units = loader.Load(files);
+        var services = units.Where(unit => unit.Name.Type == UnitName.Service).ToDictionary(unit => unit.Name);
+        var timers = new Dictionary<UnitName, Unit>();
+        foreach (var timer in units.Where(unit => unit.Name.Type == UnitName.Timer))
+        {
+            if (UnitTimer.ServiceOf(timer) is not { } name) continue;
+            var service = services.GetValueOrDefault(name) ?? loader.LoadBeside(timer, name)
+                ?? Stored(name, Array.Find(applied, unit => unit.Service == name)?.ServiceText);
+            if (service is null) timer.Error(timer.Last("Unit"), $"starts {name}, which is neither applied nor beside it: add it with -f");
+            else if (Array.Find(applied, unit => unit.Timer == timer.Name && unit.Service != name) is { } former)
+                timer.Error(timer.Last("Unit"), $"starts {former.Service} so far: run 'gossip units destroy {timer.Name}' first");
+            else if (timers.TryAdd(name, timer)) services[name] = service;
+            else timer.Error(null, $"starts {name}, as {timers[name].Name} does: put all times in one timer");
+        }
+        return [.. services.Values.OrderBy(service => service.Name.ToString(), StringComparer.Ordinal).Select(service => (service,
+            timers.GetValueOrDefault(service.Name)
+                ?? (Array.Find(applied, unit => unit.Service == service.Name) is { Timer: { } name } earlier
+                    ? Stored(name, earlier.TimerText)
+                    : null)))];
+
+        Unit? Stored(UnitName name, string? text) =>
+            text is null ? null : new Unit(name, [new SourceFile($"{name} (as applied)", text)], context.Diagnostics);
+    }
+
+    static void CheckLinks(UnitWorkload workload, Dictionary<string, AppliedUnit> all)
+    {
+        var own = workload.Record.Workload.Name;
+        var visited = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var (kind, target, unit, entry) in workload.Links)
+        {
+            if (kind is UnitLinks.After or UnitLinks.BindsTo or UnitLinks.MachineOf && Awaits(target.ObjectName, own, all, visited))
+                unit.Error(entry, $"makes a cycle: {target} in turn waits for {workload.Record.Service}, so neither could start");
+            if (kind == UnitLinks.MachineOf && all.GetValueOrDefault(target.ObjectName)?.Workload.Kind is "Job" or "CronJob")
+                unit.Warn(entry, $"names {target}, which has a machine only while it runs: give that RemainAfterExit=yes");
+            if (kind == UnitLinks.Replaces && workload.Links.Exists(other => other.Kind == UnitLinks.MachineOf && other.Target == target))
+                unit.Error(entry, $"pushes {target} away, which MachineOf= follows: remove one of them");
+        }
+    }
+
+    static bool Awaits(string from, string wanted, Dictionary<string, AppliedUnit> all, HashSet<string> visited)
+    {
+        for (var open = new Stack<string>([from]); open.TryPop(out var name);)
+        {
+            if (name == wanted) return true;
+            if (!visited.Add(name)) continue;
+            foreach (var next in all.GetValueOrDefault(name)?.Awaited ?? []) open.Push(next);
+        }
+        return false;
     }
 }

@@ -70,6 +70,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         .. from verb in (string[])["apply", "plan", "delete", "convert"]
            from option in (string[])["--filename", "--namespace", "--name", "--profile", "--env-file", "--instance"]
            select new Case(verb, option, ["-f", "{manifest}"], option == "--filename" ? "{other}" : "Shop"),
+        .. from verb in (string[])["", " show", " start", " stop", " restart", " destroy"]
+           from option in (string[][])[["--server", "{second}"], ["--json"], ["--namespace", "shop"]]
+           select new Case($"units{verb}", option[0], verb.Length == 0 ? [] : ["web"], option[1..]),
         new("apply", "--timeout", ["-f", "{manifest}"], "soon"),
         new("dns", "--namespace", ["web"], "shop"), new("why", "--namespace", ["pod"], "shop"), new("top", "--namespace", [], "shop"),
         new("components", "--namespace", [], "shop"),
@@ -255,6 +258,11 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
               {"name": "nodes", "kind": "Node", "verbs": ["create"]}]}
             """),
         "/api/v1/configmaps" => new("""{"items": [{"metadata": {"name": "one", "creationTimestamp": "2026-12-01T02:49:28Z"}}]}"""),
+        "/api/v1/namespaces/default/configmaps" when asked.Path.Contains("inventory", StringComparison.Ordinal) => new("""
+            {"items": [{"metadata": {"namespace": "default", "name": "gossip.unit.web", "labels": {"gossip.dev/inventory": "unit"}},
+              "data": {"objects": "Deployment/default/web", "record.service": "web.service"}}]}
+            """),
+        "/api/v1/namespaces/default/pods" or "/apis/apps/v1/namespaces/default/deployments" => new("""{"items": []}"""),
         "/gossip/v1/voters" => new("""{"voters": ["n1"], "version": 1}"""),
         "/gossip/v1/plan" => new("""
             {"faults": [], "warnings": [], "steps": [], "placement": {"workloads": [], "evictions": 0, "fits": true}}

@@ -1,0 +1,34 @@
+using System.Globalization;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Formats.Units;
+
+/// <summary>What the cluster remembers of a service and its timer, in their <see cref="Inventory"/>.</summary>
+/// <param name="Awaited">The objects of the units that must start first.</param>
+/// <param name="Clean">The exit codes that are no failure.</param>
+sealed record AppliedUnit(
+    ObjectName Workload, UnitName Service, string ServiceText, UnitName? Timer, string TimerText, string[] Awaited, int[] Clean)
+{
+    /// <summary>Null if the inventory is not a unit's.</summary>
+    public static AppliedUnit? Of(Inventory inventory)
+    {
+        string Text(string key) => inventory.Record.GetValueOrDefault(key, "");
+        string[] List(string key) => Text(key).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (inventory is not { Format: FileFormats.Unit, Objects: [var workload, ..] }
+            || UnitName.Parse(Text("service")) is not { } service)
+            return null;
+        return new AppliedUnit(
+            workload, service, Text("service-text"), UnitName.Parse(Text("timer")), Text("timer-text"), List("awaited"),
+            [.. List("clean").Select(code => UnitValues.Integer(code, 0, 255) ?? 0)]);
+    }
+
+    public bool Is(UnitName name) => name == Service || name == Timer;
+
+    public void WriteTo(IDictionary<string, string> record)
+    {
+        (record["service"], record["service-text"]) = (Service.ToString(), ServiceText);
+        if (Timer is not null) (record["timer"], record["timer-text"]) = (Timer.ToString(), TimerText);
+        record["awaited"] = string.Join(' ', Awaited);
+        record["clean"] = string.Join(' ', Clean.Select(code => code.ToString(CultureInfo.InvariantCulture)));
+    }
+}

@@ -1,0 +1,106 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Gossip.Core.Templates;
+
+namespace Gossip.Formats.Units;
+
+/// <summary>How a service starts, stops and restarts.</summary>
+sealed class ServiceLifecycle
+{
+    static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(90), MaxGrace = TimeSpan.FromDays(1), MaxDelay = TimeSpan.FromDays(365);
+
+    readonly Unit unit;
+    readonly List<ExecCommand> commands;
+    readonly bool isOneshot, remains;
+
+    public ServiceLifecycle(Unit unit, bool hasTimer, bool isGlobal)
+    {
+        this.unit = unit;
+        commands = ExecCommand.AllOf(unit);
+        var type = unit.Choice(
+            "Type", unit.Last("ExecStart") is null ? "oneshot" : "simple",
+            "simple", "exec", "idle", "oneshot", "notify", "notify-reload", "dbus", "forking");
+        (isOneshot, remains) = (type == "oneshot", unit.IsTrue("RemainAfterExit"));
+        Restarts = new RestartRules(unit, isOneshot, Count("ExecCondition") > 0);
+        IsJob = hasTimer || isOneshot && !remains && !isGlobal;
+        if (type == "forking")
+            unit.Error(unit.Last("Type"),
+                "forking is not supported, because a pod ends with its command: run the program in the foreground");
+        if (type is "notify" or "notify-reload" or "dbus")
+            unit.Warn(unit.Last("Type")!, $"{type} is treated as simple: to wait until the service is ready, add an ExecStartPost=");
+        if (unit.Last("ExecStart") is null && !(isOneshot && remains && unit.Last("ExecStop") is not null))
+            unit.Error(null, "has no ExecStart= in a [Service] section: add the command to run");
+        if (!isOneshot && Count("ExecStart") > 1) unit.Error(unit.Last("ExecStart"), "is a second command, which needs Type=oneshot");
+        if (hasTimer && remains)
+            unit.Error(unit.Last("RemainAfterExit"), "would keep the timer from starting the service again: remove it");
+    }
+
+    public RestartRules Restarts { get; }
+
+    public bool IsJob { get; }
+
+    public void ApplyTo(UnitPod pod)
+    {
+        var startsOnly = unit.IsTrue("PermissionsStartOnly");
+        foreach (var command in commands)
+            pod.Add(startsOnly && command.Phase != "ExecStart" ? command with { Prefixes = $"{command.Prefixes}+" } : command);
+        pod.Set("Type", isOneshot ? "oneshot" : null);
+        pod.Set("RemainAfterExit", remains ? "yes" : null);
+        // A DaemonSet has no pod that is complete, so a global oneshot stays ready.
+        pod.Set("Completion", IsJob ? "exit" : isOneshot && !remains ? "hold" : null);
+        pod.Set("Success", string.Join(' ', Restarts.Clean));
+        ApplyTimeouts(pod);
+        Restarts.ApplyTo(pod.Container, IsJob);
+        if (unit.Span(unit.Last("RestartSec")) is { } delay && delay >= RestartAnnotations.MinDelay)
+            pod.Annotations[RestartAnnotations.DelayKey] = $"{Seconds(delay < MaxDelay ? delay : MaxDelay)}s";
+        if (IsJob)
+        {
+            pod.Spec["restartPolicy"] = "Never";
+            return;
+        }
+        pod.Annotations[RestartAnnotations.RemainKey] = "true";
+        pod.Annotations[AnnotationReader.Handover] = "stop-first";
+        if (isOneshot || Count("ExecCondition") + Count("ExecStartPre") + Count("ExecStartPost") > 0)
+            pod.Container["startupProbe"] = StartupProbe();
+    }
+
+    void ApplyTimeouts(UnitPod pod)
+    {
+        var stop = Timeout(DefaultTimeout, "TimeoutStopSec", "TimeoutSec");
+        pod.Set("TimeoutStartSec", Seconds(Timeout(isOneshot ? TimeSpan.Zero : DefaultTimeout, "TimeoutStartSec", "TimeoutSec")));
+        pod.Set("TimeoutStopSec", Seconds(stop));
+        if (Timeout(TimeSpan.Zero, "RuntimeMaxSec") is { Ticks: > 0 } runtime)
+        {
+            if (isOneshot) unit.Warn(unit.Last("RuntimeMaxSec")!, "has no effect with Type=oneshot, as in systemd: use TimeoutStartSec=");
+            else pod.Set("RuntimeMaxSec", Seconds(runtime));
+        }
+        pod.Set("KillSignal", $"{unit.Value(unit.Last("KillSignal"), UnitValues.Signal, "a signal such as SIGTERM") ?? 15}");
+        var mode = unit.Choice("KillMode", "control-group", "mixed", "process", "none");
+        if (mode is "process" or "none") unit.Warn(unit.Last("KillMode")!, $"{mode} is treated as mixed: no process outlives its pod");
+        pod.Set("KillMode", mode == "control-group" ? null : "main");
+        // The timeout applies to each stop command, and to the main process.
+        var grace = (stop == TimeSpan.Zero ? MaxGrace : stop).TotalSeconds * (1 + Count("ExecStop") + Count("ExecStopPost"));
+        pod.Spec["terminationGracePeriodSeconds"] = (int)Math.Ceiling(Math.Min(grace, MaxGrace.TotalSeconds));
+    }
+
+    /// <summary>Zero for no limit.</summary>
+    TimeSpan Timeout(TimeSpan byDefault, params string[] keys) =>
+        (unit.Span(unit.Last(keys)) ?? byDefault) is var span && span < MaxDelay ? span : TimeSpan.Zero;
+
+    int Count(string phase) => commands.Count(command => command.Phase == phase);
+
+    static string Seconds(TimeSpan span) => span.TotalSeconds.ToString("0.######", CultureInfo.InvariantCulture);
+
+    /// <summary>It never gives up, because the runner enforces the start timeout.</summary>
+    static JsonObject StartupProbe() => new()
+    {
+        ["exec"] = new JsonObject
+        {
+            ["command"] =
+                UnitPod.Texts(["/bin/sh", "-c", $"[ -e {UnitRunner.StartedFile} ] || ! echo the start commands are still running"]),
+        },
+        ["periodSeconds"] = 1,
+        ["timeoutSeconds"] = 10,
+        ["failureThreshold"] = 1_000_000,
+    };
+}

@@ -1,0 +1,126 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Gossip.Core.Templates;
+
+namespace Gossip.Formats.Units;
+
+/// <summary>The variables, user and limits of a service's processes.</summary>
+sealed partial class ServiceProcess(Unit unit, UnitPod pod)
+{
+    /// <summary>The runner, its timer and a probe count against the pod's limit.</summary>
+    const int RunnerProcesses = 16, MaxProcesses = 4_194_304;
+
+    public void Apply()
+    {
+        ApplyEnvironment();
+        ApplyUser();
+        ApplyLimits();
+        pod.Set("WorkingDirectory", Text(unit.Last("WorkingDirectory"), Directory(), "an absolute path or ~"));
+        pod.Set("UMask", Text(unit.Last("UMask"), Mode(), "an octal mode such as 0027"));
+        pod.Set("Nice", unit.Value(unit.Last("Nice"), text => UnitValues.Integer(text, -20, 19), "from -20 to 19")
+            ?.ToString(CultureInfo.InvariantCulture));
+        if (unit.Last("Nice")?.Value[0] == '-') AddCapability("SYS_NICE");
+        pod.Set("Files", Text(unit.Last("LimitNOFILE"), FileLimit(), "a number, SOFT:HARD or infinity")
+            ?.Replace("infinity", "1048576", StringComparison.Ordinal));
+        foreach (var key in (string[])["StandardOutput", "StandardError"])
+            pod.Set(key, Text(unit.Last(key), Output(), "journal, inherit, null, or file:, append: or truncate: with an absolute path"));
+    }
+
+    void ApplyEnvironment()
+    {
+        var assignments = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (entry, word) in unit.Words(unit.All("Environment"), forRunner: true))
+        {
+            if (word.Split('=', 2) is [var name, var value] && Variable().IsMatch(name)) assignments[name] = value;
+            else unit.Invalid(entry, word, "NAME=value: put quotes around an assignment that has spaces");
+        }
+        foreach (var (name, value) in assignments)
+        {
+            if (value.Contains('%', StringComparison.Ordinal) || RunnerVariable().IsMatch(name)) pod.Set("Environment", $"{name}={value}");
+            else pod.SetVariable(name, value);
+        }
+        foreach (var entry in unit.All("EnvironmentFile"))
+            pod.Set("EnvironmentFile", Text(entry, EnvironmentPath(), "an absolute path without wildcards"));
+        pod.Set("UnsetEnvironment", List("UnsetEnvironment", Variable(), "a variable's name"));
+    }
+
+    void ApplyUser()
+    {
+        pod.Set("User", Text(unit.Last("User"), Account(), "a user's name or number"));
+        pod.Set("Group", Text(unit.Last("Group"), Account(), "a group's name or number"));
+        pod.Set("SupplementaryGroups", List("SupplementaryGroups", Account(), "a group's name or number"));
+        if (unit.IsTrue("NoNewPrivileges")) UnitPod.At(pod.Container, "securityContext")["allowPrivilegeEscalation"] = false;
+        if (List("AmbientCapabilities", Capability(), "a capability such as CAP_NET_BIND_SERVICE") is not { } listed) return;
+        string[] names = [.. listed.ToUpperInvariant().Split(' ').Select(name => name["CAP_".Length..]).Distinct()];
+        foreach (var name in names) AddCapability(name);
+        pod.Set("Capabilities", string.Join(',', names.Select(name => $"+{name.ToLowerInvariant()}")));
+    }
+
+    void ApplyLimits()
+    {
+        if (unit.Value(unit.Last("CPUQuota"), UnitValues.MilliCpu, "a percentage such as 50%") is { } cpu)
+            UnitPod.At(pod.Container, "resources", "limits")["cpu"] = $"{cpu}m";
+        var limit = Size("MemoryMax", "MemoryLimit");
+        if (limit is not null) UnitPod.At(pod.Container, "resources", "limits")["memory"] = Quantity(limit.Value);
+        if (((long?[])[Size("MemoryLow"), Size("MemoryMin")]).Max() is { } request)
+            UnitPod.At(pod.Container, "resources", "requests")["memory"] = Quantity(Math.Min(request, limit ?? request));
+        if (unit.Value(unit.Last("TasksMax"), text => text == "infinity" ? MaxProcesses : UnitValues.Integer(text, 1, MaxProcesses),
+            "a number or infinity") is { } tasks)
+            pod.Annotations[AnnotationReader.PidsLimit] = $"{Math.Min(tasks + RunnerProcesses, MaxProcesses)}";
+    }
+
+    long? Size(params string[] keys) => unit.Last(keys) is { Value: not ("infinity" or "0") } entry
+        ? unit.Value(entry, UnitValues.Size, "a size such as 512M (a percentage would depend on the machine)")
+        : null;
+
+    static string Quantity(long bytes) => bytes % (1 << 20) == 0 ? $"{bytes >> 20}Mi" : $"{bytes}";
+
+    void AddCapability(string name) => UnitPod.Append(UnitPod.At(pod.Container, "securityContext", "capabilities"), "add", name);
+
+    string? Text(UnitEntry? entry, Regex form, string expected)
+    {
+        if (entry is null || unit.Expand(entry, entry.Value, forRunner: true) is not { } text) return null;
+        if (!form.IsMatch(text)) unit.Invalid(entry, text, expected);
+        return text;
+    }
+
+    /// <summary>With spaces between the words. Null if there is none.</summary>
+    string? List(string key, Regex form, string expected)
+    {
+        List<string> valid = [];
+        foreach (var (entry, word) in unit.Words(unit.All(key)))
+        {
+            if (form.IsMatch(word)) valid.Add(word);
+            else unit.Invalid(entry, word, expected);
+        }
+        return valid.Count == 0 ? null : string.Join(' ', valid);
+    }
+
+    [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_]*\z")]
+    private static partial Regex Variable();
+
+    /// <summary>The runner would overwrite these or be changed by them, so only the commands get them.</summary>
+    [GeneratedRegex(@"\A(u_|LD_|LC_|GOSSIP_|BASH|(USER|LOGNAME|HOME|SHELL|HOSTNAME|IFS|ENV|LANG|PATH|POSIXLY_CORRECT)\z)")]
+    private static partial Regex RunnerVariable();
+
+    [GeneratedRegex(@"\A[A-Za-z0-9_][A-Za-z0-9_.@-]*\$?\z")]
+    private static partial Regex Account();
+
+    [GeneratedRegex(@"\A(CAP|cap)_[A-Za-z_]+\z")]
+    private static partial Regex Capability();
+
+    [GeneratedRegex(@"\A-?(/|~\z)")]
+    private static partial Regex Directory();
+
+    [GeneratedRegex(@"\A-?/[^*?\[]*\z")]
+    private static partial Regex EnvironmentPath();
+
+    [GeneratedRegex(@"\A0?[0-7]{1,3}\z")]
+    private static partial Regex Mode();
+
+    [GeneratedRegex(@"\A([0-9]{1,10}|infinity)(:([0-9]{1,10}|infinity))?\z")]
+    private static partial Regex FileLimit();
+
+    [GeneratedRegex(@"\A((inherit|null|(journal|kmsg|syslog)(\+console)?)\z|(file|append|truncate):/)")]
+    private static partial Regex Output();
+}

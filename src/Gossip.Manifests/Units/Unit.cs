@@ -1,0 +1,104 @@
+namespace Gossip.Formats.Units;
+
+/// <summary>A unit with its drop-ins. A value of the wrong type is reported at its line, and then counts as absent.</summary>
+sealed class Unit
+{
+    readonly Diagnostics diagnostics;
+
+    /// <param name="files">The unit file, then its drop-ins.</param>
+    public Unit(UnitName name, IReadOnlyList<SourceFile> files, Diagnostics diagnostics)
+    {
+        (Name, Files, this.diagnostics) = (name, files, diagnostics);
+        Entries = [.. files.SelectMany(file => UnitSyntax.Read(file, diagnostics)).Where(IsSupported)];
+    }
+
+    public UnitName Name { get; }
+
+    public IReadOnlyList<SourceFile> Files { get; }
+
+    /// <summary>Those with supported keys. No such key is in two sections, so the key alone finds them.</summary>
+    public IReadOnlyList<UnitEntry> Entries { get; }
+
+    /// <summary>One text with the same meaning as the files.</summary>
+    public string Text => string.Join("\n\n", Files.Select((file, index) =>
+        (index == 0 ? "" : $"# {file.Name}\n") + UnitSyntax.WithUnixLineEnds(file.Text).TrimEnd('\n'))) + "\n";
+
+    /// <summary>The assignments to any of these keys after the last empty one, which resets a list.</summary>
+    public List<UnitEntry> All(params string[] keys)
+    {
+        var found = Entries.Where(entry => keys.Contains(entry.Key)).ToList();
+        return found[(found.FindLastIndex(entry => entry.Value.Length == 0) + 1)..];
+    }
+
+    public UnitEntry? Last(params string[] keys) => All(keys).LastOrDefault();
+
+    public T? Value<T>(UnitEntry? entry, Func<string, T?> parse, string expected) where T : struct
+    {
+        if (entry is null) return null;
+        var value = parse(entry.Value);
+        if (value is null) Invalid(entry, entry.Value, expected);
+        return value;
+    }
+
+    public bool IsTrue(string key) => Value(Last(key), UnitValues.Boolean, "yes or no") == true;
+
+    public TimeSpan? Span(UnitEntry? entry) => Value(entry, UnitValues.Span, "a time span such as 90s or 5min");
+
+    /// <summary>One of the words, of which the first is the default. Where <c>yes</c> is one, every spelling of a boolean counts.</summary>
+    public string Choice(string key, params string[] words)
+    {
+        if (Last(key) is not { } entry) return words[0];
+        var word = words.Contains("yes") && UnitValues.Boolean(entry.Value) is { } flag ? flag ? "yes" : "no" : entry.Value;
+        if (words.Contains(word)) return word;
+        Invalid(entry, word, $"one of {string.Join(", ", words)}");
+        return words[0];
+    }
+
+    public List<UnitWord> Split(UnitEntry entry, bool hasEscapes = true)
+    {
+        var words = UnitWords.Split(entry.Value, hasEscapes);
+        if (words is null) Error(entry, "has a quote that is not closed, or escapes that are not UTF-8");
+        return words ?? [];
+    }
+
+    /// <summary>The words of these assignments, with their specifiers expanded.</summary>
+    public List<(UnitEntry Entry, string Word)> Words(IEnumerable<UnitEntry> entries, bool hasEscapes = true, bool forRunner = false) =>
+    [
+        .. from entry in entries
+           from word in Split(entry, hasEscapes)
+           let expanded = Expand(entry, word.Text, forRunner)
+           where expanded is not null
+           select (entry, expanded),
+    ];
+
+    /// <inheritdoc cref="Specifiers.Expand"/>
+    public string? Expand(UnitEntry entry, string text, bool forRunner = false)
+    {
+        var expanded = Specifiers.Expand(text, Name, forRunner, out var problem);
+        if (expanded is null) Error(entry, problem);
+        return expanded;
+    }
+
+    public void Invalid(UnitEntry entry, string value, string expected) =>
+        Error(entry, $"'{(value.Length > 80 ? $"{value[..80]}…" : value)}' is not {expected}");
+
+    /// <param name="entry">Null for the unit as a whole.</param>
+    public void Error(UnitEntry? entry, string message) =>
+        diagnostics.Error(entry?.File ?? Files[0].Path, entry?.At ?? new(1, 1), entry?.Key ?? "", message);
+
+    public void Warn(UnitEntry entry, string message) => diagnostics.Warn(entry.File, entry.At, entry.Key, message);
+
+    bool IsSupported(UnitEntry entry)
+    {
+        var known = UnitKeys.Find(entry.Section, entry.Key);
+        if (entry.Section == (Name.Type == UnitName.Timer ? "Service" : "Timer"))
+            Warn(entry, $"has no effect: a .{Name.Type} file has no [{entry.Section}] section");
+        else if (known is null) Warn(entry, $"has no effect: it is not a known key of [{entry.Section}]");
+        else if (known.Support == Support.Supported) return true;
+        else if (known.Support == Support.Warning) Warn(entry, $"has no effect: {known.Note}");
+        else if (entry.Value.Length == 0 || entry.Section == "Service" && UnitValues.Boolean(entry.Value) == false)
+            Warn(entry, "has no effect: it is off already");
+        else Error(entry, $"is not supported: {known.Note}");
+        return false;
+    }
+}

@@ -1,0 +1,87 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+
+namespace Gossip.Formats.Units;
+
+/// <summary>The Deployment, DaemonSet, Job or CronJob of a service and its timer.</summary>
+sealed class UnitWorkload
+{
+    public const string DescriptionKey = "kubernetes.io/description", DocumentationKey = "gossip.dev/documentation";
+
+    /// <summary>Linux takes no longer argument, and the runner passes a unit's arguments on as one.</summary>
+    const int MaxArguments = 32 << 10;
+
+    readonly Unit service;
+    readonly Unit? timer;
+
+    /// <param name="isKnown">Whether a unit is applied, now or earlier.</param>
+    public UnitWorkload(Unit service, Unit? timer, string @namespace, Func<UnitName, bool> isKnown)
+    {
+        (this.service, this.timer) = (service, timer);
+        Unit[] parts = timer is null ? [service] : [service, timer];
+        var global = parts.Where(part => part.IsTrue("Global")).ToArray().FirstOrDefault();
+        if (timer is not null) global?.Error(global.Last("Global"), "is not supported with a timer, which starts one Job for the cluster");
+        var (pod, lifecycle) = (new UnitPod(service.Name), new ServiceLifecycle(service, timer is not null, global is not null));
+        Links = UnitLinks.Read(parts, isKnown);
+        lifecycle.ApplyTo(pod);
+        new ServiceProcess(service, pod).Apply();
+        new ServiceFiles(service, pod).Apply();
+        new FleetPlacement(parts, Links, pod).Apply(global is not null);
+        UnitLinks.ApplyTo(pod, Links);
+        var template = pod.ToTemplate();
+        if (pod.Container["args"]!.AsArray().Sum(word => word!.GetValue<string>().Length + 3) > MaxArguments)
+            service.Error(null, $"has commands of more than {MaxArguments >> 10} KiB in all: move its scripts to files");
+        Root = lifecycle.IsJob ? Batch(template) : LongRunning(template, global is not null);
+        Describe(DescriptionKey, service.Last("Description") is { } last ? [last] : []);
+        Describe(DocumentationKey, service.All("Documentation"));
+        Record = new AppliedUnit(
+            new ObjectName(Root["kind"]!.GetValue<string>(), @namespace, service.Name.ObjectName), service.Name, service.Text, timer?.Name,
+            timer?.Text ?? "", UnitLinks.TargetsOf(Links, UnitLinks.After, UnitLinks.BindsTo, UnitLinks.MachineOf),
+            lifecycle.Restarts.Clean);
+    }
+
+    public JsonObject Root { get; }
+
+    public List<UnitLink> Links { get; }
+
+    public AppliedUnit Record { get; }
+
+    public Application ToApplication()
+    {
+        var application = new Application(FileFormats.Unit, Record.Workload.Name, Record.Workload.Namespace);
+        // The validation reads numbers as parsed JSON has them, whatever their width.
+        application.Add(JsonNode.Parse(Root.ToJsonString())!.AsObject(), service.Files[0].Path, new(1, 1));
+        Record.WriteTo(application.Record);
+        return application;
+    }
+
+    JsonObject LongRunning(JsonObject template, bool isGlobal)
+    {
+        var root = New("apps/v1", isGlobal ? "DaemonSet" : "Deployment");
+        var spec = UnitPod.At(root, "spec");
+        UnitPod.At(spec, "selector", "matchLabels")[PodRelations.UnitLabel] = service.Name.ObjectName;
+        if (!isGlobal) UnitPod.At(spec, "strategy")["type"] = "Recreate";
+        spec["template"] = template;
+        return root;
+    }
+
+    JsonObject Batch(JsonObject template)
+    {
+        var root = New("batch/v1", timer is null ? "Job" : "CronJob");
+        if (timer is not null) UnitTimer.ApplyTo(root, timer);
+        var spec = timer is null ? UnitPod.At(root, "spec") : UnitPod.At(root, "spec", "jobTemplate", "spec");
+        (spec["backoffLimit"], spec["template"]) = (0, template);
+        return root;
+    }
+
+    JsonObject New(string apiVersion, string kind) => ObjectMeta.New(apiVersion, kind, service.Name.ObjectName)
+        .WithLabel(PodRelations.UnitLabel, service.Name.ObjectName).WithAnnotation(PodRelations.UnitNameKey, service.Name.ToString());
+
+    void Describe(string annotation, List<UnitEntry> entries)
+    {
+        // Text for people may keep a specifier that only a machine could expand.
+        var texts = entries.Select(entry => Specifiers.Expand(entry.Value, service.Name, forRunner: false, out _) ?? entry.Value);
+        if (entries.Count > 0) Root.WithAnnotation(annotation, string.Join(' ', texts));
+    }
+}

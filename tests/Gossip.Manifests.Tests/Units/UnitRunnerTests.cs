@@ -1,0 +1,112 @@
+using System.Diagnostics;
+using Gossip.Kubernetes.Manifests;
+using static Gossip.Formats.Tests.Units.UnitFiles;
+
+namespace Gossip.Formats.Tests.Units;
+
+/// <summary>The container of a converted unit, run as a plain process.</summary>
+[SystemTest]
+public sealed class UnitRunnerTests : IDisposable
+{
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("gossip-units-");
+
+    public void Dispose() => directory.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("ExecStartPre=-false\nExecStartPre=echo a ; echo b\nExecStart=echo c\nExecStop=echo d\nExecStopPost=echo e", 0,
+        "a b c d e")]
+    [InlineData("ExecStartPre=sh -c 'exit 3'\nExecStart=echo a\nExecStop=echo b\nExecStopPost=echo $SERVICE_RESULT", 3, "exit-code")]
+    [InlineData("ExecStart=sh -c 'exit 4'\nExecStopPost=echo $EXIT_CODE $EXIT_STATUS", 4, "exited 4")]
+    [InlineData("ExecStart=-false", 0, "")]
+    [InlineData("ExecStart=sh -c 'kill -USR1 $$$$'\nExecStopPost=echo $SERVICE_RESULT $EXIT_STATUS", 138, "signal USR1")]
+    [InlineData("Type=oneshot\nSuccessExitStatus=1\nExecStart=false\nExecStart=echo a\nExecStartPost=echo b", 0, "a b")]
+    [InlineData("Type=oneshot\nExecStart=false\nExecStart=echo a", 1, ""), InlineData("ExecCondition=false\nExecStart=echo a", 250, "")]
+    [InlineData("Type=oneshot\nExecStart=echo a\n[Unit]\nConditionPathExists=!/", 0, "")]
+    [InlineData("TimeoutStartSec=200ms\nExecStartPre=-sleep 600\nExecStart=echo a", 124, "")]
+    [InlineData("RuntimeMaxSec=0.2\nTimeoutStopSec=0.2\nExecStart=sh -c 'trap \"\" TERM; sleep 600'", 124, "")]
+    [InlineData("ExecStart=sleep 600\nExecStartPost=false\nExecStop=echo a", 1, "")]
+    [InlineData("EnvironmentFile=/absent\nExecStart=echo a", 1, ""), InlineData("User=absent-user\nExecStart=echo a", 217, "")]
+    [InlineData("WorkingDirectory=/absent\nExecStart=pwd", 200, ""), InlineData("WorkingDirectory=-/absent\nExecStart=pwd", 0, "/")]
+    [InlineData("UMask=0027\nLimitNOFILE=99:200\nExecStart=@sh name -c 'echo $0; umask; ulimit -n'", 0, "name 0027 99")]
+    [InlineData("Environment=A=1 HOME=/h\nUnsetEnvironment=A\nExecStart=:sh -c 'echo ${A}$HOME'", 0, "/h")]
+    [InlineData("StandardOutput=null\nExecStart=echo a", 0, "")]
+    public async Task Commands_run_in_the_order_of_systemd(string settings, int code, string output)
+    {
+        using var unit = Start(settings);
+        Assert.Equal((code, output), await EndAsync(unit));
+    }
+
+    [Fact]
+    public async Task A_user_gets_its_groups_and_home_unless_a_command_keeps_privileges()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        using var unit = Start("Type=oneshot\nUser=daemon\nSupplementaryGroups=adm\nExecStart=+id -u ; id -u ; id -G ; echo $USER");
+        Assert.Equal((0, "0 1 1 4 daemon"), await EndAsync(unit));
+    }
+
+    [Fact]
+    public async Task Variables_are_read_before_each_command_and_stay_data()
+    {
+        var file = Path.Combine(directory.FullName, "env");
+        await File.WriteAllTextAsync($"{file}.new",
+            "# A=no\r\nA=\"x  \\\"y\\n\"\r\n B = it's \\\n b  \nC='$(echo run) `echo run`\nc'\nOPTS=-a \"b c\" *\nexport D=no\nE=");
+        using var unit = Start($$"""
+            Environment=A=first 'D=$(POD_IP) $$' E=e
+            EnvironmentFile=-{{file}}
+            ExecStartPre=printf [%%s] ${A}
+            ExecStartPre=mv {{file}}.new {{file}}
+            ExecStart=printf [%%s] ${A} ${B} ${C} ${D} $OPTS $E ${E} a$A $$A ${A:-b} \; %H
+            """);
+        Assert.Equal(
+            (0, "[first][x  \"y\\n][it's  b][$(echo run) `echo run` c][$(POD_IP) $$][-a][b c][*][][a$A][$A][${A:-b}][;][box]"),
+            await EndAsync(unit));
+    }
+
+    [Theory]
+    [InlineData("ExecStop=sh -c 'kill -USR1 $MAINPID; while [ -d /proc/$MAINPID ]; do sleep 0.1; done'", "USR1 after")]
+    [InlineData("KillSignal=SIGINT", "INT after"), InlineData("", "TERM after")]
+    public async Task Stopping_runs_ExecStop_and_then_sends_the_signal(string settings, string expected)
+    {
+        using var unit = Start($"""
+            ExecStart=sh -c 'for s in INT USR1 TERM; do trap "echo $s; exit 0" $s; done; echo up; while :; do sleep 0.1; done'
+            ExecStopPost=echo after
+            {settings}
+            """);
+        Assert.Equal("up", await unit.StandardOutput.ReadLineAsync());
+        while (!File.Exists(Path.Combine(directory.FullName, "started"))) await Task.Delay(10);
+        Process.Start("/bin/sh", ["-c", $"kill {unit.Id}"]).Dispose();
+        Assert.Equal((0, expected), await EndAsync(unit));
+    }
+
+    [Fact]
+    public async Task A_unit_that_remains_is_stopped_only_on_request()
+    {
+        using var unit = Start("Type=oneshot\nRemainAfterExit=yes\nExecStart=echo a\nExecStop=echo b");
+        while (!File.Exists(Path.Combine(directory.FullName, "started")) && !unit.HasExited) await Task.Delay(10);
+        Assert.False(unit.HasExited);
+        Process.Start("/bin/sh", ["-c", $"kill {unit.Id}"]).Dispose();
+        Assert.Equal((0, "a b"), await EndAsync(unit));
+    }
+
+    Process Start(string settings)
+    {
+        var container = Convert(("a.service", $"[Service]\n{settings}")).Valid().Objects[0].Container();
+        var start = new ProcessStartInfo("/bin/sh", [.. container.Words("command")[1..], .. container.Words("args")])
+        {
+            WorkingDirectory = directory.FullName,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["HOSTNAME"] = "box" },
+        };
+        foreach (var variable in container["env"]!.AsArray()) start.Environment[variable!["name"].AsText()] = Expanded(variable["value"]);
+        return Process.Start(start)!;
+    }
+
+    /// <summary>The output ends only when no process of the unit is left.</summary>
+    static async Task<(int Code, string Output)> EndAsync(Process unit)
+    {
+        var output = await unit.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        await unit.WaitForExitAsync();
+        return (unit.ExitCode, output.Trim().Replace('\n', ' '));
+    }
+}
