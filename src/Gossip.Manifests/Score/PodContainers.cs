@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Score;
 

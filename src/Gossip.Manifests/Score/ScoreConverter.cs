@@ -25,7 +25,8 @@ static class ScoreConverter
         Component[] all = [.. components, .. ComponentCatalog.Published(kept, diagnostics), .. ComponentCatalog.BuiltIn(diagnostics)];
         List<Application> applications = [.. components.Select(component => Publish(component, all))];
 
-        var copies = applied.Where(record => workloads.Any(each => each.Name == record.Name)).SelectMany(record => record.Copies(diagnostics));
+        var copies = applied.Where(record => workloads.Any(each => each.Name == record.Name))
+            .SelectMany(record => record.Copies(diagnostics));
         var neighbours = new Neighbours(workloads, applied);
         var provisioner = new Provisioner(ComponentCatalog.For(context.Namespace, all.Concat(copies)), neighbours, context);
         WorkloadConverter[] converters = [.. workloads.Select(workload => new WorkloadConverter(workload, provisioner, context))];
@@ -35,7 +36,8 @@ static class ScoreConverter
         return diagnostics.Errors.Count == 0 ? applications : [];
     }
 
-    static bool IsComponent(Field root) => root["kind"].Text == "Component" && !root["apiVersion"].Text.StartsWith("score.", StringComparison.Ordinal);
+    static bool IsComponent(Field root) =>
+        root["kind"].Text == "Component" && !root["apiVersion"].Text.StartsWith("score.", StringComparison.Ordinal);
 
     /// <summary>The valid ones by name, so that the order of the files does not matter.</summary>
     static T[] Distinct<T>(IEnumerable<T?> read, Func<T, (Field Root, string Namespace)> identify) where T : class
@@ -60,6 +62,8 @@ static class ScoreConverter
             name.Error($"provides the same type and class as the component {rival.Name}: delete that, or set spec.class");
         if (catalog.CycleIn(component) is { } cycle) component.Spec["resources"].Error(cycle);
         foreach (var need in component.Needs.Where(need => catalog.Find(need) is null)) need.Field["type"].Warn(catalog.WhyNotFound(need));
-        return new Application(FileFormats.Component, component.Name, component.Namespace) { Record = { [Component.RecordKey] = component.Text } };
+        var application = new Application(FileFormats.Component, component.Name, component.Namespace);
+        application.Record[Component.RecordKey] = component.Text;
+        return application;
     }
 }

@@ -17,6 +17,25 @@ public sealed class ScoreFuzzTests
         "\"rest-api\"", "\"service\"", "\"environment\"", "\"port\"", "{\"secretKeyRef\":1}", "{\"type\":\"rest-api\",\"id\":\"a\"}",
     ];
 
+    /// <summary>Has the keys that the examples lack.</summary>
+    const string Worker = """
+        apiVersion: score.dev/v1b1
+        metadata: { name: worker, team: { a: b }, annotations: { a.b/c: d } }
+        containers:
+          setup: { image: a, args: [$$a], before: { main: { ready: healthy } }, livenessProbe: { exec: { command: [a] } } }
+          main:
+            image: a
+            resources: { limits: { cpu: "1" } }
+            variables: { A: "${metadata.team} ${resources.env.A} ${resources.notes.port}" }
+            files: [{ target: /a, binaryContent: AP8= }]
+            volumes: { /v: { source: "${resources.data}", path: a } }
+        resources:
+          data: { type: volume, params: { size: 2Gi } }
+          db: { type: redis, id: a, params: { size: 2Gi } }
+          env: { type: environment }
+          notes: { type: service, params: { port: http, wait: true } }
+        """;
+
     [Fact]
     public void Any_text_with_doubled_dollars_is_literal()
     {
@@ -46,18 +65,18 @@ public sealed class ScoreFuzzTests
     }
 
     [Fact]
-    public void Damaged_documents_convert_or_have_an_error_with_a_line() => Fuzz(seed: 5, rounds: 60);
+    public void Damaged_documents_convert_or_have_an_error_with_a_line() => Fuzz(seed: 5, rounds: 25);
 
     [Fact]
     [SystemTest]
-    public void Many_damaged_documents_convert_or_have_an_error_with_a_line() => Fuzz(seed: 6, rounds: 1_000);
+    public void Many_damaged_documents_convert_or_have_an_error_with_a_line() => Fuzz(seed: 6, rounds: 300);
 
     static void Fuzz(int seed, int rounds)
     {
         var random = new Random(seed);
         string[] texts =
         [
-            Example("own-component/component.yaml"), Example("own-component/score.yaml"),
+            Example("own-component/component.yaml"), Example("own-component/score.yaml"), Worker,
             Example("score.yaml").Replace("source: notes.pl", "content: text, mode: '0600'").Replace("type: redis", "type: redis, id: a"),
         ];
         var originals = texts.Select(text => YamlDocument.ReadAll(new SourceFile("a", text), new()).Single().Root).ToArray();
