@@ -153,6 +153,7 @@ public sealed class ComponentTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData("'${inputs.a}${inputs.a}${inputs.a}${inputs.a}${inputs.a}${inputs.a}'", "string", "more than 8 MiB")]
     [InlineData("[[['${inputs.a}']]]", "list", "deeper than 20")]
     [InlineData("a", "string", "of 16 that depend on each other")]

@@ -7,6 +7,7 @@ using static Gossip.Formats.Tests.Score.ScoreFiles;
 namespace Gossip.Formats.Tests.Score;
 
 /// <summary>Generated passwords, shared instances and publishing, on hosts with a fake network and clock.</summary>
+[SystemTest]
 public sealed class ScoreClusterTests
 {
     static readonly ApplicationFiles Web = User("web"), Admin = User("admin");
