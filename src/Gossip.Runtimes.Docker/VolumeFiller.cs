@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using Docker.DotNet.Models;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Volumes;
@@ -31,17 +32,18 @@ static class VolumeFiller
             {
                 Name = $"{recipe.Name}_fill_{mount.Volume}",
                 Image = recipe.Image,
+                User = recipe.User, // Podman exports every file as this user's
                 Entrypoint = ["/never-runs"],
                 HostConfig = new HostConfig
                 {
                     NetworkMode = "none",
-                    Mounts = [new Mount { Type = "bind", Source = source, Target = $"{Staging}/{Path.GetFileName(path)}" }],
+                    Mounts = [new Mount { Type = "bind", Source = source, Target = MountPathOf(path) }],
                 },
             };
             var id = await engine.CreateAsync(helper, _ => { }, cancel).ConfigureAwait(false);
             try
             {
-                await engine.AskAsync(token => CopyAsync(engine, id, path, scratch, token), cancel).ConfigureAwait(false);
+                await CopyAsync(engine, id, path, scratch, cancel).ConfigureAwait(false);
             }
             catch (EngineFault absent) when (absent.IsNotFound)
             {
@@ -54,18 +56,47 @@ static class VolumeFiller
         }
     }
 
-    static async Task<bool> CopyAsync(Engine engine, string id, string path, string scratch, CancellationToken cancel)
+    static async Task CopyAsync(Engine engine, string id, string path, string scratch, CancellationToken cancel)
     {
         var containers = engine.Client.Containers;
-        var found = await containers.GetArchiveFromContainerAsync(id, new() { Path = path }, statOnly: false, cancel).ConfigureAwait(false);
-        await using var archive = new FileStream(
-            Path.Combine(scratch, "fill.tar"), FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose);
-        await using (var stream = found.Stream!) await stream.CopyToAsync(archive, cancel).ConfigureAwait(false);
-        if ((found.Stat.Mode & DirectoryBit) == 0) return false;
-        archive.Position = 0;
-        await containers.ExtractArchiveToContainerAsync(id, new() { Path = Staging, CopyUIDGID = false }, archive, cancel)
+        var found = await engine.AskAsync(
+            token => containers.GetArchiveFromContainerAsync(id, new() { Path = path }, statOnly: false, token), cancel)
             .ConfigureAwait(false);
-        return true;
+        await using var archive = Temporary(Path.Combine(scratch, "fill.tar"));
+        await using (var stream = found.Stream!) await stream.CopyToAsync(archive, cancel).ConfigureAwait(false);
+        if ((found.Stat.Mode & DirectoryBit) == 0) return;
+        archive.Position = 0;
+
+        // Docker sets no owner on the directory that it extracts into. Podman does, and reaches a mount only from inside it.
+        var isPodman = (await engine.VersionAsync(cancel).ConfigureAwait(false)).IsPodman;
+        await using var renamed = isPodman ? Temporary(Path.Combine(scratch, "fill-renamed.tar")) : null;
+        if (renamed is not null) await RenameTopAsync(archive, renamed, cancel).ConfigureAwait(false);
+        var into = new CopyToContainerParameters { Path = isPodman ? MountPathOf(path) : Staging, CopyUIDGID = false };
+        await engine.AskAsync(async token =>
+        {
+            await containers.ExtractArchiveToContainerAsync(id, into, renamed ?? archive, token).ConfigureAwait(false);
+            return true;
+        }, cancel).ConfigureAwait(false);
+    }
+
+    static string MountPathOf(string path) => $"{Staging}/{Path.GetFileName(path)}";
+
+    static FileStream Temporary(string path) =>
+        new(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose);
+
+    /// <summary>Copies an archive with its top directory renamed to <c>.</c>. It may lack its end marker.</summary>
+    static async Task RenameTopAsync(Stream from, Stream to, CancellationToken cancel)
+    {
+        static string Renamed(string name) => $"./{name.Split('/', 2).ElementAtOrDefault(1)}";
+        await using var reader = new TarReader(from, leaveOpen: true);
+        await using (var writer = new TarWriter(to, leaveOpen: true))
+            while (from.Position < from.Length && await reader.GetNextEntryAsync(false, cancel).ConfigureAwait(false) is { } entry)
+            {
+                entry.Name = Renamed(entry.Name);
+                if (entry.EntryType == TarEntryType.HardLink) entry.LinkName = Renamed(entry.LinkName);
+                await writer.WriteEntryAsync(entry, cancel).ConfigureAwait(false);
+            }
+        to.Position = 0;
     }
 
     /// <summary>A directory that the node may not read belongs to a container already.</summary>

@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using Docker.DotNet.Models;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -69,6 +70,33 @@ public abstract class EngineContract(EngineFixture fixture) : PodVolumesContract
 
         Assert.Equal(("greedy", 137, "OOMKilled"), (exited.Container, exited.ExitCode, exited.Reason));
         Assert.Equal(0, await RunInAsync(launch.Pod, "neighbour", "true"));
+    }
+
+    [Fact]
+    public async Task An_empty_volume_is_filled_with_the_images_files_and_owner_if_the_pod_says_so()
+    {
+        const string Image = "registry.gossip.test/owned:1";
+        using var tree = await TestImage.ToolsTreeAsync();
+        tree.Seek(-1024, SeekOrigin.End); // over the archive's end marker
+        await using (var writer = new TarWriter(tree, leaveOpen: true))
+        {
+            writer.WriteEntry(new PaxTarEntry(TarEntryType.Directory, "data") { Uid = 472, Mode = (UnixFileMode)0b111_101_000 });
+            writer.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, "data/a") { Uid = 7, DataStream = new MemoryStream(new byte[3]) });
+            writer.WriteEntry(new PaxTarEntry(TarEntryType.HardLink, "data/b") { Uid = 7, LinkName = "data/a" });
+        }
+        tree.Position = 0;
+        await Engine.Client.ImportAsync(Image, tree, "USER 472");
+        string[] names = ["data", "absent", "etc"];
+        var container = Shell("main", "stat -c '%u %a' /data; stat -c '%u %s' /data/b; ls /absent; test -e /etc/passwd || echo bare");
+        var launch = With(
+            Launch(container with { Image = Image, Mounts = [.. names.Select(name => new VolumeMount(name, $"/{name}", "", false))] }),
+            [.. names.Select(name => new EmptyDirVolume(name, false, null))]);
+        launch = launch with { Template = launch.Template with { Annotations = Labels.Of(("gossip.dev/fill-volumes", "data,absent")) } };
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        await Reports.Await<ContainerExited>();
+
+        Assert.Equal($"472 750\n{(EngineName == RuntimeNames.Podman ? 472 : 7)} 3\nbare\n", await LogAsync(launch.Pod, "main"));
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class ComposeOverMachinesTests
             user: "65534"
             networks: {back: {aliases: [store.local]}}
             volumes: [shared:/tmp, settings:/etc]
-            healthcheck: {test: nc -z localhost 7000, interval: 1s}
+            healthcheck: {test: nc 127.0.0.1 7000 </dev/null, interval: 1s}
             deploy: {placement: {constraints: [node.hostname == node-1]}}
           seed:
             <<: *tools
