@@ -96,6 +96,7 @@ public class ComposeDiagnosticsTests
             var needed = parent.Path switch
             {
                 "services" => "image: a",
+                "services.ports" => "target: 1",
                 "services.volumes" => "type: volume, target: /a",
                 "services.secrets" or "services.configs" => "source: it",
                 "services.post_start" or "services.pre_stop" => "command: a",

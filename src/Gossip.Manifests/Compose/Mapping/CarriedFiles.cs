@@ -32,7 +32,7 @@ sealed class CarriedFiles(Target target)
         var facts = disk.Describe(source);
         var isDirectory = facts?.IsDirectory == true;
         if (!mount["read_only"].IsTrue && facts?.IsDirectory != false)
-            return Fail(mount, "is writable, and the nodes do not have this directory: add :ro to send a copy, or use a named volume");
+            return Fail(mount, "is writable, and the nodes do not have this path: add :ro to send a copy, or use a named volume");
         if (facts is null) return Fail(mount, $"names {source}, which does not exist: check the path");
         if (!mount["read_only"].IsTrue) diagnostics.Warn(mount, "becomes a read-only copy: add :ro, or use a named volume to write");
         var entries = 0;

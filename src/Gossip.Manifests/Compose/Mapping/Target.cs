@@ -46,9 +46,7 @@ sealed class Target
     public void Add(JsonObject root, Entry source)
     {
         var (kind, name) = (root["kind"].AsText(), root.Below("metadata", "name").AsText());
-        // Parsed again, because a number that was built as an int cannot be read as a long.
-        if (added.TryAdd((kind, name), source))
-            Application.Add(JsonNode.Parse(JsonBytes.Plain(root))!.AsObject(), source.Origin.File, source.Origin.At);
+        if (added.TryAdd((kind, name), source)) Application.Add(root, source.Origin.File, source.Origin.At);
         else if (added[(kind, name)] is var other && !ReferenceEquals(other, source))
             Diagnostics.Error(source, $"would be the {kind} {name}, and so would {other.Origin.Key}: rename one");
     }

@@ -133,8 +133,9 @@ static class ComposeKeys
     static ComposeKey[] Network() =>
     [
         .. Yes("services", "See [ports](#ports)", ("ports", Sections), ("ports.target", Count), ("ports.published", Text),
-            ("ports.host_ip", Text), ("ports.protocol=tcp|udp|sctp", Text), ("ports.mode=ingress|host", Text), ("ports.name", Text),
+            ("ports.host_ip", Text), ("ports.protocol=tcp|udp|sctp", Text), ("ports.mode=ingress|host", Text),
             ("ports.app_protocol", Text), ("expose", Texts)),
+        .. Warn("services", "a port is named by its protocol and number", ("ports.name", Text)),
         .. Yes("services", "See [names and networks](#names-and-networks)", ("networks", Named), ("networks.aliases", Texts),
             ("container_name", Text), ("hostname", Text), ("links", Texts)),
         .. Yes("services", "`host`, `none` or `bridge`", ("network_mode", Text)),
