@@ -208,9 +208,7 @@ public sealed class ApplicationsTests : IAsyncLifetime
 
     async Task FinishAsync(Task running)
     {
-        do await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
-        while (!running.IsCompleted);
-        await running;
+        await cluster.RunAsync(running);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
     }
 
