@@ -16,7 +16,7 @@ static class WaitPrinter
         var known = new SortedDictionary<ObjectName, Readiness>();
         var open = json || !Screen.IsLive
             ? await ReadinessWait.RunAsync(store, applications, timeout, (name, now) => Output.Note($"{name}: {now.Message}"), cancel)
-            : await Screen.Console.Live(Table(known).Draw()).StartAsync(live =>
+            : await new LiveDisplay(Screen.Console, Table(known).Draw()).StartAsync(live =>
                 ReadinessWait.RunAsync(store, applications, timeout, (name, now) =>
                 {
                     known[name] = now;
