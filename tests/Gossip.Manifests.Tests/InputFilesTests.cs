@@ -24,6 +24,7 @@ public sealed class InputFilesTests
     [InlineData("web.service", "nonsense", "unit")]
     [InlineData("web.socket", "[Socket]", "unit")]
     [InlineData("web", Unit, "unit")]
+    [InlineData("web", "# old Mac\r[Service]\rExecStart=/bin/true\r", "unit")]
     [InlineData("a.yaml", Workload, "score")]
     [InlineData("a.yaml", "containers: {main: {image: nginx}}", "score")]
     [InlineData("a.yaml", $"{Component}---\n{Manifest}---\n---\n{Workload}", "kubernetes score score")]

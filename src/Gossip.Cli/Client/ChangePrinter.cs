@@ -14,7 +14,8 @@ static class ChangePrinter
         List<ObjectChange> done = [];
         try
         {
-            await new Applier(store).PerformAsync(plan, change =>
+            var applier = new Applier(store, name => Output.Note($"waiting until the old {name} is deleted"));
+            await applier.PerformAsync(plan, change =>
             {
                 done.Add(change);
                 if (!json) Output.Line(change.ToString());

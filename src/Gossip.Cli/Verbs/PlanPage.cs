@@ -56,8 +56,10 @@ static class PlanPage
             }
             if (head.Length > 0) yield return new Row(head, "", "");
         }
-        foreach (var step in plan.Items("steps").Where(
-            step => step.TextOrNone("action") is "recreate" or "delete" or "keep" || step.TextOrNone("kind") == "Component"))
+        var placed = plan.Part("placement").Items("workloads")
+            .Select(workload => (workload.TextOrNone("kind"), workload.TextOrNone("namespace"), workload.TextOrNone("name"))).ToHashSet();
+        var others = steps.Where(named => !placed.Contains(named.Key)).SelectMany(named => named);
+        foreach (var step in others.Where(step => step.TextOrNone("action") != "unchanged"))
         {
             var name = $"{step.TextOrNone("namespace")}/{step.TextOrNone("name")}".TrimStart('/');
             yield return new Row($"{step.TextOrNone("action")} {step.TextOrNone("kind")} {name}", "", "");

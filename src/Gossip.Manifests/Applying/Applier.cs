@@ -7,8 +7,10 @@ namespace Gossip.Formats.Applying;
 /// <summary>
 /// Performs a <see cref="ChangePlan"/>. Several callers may perform the same one at once, and an interrupted one can be repeated.
 /// </summary>
-sealed class Applier(IObjectStore store)
+/// <param name="waiting">Hears of each object whose predecessor takes a while to be deleted.</param>
+sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
 {
+    const int QuietAttempts = 5;
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>For an object of the same name to finish its deletion.</summary>
@@ -60,7 +62,7 @@ sealed class Applier(IObjectStore store)
     {
         var (name, present, started) = (change.Name, change.Present, store.Time.GetTimestamp());
         var wasDeleted = false;
-        while (true)
+        for (var attempt = 1; ; attempt++)
         {
             var (action, document) = ObjectUpdate.Decide(change.Wanted!, present);
             if (action == ObjectAction.Recreated) wasDeleted |= await store.DeleteAsync(name, cancel);
@@ -70,6 +72,7 @@ sealed class Applier(IObjectStore store)
                 throw new GossipRefusedException(ObjectUpdate.IsDeleting(present)
                     ? $"{name} is still being deleted: apply again when it is gone"
                     : $"{name} keeps being changed by someone else: apply again");
+            if (attempt == QuietAttempts && ObjectUpdate.IsDeleting(present)) waiting?.Invoke(name);
             await Task.Delay(RetryDelay, store.Time, cancel);
             present = await store.FindAsync(name, cancel);
         }

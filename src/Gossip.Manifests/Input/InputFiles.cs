@@ -115,7 +115,7 @@ sealed partial class InputFiles
         || manifest.Kind == "Component" && manifest.ApiVersion.StartsWith("gossip.dev/", StringComparison.Ordinal)
         || manifest.Kind.Length == 0 && (FileNames.IsScore(path) || manifest.Root["containers"] is JsonObject);
 
-    [GeneratedRegex(@"\A(?>\s+|[#;][^\n]*)*\[(Unit|Service|Timer|Install|X-Fleet)\]")]
+    [GeneratedRegex(@"\A(?>\s+|[#;][^\r\n]*)*\[(Unit|Service|Timer|Install|X-Fleet)\]")]
     private static partial Regex UnitStart();
 
     [GeneratedRegex("^(apiVersion|kind):", RegexOptions.Multiline)]
