@@ -74,6 +74,22 @@ public sealed class ApplicationTests
     }
 
     [Fact]
+    public async Task A_renamed_workload_starts_after_the_old_one_has_let_go_of_its_volume()
+    {
+        static string Writer(string name) => Web.Replace("web", name).Replace("containers: [{name: main, command: [sleep, \"1000\"]}]", """
+            terminationGracePeriodSeconds: 2, volumes: [{name: data, persistentVolumeClaim: {claimName: data}}],
+                  containers: [{name: main, command: [sh, -c, "trap '' TERM; sleep 1000"]}]
+            """);
+        await using var cluster = await LocalCluster.StartAsync(1);
+        await RunAsync(cluster, [Extras, Writer("old")], "apply", "--wait");
+
+        var renamed = await RunAsync(cluster, [Extras, Writer("new")], "apply");
+
+        Assert.StartsWith("Deployment/shop/old deleted", renamed.Output);
+        Assert.Empty((await cluster[0].GetAsync("api/v1/namespaces/shop/pods?labelSelector=app%3Dold"))["items"]!.AsArray());
+    }
+
+    [Fact]
     public async Task Waiting_ends_with_the_reason()
     {
         await using var cluster = await LocalCluster.StartAsync(1);

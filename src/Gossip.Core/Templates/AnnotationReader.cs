@@ -70,17 +70,17 @@ sealed class AnnotationReader(TemplateFaults faults, Labels annotations)
         return TimeSpan.Zero;
     }
 
-    public ImmutableArray<string> ReadAfterJobs() => ReadNames(AfterJobs, "Job", name => NameGrammar.IsDnsName(name));
+    public ImmutableArray<string> ReadAfterJobs() => ReadNames(AfterJobs, "job", name => NameGrammar.IsDnsName(name));
 
-    public ImmutableArray<string> ReadAfterStarted() => ReadNames(AfterStarted, "Service", name => NameGrammar.IsServiceName(name));
+    public ImmutableArray<string> ReadAfterStarted() => ReadNames(AfterStarted, "service", name => NameGrammar.IsServiceName(name));
 
-    ImmutableArray<string> ReadNames(string annotation, string kind, Func<string, bool> isName)
+    ImmutableArray<string> ReadNames(string annotation, string noun, Func<string, bool> isName)
     {
         if (annotations[annotation] is not { } text) return [];
         ImmutableArray<string> names = [.. text.Split(',').Select(part => part.Trim(' ')).Distinct(StringComparer.Ordinal)];
         if (names.FirstOrDefault(name => !isName(name)) is { } wrong)
-            Refuse(annotation, $"\"{wrong}\" is not the name of a {kind}: write names with commas between them");
-        else if (names.Length > ServicesMax) Refuse(annotation, $"names {names.Length} {kind}s, at most {ServicesMax}");
+            Refuse(annotation, $"\"{wrong}\" is not the name of a {noun}: write names with commas between them");
+        else if (names.Length > ServicesMax) Refuse(annotation, $"names {names.Length} {noun}s, at most {ServicesMax}");
         else return names;
         return [];
     }

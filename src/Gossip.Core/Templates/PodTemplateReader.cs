@@ -94,7 +94,7 @@ public sealed class PodTemplateReader
         var labels = JsonTexts.Labels(metadata, "labels");
         var sets = new PodSetReader(faults, labels);
         var device = new DeviceReader(faults, annotations).Take(ref requests);
-        return new PodTemplate(
+        var template = new PodTemplate(
             CanonicalJson.Hash(identity == Identity.SpecOnly ? spec : root),
             labels,
             annotations,
@@ -124,19 +124,27 @@ public sealed class PodTemplateReader
             HostIpc = JsonTexts.IsTrue(spec, "hostIPC"), FsGroup = security.FsGroup, Sysctls = security.Sysctls,
             ActiveDeadline = ReadActiveDeadline(spec),
             PullSecrets = ReadPullSecrets(spec),
-            PidsLimit = gossips.ReadPidsLimit(),
-            DependsOn = gossips.ReadDependencies(),
-            AfterJobs = gossips.ReadAfterJobs(), AfterStarted = gossips.ReadAfterStarted(), StartDelay = gossips.ReadStartDelay(),
-            RestartsWithDependencies = gossips.ReadRestartsWithDependencies(),
-            Gang = gossips.ReadGang(),
-            IsSingleton = gossips.ReadSingleton(),
-            KeepsNewest = gossips.ReadKeepsNewest(),
-            StopsAlone = gossips.ReadStopsAlone(),
-            MayMove = gossips.ReadMayMove(),
-            SpreadsFirst = gossips.ReadSpreadsFirst(),
-            StopsFirst = gossips.ReadStopsFirst(), Relations = PodRelations.Read(annotations, faults),
         };
+        return WithAnnotations(template, gossips);
     }
+
+    PodTemplate WithAnnotations(PodTemplate template, AnnotationReader gossips) => template with
+    {
+        PidsLimit = gossips.ReadPidsLimit(),
+        DependsOn = gossips.ReadDependencies(),
+        AfterJobs = gossips.ReadAfterJobs(),
+        AfterStarted = gossips.ReadAfterStarted(),
+        StartDelay = gossips.ReadStartDelay(),
+        RestartsWithDependencies = gossips.ReadRestartsWithDependencies(),
+        Gang = gossips.ReadGang(),
+        IsSingleton = gossips.ReadSingleton(),
+        KeepsNewest = gossips.ReadKeepsNewest(),
+        StopsAlone = gossips.ReadStopsAlone(),
+        MayMove = gossips.ReadMayMove(),
+        SpreadsFirst = gossips.ReadSpreadsFirst(),
+        StopsFirst = gossips.ReadStopsFirst(),
+        Relations = PodRelations.Read(template.Annotations, faults),
+    };
 
     static Resources WithBandwidth(Resources requests, long bits) =>
         bits > 0 ? Resources.Max(requests, Resources.Zero with { Extended = [new(Resources.Bandwidth, bits)] }) : requests;

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Node;
 
 namespace Gossip.Formats.Applying;
@@ -38,10 +39,13 @@ sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
             await StoreAsync(before, both, cancel);
             pending.Add((both, after));
         }
+        // A renamed database must have stopped before its successor opens the same files.
+        var claims = plan.Writes.SelectMany(write => ClaimsOf(write.Name, write.Wanted)).ToHashSet();
+        var first = plan.Removals.FindAll(old => old.Action == ObjectAction.Deleted && claims.Overlaps(ClaimsOf(old.Name, old.Present)));
+        await RemoveAsync(first, report, cancel);
+        foreach (var old in first) await AwaitDeletionAsync(old.Name, cancel);
         foreach (var write in plan.Writes.Where(write => !IsNamespace(write))) report(await WriteAsync(write, cancel));
-        foreach (var removal in plan.Removals)
-            if (removal.Action == ObjectAction.Kept || await store.DeleteAsync(removal.Name, cancel))
-                report(new(removal.Name, removal.Action));
+        await RemoveAsync(plan.Removals.Except(first), report, cancel);
         foreach (var (stored, after) in pending)
         {
             if (after is null) await store.DeleteAsync(stored.StoredAs, cancel);
@@ -51,6 +55,34 @@ sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
     }
 
     static bool IsNamespace(PlannedChange write) => write.Name.Kind == "Namespace";
+
+    static IEnumerable<(string Namespace, string Claim)> ClaimsOf(ObjectName name, JsonObject? workload)
+    {
+        var spec = workload.Below("spec", "jobTemplate", "spec") ?? workload.Below("spec");
+        return ((spec.Below("template", "spec") ?? spec).Below("volumes") as JsonArray ?? [])
+            .Select(volume => (name.Namespace, Claim: volume.Below("persistentVolumeClaim", "claimName").AsText()))
+            .Where(mounted => mounted.Claim.Length > 0);
+    }
+
+    async Task RemoveAsync(IEnumerable<PlannedChange> removals, Action<ObjectChange> report, CancellationToken cancel)
+    {
+        foreach (var removal in removals)
+            if (removal.Action == ObjectAction.Kept || await store.DeleteAsync(removal.Name, cancel))
+                report(new(removal.Name, removal.Action));
+    }
+
+    /// <summary>A deleted workload exists until its pods have ended.</summary>
+    async Task AwaitDeletionAsync(ObjectName name, CancellationToken cancel)
+    {
+        var started = store.Time.GetTimestamp();
+        for (var attempt = 1; ObjectUpdate.IsDeleting(await store.FindAsync(name, cancel)); attempt++)
+        {
+            if (store.Time.GetElapsedTime(started) > MaxWait)
+                throw new GossipRefusedException($"{name} is still being deleted: apply again when it is gone");
+            if (attempt == QuietAttempts) waiting?.Invoke(name);
+            await Task.Delay(RetryDelay, store.Time, cancel);
+        }
+    }
 
     async Task StoreAsync(Inventory? stored, Inventory wanted, CancellationToken cancel)
     {
@@ -62,17 +94,18 @@ sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
     {
         var (name, present, started) = (change.Name, change.Present, store.Time.GetTimestamp());
         var wasDeleted = false;
-        for (var attempt = 1; ; attempt++)
+        while (true)
         {
+            if (ObjectUpdate.IsDeleting(present))
+            {
+                await AwaitDeletionAsync(name, cancel);
+                (present, started) = (await store.FindAsync(name, cancel), store.Time.GetTimestamp());
+            }
             var (action, document) = ObjectUpdate.Decide(change.Wanted!, present);
             if (action == ObjectAction.Recreated) wasDeleted |= await store.DeleteAsync(name, cancel);
-            else if (!ObjectUpdate.IsDeleting(present) && await TryAsync(name, action, document, cancel))
-                return new(name, wasDeleted ? ObjectAction.Recreated : action);
+            else if (await TryAsync(name, action, document, cancel)) return new(name, wasDeleted ? ObjectAction.Recreated : action);
             if (store.Time.GetElapsedTime(started) > MaxWait)
-                throw new GossipRefusedException(ObjectUpdate.IsDeleting(present)
-                    ? $"{name} is still being deleted: apply again when it is gone"
-                    : $"{name} keeps being changed by someone else: apply again");
-            if (attempt == QuietAttempts && ObjectUpdate.IsDeleting(present)) waiting?.Invoke(name);
+                throw new GossipRefusedException($"{name} keeps being changed by someone else: apply again");
             await Task.Delay(RetryDelay, store.Time, cancel);
             present = await store.FindAsync(name, cancel);
         }
