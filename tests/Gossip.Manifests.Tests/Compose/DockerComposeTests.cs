@@ -80,7 +80,9 @@ public sealed class DockerComposeTests : IDisposable
         Assert.SkipUnless(File.Exists(Program), "needs docker-compose: run scripts/install-test-tools");
         var start = new ProcessStartInfo(Program, [.. paths.SelectMany(path => new[] { "-f", path }), "config", "--format", "json"])
         {
-            RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Path.GetDirectoryName(paths[0]),
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = Path.GetDirectoryName(paths[0]),
         };
         start.Environment.Clear();
         foreach (var (name, value) in Variables) start.Environment[name] = value;

@@ -23,7 +23,8 @@ sealed class Extends(Diagnostics diagnostics, Func<Entry, Entry?> load)
         else if (!home["services"].Fields.TryGetValue(name, out var under))
             diagnostics.Error(extends, $"names the service '{name}', which {extends["file"].Text ?? "this file"} lacks: check the name");
         else return Merger.Merge(Merger.WithoutResets(Resolve(under, home, depth + 1)), own with { Tag = "" }, "services")
-            with { Origin = own.Origin, Tag = own.Tag };
+            with
+        { Origin = own.Origin, Tag = own.Tag };
         return own;
     }
 }

@@ -29,7 +29,8 @@ sealed class FileReader(
                 // Top-level extensions mostly hold anchors, whose variables are reported where they are used.
                 return entry.AsMap(fields.Where(field => key.Length > 0 || !IsExtension(field.Key)).Select(field => (field.Key,
                     Raw(field.Value, ComposeKeys.Join(key, field.Key), document.Where(fields, field.Key))
-                        with { Tag = document.Keys.TagOf(fields, field.Key) is ['!', _, ..] tag ? tag : "" })));
+                        with
+                    { Tag = document.Keys.TagOf(fields, field.Key) is ['!', _, ..] tag ? tag : "" })));
             case JsonArray items:
                 return entry.AsList(items.Select((item, i) => Raw(item, $"{key}[{i}]", item is null ? at : document.Where(item))));
             case JsonValue when node.GetValueKind() == JsonValueKind.String:

@@ -38,7 +38,8 @@ static class Merger
     public static Entry WithoutResets(Entry entry) => entry.Map is null
         ? entry with { Tag = "" }
         : entry.AsMap(entry.Map.Where(field => field.Value.Tag != YamlKeys.Reset).Select(field => (field.Key, WithoutResets(field.Value))))
-            with { Tag = "" };
+            with
+        { Tag = "" };
 
     static bool IsReplaced(string path) => path is "services.command" or "services.entrypoint" or "services.healthcheck.test";
 
