@@ -27,6 +27,7 @@ public sealed class PlaceTests
     public static TheoryData<int> Seeds =>
         [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("GOSSIP_SEEDS") ?? "4")).Union([61, 121])];
 
+    [SystemTest]
     [Theory, MemberData(nameof(Seeds))]
     public void Sets_that_are_edited_scaled_and_made_anew_at_random_break_no_law(int seed)
     {

@@ -5,9 +5,11 @@ public class FolderGraphTests
     static readonly FolderGraph Core = FolderGraph.Core;
 
     /// <summary>A type that the compiler does not understand would be a use that nobody counts.</summary>
+    [SystemTest]
     [Fact]
     public void The_compiler_understands_all_of_Core() => Assert.Empty(ProjectSource.Of("Gossip.Core").Errors());
 
+    [SystemTest]
     [Fact]
     public void Folders_of_Core_use_only_whom_they_may()
     {

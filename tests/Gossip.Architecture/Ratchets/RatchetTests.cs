@@ -7,6 +7,7 @@ public class RatchetTests
 
     public static TheoryData<string> Columns { get; } = [.. Measure.All.Select(each => each.Column)];
 
+    [SystemTest]
     [Theory]
     [MemberData(nameof(Columns))]
     public void Only_goes_down(string column)

@@ -238,6 +238,7 @@ public sealed class SwimTests
     /// <summary>
     /// Each node has news of all the others then. In datagrams, a few at a time, it took 2.3 s, and longer the more there are.
     /// </summary>
+    [SystemTest]
     [Fact]
     public void Two_large_sides_merge_soon_after_they_meet_and_are_quiet_again()
     {
