@@ -95,7 +95,8 @@ public sealed class FiveNodesTests(FiveNodesTests.FiveNodes cluster) : IClassFix
 
         var drained = await GossipProgram.RunAsync("drain", Drained, "--server", Server);
         Assert.True(drained.ExitCode == 0, drained.Output + drained.Error);
-        Assert.Empty(PodRecords.Of(cluster.Nodes[4]));
+        if (PodRecords.Of(cluster.Nodes[4]) is [_, ..] left)
+            Assert.Fail($"{left.Count} pods remain after:\n{drained.Output}\n{await kubectl.OkAsync("get events")}");
         await UntilRunningAsync("app=batch", 15); // 16 cpu on the other four
         Assert.DoesNotContain(await PodsAsync("app=batch"), pod => NodeOf(pod) == Drained);
     }

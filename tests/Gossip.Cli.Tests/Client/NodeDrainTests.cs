@@ -91,6 +91,7 @@ public sealed class NodeDrainTests
         Assert.Equal(["evict a"], cluster.Log[1..]);
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(429)]
     [InlineData(409)]
@@ -143,6 +144,7 @@ public sealed class NodeDrainTests
         Assert.Contains("  pod/a -n default waiting: the budget [allows]\\nnone", run.Error, StringComparison.Ordinal);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_script_is_not_told_that_a_dead_node_with_pods_is_drained()
     {

@@ -54,7 +54,9 @@ public sealed class PodNetworkContract
         await there.MoveAsync("192.0.2.22", isAlone: way != Way.Routes);
         await cluster.RestartAsync(1, words => words.Select(word => word == before ? there.Address : word));
         await UntilServedAsync("after the pod's machine got another address", here, $"{address}:8000");
-        Assert.DoesNotContain($"{before} ", await here.RunAsync("ip", "route"));
+        // The old route can still carry that call, while the neighbour cache knows the machine by its old address.
+        await LocalCluster.UntilAsync("the old route is gone", async () =>
+            !(await here.RunAsync("ip", "route")).Contains($"{before} ", StringComparison.Ordinal));
 
         await cluster.KubectlAsync(0, "scale", "deployment/web", "--replicas=0");
         await LocalCluster.UntilAsync("callers are refused", async () =>

@@ -72,6 +72,7 @@ public sealed class LeaseTests : IAsyncLifetime
         Assert.Equal("5", VersionOf((await SendAsync(HttpMethod.Post, Leases, Held("c"))).Body));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Lists_and_watches_show_it_and_their_version_is_good_for_a_write()
     {

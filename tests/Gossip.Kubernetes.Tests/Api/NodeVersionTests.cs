@@ -10,6 +10,7 @@ namespace Gossip.Kubernetes.Tests.Api;
 /// <summary>What the API shows of each node's version, and of data that a node cannot act on.</summary>
 public sealed class NodeVersionTests
 {
+    [SystemTest]
     [Fact]
     public async Task Each_node_shows_its_version_and_a_condition_while_it_holds_an_unknown_kind()
     {

@@ -11,6 +11,7 @@ public class WorkloadApiTests
           "template": {"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "main", "image": "IMAGE"}]}}}}
         """.Replace("IMAGE", image, StringComparison.Ordinal);
 
+    [SystemTest]
     [Fact]
     public async Task A_daemon_with_a_surge_leaves_no_node_without_a_ready_pod()
     {

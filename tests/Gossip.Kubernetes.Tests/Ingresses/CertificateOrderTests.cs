@@ -99,6 +99,7 @@ public sealed class CertificateOrderTests : IAsyncLifetime
         Assert.Equal("CN=staging", await IssuerAsync());
     }
 
+    [SystemTest]
     [Theory, InlineData(false), InlineData(true)]
     public async Task Retry_After_is_honoured(bool asDate)
     {

@@ -107,6 +107,7 @@ public class WatchTests
         Assert.Equal(after, await VersionAsync(served, $"{path}/web"));
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_version_of_another_life_or_kind_or_of_long_ago_is_expired()
     {
@@ -167,6 +168,7 @@ public class WatchTests
         Assert.Equal((code, "Status"), ((int)got, (string?)status["kind"]));
     }
 
+    [SystemTest]
     [Fact]
     public async Task Ends_by_itself_after_its_seconds_and_lets_go_of_clients_that_are_gone()
     {

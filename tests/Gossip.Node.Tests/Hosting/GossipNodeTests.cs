@@ -120,26 +120,18 @@ public sealed class GossipNodeTests : IDisposable
     [Fact]
     public async Task A_workload_is_declared_once_and_runs_as_often_as_asked_for()
     {
-        var running = 0;
-        async Task MailAsync(WorkloadContext context, CancellationToken stop)
-        {
-            Interlocked.Increment(ref running);
-            try { await Task.Delay(Timeout.Infinite, stop); }
-            finally { Interlocked.Decrement(ref running); }
-        }
+        var copies = new Copies();
         await using (var cluster = new TestCluster())
         {
-            var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 3, MailAsync));
-            var b = await cluster.StartAsync("b", options => options.AddWorkload("mailer", 3, MailAsync));
+            var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 3, copies.RunAsync));
+            var b = await cluster.StartAsync("b", options => options.AddWorkload("mailer", 3, copies.RunAsync));
+            // Also where both declared it because they had not met yet: one of the two declarations counts.
             foreach (var node in new[] { a, b })
-            {
-                var view = await TestCluster.UntilAsync(node, view => view.Pods.Count(pod => pod.Ready) == 3);
-                // Also where both declared it because they had not met yet: one of the two declarations counts.
-                Assert.Equal(3, view.Pods.Length);
-            }
-            Assert.Equal(3, Volatile.Read(ref running));
+                await TestCluster.UntilAsync(node, view => view.Pods.Length == 3 && view.Pods.All(pod => pod.Ready));
+            // A replica stops while it moves to the second host, so the count holds only once they are spread.
+            await copies.UntilAsync(now => now.Count == 3 && now.ByNode.Count == 2);
         }
-        Assert.Equal(0, Volatile.Read(ref running)); // a stopped node leaves no delegate running
+        Assert.Equal(0, copies.Count); // a stopped node leaves no delegate running
     }
 
     [Fact]

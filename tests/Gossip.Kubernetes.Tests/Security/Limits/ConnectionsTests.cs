@@ -37,6 +37,7 @@ public sealed class ConnectionsTests
     }
 
     /// <summary>It begins as any request does, and then sends a byte now and then.</summary>
+    [SystemTest]
     [Fact]
     public async Task Who_sends_a_body_byte_by_byte_is_cut()
     {
