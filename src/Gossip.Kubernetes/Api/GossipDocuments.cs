@@ -51,7 +51,9 @@ static class GossipDocuments
             ["unschedulable"] = node.Unschedulable,
             ["pods"] = new JsonArray([.. from pod in view.Pods
                                          from held in pod.Admissions
-                                         where held.Node == node.Member.Id && held.Status.Phase is PodPhase.Pending or PodPhase.Running
+                                         where held.Node == node.Member.Id
+                                         // An evicted pod's containers exit before its files and mounts are removed.
+                                         where held.Status.Phase is PodPhase.Pending or PodPhase.Running || held.Status.Draining
                                          select (JsonNode)new JsonObject
                                          {
                                              ["namespace"] = pod.Namespace,
