@@ -4,7 +4,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Cli.Demo;
-using Gossip.Kubernetes.Ingresses;
+using Gossip.Ingress.Acme;
 using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd;

@@ -16,6 +16,7 @@ public sealed class ContentsTests(Workshop workshop)
         var packed = Packages().Select(each => each.Id).ToHashSet(StringComparer.Ordinal);
 
         Assert.Superset(new HashSet<string>(["Gossip", "Gossip.Core", "Gossip.Kubernetes", "Gossip.Cli"], StringComparer.Ordinal), packed);
+        Assert.Contains("Gossip.Ingress", packed);
         Assert.Contains("Gossip.Manifests", packed);
         Assert.Contains("Gossip.Testing", packed);
         Assert.Contains("Gossip.Transports.Lidgren", packed);

@@ -4,7 +4,7 @@ using System.Net;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
-using Gossip.Kubernetes.Ingresses;
+using Gossip.Ingress;
 using Gossip.Networking.Proxies;
 
 namespace Gossip.Bench.Network;

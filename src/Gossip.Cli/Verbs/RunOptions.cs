@@ -5,7 +5,6 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Bounds;
-using Gossip.Kubernetes.Ingresses;
 using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Transport;
@@ -178,7 +177,7 @@ sealed class RunOptions
         var at = ApiAddress(parsed.GetValue(api)!, parsed.GetValue(insecureApi));
         var sites = Listen("--ingress", parsed.GetValue(ingress));
         var securedSites = Listen("--ingress-tls", parsed.GetValue(ingressTls));
-        if (sites is not null || securedSites is not null) options.Labels.TryAdd(SiteTable.NodeLabel, "true");
+        if (sites is not null || securedSites is not null) options.Labels.TryAdd(LoadBalancers.IngressLabel, "true");
         var forPods = ApiForPods(parsed, at, address, options);
         return new NodeHost.Settings(at, options)
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
@@ -27,7 +28,7 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
 
     static IEnumerable<string> AnnotationWarnings(JsonObject ingress, ClusterView cluster)
     {
-        if (!SiteTable.IsOurs(ingress, new ClusterIndex(cluster))) yield break;
+        if (!IngressClasses.IsOurs(ingress, new ClusterIndex(cluster))) yield break;
         var access = AccessRules.Of(ingress);
         if (access.Problem is { } problem) yield return $"all requests to this Ingress are rejected, because {problem}";
         else if (access.Ignored.Count > 0) yield return $"these annotations have no effect: {string.Join(", ", access.Ignored)}";
@@ -55,7 +56,7 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         var root = base.Show(held, cluster);
         if (root.Below("status", "loadBalancer", "ingress") is JsonArray { Count: > 0 }) return root;
         JsonNode[] addresses = [.. Entrances(cluster.View).Select(node => new JsonObject { ["ip"] = node.Member.Card.Address.Host })];
-        if (addresses.Length > 0 && SiteTable.IsOurs(held, cluster))
+        if (addresses.Length > 0 && IngressClasses.IsOurs(root, cluster))
             root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject { ["ingress"] = new JsonArray(addresses) } };
         return root;
     }
@@ -92,5 +93,5 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         PathsOf(root).Select(path => path["backend"]).Append(root.Below("spec", "defaultBackend")).OfType<JsonObject>();
 
     static IEnumerable<NodeView> Entrances(ClusterView cluster) => cluster.Nodes.Where(node =>
-        node.Member.State == MemberState.Alive && node.Member.Card.Labels[SiteTable.NodeLabel] is not null);
+        node.Member.State == MemberState.Alive && node.Member.Card.Labels[LoadBalancers.IngressLabel] is not null);
 }

@@ -2,7 +2,8 @@ using System.Globalization;
 using System.Net;
 using Gossip.Core.Ports;
 using Gossip.Core.Requests;
-using Gossip.Kubernetes.Ingresses;
+using Gossip.Ingress.Acme;
+using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.Kubernetes.Tests.Ingresses;
@@ -94,7 +95,7 @@ public sealed class CertificateOrderTests : IAsyncLifetime
         Assert.Contains("429: too many orders. Next attempt at ", log[^1], StringComparison.Ordinal);
 
         staging.RetryAfter = null;
-        await PatchAsync($$"""{"metadata":{"annotations":{"{{CertificateOrders.RetryAnnotation}}":"1"} } }""");
+        await PatchAsync($$"""{"metadata":{"annotations":{"{{SiteTable.RetryAnnotation}}":"1"} } }""");
         await LookAsync(Start(staging));
         Assert.Equal("CN=staging", await IssuerAsync());
     }

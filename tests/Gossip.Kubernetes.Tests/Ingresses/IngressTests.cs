@@ -5,7 +5,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Kubernetes.Ingresses;
+using Gossip.Ingress;
+using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Tests.Api;
 using Gossip.Kubernetes.Tests.Fakes;
 

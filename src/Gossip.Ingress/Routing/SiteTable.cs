@@ -5,11 +5,12 @@ using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Ingresses;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Kubernetes.Ingresses;
+namespace Gossip.Ingress.Routing;
 
 /// <summary>Where a request goes: the ready pods behind a port of a service.</summary>
 /// <param name="Service">As <c>namespace/name:port</c>, for messages.</param>
@@ -24,14 +25,8 @@ sealed record Site(string Service, ImmutableArray<IPEndPoint> Pods, bool IsHttp2
 /// <summary>Which requests the cluster's Ingresses lead where: a pure function of what a node knows.</summary>
 sealed class SiteTable
 {
-    /// <summary>Ingresses of this class are ours, beside those that name none.</summary>
-    public const string ClassName = "gossip";
-
-    /// <summary>An IngressClass of any name is ours when it names this controller.</summary>
-    public const string Controller = "gossip.dev/ingress";
-
-    /// <summary>A node that answers for Ingresses says so.</summary>
-    public const string NodeLabel = LoadBalancers.IngressLabel;
+    /// <summary>On an Ingress. A new value ends the back-off after a failed certificate order.</summary>
+    public const string RetryAnnotation = "gossip.dev/acme-retry";
 
     public static readonly SiteTable Empty = new();
 
@@ -59,7 +54,7 @@ sealed class SiteTable
 
     public string[] HostsOf(ObjectName secret) => [.. ordered.Where(host => secrets[host] == secret)];
 
-    /// <summary>The values of <see cref="CertificateOrders.RetryAnnotation"/> on the Ingresses that order a Secret.</summary>
+    /// <summary>The values of <see cref="RetryAnnotation"/> on the Ingresses that order a Secret.</summary>
     public string RetryOf(ObjectName secret) => retries.GetValueOrDefault(secret, "");
 
     public static SiteTable Of(ClusterView view)
@@ -70,8 +65,8 @@ sealed class SiteTable
         var sites = new Dictionary<string, Site?>(StringComparer.Ordinal);
         foreach (var held in ingresses.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
-            if (!IsOurs(held, cluster)) continue;
             var root = ManifestMapper.ToJson(held);
+            if (!IngressClasses.IsOurs(root, cluster)) continue;
             var (spec, access) = (root["spec"], AccessRules.Of(root));
             Site? Lead(JsonNode? backend)
             {
@@ -143,7 +138,7 @@ sealed class SiteTable
                 if (!secrets.TryAdd(host, secret) || !asks || namespaces.GetValueOrDefault(host) != @namespace
                     || Uri.CheckHostName(host) != UriHostNameType.Dns || Names.Subdomain(secret.Name) is not null) continue;
                 ordered.Add(host);
-                retries[secret] = RetryOf(secret) + ingress.Below("metadata", "annotations", CertificateOrders.RetryAnnotation).AsText();
+                retries[secret] = RetryOf(secret) + ingress.Below("metadata", "annotations", RetryAnnotation).AsText();
             }
     }
 
@@ -157,19 +152,6 @@ sealed class SiteTable
         var same = paths.FindIndex(known => known.Path == text && known.IsExact == isExact);
         if (same < 0) paths.Add(new SitePath(text, isExact, site));
         else if (site.Access.ClosesPatterns && paths[same].Site.Namespace == site.Namespace) paths[same] = new(text, isExact, site);
-    }
-
-    /// <summary>Others may have a controller of their own: what names its class is left to it.</summary>
-    public static bool IsOurs(ObjectView ingress, ClusterIndex cluster) => IsOurs(ManifestMapper.ToJson(ingress), cluster);
-
-    public static bool IsOurs(JsonObject shown, ClusterIndex cluster)
-    {
-        var named = shown.Below("spec", "ingressClassName").AsText() is { Length: > 0 } field
-            ? field
-            : shown.Below("metadata", "annotations", "kubernetes.io/ingress.class").AsText();
-        if (named is "" or ClassName) return true;
-        return cluster.Find(IngressClassKind.Instance.Name("", named)) is { } known
-            && ManifestMapper.ToJson(known).Below("spec", "controller").AsText() == Controller;
     }
 
     static Site? Find(string @namespace, JsonNode? backend, ClusterIndex cluster)

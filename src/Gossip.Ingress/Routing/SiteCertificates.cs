@@ -8,7 +8,7 @@ using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Kubernetes.Ingresses;
+namespace Gossip.Ingress.Routing;
 
 /// <summary>The certificates of hosts, from the Secrets that Ingresses name; read when a client first asks for one. Thread-safe.</summary>
 sealed class SiteCertificates

@@ -4,7 +4,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http;
 using Yarp.ReverseProxy.Forwarder;
 
-namespace Gossip.Kubernetes.Ingresses;
+namespace Gossip.Ingress.Proxying;
 
 /// <summary>Tells the pod who called and by which name. What a caller claims about that itself is not passed on.</summary>
 sealed class CallerHeaders : HttpTransformer

@@ -7,11 +7,12 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Kubernetes.Ingresses;
+namespace Gossip.Ingress.Acme;
 
 /// <summary>
 /// Keeps certificates in the Secrets of Ingresses that ask for it. The account is a strong object, so the cluster has one, and every node
@@ -22,9 +23,6 @@ namespace Gossip.Kubernetes.Ingresses;
 sealed class CertificateOrders(
     Uri directory, Func<Request, CancellationToken, Task<Reply>> ask, Action<ObjectName, string> tell, TimeProvider clock)
 {
-    /// <summary>On an Ingress. A new value ends the back-off.</summary>
-    public const string RetryAnnotation = "gossip.dev/acme-retry";
-
     const string ChallengePath = "/.well-known/acme-challenge/";
 
     /// <summary>On a Secret: the directory that its certificate came from, and when.</summary>
@@ -137,7 +135,8 @@ sealed class CertificateOrders(
             attempt = attempt.Delayed((failed as AcmeException)?.RetryAfter ?? TimeSpan.Zero, clock.GetUtcNow());
             var why = failed is OperationCanceledException ? "the authority did not finish in time" : failed.GetBaseException().Message;
             tell(secret, string.Create(CultureInfo.InvariantCulture,
-                $"{why.TrimEnd('.')}. Next attempt at {attempt.NotBefore:u}, or when the Ingress gets a new {RetryAnnotation} annotation"));
+                $"{why.TrimEnd('.')}. Next attempt at {attempt.NotBefore:u}, ")
+                + $"or when the Ingress gets a new {SiteTable.RetryAnnotation} annotation");
         }
         await ask(StrongObjects.Replace(claimed, attempt.ToJson()), stop);
     }

@@ -6,7 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Kubernetes.Ingresses;
+namespace Gossip.Ingress.Acme;
 
 /// <summary>
 /// Orders one certificate from an authority, by HTTP-01 challenges that somebody else answers. (Source: RFC 8555, sections 6, 7 and 8.3.)

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Kubernetes.Ingresses;
+namespace Gossip.Ingress.Acme;
 
 /// <summary>
 /// When a certificate may be ordered again. It is stored as a strong object, so that all nodes back off together and a restart forgets

@@ -1,7 +1,11 @@
 using System.Net;
 using System.Net.Security;
 using Gossip.Core.View;
+using Gossip.Ingress.Acme;
+using Gossip.Ingress.Proxying;
+using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Ingresses;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -16,7 +20,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Yarp.ReverseProxy.Forwarder;
 
-namespace Gossip.Kubernetes.Ingresses;
+namespace Gossip.Ingress;
 
 /// <summary>
 /// Answers for the cluster's Ingresses on this machine: finds the site of each request and has YARP pass it on to one of its pods, with
