@@ -43,6 +43,9 @@ static class ObjectKinds
     [
         "ClusterRole", "ClusterRoleBinding", "ControllerRevision", "CustomResourceDefinition", "Event", "HorizontalPodAutoscaler",
         "Ingress", "IngressClass", "LimitRange", "ResourceQuota", "Role", "RoleBinding", "RuntimeClass",
+        "APIService", "CertificateSigningRequest", "CSIDriver", "CSINode", "CSIStorageCapacity", "FlowSchema",
+        "MutatingWebhookConfiguration", "PodTemplate", "PriorityLevelConfiguration", "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "VolumeAttachment",
     ];
 
     public static IReadOnlyCollection<string> Names => Known.Keys;

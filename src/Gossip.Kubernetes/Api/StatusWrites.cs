@@ -10,7 +10,10 @@ namespace Gossip.Kubernetes.Api;
 /// </summary>
 static class StatusWrites
 {
-    public static Subresource Of(ServedKind kind) => new(ManifestMapper.Status, ["GET", "PUT", "PATCH"], AnswerAsync)
+    /// <summary>A CertificateSigningRequest's second way to its status, for those who may approve it.</summary>
+    public const string Approval = "approval";
+
+    public static Subresource Of(ServedKind kind, string name = ManifestMapper.Status) => new(name, ["GET", "PUT", "PATCH"], AnswerAsync)
     {
         Discovered = new DiscoveredSubresource(kind.Group, kind.Version, kind.Kind, ["get", "patch", "update"]),
     };

@@ -13,7 +13,7 @@ sealed record Submission(
     ServedKind Kind, ObjectName Name, Manifest Manifest, IReadOnlyList<string> Warnings, FieldManager Manager, bool DryRun)
 {
     /// <summary>Only its status is meant.</summary>
-    public bool OfStatus => Manager.Subresource == ManifestMapper.Status;
+    public bool OfStatus => Manager.Subresource is ManifestMapper.Status or StatusWrites.Approval;
 
     public JsonObject Root => Manifest.Root;
 

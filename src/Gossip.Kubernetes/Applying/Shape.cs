@@ -33,6 +33,13 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
         [(typeof(V1Container), "volumeDevices")] = ["devicePath"],
         [(typeof(V1ServiceSpec), "ports")] = ["port", "protocol"],
         [(typeof(V1ServiceAccount), "secrets")] = ["name"],
+        [(typeof(V1MutatingWebhookConfiguration), "webhooks")] = ["name"],
+        [(typeof(V1ValidatingWebhookConfiguration), "webhooks")] = ["name"],
+        [(typeof(V1MutatingWebhook), "matchConditions")] = ["name"],
+        [(typeof(V1ValidatingWebhook), "matchConditions")] = ["name"],
+        [(typeof(V1ValidatingAdmissionPolicySpec), "matchConditions")] = ["name"],
+        [(typeof(V1ValidatingAdmissionPolicySpec), "variables")] = ["name"],
+        [(typeof(V1CSINodeSpec), "drivers")] = ["name"],
     };
 
     /// <summary>What a key is where an item does not have it.</summary>

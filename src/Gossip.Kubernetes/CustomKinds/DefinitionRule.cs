@@ -6,7 +6,7 @@ using Gossip.Kubernetes.Manifests.Rules;
 namespace Gossip.Kubernetes.CustomKinds;
 
 /// <summary>
-/// A definition names its kind in full, in a group of its own, with a schema for each version and no conversion between them.
+/// A definition names its kind in full, in a group of its own, with a schema for each version.
 /// </summary>
 sealed class DefinitionRule : ManifestRule
 {
@@ -28,9 +28,10 @@ sealed class DefinitionRule : ManifestRule
         if (!group.Contains('.', StringComparison.Ordinal) || ServedKinds.All.Any(known => known.Group == group))
             findings.Fault("spec.group", spec["group"], FaultReason.Forbidden,
                 $"'{group}' is a built-in group: use one in your own domain");
-        if (spec.Below("conversion", "strategy").AsText() is not ("" or "None"))
-            findings.Fault("spec.conversion.strategy", spec["conversion"], FaultReason.Unsupported,
-                "only None is supported: versions can differ only in name");
+        findings.OneOf("spec.conversion.strategy", spec.Below("conversion", "strategy"), "None", "Webhook");
+        if (spec.Below("conversion", "strategy").AsText() == "Webhook")
+            WebhooksRule.CheckClient(
+                spec.Below("conversion", "webhook") ?? new JsonObject(), "conversionReviewVersions", "spec.conversion.webhook", findings);
         CheckVersions(spec, findings);
     }
 

@@ -45,6 +45,10 @@ static class ServedKinds
         ClusterRoleBindingKind.Instance,
         RoleKind.Instance,
         RoleBindingKind.Instance,
+        WebhookConfigurationKind.Mutating,
+        WebhookConfigurationKind.Validating,
+        ApiServiceKind.Instance,
+        .. InertKind.All,
     ];
 
     public static ServedKind? Find(string apiVersion, string kind) =>

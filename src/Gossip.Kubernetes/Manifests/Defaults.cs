@@ -28,6 +28,14 @@ static class Defaults
         new("rollingUpdate", strategy => strategy["type"].AsText() is "" or "RollingUpdate" ? new JsonObject() : null),
     ];
 
+    static readonly Default Https = new("port", 443);
+
+    static readonly Default[] Webhook =
+    [
+        new("failurePolicy", "Fail"), new("matchPolicy", "Equivalent"), new("timeoutSeconds", 10),
+        Empty("namespaceSelector"), Empty("objectSelector"),
+    ];
+
     static readonly Dictionary<Type, Default[]> ByModel = new()
     {
         [typeof(V1PodSpec)] =
@@ -86,6 +94,12 @@ static class Defaults
         [typeof(V1StorageClass)] = [new("reclaimPolicy", "Delete"), new("volumeBindingMode", "Immediate")],
         [typeof(V2HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
         [typeof(V1HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
+        [typeof(V1ValidatingWebhook)] = Webhook,
+        [typeof(V1MutatingWebhook)] = [.. Webhook, new("reinvocationPolicy", "Never")],
+        [typeof(V1RuleWithOperations)] = [new("scope", "*")],
+        [typeof(Admissionregistrationv1ServiceReference)] = [Https],
+        [typeof(Apiextensionsv1ServiceReference)] = [Https],
+        [typeof(Apiregistrationv1ServiceReference)] = [Https],
     };
 
     /// <summary>Writes into a document what it leaves out, and returns it.</summary>

@@ -20,6 +20,7 @@ static class ModelTypes
         Keep4();
         Keep5();
         Keep6();
+        ExtensionModelTypes.Keep();
         return model.GetProperties();
     }
 

@@ -32,6 +32,14 @@ readonly record struct ListMerging(string Key)
         [(typeof(V1NodeStatus), "addresses")] = new("type"),
         [(typeof(V1PodStatus), "podIPs")] = new("ip"),
         [(typeof(V1PodStatus), "hostIPs")] = new("ip"),
+        [(typeof(V1ServiceAccount), "secrets")] = new("name"),
+        [(typeof(V1MutatingWebhookConfiguration), "webhooks")] = new("name"),
+        [(typeof(V1ValidatingWebhookConfiguration), "webhooks")] = new("name"),
+        [(typeof(V1MutatingWebhook), "matchConditions")] = new("name"),
+        [(typeof(V1ValidatingWebhook), "matchConditions")] = new("name"),
+        [(typeof(V1ValidatingAdmissionPolicySpec), "matchConditions")] = new("name"),
+        [(typeof(V1ValidatingAdmissionPolicySpec), "variables")] = new("name"),
+        [(typeof(V1CSINodeSpec), "drivers")] = new("name"),
     };
 
     /// <summary>Objects that are replaced whole.</summary>

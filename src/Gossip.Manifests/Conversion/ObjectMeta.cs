@@ -28,7 +28,10 @@ static class ObjectMeta
     public const string Generate = "gossip.dev/generate";
 
     public static bool IsClusterScoped(string kind) => kind is "Namespace" or "Node" or "PersistentVolume" or "StorageClass"
-        or "PriorityClass" or "IngressClass" or "RuntimeClass" or "ClusterRole" or "ClusterRoleBinding" or "CustomResourceDefinition";
+        or "PriorityClass" or "IngressClass" or "RuntimeClass" or "ClusterRole" or "ClusterRoleBinding" or "CustomResourceDefinition"
+        or "APIService" or "CertificateSigningRequest" or "CSIDriver" or "CSINode" or "FlowSchema" or "MutatingWebhookConfiguration"
+        or "PriorityLevelConfiguration" or "ValidatingAdmissionPolicy" or "ValidatingAdmissionPolicyBinding"
+        or "ValidatingWebhookConfiguration" or "VolumeAttachment";
 
     public static JsonObject New(string apiVersion, string kind, string name) =>
         new() { ["apiVersion"] = apiVersion, ["kind"] = kind, ["metadata"] = new JsonObject { ["name"] = name } };

@@ -107,7 +107,7 @@ public class CustomKindTests
     [InlineData("group: shops.example", "group: apps", "spec.group")]
     [InlineData("{name: shops.shops.example}", "{name: shops}", "metadata.name")]
     [InlineData("storage: false", "storage: true", "spec.versions")]
-    [InlineData("scope: Namespaced", "conversion: {strategy: Webhook}\n  scope: Namespaced", "spec.conversion.strategy")]
+    [InlineData("scope: Namespaced", "conversion: {strategy: Webhook}\n  scope: Namespaced", "spec.conversion.webhook.clientConfig")]
     public async Task A_definition_that_cannot_be_kept_is_refused(string right, string wrong, string field)
     {
         await using var served = await ServedCluster.StartAsync();

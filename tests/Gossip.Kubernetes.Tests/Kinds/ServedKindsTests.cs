@@ -17,7 +17,7 @@ public class ServedKindsTests
             && type != typeof(CustomKind) && type != typeof(FormerKind) && !type.IsNested); // made of others, or for discovery alone
         Assert.Equal(
             written.Select(type => type.Name).Order(StringComparer.Ordinal),
-            ServedKinds.All.Select(kind => kind.GetType().Name).Order(StringComparer.Ordinal));
+            ServedKinds.All.Select(kind => kind.GetType().Name).Distinct().Order(StringComparer.Ordinal));
     }
 
     /// <summary>Otherwise only its own objects are looked at, and a change of what else it shows goes unseen.</summary>

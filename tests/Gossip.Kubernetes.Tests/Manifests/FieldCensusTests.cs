@@ -52,7 +52,8 @@ public class FieldCensusTests
     static readonly Lazy<SortedDictionary<string, SortedDictionary<string, Support>>> Census = new(() =>
     {
         var fields = new SortedDictionary<string, SortedDictionary<string, Support>>(StringComparer.Ordinal);
-        foreach (var kind in ServedKinds.All) Walk(kind, kind.Model, Documents.GetValueOrDefault(kind.Kind, "{}"), [], [], fields);
+        foreach (var kind in ServedKinds.All.Except(InertKind.All))
+            Walk(kind, kind.Model, Documents.GetValueOrDefault(kind.Kind, "{}"), [], [], fields);
         return fields;
     });
 
@@ -80,7 +81,7 @@ public class FieldCensusTests
             # Supported fields
 
             The fields of every served kind, by Kubernetes type. `FieldCensusTests` generates this page by validating a sample value of each
-            field. Run it with `GOSSIP_WRITE_DOCS=1` to update the page.
+            field. Run it with `GOSSIP_WRITE_DOCS=1` to update the page. Kinds that are [only stored](api.md#other-kinds) are left out.
 
             - **Has an effect**: accepted without a warning. This includes fields that are only a record for clients, such as an Event's.
               Some values or combinations may still be rejected.

@@ -14,7 +14,8 @@ public sealed class ModelTypesTests
         var used = new HashSet<Type>();
         foreach (var model in ServedKinds.All.Select(kind => kind.Model).Append(typeof(CustomObject))) Add(model);
 
-        var listed = typeof(ModelTypes).GetMethods(BindingFlags.Static | BindingFlags.NonPublic)
+        var listed = new[] { typeof(ModelTypes), typeof(ExtensionModelTypes) }
+            .SelectMany(list => list.GetMethods(BindingFlags.Static | BindingFlags.NonPublic | BindingFlags.Public))
             .SelectMany(method => method.GetCustomAttributes<DynamicDependencyAttribute>())
             .Select(dependency => dependency.Type!).ToHashSet();
 

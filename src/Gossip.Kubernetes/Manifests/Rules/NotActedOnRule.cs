@@ -62,7 +62,6 @@ sealed class NotActedOnRule : ManifestRule
         [typeof(V1CustomResourceDefinitionSpec)] = Of("preserveUnknownFields"),
         [typeof(V1CustomResourceDefinitionNames)] = Of("categories"),
         [typeof(V1CustomResourceDefinitionVersion)] = Of("deprecated", "deprecationWarning"),
-        [typeof(V1CustomResourceConversion)] = Of("webhook"),
         [typeof(V1NamespaceSpec)] = Of("finalizers=[\"kubernetes\"]"),
     };
 

@@ -25,7 +25,8 @@ sealed class RoleReferenceRule(params string[] kinds) : ManifestRule
             if (subject["name"].AsText().Length == 0)
                 findings.Fault($"subjects[{i}].name", subject, FaultReason.Missing, "is missing: name the subject");
             OneOf(subject, $"subjects[{i}].kind", Subjects);
-            if (subject["kind"].AsText() == "ServiceAccount" && subject["namespace"].AsText().Length == 0)
+            // In a RoleBinding it is the binding's own.
+            if (!kind.Namespaced && subject["kind"].AsText() == "ServiceAccount" && subject["namespace"].AsText().Length == 0)
                 findings.Fault($"subjects[{i}].namespace", subject, FaultReason.Missing, "is missing: a service account needs a namespace");
         }
 

@@ -10,6 +10,10 @@ public class ManifestRulesTests
     const string Container = "{name: c, image: i}";
     const string Template = $"template: {{metadata: {{labels: {{a: b}}}}, spec: {{containers: [{Container}]}}}}";
 
+    static string Webhook(string more) =>
+        "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: x}, "
+        + $"webhooks: [{{name: a.b.example, sideEffects: None, admissionReviewVersions: [v1], {more}}}]}}";
+
     static string Policy(string more) =>
         $"{{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {{name: x}}, spec: {{podSelector: {{}}, {more}}}}}";
 
@@ -23,7 +27,9 @@ public class ManifestRulesTests
         ("ObjectName", "{apiVersion: v1, kind: Namespace, metadata: {name: a.b}}", "metadata.name"),
         ("ObjectName", "{apiVersion: v1, kind: Service, metadata: {name: 1a}, spec: {ports: [{port: 1}]}}", "metadata.name"),
         ("Namespace", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x, namespace: a.b}}", "metadata.namespace"),
-        ("Namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: x, namespace: a}}", "metadata.namespace"),
+        ("Webhooks", Webhook("clientConfig: {url: 'http://a.example'}"), "webhooks[0].clientConfig.url"),
+        ("Webhooks", Webhook("clientConfig: {}"), "webhooks[0].clientConfig"),
+        ("Webhooks", Webhook("clientConfig: {url: 'https://a.example'}, timeoutSeconds: 31"), "webhooks[0].timeoutSeconds"),
         ("Labels", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x, labels: {a/b/c: d}}}", "metadata.labels[a/b/c]"),
         ("AnnotationKeys", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x, annotations: {'-': d}}}", "metadata.annotations[-]"),
         ("ConfigData", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x}, data: {a: b}, binaryData: {a: YQ==}}", "binaryData[a]"),
