@@ -88,7 +88,7 @@ static class NodeHost
         using var logs = Logs();
         using var memory = new IdleMemory();
         GossipNode? node = null;
-        var security = settings.HasNoUsers ? null : new ApiSecurity(() => node?.Keyring ?? options.Keyring!)
+        var keys = new ApiSecurity(() => node?.Keyring ?? options.Keyring!)
         {
             StaticTokens = settings.Tokens,
             Change = settings.KeyFile is not { } file ? null : next =>
@@ -98,6 +98,7 @@ static class NodeHost
                 node?.Use(next);
             },
         };
+        var security = settings.HasNoUsers ? null : keys;
         await using var audit = settings.AuditLog is { } noted ? OpenAudit(noted) : null;
         var api = new KubernetesApi((request, cancel) => node?.AskAsync(request, cancel)
             ?? Task.FromResult<Reply>(new Refused(RefusedBecause.Unavailable, "the node is starting: try again in a moment")),
@@ -105,7 +106,7 @@ static class NodeHost
             hosts: settings.Names,
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
-            security: security, audit: audit, podSecurity: settings.PodSecurity);
+            security: security, audit: audit, podSecurity: settings.PodSecurity, keys: keys);
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);

@@ -6,13 +6,10 @@ namespace Gossip.Core.Ports;
 /// What pods are given so that they find the cluster's API and show who they are. Pure: the same question gets the same answer, so that
 /// files are written anew only when they differ.
 /// </summary>
-interface IPodCredentials
+interface IPodCredentials : IClusterCredentials
 {
     /// <summary>Where the API is, for pods of this node: an address or a name, and a port.</summary>
     (string Host, int Port) Server { get; }
-
-    /// <summary>The certificates by which a pod trusts the API, as PEM.</summary>
-    ReadOnlyMemory<byte> Authority { get; }
 
     /// <summary>The token by which a pod says that it is a service account. It ends with the pod, and at its time.</summary>
     string Sign(in PodTokenClaims claims);

@@ -138,7 +138,7 @@ sealed class RequestHandler(
         var kind = ObjectKinds.Of(replace.Name);
         if (kind.NeedsConsent) return Guarded(replace.Name);
         // Who is to do something before an object goes says in it that it is done.
-        var held = slots.Objects.Find(replace.Name) ?? slots.Objects.Every(replace.Name).LastOrDefault(found => found.HasFinalizers);
+        var held = slots.Objects.FindEvenTerminating(replace.Name);
         if (held is null) return NotFound(replace.Name);
         if (replace.IfVersion != 0 && replace.IfVersion != held.Version) return Changed(replace.Name, replace.IfVersion);
         if (SecondDefault(replace.Name, replace.Fields) is { } second) return second;

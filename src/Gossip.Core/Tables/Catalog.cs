@@ -53,6 +53,9 @@ sealed class Catalog
         return null;
     }
 
+    /// <summary>Like <see cref="Find(ObjectName)"/>, or else one that a finalizer keeps from being deleted.</summary>
+    public CatalogObject? FindEvenTerminating(ObjectName name) => Find(name) ?? Every(name).LastOrDefault(held => held.HasFinalizers);
+
     /// <summary>Every object of a name, those being deleted too.</summary>
     public IEnumerable<CatalogObject> Every(ObjectName name)
     {

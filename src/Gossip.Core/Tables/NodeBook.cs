@@ -16,6 +16,9 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
     /// <summary>Every node has it, as in Kubernetes: the domain that is one node.</summary>
     public const string HostnameLabel = "kubernetes.io/hostname";
 
+    /// <summary>A node reports them in its card, with Go's names for systems and processors.</summary>
+    public const string OsLabel = "kubernetes.io/os", ArchLabel = "kubernetes.io/arch";
+
     readonly Dictionary<NodeId, NodeSettings> settings = [];
     readonly Dictionary<NodeId, Instant> strangersSince = [];
 
@@ -45,6 +48,9 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
     {
         var (labels, taints, unschedulable) = (member.Card.Labels, member.Card.Taints, false);
         if (labels[HostnameLabel] is null) labels = labels.With(Labels.Of((HostnameLabel, member.Name)));
+        // Older charts select by the deprecated names, which would not fit in the card as well.
+        if (labels[OsLabel] is { } os && labels[ArchLabel] is { } arch)
+            labels = Labels.Of(("beta." + ArchLabel, arch), ("beta." + OsLabel, os)).With(labels);
         if (catalog.Find(NameOf(member.Name)) is { } operators)
         {
             if (!operators.Json(Fields.Labels).IsEmpty) labels = labels.With(ReadLabels(operators.Json(Fields.Labels)));

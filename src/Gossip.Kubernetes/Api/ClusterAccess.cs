@@ -40,6 +40,9 @@ sealed class ClusterAccess
     /// <summary>Of namespaces that say none.</summary>
     public SecurityLevel PodSecurity { get; init; }
 
+    /// <summary>Of the keys that the node uses now; null where they are not known.</summary>
+    public Func<IClusterCredentials>? Credentials { get; init; }
+
     /// <summary>What is shown of each kind, and how it came to be.</summary>
     public Histories Histories { get; }
 
@@ -108,7 +111,7 @@ sealed class ClusterAccess
     ClusterIndex IndexOf(ClusterView view)
     {
         var known = latest;
-        return known is not null && ReferenceEquals(known.View, view) ? known : latest = new ClusterIndex(view);
+        return known is not null && ReferenceEquals(known.View, view) ? known : latest = new ClusterIndex(view) { Credentials = Credentials?.Invoke() };
     }
 
     /// <summary>The objects of a view, as they are shown now.</summary>

@@ -46,8 +46,10 @@ sealed class Deleter(ClusterAccess node)
         if (options.Version.Length > 0 && !found.IsAt(options.Version))
             return Statuses.Conflict(kind, path.Name);
         if (kind.WhyNotDeleted(path.Name) is { } kept) return Statuses.Forbidden(kind, path.Name, kept);
-        if (found.Held is null && !kind.DeletesDerived || kind is NodeKind && NodeKind.IsRunning(path.Name, cluster))
-            return Statuses.NotAllowed(kind.WhyNotWritten(path.Name, shown));
+        if (kind is NodeKind && NodeKind.IsRunning(path.Name, cluster)) return Statuses.NotAllowed(kind.WhyNotWritten(path.Name, shown));
+        // Kubernetes would create it again at once. Without a uid in the response, kubectl does not wait for it to disappear.
+        if (found.Held is null && !kind.DeletesDerived)
+            return Statuses.Success(kind, path.Name, "") with { Warnings = [$"it will stay: {kind.WhyNotWritten(path.Name, shown)}"] };
         if (options.Orphans && kind.HasDerived)
             return Statuses.InvalidOptions(
                 "DeleteOptions", "propagationPolicy",
@@ -55,7 +57,7 @@ sealed class Deleter(ClusterAccess node)
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
         if (options.Orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
         if (options.IsForeground && !kind.HasDerived && await DeleteDependentsAsync(uid, cluster, ct) is { } late) return late;
-        foreach (var first in kind.DeletedWith(path.Name, cluster))
+        foreach (var first in kind.DeletedWith(name, cluster))
             if (await node.AskAsync(new DeleteObject(first, options.Grace), ct) is Refused { Because: not RefusedBecause.NotFound } stays)
                 return Statuses.Unavailable($"{first} could not be deleted: {stays.Message}; try again");
         var seen = options.Uid.Length > 0 || options.Version.Length > 0 ? found.Held?.Version ?? 0 : 0;

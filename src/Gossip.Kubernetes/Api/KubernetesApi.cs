@@ -48,16 +48,22 @@ sealed class KubernetesApi
     /// </param>
     /// <param name="audit">Where to note who asked for what; null for nowhere.</param>
     /// <param name="podSecurity">How much pods may ask for in a namespace that does not say it.</param>
+    /// <param name="keys">For the root certificate and token Secrets of an API without <paramref name="security"/>.</param>
     public KubernetesApi(
         Func<Request, CancellationToken, Task<Reply>> ask, TimeProvider? clock = null, Func<PodAccess?>? pods = null,
         IEnumerable<string>? hosts = null, Func<ulong, CancellationToken, Task<ClusterView>>? changes = null,
-        ApiSecurity? security = null, AuditLog? audit = null, SecurityLevel podSecurity = SecurityLevel.Privileged)
+        ApiSecurity? security = null, AuditLog? audit = null, SecurityLevel podSecurity = SecurityLevel.Privileged,
+        ApiSecurity? keys = null)
     {
         clock ??= TimeProvider.System;
         HostString[] told = [.. (hosts ?? []).Select(host => new HostString(host))];
         Certificates = security is null ? null : new ServerCertificates(security, [.. told.Select(host => host.Host)], clock);
         this.ask = ask;
-        var cluster = new ClusterAccess(AskAsync, clock, pods, changes) { PodSecurity = podSecurity };
+        var cluster = new ClusterAccess(AskAsync, clock, pods, changes)
+        {
+            PodSecurity = podSecurity,
+            Credentials = (security ?? keys) is { } known ? () => known.Now : null,
+        };
         authorizer = new Authorizer(cluster);
         var identities = security is null ? null : new Identities(security, cluster);
         door = new Door(new RequestGuard(told), identities, authorizer, Connections, audit);

@@ -185,7 +185,7 @@ sealed class Writer(ClusterAccess node)
         var shown = (await node.ReadAsync(ct)).Find(kind, name.Namespace, name.Name);
         // Somebody may have deleted it in between; it was stored all the same.
         shown ??= reply is ObjectStored stored ? ManifestMapper.ToJson(stored.Object) : submission.Root;
-        return submission.Answer(code, shown);
+        return submission.Answer(code, code == 201 ? kind.AsCreated(shown) : shown);
     }
 
     /// <summary>What is written: the document without what this server put into it when it was read.</summary>

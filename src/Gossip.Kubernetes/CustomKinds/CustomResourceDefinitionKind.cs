@@ -38,9 +38,9 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
     }
 
     /// <summary>Its objects go with it.</summary>
-    public override IEnumerable<ObjectName> DeletedWith(string name, ClusterIndex cluster)
+    public override IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster)
     {
-        var kinds = cluster.Find(Name("", name)) is { } held
+        var kinds = cluster.Find(name) is { } held
             ? KindsOf(held).Select(kind => kind.TableKind).ToHashSet(StringComparer.Ordinal) : [];
         return cluster.View.Objects.Where(one => kinds.Contains(one.Name.Kind) && !one.Deleting).Select(one => one.Name).Distinct();
     }

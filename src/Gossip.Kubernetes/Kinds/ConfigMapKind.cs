@@ -1,14 +1,21 @@
+using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
 
-/// <summary>ConfigMaps, as they were sent.</summary>
+/// <summary>ConfigMaps as they were sent, and in each namespace one with the cluster's root certificates.</summary>
 sealed class ConfigMapKind : ServedKind
 {
+    const string DescriptionKey = "kubernetes.io/description", Description = "The certificates with which to verify the cluster's API.";
+
     public static readonly ConfigMapKind Instance = new()
     {
         Kind = "ConfigMap",
@@ -18,7 +25,30 @@ sealed class ConfigMapKind : ServedKind
         Model = typeof(V1ConfigMap),
     };
 
-    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
+    /// <summary>The root certificates may be given an object, such as for labels.</summary>
+    public override bool TakesSettings => true;
+
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
+        Labelled(cluster, choice).Concat(RootCertificates(cluster, choice.Namespace)).OrderBy(entry => entry.Name);
+
+    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(RootCertificates(cluster, ""));
+
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
+        ?? (name.Name == ApiAccess.AuthorityMap ? RootCertificates(cluster, name.Namespace).Cast<Entry?>().FirstOrDefault() : null);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.RotatesKeys ? null
+        : change.Names(Kind).Concat(change.Names(NamespaceKind.Instance.Kind).Select(one => Name(one.Name, ApiAccess.AuthorityMap)));
+
+    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) =>
+        held.Name.Name == ApiAccess.AuthorityMap ? null : base.StampOf(held, cluster);
+
+    protected override JsonObject Show(ObjectView held, ClusterIndex cluster) =>
+        held.Name.Name == ApiAccess.AuthorityMap ? WithCertificates(base.Show(held, cluster), cluster) : base.Show(held, cluster);
+
+    /// <summary>Stored certificates would not follow a key rotation. The description tells ours from a user's own.</summary>
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) =>
+        root.Below("metadata", "annotations", DescriptionKey).AsText() == Description
+        && (root["data"] as JsonObject)?.Remove(ApiAccess.AuthorityKey) == true;
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new ConfigDataRule()];
 
@@ -31,4 +61,20 @@ sealed class ConfigMapKind : ServedKind
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted) =>
         ImmutableData.Changes(present, wanted);
+
+    /// <param name="only">Empty for all namespaces.</param>
+    IEnumerable<Entry> RootCertificates(ClusterIndex cluster, string only) =>
+        from @namespace in cluster.Credentials is null ? [] : only.Length == 0 ? NamespaceKind.ActiveNames(cluster) : [only]
+        let name = Name(@namespace, ApiAccess.AuthorityMap)
+        where cluster.HasNamespace(@namespace) && cluster.Find(name) is null
+        select new Entry(name, () => WithCertificates(
+            ShownObject.Of(this, name, StableHash.GuidText(StableHash.Of(@namespace), StableHash.Of(name.Name)), 1), cluster));
+
+    static JsonObject WithCertificates(JsonObject root, ClusterIndex cluster)
+    {
+        if (cluster.Credentials is not { } credentials || root.Below("data", ApiAccess.AuthorityKey) is not null) return root;
+        (root["metadata"]!["annotations"] ??= new JsonObject())[DescriptionKey] = Description;
+        (root["data"] ??= new JsonObject())[ApiAccess.AuthorityKey] = Encoding.ASCII.GetString(credentials.Authority.Span);
+        return root;
+    }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -8,11 +9,14 @@ using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
 
-/// <summary>Namespaces: the default one, which is always there, and those that users made.</summary>
+/// <summary>Namespaces: the initial ones, which need no object, and those that users made.</summary>
 sealed class NamespaceKind : ServedKind
 {
-    /// <summary>The one that is always there.</summary>
+    /// <summary>Of requests and documents that name none.</summary>
     public const string Default = "default";
+
+    /// <summary>Every cluster has them.</summary>
+    public static readonly IReadOnlyList<string> Initial = [Default, "kube-node-lease", "kube-public", "kube-system"];
 
     public static readonly NamespaceKind Instance = new()
     {
@@ -30,7 +34,7 @@ sealed class NamespaceKind : ServedKind
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new SecurityLabelsRule()];
 
-    /// <summary>Labels of the default one say what pods in it may ask for.</summary>
+    /// <summary>An initial namespace can be given labels and annotations.</summary>
     public override bool TakesSettings => true;
 
     /// <summary>What is in it can only be written once it is there.</summary>
@@ -43,32 +47,42 @@ sealed class NamespaceKind : ServedKind
         Column.OfAge,
     ];
 
+    /// <summary>Of all namespaces that are not being deleted.</summary>
+    public static IEnumerable<string> ActiveNames(ClusterIndex cluster) => cluster.ObjectsOf(Instance.Kind).Where(held => !held.Deleting)
+        .Select(held => held.Name.Name).Union(Initial, StringComparer.Ordinal);
+
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
-        base.Find(name, cluster) ?? (name.Name == Default ? new Entry(name, ShowDefault) : null);
+        base.Find(name, cluster) ?? (Initial.Contains(name.Name) ? EntryOfInitial(name) : null);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster)
+    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster)
+        .Concat(Initial.Select(name => Name("", name)).Where(name => cluster.Find(name) is null).Select(EntryOfInitial))
+        .OrderBy(entry => entry.Name);
+
+    protected override JsonObject Show(ObjectView held, ClusterIndex cluster) => Complete(base.Show(held, cluster), held.Deleting);
+
+    public override string? WhyNotDeleted(string name) => Initial.Contains(name) ? "this namespace may not be deleted" : null;
+
+    public override IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) =>
+        cluster.View.ObjectIndex.InNamespace(name.Name).Where(held => !held.Deleting).Select(held => held.Name).Distinct();
+
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
     {
-        var name = Name("", Default);
-        var made = base.List(cluster).ToArray();
-        return made.Any(entry => entry.Name == name) ? made : made.Prepend(new Entry(name, ShowDefault));
+        var isChanged = (root["spec"] as JsonObject)?.Remove("finalizers") == true;
+        if (isChanged && root["spec"] is JsonObject { Count: 0 }) root.Remove("spec");
+        if (root.Below("metadata", "labels") is not JsonObject labels || !labels.Remove(PodSetReader.NameOfNamespace)) return isChanged;
+        if (labels.Count == 0) ((JsonObject)root["metadata"]!).Remove("labels");
+        return true;
     }
 
-    protected override JsonObject Show(ObjectView held, ClusterIndex cluster) => WithPhase(base.Show(held, cluster), held.Deleting);
+    /// <summary>It has no row, so no creation time: it is as old as the cluster.</summary>
+    Entry EntryOfInitial(ObjectName name) =>
+        new(name, () => Complete(ShownObject.Of(this, name, StableHash.GuidText(0, StableHash.Of(name.ToString())), 1), false));
 
-    public override string? WhyNotDeleted(string name) => name == Default ? "this namespace may not be deleted" : null;
-
-    public override IEnumerable<ObjectName> DeletedWith(string name, ClusterIndex cluster) =>
-        cluster.View.ObjectIndex.InNamespace(name).Where(held => !held.Deleting).Select(held => held.Name).Distinct();
-
-    /// <summary>It has no row, so no birth: it is as old as the cluster.</summary>
-    JsonObject ShowDefault()
+    static JsonObject Complete(JsonObject root, bool deleting)
     {
-        var name = Name("", Default);
-        return WithPhase(ShownObject.Of(this, name, StableHash.GuidText(0, StableHash.Of(name.ToString())), 1), false);
-    }
-
-    static JsonObject WithPhase(JsonObject root, bool deleting)
-    {
+        var metadata = root["metadata"]!;
+        (metadata["labels"] ??= new JsonObject())[PodSetReader.NameOfNamespace] = metadata["name"].AsText();
+        root["spec"] = new JsonObject { ["finalizers"] = new JsonArray((JsonNode)"kubernetes") };
         root["status"] = new JsonObject { ["phase"] = deleting ? "Terminating" : "Active" };
         return root;
     }

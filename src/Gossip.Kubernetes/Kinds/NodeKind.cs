@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -160,8 +161,8 @@ sealed class NodeKind : ServedKind
                 ["containerRuntimeVersion"] = string.Join(",", card.Runtimes),
                 ["kubeletVersion"] = $"{Api.Discovery.Version}.{Releases.Of(node.Member)}", // build metadata, so clients can parse it
                 ["kubeProxyVersion"] = "",
-                ["operatingSystem"] = "",
-                ["architecture"] = "",
+                ["operatingSystem"] = node.Labels[NodeBook.OsLabel] ?? "",
+                ["architecture"] = node.Labels[NodeBook.ArchLabel] ?? "",
             },
         };
         return root;

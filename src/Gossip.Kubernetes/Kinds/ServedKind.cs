@@ -178,7 +178,7 @@ abstract class ServedKind
     public virtual bool DeletesDerived => false;
 
     /// <summary>Why what is shown without an object of its own is not written.</summary>
-    public virtual string WhyNotWritten(string name, JsonObject shown) => $"{Singular} {name} is read-only";
+    public virtual string WhyNotWritten(string name, JsonObject shown) => $"{Singular} {name} is maintained by the cluster";
 
     /// <summary>Others derive from it, and cannot be without it: no deletion leaves them.</summary>
     public virtual bool HasDerived => false;
@@ -187,7 +187,10 @@ abstract class ServedKind
     public virtual string? WhyNotDeleted(string name) => null;
 
     /// <summary>What is deleted before it.</summary>
-    public virtual IEnumerable<ObjectName> DeletedWith(string name, ClusterIndex cluster) => [];
+    public virtual IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) => [];
+
+    /// <summary>The response to the object's creation.</summary>
+    public virtual JsonObject AsCreated(JsonObject shown) => shown;
 
     /// <summary>Takes out of a document what this server put into it when it was read, and no user wants to set.</summary>
     /// <returns>Whether there was anything.</returns>

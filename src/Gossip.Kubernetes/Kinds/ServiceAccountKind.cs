@@ -43,11 +43,13 @@ sealed class ServiceAccountKind : ServedKind
         change.Names(Kind).Concat(change.Names(NamespaceKind.Instance.Kind).Select(@namespace => Name(@namespace.Name, Default)));
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
-        from @namespace in cluster.ObjectsOf(NamespaceKind.Instance.Kind).Select(held => held.Name.Name)
-            .Prepend(NamespaceKind.Default).Distinct(StringComparer.Ordinal)
+        from @namespace in NamespaceKind.ActiveNames(cluster)
         let name = Name(@namespace, Default)
         where cluster.Find(name) is null
         select new Entry(name, () => OfNamespace(name)) { Stamp = StableHash.Of(@namespace) });
+
+    public override IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) =>
+        SecretKind.TokensOf(name, cluster).Select(secret => secret.Name);
 
     /// <summary>Whether pods of a namespace can be it.</summary>
     public static bool IsThere(string @namespace, string name, ClusterIndex cluster) =>

@@ -37,9 +37,9 @@ static class Planner
         return new ApplyPlan(steps.DrainToImmutable(), faults.ToImmutable(), set.Warnings);
     }
 
-    /// <summary>The default namespace is always there; another one when somebody made it.</summary>
+    /// <summary>The initial namespaces are always there; another one when somebody made it.</summary>
     static bool HasNamespace(ClusterView view, string name) =>
-        name is "" or NamespaceKind.Default || Find(view, NamespaceKind.Instance.Name("", name)) is not null;
+        name.Length == 0 || NamespaceKind.Initial.Contains(name) || Find(view, NamespaceKind.Instance.Name("", name)) is not null;
 
     /// <summary>A document with what it names.</summary>
     sealed record Wanted(Manifest Manifest, ServedKind Kind, ObjectName Name)

@@ -7,15 +7,13 @@ namespace Gossip.Kubernetes.Security;
 /// <param name="keyring">The keys that the node uses now.</param>
 sealed class ApiSecurity(Func<Keyring> keyring)
 {
-    Made? latest;
+    ClusterCredentials? latest;
 
     /// <summary>The keys that the node uses now.</summary>
     public Keyring Keyring => keyring();
 
     /// <summary>Has the node use another ring, also after its next start; null when it could not write it down.</summary>
     public Action<Keyring>? Change { get; init; }
-
-    sealed record Made(Keyring Of, Authorities Authorities, TokenSeal Seal);
 
     /// <summary>Those of the keys as they are now; the same object while they are the same.</summary>
     public Authorities Authorities => Now.Authorities;
@@ -26,13 +24,14 @@ sealed class ApiSecurity(Func<Keyring> keyring)
     /// <summary>Null when there are none.</summary>
     public StaticTokens? StaticTokens { get; init; }
 
-    Made Now
+    /// <summary>The same object while the keys are the same.</summary>
+    public ClusterCredentials Now
     {
         get
         {
             var (now, known) = (keyring(), latest);
-            if (known is not null && ReferenceEquals(known.Of, now)) return known;
-            return latest = new Made(now, new Authorities(now), TokenSeal.Of(now));
+            if (known is not null && ReferenceEquals(known.Keyring, now)) return known;
+            return latest = new ClusterCredentials(now);
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.Network;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -25,6 +26,9 @@ sealed class ClusterIndex(ClusterView view)
     readonly ConcurrentDictionary<string, ResourceUse> uses = new(StringComparer.Ordinal);
 
     public ClusterView View => view;
+
+    /// <summary>Null where the cluster's key is not known.</summary>
+    public IClusterCredentials? Credentials { get; init; }
 
     /// <summary>What keeps pending pods from every node.</summary>
     public Diagnoses Diagnoses { get; } = new(view);
@@ -96,7 +100,7 @@ sealed class ClusterIndex(ClusterView view)
     public ulong? TemplateHash(Uid workload) => Template(workload)?.Hash;
 
     public bool HasNamespace(string name) =>
-        name is "" or NamespaceKind.Default || Find(NamespaceKind.Instance.Name("", name)) is { Deleting: false };
+        name.Length == 0 || NamespaceKind.Initial.Contains(name) || Find(NamespaceKind.Instance.Name("", name)) is { Deleting: false };
 
     (ulong Hash, JsonObject Template)? Template(Uid workload)
     {

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Kinds;
+using TokenSecret = Gossip.Core.Kinds.TokenSecret;
 
 namespace Gossip.Kubernetes.Manifests.Rules;
 
@@ -13,6 +14,9 @@ sealed class SecretTypeRule : ManifestRule
         if (findings.Faults.Count > 0) return; // what is no data has no keys
         var root = manifest.Root;
         var type = SecretKind.TypeOf(root);
+        if (type == TokenSecret.Type && root.Below("metadata", "annotations", TokenSecret.AccountAnnotation).AsText().Length == 0)
+            findings.Fault($"metadata.annotations[{TokenSecret.AccountAnnotation}]", root["metadata"], FaultReason.Missing,
+                "is missing: name the service account whose token the Secret is to hold");
         foreach (var key in KeysOf(type))
         {
             var (data, text) = (root.Below("data", key), root.Below("stringData", key));

@@ -13,6 +13,21 @@ sealed record AccountToken(
     /// <summary>Who issues tokens, and for whom they are when nobody is named: the API.</summary>
     public const string Api = "https://kubernetes.default.svc";
 
+    /// <summary>
+    /// The audience of a Secret's token, which counts as <see cref="Api"/>. Release 0.1.0 would not check that the Secret still exists,
+    /// and rejects this audience.
+    /// </summary>
+    public const string OfSecret = "kubernetes/serviceaccount";
+
+    public static readonly DateTimeOffset Never = new(2120, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    /// <summary>The token ends with this Secret; empty for none.</summary>
+    public string Secret { get; init; } = "";
+
+    public string SecretUid { get; init; } = "";
+
+    public bool IsFor(string audience) => Secret.Length > 0 ? audience == Api : Audiences.Contains(audience);
+
     public byte[] ToJson()
     {
         var buffer = new ArrayBufferWriter<byte>(512);
@@ -31,6 +46,7 @@ sealed record AccountToken(
             json.WriteString("namespace", Namespace);
             WriteReference("serviceaccount", Account, AccountUid);
             if (Pod.Length > 0) WriteReference("pod", Pod, PodUid);
+            if (Secret.Length > 0) WriteReference("secret", Secret, SecretUid);
             json.WriteEndObject();
             json.WriteEndObject();
 
@@ -53,12 +69,17 @@ sealed record AccountToken(
         var bound = root.GetProperty("kubernetes.io");
         var account = bound.GetProperty("serviceaccount");
         var hasPod = bound.TryGetProperty("pod", out var pod);
+        var hasSecret = bound.TryGetProperty("secret", out var secret);
         return new AccountToken(
             Text(bound, "namespace"), Text(account, "name"), Text(account, "uid"),
             hasPod ? Text(pod, "name") : "", hasPod ? Text(pod, "uid") : "",
             [.. root.GetProperty("aud").EnumerateArray().Select(one => one.GetString()!)],
             DateTimeOffset.FromUnixTimeSeconds(root.GetProperty("iat").GetInt64()),
-            DateTimeOffset.FromUnixTimeSeconds(root.GetProperty("exp").GetInt64()));
+            DateTimeOffset.FromUnixTimeSeconds(root.GetProperty("exp").GetInt64()))
+        {
+            Secret = hasSecret ? Text(secret, "name") : "",
+            SecretUid = hasSecret ? Text(secret, "uid") : "",
+        };
 
         static string Text(JsonElement of, string name) => of.GetProperty(name).GetString()!;
     }

@@ -40,7 +40,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (by.Open(token) is not { } read) return (null, "the token is not accepted: it was not signed by this cluster");
         if (now > read.Expires) return (null, $"the token is not accepted: it expired at {read.Expires:u}");
         if (now < read.IssuedAt - Authorities.Skew) return (null, $"the token is not accepted: it is not valid before {read.IssuedAt:u}");
-        if (!read.Audiences.Contains(audience))
+        if (!read.IsFor(audience))
             return (null, $"the token is not accepted: it is for {string.Join(", ", read.Audiences)}, not for {audience}");
         if (WhyGone(read, await cluster.LookAsync(ct)) is { } why) return (null, $"the token is not accepted: {why}");
         var name = Caller.ServiceAccountName(read.Namespace, read.Account);
@@ -58,6 +58,9 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         var account = cluster.Find(ServiceAccountKind.Instance.Name(token.Namespace, token.Account));
         if (token.AccountUid.Length > 0 && account?.Uid.ToString() != token.AccountUid)
             return $"the service account {token.Namespace}/{token.Account} was deleted and recreated";
+        if (token.Secret.Length > 0 && (cluster.Find(SecretKind.Instance.Name(token.Namespace, token.Secret)) is not { Deleting: false } secret
+            || secret.Uid.ToString() != token.SecretUid))
+            return $"its Secret {token.Secret} was deleted";
         if (token.Pod.Length == 0) return null;
         foreach (var pod in cluster.View.PodIndex.Named(token.Namespace, token.Pod))
             if (pod.Uid == token.PodUid) return null;

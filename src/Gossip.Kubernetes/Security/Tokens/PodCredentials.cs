@@ -1,5 +1,5 @@
-using System.Text;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Kubernetes.Security.Tokens;
 
@@ -7,23 +7,12 @@ namespace Gossip.Kubernetes.Security.Tokens;
 /// <param name="url">Where they reach it.</param>
 sealed class PodCredentials(ApiSecurity security, Uri url) : IPodCredentials
 {
-    Authorities? latest;
-    ReadOnlyMemory<byte> certificates;
-
     public (string Host, int Port) Server { get; } = (url.IdnHost.Trim('[', ']'), url.Port);
 
-    /// <summary>Of all keys in the ring. The same bytes while they are the same: a signature made anew would differ.</summary>
-    public ReadOnlyMemory<byte> Authority
-    {
-        get
-        {
-            var now = security.Authorities;
-            if (ReferenceEquals(now, latest)) return certificates;
-            certificates = Encoding.ASCII.GetBytes(string.Join('\n', now.Certificates.Select(one => one.ExportCertificatePem())) + "\n");
-            latest = now;
-            return certificates;
-        }
-    }
+    public ReadOnlyMemory<byte> Authority => security.Now.Authority;
+
+    public string SignForSecret(ObjectName secret, Uid secretUid, string account, string accountUid) =>
+        security.Now.SignForSecret(secret, secretUid, account, accountUid);
 
     public string Sign(in PodTokenClaims claims)
     {
