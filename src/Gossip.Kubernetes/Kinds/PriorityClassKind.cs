@@ -44,6 +44,9 @@ sealed class PriorityClassKind : ServedKind
             "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary."))
         .Append(BuiltIn(PriorityClass.NodeCritical, "Used for system critical pods that must not be moved from their current node."));
 
+    public override string? WhyNotDeleted(string name) =>
+        name == PriorityClass.ClusterCritical.Name || name == PriorityClass.NodeCritical.Name ? "a system class may not be deleted" : null;
+
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);

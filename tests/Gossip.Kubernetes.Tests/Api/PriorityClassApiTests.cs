@@ -20,7 +20,7 @@ public class PriorityClassApiTests
         Assert.Equal("PreemptLowerPriority", (string)list["items"]![0]!["preemptionPolicy"]!);
         Assert.Equal(HttpStatusCode.OK, (await served.SendAsync(HttpMethod.Delete, $"{Classes}/high")).Code);
         Assert.Equal(HttpStatusCode.NotFound, (await served.GetAsync($"{Classes}/high")).Code);
-        Assert.Equal(HttpStatusCode.MethodNotAllowed, (await served.SendAsync(HttpMethod.Delete, $"{Classes}/system-node-critical")).Code);
+        Assert.Equal(HttpStatusCode.Forbidden, (await served.SendAsync(HttpMethod.Delete, $"{Classes}/system-node-critical")).Code);
     }
 
     [Theory]
