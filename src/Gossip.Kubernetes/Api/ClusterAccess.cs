@@ -7,7 +7,9 @@ using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Proxying;
 using Gossip.Kubernetes.Watching;
+using Gossip.Kubernetes.Webhooks;
 using Gossip.Node;
 
 namespace Gossip.Kubernetes.Api;
@@ -21,6 +23,8 @@ sealed class ClusterAccess
     readonly Func<Request, CancellationToken, Task<Reply>> ask;
     readonly Func<PodAccess?>? pods;
     readonly Func<ulong, CancellationToken, Task<ClusterView>>? changes;
+    readonly Lazy<UpstreamClient> upstreams;
+    readonly Lock gate = new();
     ClusterIndex? latest;
     KindSet kinds = KindSet.BuiltIn;
 
@@ -32,7 +36,8 @@ sealed class ClusterAccess
         Func<ulong, CancellationToken, Task<ClusterView>>? changes)
     {
         (this.ask, Clock, this.pods, this.changes) = (ask, clock, pods, changes);
-        Histories = new Histories(this);
+        (Histories, Admission, Conversions) = (new Histories(this), new AdmissionChain(this), new Conversions(this));
+        upstreams = new(() => new UpstreamClient(this));
     }
 
     public TimeProvider Clock { get; }
@@ -45,6 +50,12 @@ sealed class ClusterAccess
 
     /// <summary>What is shown of each kind, and how it came to be.</summary>
     public Histories Histories { get; }
+
+    public AdmissionChain Admission { get; }
+
+    public Conversions Conversions { get; }
+
+    public UpstreamClient Upstreams => upstreams.Value;
 
     /// <exception cref="NodeAway">The node lets nobody look.</exception>
     public PodAccess Pods => pods?.Invoke() ?? throw new NodeAway("pod access is not available on this node, or the node is starting");
@@ -74,12 +85,17 @@ sealed class ClusterAccess
     {
         try
         {
-            return kinds = kinds.As(await LookAsync(ct));
+            return KindsOf(await LookAsync(ct));
         }
         catch (NodeAway)
         {
             return kinds;
         }
+    }
+
+    public KindSet KindsOf(ClusterIndex cluster)
+    {
+        lock (gate) return kinds = kinds.As(cluster);
     }
 
     /// <summary>The next view whose version is greater, or one that may be.</summary>
@@ -122,7 +138,13 @@ sealed class ClusterAccess
     /// <param name="version">That the caller read, and makes a condition; empty for none.</param>
     /// <param name="mayBeStale">This node's own copy will do.</param>
     public async Task<Found?> FindAsync(
-        ServedKind kind, string @namespace, string name, CancellationToken ct, string version = "", bool mayBeStale = false)
+        ServedKind kind, string @namespace, string name, CancellationToken ct, string version = "", bool mayBeStale = false) =>
+        await FindStoredAsync(kind, @namespace, name, version, mayBeStale, ct) is { } found
+            ? found with { Shown = await Conversions.ShowAsync(kind, found.Shown, ct) }
+            : null;
+
+    async Task<Found?> FindStoredAsync(
+        ServedKind kind, string @namespace, string name, string version, bool mayBeStale, CancellationToken ct)
     {
         var called = kind.Name(@namespace, name);
         var cluster = await (kind.IsStrong || mayBeStale ? LookAsync(ct) : RefreshAsync(called, ct));

@@ -7,6 +7,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Webhooks;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
 
 namespace Gossip.Kubernetes.Api;
@@ -54,6 +55,8 @@ sealed class Deleter(ClusterAccess node)
             return Statuses.InvalidOptions(
                 "DeleteOptions", "propagationPolicy",
                 $"pods cannot be orphaned from their {kind.Kind}: delete them with it (--cascade=background), or keep it");
+        var review = new AdmissionRequest(cluster, Operation.Delete, kind, name) { OldObject = shown, DryRun = options.DryRun };
+        if (path.Subresource.Length == 0) await node.Admission.ReviewAsync(review, ct); // An eviction has had its own.
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
         if (options.Orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
         if (options.IsForeground && !kind.HasDerived && await DeleteDependentsAsync(uid, cluster, ct) is { } late) return late;

@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Security.Access;
 
 namespace Gossip.Kubernetes.Api;
 
@@ -13,37 +15,41 @@ static class Discovery
     public const string Version = "v1.32.0+gossip";
 
     public static ApiAnswer CoreVersions(AnswerForm form, IReadOnlyList<ServedKind> all) =>
-        form == AnswerForm.GroupDiscovery ? Aggregated(all, core: true) : new ApiAnswer(200, new JsonObject
+        form == AnswerForm.GroupDiscovery ? Aggregated(all, [], core: true) : new ApiAnswer(200, new JsonObject
         {
             ["kind"] = "APIVersions",
             ["versions"] = new JsonArray("v1"),
             ["serverAddressByClientCIDRs"] = new JsonArray(),
         });
 
-    public static ApiAnswer Groups(AnswerForm form, IReadOnlyList<ServedKind> all) =>
-        form == AnswerForm.GroupDiscovery ? Aggregated(all, core: false) : new ApiAnswer(200, new JsonObject
+    public static ApiAnswer Groups(AnswerForm form, IReadOnlyList<ServedKind> all, IReadOnlyList<RemoteVersion> remote) =>
+        form == AnswerForm.GroupDiscovery ? Aggregated(all, remote, core: false) : new ApiAnswer(200, new JsonObject
         {
             ["kind"] = "APIGroupList",
             ["apiVersion"] = "v1",
-            ["groups"] = new JsonArray([.. GroupsOf(all).Where(one => one.Key.Length > 0).Select(one => (JsonNode)Group(one))]),
+            ["groups"] = new JsonArray([.. GroupsOf(all, remote).Where(one => one.Key.Length > 0).Select(one => (JsonNode)Group(one))]),
         });
 
     /// <summary>Null when it is not served.</summary>
-    public static ApiAnswer? GroupNamed(string group, IReadOnlyList<ServedKind> all) =>
-        GroupsOf(all).FirstOrDefault(one => one.Key == group) is { } found ? new ApiAnswer(200, WithKind(Group(found))) : null;
+    public static ApiAnswer? GroupNamed(string group, IReadOnlyList<ServedKind> all, IReadOnlyList<RemoteVersion> remote) =>
+        GroupsOf(all, remote).FirstOrDefault(one => one.Key == group) is { } found ? new ApiAnswer(200, WithKind(Group(found))) : null;
 
     /// <summary>Null when that version of the group is not served.</summary>
     public static ApiAnswer? Resources(string group, string version, IReadOnlyList<ServedKind> all) =>
         Has(group, version, all) ? ResourceList(group, version, all) : null;
 
     /// <summary>Each with its versions; the first is the preferred one.</summary>
-    static IEnumerable<IGrouping<string, string>> GroupsOf(IReadOnlyList<ServedKind> all) =>
-        Told(all).Select(kind => (kind.Group, kind.Version)).Distinct().GroupBy(one => one.Group, one => one.Version);
+    static IEnumerable<IGrouping<string, string>> GroupsOf(IReadOnlyList<ServedKind> all, IReadOnlyList<RemoteVersion> remote) =>
+        KindsIn(all).GroupBy(kind => kind.Group)
+            .SelectMany(group => group.OrderBy(kind => kind.Version, VersionOrder.PreferredFirst))
+            .Select(kind => (kind.Group, kind.Version)).Concat(remote.Select(one => (one.Group, one.Version)))
+            .Distinct().GroupBy(one => one.Group, one => one.Version);
 
-    static IEnumerable<ServedKind> Told(IReadOnlyList<ServedKind> all) => [.. all, .. PodMetrics.Kinds, .. FormerVersions.All];
+    /// <summary>With the kinds that have no stored objects.</summary>
+    public static IEnumerable<ServedKind> KindsIn(IReadOnlyList<ServedKind> all) =>
+        [.. all, .. ReviewKind.All, .. PodMetrics.Kinds, .. FormerVersions.All];
 
-    static bool Has(string group, string version, IReadOnlyList<ServedKind> all) =>
-        GroupsOf(all).Any(one => one.Key == group && one.Contains(version));
+    static bool Has(string group, string version, IReadOnlyList<ServedKind> all) => KindsOf(group, version, all).Any();
 
     public static JsonObject VersionInfo() => new()
     {
@@ -126,39 +132,47 @@ static class Discovery
     static JsonObject KindOf(DiscoveredSubresource told) =>
         new() { ["group"] = told.Group, ["version"] = told.Version, ["kind"] = told.Kind };
 
-    static ApiAnswer Aggregated(IReadOnlyList<ServedKind> all, bool core) => new(200, new JsonObject
+    static ApiAnswer Aggregated(IReadOnlyList<ServedKind> all, IReadOnlyList<RemoteVersion> remote, bool core)
     {
-        ["kind"] = "APIGroupDiscoveryList",
-        ["apiVersion"] = "apidiscovery.k8s.io/v2",
-        ["metadata"] = new JsonObject(),
-        ["items"] = new JsonArray([.. GroupsOf(all).Where(one => one.Key.Length == 0 == core).Select(one => (JsonNode)new JsonObject
+        var groups = GroupsOf(all, remote).Where(group => group.Key.Length == 0 == core).Select(group => new JsonObject
         {
-            ["metadata"] = new JsonObject { ["name"] = one.Key },
-            ["versions"] = new JsonArray([.. one.Select(version => (JsonNode)new JsonObject
-            {
-                ["version"] = version,
-                ["freshness"] = "Current",
-                ["resources"] = new JsonArray([.. KindsOf(one.Key, version, all).Select(kind => (JsonNode)new JsonObject
-                {
-                    ["resource"] = kind.Plural,
-                    ["responseKind"] = new JsonObject { ["group"] = kind.Group, ["version"] = kind.Version, ["kind"] = kind.Kind },
-                    ["scope"] = kind.Namespaced ? "Namespaced" : "Cluster",
-                    ["singularResource"] = kind.Singular,
-                    ["verbs"] = Texts(kind.Verbs),
-                    ["shortNames"] = ShortNamesOf(kind),
-                    ["categories"] = CategoriesOf(kind),
-                    ["subresources"] = SubresourcesOf(kind),
-                })]),
-            })]),
+            ["metadata"] = new JsonObject { ["name"] = group.Key },
+            ["versions"] = new JsonArray([.. group.Select(version =>
+                remote.FirstOrDefault(one => one.Group == group.Key && one.Version == version)?.Aggregated()
+                ?? Aggregated(version, KindsOf(group.Key, version, all)))]),
+        });
+        return new(200, new JsonObject
+        {
+            ["kind"] = "APIGroupDiscoveryList",
+            ["apiVersion"] = "apidiscovery.k8s.io/v2",
+            ["metadata"] = new JsonObject(),
+            ["items"] = new JsonArray([.. groups]),
+        })
+        { ContentType = Accepts.GroupDiscoveryType };
+    }
+
+    static JsonObject Aggregated(string version, IEnumerable<ServedKind> kinds) => new()
+    {
+        ["version"] = version,
+        ["freshness"] = "Current",
+        ["resources"] = new JsonArray([.. kinds.Select(kind => (JsonNode)new JsonObject
+        {
+            ["resource"] = kind.Plural,
+            ["responseKind"] = new JsonObject { ["group"] = kind.Group, ["version"] = kind.Version, ["kind"] = kind.Kind },
+            ["scope"] = kind.Namespaced ? "Namespaced" : "Cluster",
+            ["singularResource"] = kind.Singular,
+            ["verbs"] = Texts(kind.Verbs),
+            ["shortNames"] = ShortNamesOf(kind),
+            ["categories"] = CategoriesOf(kind),
+            ["subresources"] = SubresourcesOf(kind),
         })]),
-    })
-    { ContentType = Accepts.GroupDiscoveryType };
+    };
 
     static IEnumerable<ServedKind> KindsOf(string group, string version, IReadOnlyList<ServedKind> all) =>
-        Told(all).Where(kind => kind.Group == group && kind.Version == version);
+        KindsIn(all).Where(kind => kind.Group == group && kind.Version == version);
 
-    /// <summary>What <c>kubectl get all</c> asks for.</summary>
-    static JsonArray CategoriesOf(ServedKind kind) => kind.IsInAll ? Texts(["all"]) : [];
+    /// <summary>What <c>kubectl get all</c> and the like ask for.</summary>
+    static JsonArray CategoriesOf(ServedKind kind) => Texts(kind.Categories);
 
     static JsonArray ShortNamesOf(ServedKind kind) => Texts(kind.ShortNames);
 

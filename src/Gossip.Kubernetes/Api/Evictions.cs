@@ -6,6 +6,7 @@ using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Webhooks;
 
 namespace Gossip.Kubernetes.Api;
 
@@ -32,6 +33,7 @@ static class Evictions
         if (root["deleteOptions"] is not (null or JsonObject)) return Statuses.BadRequest("deleteOptions: must be an object");
         (var options, refused) = DeleteOptions.Read(root["deleteOptions"] as JsonObject ?? [], call.Query);
         if (options is null) return refused!;
+        await SubresourceAdmission.CreateAsync(call, root, options.DryRun);
         var cluster = await node.LookAsync(ct);
         if (cluster.View.PodIndex.Named(path.Namespace, path.Name).FirstOrDefault() is not { } pod)
             return Statuses.NotFound(path.Kind, path.Name);
@@ -58,7 +60,7 @@ static class Evictions
     /// <summary>What has run to its end is not moved: as in Kubernetes, an eviction deletes it.</summary>
     static async Task<ApiAnswer> DeleteAsync(ApiCall call, DeleteOptions options)
     {
-        var answer = await new Deleter(call.Cluster).DeleteAsync(call.Path with { Subresource = "" }, options, call.Gone);
+        var answer = await new Deleter(call.Cluster).DeleteAsync(call.Path, options, call.Gone);
         return answer.Code == 200 ? Done() : answer;
     }
 

@@ -1,6 +1,7 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Bounds;
@@ -8,9 +9,12 @@ using Gossip.Kubernetes.Scaling;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Limits;
+using Gossip.Kubernetes.Security.Tokens;
 using Gossip.Kubernetes.Watching;
+using Gossip.Kubernetes.Webhooks;
 using Gossip.Node;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -26,9 +30,8 @@ sealed class KubernetesApi
     readonly Door door;
     readonly Authorizer authorizer;
     readonly Func<Request, CancellationToken, Task<Reply>> ask;
-
-    /// <summary>Who sent the request that is being answered: a write knows it wherever it comes to pass.</summary>
-    readonly AsyncLocal<Caller?> caller = new();
+    readonly AdmissionChain admission;
+    readonly Aggregator aggregator;
 
     /// <summary>Made for the first request: most nodes of a cluster never get one.</summary>
     readonly Lazy<Func<HttpContext, Task<ApiAnswer?>>> route;
@@ -64,14 +67,17 @@ sealed class KubernetesApi
             PodSecurity = podSecurity,
             Credentials = (security ?? keys) is { } known ? () => known.Now : null,
         };
-        authorizer = new Authorizer(cluster);
+        (authorizer, admission, aggregator) = (new Authorizer(cluster), cluster.Admission, new Aggregator(cluster));
         var identities = security is null ? null : new Identities(security, cluster);
-        door = new Door(new RequestGuard(told), identities, authorizer, Connections, audit);
+        door = new Door(new RequestGuard(told), identities, authorizer, Connections, audit)
+        {
+            Tokens = identities?.Tokens ?? (keys is null ? null : new BearerTokens(keys, cluster)),
+        };
         Histories = cluster.Histories;
         Autoscaler = new Autoscaler(cluster);
         route = new(() => Routes.Build(routes =>
         {
-            new ServerEndpoints(cluster).Map(routes);
+            new ServerEndpoints(cluster, aggregator).Map(routes);
             new ObjectEndpoints(cluster).Map(routes);
             new GossipEndpoints(cluster).Map(routes);
             PodMetrics.Map(routes, cluster);
@@ -98,11 +104,14 @@ sealed class KubernetesApi
         ApiAnswer? answer;
         try
         {
+            WatchPaths.Rewrite(context.Request);
             answer = await door.AnswerAsync(context);
             if (answer is null)
             {
-                caller.Value = context.Features.Get<Caller>();
-                answer = await route.Value(context);
+                admission.Requester = new Requester(context.Features.GetRequiredFeature<Caller>());
+                answer = await aggregator.FindAsync(context.Request) is { } service
+                    ? await aggregator.ForwardAsync(context, service, admission.Requester.Caller)
+                    : await route.Value(context);
             }
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
@@ -114,6 +123,10 @@ sealed class KubernetesApi
             answer = bad.StatusCode == StatusCodes.Status413PayloadTooLarge
                 ? Statuses.TooLarge(bad.Message)
                 : Statuses.BadRequest(bad.Message);
+        }
+        catch (RequestRejected rejected)
+        {
+            answer = rejected.Answer;
         }
         catch (NotPermitted refused)
         {
@@ -127,6 +140,8 @@ sealed class KubernetesApi
         {
             answer = Statuses.InternalError($"a bug in Gossip: {bug.Message}");
         }
+        if (answer is not null && admission.Requester?.Warnings is { IsEmpty: false } warnings)
+            answer = answer with { Warnings = [.. answer.Warnings, .. warnings.Distinct()] };
         if (answer is { Note.Length: > 0 }) context.Features.Set(answer); // the audit log reads it
         if (answer is not null && !context.Response.HasStarted) await AnswerWriter.WriteAsync(context, answer);
     }
@@ -136,7 +151,7 @@ sealed class KubernetesApi
     /// </summary>
     async Task<Reply> AskAsync(Request request, CancellationToken ct)
     {
-        if (Escalation.Concerns(request) && caller.Value is { IsMaster: false } writer)
+        if (Escalation.Concerns(request) && admission.Requester?.Caller is { IsMaster: false } writer)
             Escalation.Check(request, writer, await authorizer.LookAsync(ct));
         var reply = await ask(request, ct);
         if (request is not (Look or RefreshObject)) authorizer.Forget();

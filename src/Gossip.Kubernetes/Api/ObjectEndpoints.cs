@@ -5,6 +5,8 @@ using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Models;
 using Gossip.Kubernetes.Patching;
+using Gossip.Kubernetes.Proxying;
+using Gossip.Kubernetes.Webhooks;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Api;
@@ -26,12 +28,14 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
                 routes.Map(collection + "/{name?}", By(Deleter.AnswerAsync), "DELETE");
                 routes.Map(collection + "/{name}/{subresource}", By(SubresourceAsync));
             }
+        routes.Map("/api/{version}/namespaces/{namespace}/{plural}/{name}/{subresource}/{**rest}", By(SubresourceAsync));
     }
 
     Func<HttpContext, Task<ApiAnswer?>> By(Func<ApiCall, Task<ApiAnswer?>> answer) => async context =>
     {
         var path = ResourcePath.Of(context, KindSet.BuiltIn) ?? await CustomPathAsync(context);
         if (path is null) return Statuses.NotFoundPath(context.Request.Path);
+        if (path.Kind.Deprecation.Length > 0) AnswerWriter.Warn(context.Response, path.Kind.Deprecation);
         if (path.Kind is not FormerKind former) return await answer(new ApiCall(context, path, cluster));
         var call = new ApiCall(context, path with { Kind = former.Successor }, cluster) { Former = former };
         return await answer(call) is { } given ? former.Show(given) : null;
@@ -51,12 +55,16 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
     static async Task<ApiAnswer?> SubresourceAsync(ApiCall call)
     {
         var path = call.Path;
+        if (call.Context.Routed("rest").Length > 0 && path.Subresource != ProxySubresource.Name)
+            return Statuses.NotFoundPath(call.Request.Path);
         if (path.Kind.Subresources.FirstOrDefault(known => known.Name == path.Subresource) is not { } subresource)
             return path.Subresource == ManifestMapper.Status && ModelFields.HasStatus(path.Kind.Model)
                 ? await StatusWrites.AnswerComputedAsync(call)
                 : Statuses.NotFoundPath($"{path.Kind.Plural}/{path.Subresource} is not supported");
         if (!subresource.Methods.Contains(call.Request.Method))
             return Statuses.NotAllowed($"{call.Request.Method} is not allowed on {path.Kind.Plural}/{path.Subresource}");
+        if (subresource.Discovered?.Kind is { } options && options.EndsWith("Options", StringComparison.Ordinal))
+            await SubresourceAdmission.ConnectAsync(call, options);
         return await subresource.AnswerAsync(call);
     }
 }

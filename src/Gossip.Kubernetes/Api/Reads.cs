@@ -29,7 +29,7 @@ static class Reads
         }
         (var options, refused) = ReadOptions.Read(query, history.Life, number);
         if (options is null) return refused;
-        if (path.Name.Length == 0) return List(await call.Cluster.ReadAsync(call.Gone), history, choice, form, options);
+        if (path.Name.Length == 0) return await ListAsync(call, history, choice, form, options);
         var mayBeStale = query["resourceVersion"] == "0";
         if (await call.Cluster.FindAsync(path.Kind, path.Namespace, path.Name, call.Gone, mayBeStale: mayBeStale) is not { } found)
             return Statuses.NotFound(path.Kind, path.Name);
@@ -48,8 +48,9 @@ static class Reads
         return isNotOlder ? state.Number : history.NumberOf(version, only);
     }
 
-    static ApiAnswer List(Reader reader, KindHistory history, Choice choice, ShownForm form, ReadOptions options)
+    static async Task<ApiAnswer> ListAsync(ApiCall call, KindHistory history, Choice choice, ShownForm form, ReadOptions options)
     {
+        var reader = await call.Cluster.ReadAsync(call.Gone);
         KindSnapshot? all = reader.All(form.Kind);
         if (options.Version > all.Number) return ReadOptions.TooOld(history.Life.Text(options.Version));
         if (options.Exact) all = history.At(options.Version);
@@ -67,7 +68,7 @@ static class Reads
             candidates = candidates.Take(length);
         }
         // The items are rendered while they are sent. Only a list that fits the cache is held whole, to be compressed.
-        var chosen = all.Choose(candidates, choice);
+        var chosen = await call.Cluster.Conversions.ShowAsync(form.Kind, all.Choose(candidates, choice), call.Gone);
         var kept = form.Form == AnswerForm.Json ? Whole(chosen) : null;
         var items = kept?.Select(json => (ReadOnlyMemory<byte>)json) ?? chosen.Select(shown => form.Item(shown, reader.Now));
         return new ApiAnswer(200, form.Head(metadata), form.ItemsField, items) { ContentType = form.ContentType, Kept = kept };

@@ -40,7 +40,7 @@ static class Scales
         }
     }
 
-    static (JsonObject? Wanted, ApiAnswer? Refused) Scaled(JsonObject shown, JsonObject scale, string[] at, bool isPatch)
+    public static (JsonObject? Wanted, ApiAnswer? Refused) Scaled(JsonObject shown, JsonObject scale, string[] at, bool isPatch)
     {
         // What a patch calls itself Kubernetes does not look at, and Ansible calls it a Deployment.
         if (!isPatch && scale["kind"].AsText() is not ("Scale" or ""))
@@ -63,7 +63,7 @@ static class Scales
     static ApiAnswer Show(JsonObject? shown, ResourcePath path) =>
         shown is null ? Statuses.NotFound(path.Kind, path.Name) : new ApiAnswer(200, Of(shown, path.Kind));
 
-    static JsonObject Of(JsonObject shown, ServedKind kind)
+    public static JsonObject Of(JsonObject shown, ServedKind kind)
     {
         var metadata = new JsonObject();
         foreach (var field in (string[])["name", "namespace", "uid", "resourceVersion", "creationTimestamp"])

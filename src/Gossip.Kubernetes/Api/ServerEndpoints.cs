@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.OpenApi;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip.Kubernetes.Api;
 
 /// <summary>The paths that tell of the server itself: whether it is well, what it serves, and by which schemas.</summary>
-sealed class ServerEndpoints(ClusterAccess cluster)
+sealed class ServerEndpoints(ClusterAccess cluster, Aggregator aggregator)
 {
     static readonly ApiAnswer Ok = new(200, []) { ContentType = "text/plain", Raw = "ok"u8.ToArray() };
 
@@ -27,8 +28,12 @@ sealed class ServerEndpoints(ClusterAccess cluster)
         })));
         routes.Get("/version", _ => Task.FromResult<ApiAnswer?>(new(200, Discovery.VersionInfo())));
         Tell("/api", (context, kinds) => Discovery.CoreVersions(FormOf(context), kinds));
-        Tell("/apis", (context, kinds) => Discovery.Groups(FormOf(context), kinds));
-        Tell("/apis/{group}", (context, kinds) => Discovery.GroupNamed(context.Routed("group"), kinds));
+        routes.Get("/apis", async context => Discovery.Groups(
+            FormOf(context), (await cluster.KindsAsync(context.RequestAborted)).All,
+            await aggregator.DiscoverAsync(withResources: FormOf(context) == AnswerForm.GroupDiscovery, context.RequestAborted)));
+        routes.Get("/apis/{group}", async context => Discovery.GroupNamed(
+            context.Routed("group"), (await cluster.KindsAsync(context.RequestAborted)).All,
+            await aggregator.DiscoverAsync(withResources: false, context.RequestAborted)) ?? Statuses.NotFoundPath(context.Request.Path));
         foreach (var root in (string[])["/api/{version}", "/apis/{group}/{version}"])
             Tell(root, (context, kinds) => Discovery.Resources(context.Routed("group"), context.Routed("version"), kinds));
         Tell("/openapi/v2", (_, kinds) => OpenApiDocuments.Version2(kinds));

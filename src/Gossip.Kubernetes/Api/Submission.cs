@@ -3,8 +3,11 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Applying;
+using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Manifests.Rules;
+using Gossip.Kubernetes.Webhooks;
 
 namespace Gossip.Kubernetes.Api;
 
@@ -26,15 +29,62 @@ sealed record Submission(
     /// <summary>What Kubernetes keeps of a longer prefix: a name of 63 letters without the suffix.</summary>
     const int SuffixLength = 5, PrefixMax = 63 - SuffixLength;
 
+    /// <summary>What this rule rejects cannot be decoded, so no webhook sees it.</summary>
+    static readonly string TypesRule = new FieldTypesRule().Name;
+
     /// <summary>Letters and digits that spell no words, as Kubernetes takes them.</summary>
     const string SuffixLetters = "bcdfghjklmnpqrstvwxz2456789";
 
-    /// <summary>The submission, or the answer that refuses it.</summary>
+    /// <summary>The submission, or the answer that refuses it. Mutating webhooks come first, because they may make it valid.</summary>
     /// <param name="madeOf">What a patch was laid over: its unknown fields are not the patch's fault. Null for a whole document.</param>
-    public static (Submission? Submission, ApiAnswer? Refused) Read(ReadOnlySpan<byte> body, ApiCall call, JsonObject? madeOf = null)
+    /// <param name="creates">It is a new object, although the path names it.</param>
+    /// <exception cref="RequestRejected">By a webhook.</exception>
+    public static async Task<(Submission? Submission, ApiAnswer? Refused)> ReadAsync(
+        ReadOnlyMemory<byte> body, ApiCall call, JsonObject? madeOf = null, bool creates = false)
     {
-        var (path, query, kind) = (call.Path, call.Query, call.Path.Kind);
-        var set = ManifestReader.Read("request body", body);
+        var (path, kind) = (call.Path, call.Path.Kind);
+        if (call.Query["dryRun"].ToString() is not ("" or "All"))
+            return (null, Statuses.InvalidOptions("CreateOptions", "dryRun", $"is '{call.Query["dryRun"]}': must be All"));
+        var (set, refused) = Parse(body.Span, path);
+        if (set is null) return (null, refused);
+        (var warnings, refused) = Unknown(set, call.Query["fieldValidation"].ToString(), madeOf);
+        if (set.Faults.Any(fault => fault.Rule == TypesRule)) refused = Statuses.Invalid(kind, set.Manifests[0].Name, set.Faults);
+        if (refused is not null) return (null, refused);
+
+        var (isUpdate, dryRun) = (path.Name.Length > 0 && !creates, call.Query["dryRun"] == "All");
+        var request = new AdmissionRequest(
+            await call.Cluster.LookAsync(call.Gone), isUpdate ? Operation.Update : Operation.Create, kind,
+            kind.Name(path.Namespace, set.Manifests[0].Name), path.Subresource) { DryRun = dryRun };
+        var isIntercepted = call.Cluster.Admission.Intercepts(request);
+        if (isUpdate && (isIntercepted || kind.Schema is not null && !set.Faults.IsEmpty))
+        {
+            madeOf ??= (await call.Cluster.FindAsync(kind, path.Namespace, path.Name, call.Gone))?.Shown.Parse();
+            if (madeOf is null) return (null, Statuses.NotFound(kind, path.Name));
+        }
+        if (isIntercepted && await WriteAdmission.MutateAsync(request, set.Manifests[0].Root, madeOf, call) is { } mutated)
+            (set, refused) = Parse(JsonBytes.Of(mutated), path);
+        if (set is null) return (null, refused);
+        var manifest = set.Manifests[0];
+        if (CustomSchemaRule.Ratchet(set.Faults, kind, manifest.Root, madeOf) is { Count: > 0 } faults)
+            return (null, Statuses.Invalid(kind, manifest.Name, faults));
+        var manager = FieldManager.Of(call.Request, path.Subresource);
+        return (new Submission(kind, kind.Name(path.Namespace, manifest.Name), manifest, warnings, manager, dryRun), null);
+    }
+
+    /// <summary>The same write of another document, which webhooks made of this one.</summary>
+    /// <exception cref="RequestRejected">It is not valid.</exception>
+    public Submission With(JsonObject root)
+    {
+        var (set, refused) = Parse(JsonBytes.Of(root), new ResourcePath(Kind, Name.Namespace, Name.Name, ""));
+        return set is { Faults.IsEmpty: true }
+            ? this with { Manifest = set.Manifests[0] }
+            : throw new RequestRejected(refused ?? Statuses.Invalid(Kind, Name.Name, set!.Faults));
+    }
+
+    /// <summary>One object of the path's kind with its faults, or the answer if the body is not that.</summary>
+    static (ManifestSet? Set, ApiAnswer? Refused) Parse(ReadOnlySpan<byte> body, ResourcePath path)
+    {
+        var (kind, set) = (path.Kind, ManifestReader.Read("request body", body));
         if (!set.Faults.IsEmpty) return (null, Statuses.Invalid(null, "", set.Faults));
         if (set.Manifests is not [var manifest])
             return (null, Statuses.BadRequest($"the body holds {set.Manifests.Length} objects: send one"));
@@ -45,21 +95,18 @@ sealed record Submission(
             return (null, Statuses.WrongKind(manifest.Kind, manifest.ApiVersion, $"a {kind.Kind}", kind.ApiVersion));
         if (root["metadata"] is null) root["metadata"] = new JsonObject();
         if (root["metadata"] is JsonObject metadata && Complete(metadata, path) is { } problem) return (null, Statuses.BadRequest(problem));
-        set = ManifestValidator.Check(set, path.Namespace.Length > 0 ? path.Namespace : ManifestValidator.DefaultNamespace, kind);
-        if (!set.Faults.IsEmpty) return (null, Statuses.Invalid(kind, manifest.Name, set.Faults));
-        var (warnings, refused) = Unknown(set, query["fieldValidation"].ToString(), madeOf);
-        if (refused is not null) return (null, refused);
-        var name = kind.Name(path.Namespace, manifest.Name);
-        var manager = FieldManager.Of(call.Request, path.Subresource);
-        return (new Submission(kind, name, set.Manifests[0], warnings, manager, query["dryRun"].ToString() == "All"), null);
+        // Only a write to its subresource sets the status, so only that is judged by it.
+        if (kind.StatusIs == StatusRole.WrittenApart && path.Subresource.Length == 0) root.Remove(ManifestMapper.Status);
+        return (ManifestValidator.Check(set, path.Namespace.Length > 0 ? path.Namespace : ManifestValidator.DefaultNamespace, kind), null);
     }
 
     /// <summary>Fills in what the path says; the problem, if the two disagree.</summary>
     static string? Complete(JsonObject metadata, ResourcePath path)
     {
         var (name, @namespace) = (metadata["name"].AsText(), metadata["namespace"].AsText());
-        if (path.Kind.Namespaced && @namespace.Length == 0) metadata["namespace"] = path.Namespace;
-        else if (@namespace != path.Namespace && path.Kind.Namespaced)
+        if (!path.Kind.Namespaced) metadata.Remove("namespace");
+        else if (@namespace.Length == 0) metadata["namespace"] = path.Namespace;
+        else if (@namespace != path.Namespace)
             return "the namespace of the provided object does not match the namespace sent on the request: "
                 + $"{@namespace} is not {path.Namespace}";
         if (path.Name.Length > 0)

@@ -12,6 +12,8 @@ using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Watching;
+using Gossip.Kubernetes.Webhooks;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
 
 namespace Gossip.Kubernetes.Api;
@@ -29,7 +31,7 @@ sealed class Writer(ClusterAccess node)
             return Statuses.NotAllowed($"POST to /namespaces/NAMESPACE/{path.Kind.Plural}");
         var (body, refused) = await Body.ReadAsync(call.Request);
         if (refused is not null) return refused;
-        (var submission, refused) = Submission.Read(body.Span, call);
+        (var submission, refused) = await Submission.ReadAsync(body, call);
         if (submission is null) return refused!;
         var writer = new Writer(call.Cluster);
         return await (path.Name.Length == 0 ? writer.CreateAsync(submission, call.Gone) : writer.ReplaceAsync(submission, call.Gone));
@@ -48,6 +50,7 @@ sealed class Writer(ClusterAccess node)
         if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
         var isCompleted = NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
+        submission = await TemplateAdmission.AdmitAsync(submission, null, node, cluster, ct);
         (submission, var refused) = Bound(submission, submission.Root, null, cluster);
         if (refused is not null) return refused;
         var (fields, template) = ContentOf(submission, cluster, isCompleted);
@@ -55,9 +58,11 @@ sealed class Writer(ClusterAccess node)
             fields = [.. fields, .. ManifestMapper.StatusToFields(kind.Normalize(submission.Root))];
         if (submission.Manager.Applies)
             fields = [.. fields, .. ManifestMapper.ManagedToFields(submission.Root.Below("metadata", "managedFields") as JsonArray)];
+        await WriteAdmission.ValidateAsync(submission, () => WouldBe(submission, fields), null, node, cluster, ct);
         if (submission.DryRun) return submission.Answer(201, WouldBe(submission, fields));
+        fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
         var parent = cluster.Find(NamespaceKind.Instance.Name("", name.Namespace))?.Uid ?? default;
-        var request = new CreateObject(name, kind.ApiVersion, fields) { Template = template, Parent = parent };
+        var request = new CreateObject(name, kind.StoredApiVersion, fields) { Template = template, Parent = parent };
         if (kind.IsMadeOnce(submission.Root) && await NameClaims.TakeAsync(node, name, ct) is { } unclaimed)
         {
             if (unclaimed.Because != RefusedBecause.Unavailable) return Statuses.AlreadyExists(kind, name.Name);
@@ -105,20 +110,26 @@ sealed class Writer(ClusterAccess node)
             && StrongWrites.Asks(held.Fields) != StrongWrites.Asks(submission.Manifest.Fields))
             return Statuses.InvalidOptions(kind.Kind, "metadata.annotations",
                 $"{StrongWrites.Annotation} cannot be changed: delete the object and create it again");
-        (submission, var refused) = Bound(submission, wanted, present, cluster);
+        var admitted = await TemplateAdmission.AdmitAsync(submission, held, node, cluster, ct);
+        (submission, var refused) = ReferenceEquals(admitted, submission)
+            ? Bound(submission, wanted, present, cluster)
+            : Bound(admitted, kind.AsShown(admitted.Root), kind.AsShown(ManifestMapper.ToJson(held!)), cluster);
         if (refused is not null) return refused;
         submission = submission with { Warnings = [.. submission.Warnings, .. kind.ChangeWarnings(present, wanted, cluster.View)] };
         var managers = ManagersAfter(submission, present, wanted);
-        if (submission.DryRun) return submission.Answer(200, WouldBecome(wanted, present, managers, submission.OfStatus));
+        JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
+        await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);
+        if (submission.DryRun) return submission.Answer(200, Result());
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
         if (held is not null && Respelled(held, kind, fields) is { } same) (fields, template) = (same, null);
         // What a document does not say is not taken out by it: a status is written apart, and managers have entries of their own.
         fields = [.. fields, .. ManifestMapper.StatusToFields(StatusAfter(submission, present, wanted)),
             .. ManifestMapper.ManagedToFields(managers)];
+        fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
         // The version shown may be that of the pod or node; the object's own, as of the same view, is what must not have moved.
         Request request = held is null
-            ? new CreateObject(name, kind.ApiVersion, fields) { Template = template }
+            ? new CreateObject(name, kind.StoredApiVersion, fields) { Template = template }
             : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields) { Template = template };
         return await ShowAsync(await node.AskAsync(request, ct), 200, submission, ct);
     }
@@ -180,9 +191,11 @@ sealed class Writer(ClusterAccess node)
         if (reply is Refused refused) return Statuses.From(refused, kind, name.Name);
         if (reply is ObjectStored { Warning: { Length: > 0 } warning })
             submission = submission with { Warnings = [.. submission.Warnings, warning] };
-        if (reply is ObjectStored { Object: var decided } && (kind.IsStrong || decided.Count > 0))
-            return submission.Answer(code, kind.AsShown(ShownObject.Of(decided)));
-        var shown = (await node.ReadAsync(ct)).Find(kind, name.Namespace, name.Name);
+        var cluster = await node.LookAsync(ct);
+        var written = reply is ObjectStored { Object: var decided } && (kind.IsStrong || decided.Count > 0)
+            ? Shown.Of(kind, kind.EntryOf(decided, cluster), null, ShownObject.Text(decided.Version))
+            : node.Read(cluster).Look(kind, name.Namespace, name.Name);
+        var shown = written is null ? null : (await node.Conversions.ShowAsync(kind, written, ct)).Parse();
         // Somebody may have deleted it in between; it was stored all the same.
         shown ??= reply is ObjectStored stored ? ManifestMapper.ToJson(stored.Object) : submission.Root;
         return submission.Answer(code, code == 201 ? kind.AsCreated(shown) : shown);
@@ -200,7 +213,8 @@ sealed class Writer(ClusterAccess node)
 
     JsonObject WouldBe(Submission submission, ImmutableArray<ObjectField> fields)
     {
-        var root = submission.Kind.AsShown(ManifestMapper.ToJson(submission.Name, submission.Kind.ApiVersion, fields));
+        var kind = submission.Kind;
+        var root = kind.AsShown(OriginalTemplate.Restore(kind, ManifestMapper.ToJson(submission.Name, kind.ApiVersion, fields)));
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = Guid.NewGuid().ToString();
         metadata["creationTimestamp"] = ShownTime.Of(node.Clock.GetUtcNow().ToUnixTimeMilliseconds());
@@ -208,7 +222,7 @@ sealed class Writer(ClusterAccess node)
     }
 
     /// <summary>What a write would leave: what only this server says stays as it is, but that a change of the spec is counted.</summary>
-    static JsonObject WouldBecome(JsonObject wanted, JsonObject present, JsonArray managers, bool ofStatus)
+    static JsonObject WouldBecome(JsonObject wanted, JsonObject present, JsonArray managers, Submission submission)
     {
         var (metadata, before) = ((JsonObject)wanted["metadata"]!, present["metadata"] as JsonObject ?? []);
         foreach (var field in DocumentFields.ServerSet)
@@ -219,7 +233,7 @@ sealed class Writer(ClusterAccess node)
         if (managers.Count > 0) metadata["managedFields"] = managers.DeepClone();
         if (metadata["generation"].AsInteger() is { } generation && !JsonNode.DeepEquals(wanted["spec"], present["spec"]))
             metadata["generation"] = generation + 1;
-        return ofStatus ? wanted : WithStatus(wanted, present["status"]);
+        return submission.OfStatus || submission.Kind.StatusIs == StatusRole.PartOfDocument ? wanted : WithStatus(wanted, present["status"]);
     }
 
     static JsonObject WithStatus(JsonObject document, JsonNode? status)

@@ -30,7 +30,7 @@ static class ServerSideApply
             });
             if (answer.Code != 404 || path.Subresource.Length > 0) return answer;
             var (made, _) = Ownership.Apply(null, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
-            var (submission, refused) = Submission.Read(JsonBytes.Of(made), call);
+            var (submission, refused) = await Submission.ReadAsync(JsonBytes.Of(made), call, creates: true);
             if (submission is null) return refused!;
             answer = await new Writer(call.Cluster).CreateAsync(submission, call.Gone);
             if (answer.Body["reason"].AsText() != "AlreadyExists" || tries == Rewriter.TriesMost)

@@ -11,11 +11,17 @@ using Gossip.Kubernetes.Models;
 namespace Gossip.Kubernetes.CustomKinds;
 
 /// <summary>
-/// A kind that somebody defined, in one of its versions. All versions show the same objects: nothing is converted but the version's name.
+/// A kind that somebody defined, in one of its versions.
+/// All versions show the same objects, through its conversion webhook if it has one.
 /// </summary>
 sealed class CustomKind : ServedKind
 {
+    /// <summary>In the stored metadata, and never shown. An object's own apiVersion is fixed when it is created.</summary>
+    public const string StoredVersion = "storedVersion";
+
     readonly JsonObject version;
+    readonly string? webhook;
+    readonly Lazy<CustomKind> storage;
     readonly IReadOnlyList<string> shortNames;
 
     /// <param name="spec">Of the definition.</param>
@@ -31,6 +37,12 @@ sealed class CustomKind : ServedKind
         Namespaced = spec.Below("scope").AsText() != "Cluster";
         Model = typeof(CustomObject);
         shortNames = [.. (names.Below("shortNames") as JsonArray ?? []).Select(name => name.AsText())];
+        Categories = [.. (names.Below("categories") as JsonArray ?? []).Select(name => name.AsText())];
+        Deprecation = $"{version["deprecated"]}" != "true" ? ""
+            : version["deprecationWarning"]?.ToString() ?? $"{ApiVersion} {Kind} is deprecated";
+        webhook = spec.Below("conversion", "strategy").AsText() == "Webhook" ? spec.Below("conversion", "webhook")?.ToJsonString() : null;
+        var stored = (spec["versions"] as JsonArray ?? []).OfType<JsonObject>().FirstOrDefault(one => $"{one["storage"]}" == "true");
+        storage = new(() => stored is null || stored == version ? this : new CustomKind(spec, stored));
         Schema = version.Below("schema", "openAPIV3Schema") as JsonObject ?? [];
         Columns = [.. ColumnsOf(version)];
         SelectableFields = [.. (version["selectableFields"] as JsonArray
@@ -45,6 +57,20 @@ sealed class CustomKind : ServedKind
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<string> ShortNames => shortNames;
+
+    public override IReadOnlyList<string> Categories { get; }
+
+    public override string Deprecation { get; }
+
+    public bool HasConversionWebhook => webhook is not null;
+
+    /// <summary>A copy of <c>spec.conversion.webhook</c>.</summary>
+    public JsonNode? ConversionWebhook() => JsonNode.Parse(webhook ?? "null");
+
+    /// <summary>The same kind in its storage version, which need not be served.</summary>
+    public CustomKind Storage => storage.Value;
+
+    public override string StoredApiVersion => Storage.ApiVersion;
 
     public override JsonObject Schema { get; }
 
@@ -66,10 +92,14 @@ sealed class CustomKind : ServedKind
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new CustomSchemaRule()];
 
+    /// <summary>With a conversion webhook it is left in its stored version: see <see cref="Webhooks.Conversions"/>.</summary>
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        root["apiVersion"] = ApiVersion;
+        root["metadata"]!.AsObject().Remove(StoredVersion, out var stored);
+        root["apiVersion"] = HasConversionWebhook ? stored?.ToString() ?? held.ApiVersion : ApiVersion;
+        // The schema may have got new defaults since the object was written.
+        if (root["apiVersion"].AsText() == ApiVersion) StructuralSchema.Complete(root, Schema);
         return root;
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -10,9 +11,30 @@ sealed class CustomSchemaRule : ManifestRule
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         if (kind is not CustomKind custom) return;
-        foreach (var field in custom.Prune((System.Text.Json.Nodes.JsonObject)manifest.Root.DeepClone()))
+        foreach (var field in custom.Prune((JsonObject)manifest.Root.DeepClone()))
             findings.Warn(field, manifest.Root, FaultReason.UnknownField, "is not a field of its schema; it is dropped");
         foreach (var (field, message) in StructuralSchema.Check(custom.Normalize(manifest.Root), custom.Schema))
             findings.Fault(field, manifest.Root, FaultReason.Invalid, message);
+    }
+
+    /// <summary>
+    /// The faults of an update without those that the object already had in fields that it leaves unchanged. Otherwise a stricter schema
+    /// would block every write to an old object, even the removal of its finalizers.
+    /// </summary>
+    public static IReadOnlyCollection<ManifestFault> Ratchet(
+        IReadOnlyCollection<ManifestFault> faults, ServedKind kind, JsonObject root, JsonObject? old)
+    {
+        if (faults.Count == 0 || old is null || kind.Schema is not { } schema) return faults;
+        var before = StructuralSchema.Check(old, schema).ToHashSet();
+        var now = StructuralSchema.Check(kind.Normalize(root), schema).ToArray();
+        // Findings are capped, so old faults could crowd out a new one.
+        var added = now.Where(fault => !before.Contains(fault) || !JsonNode.DeepEquals(At(old, fault.Field), At(root, fault.Field)));
+        return
+        [
+            .. faults.Where(fault => !now.Contains((fault.Field, fault.Message))),
+            .. added.Take(32).Select(fault => new ManifestFault("", 1, default, "", fault.Field, FaultReason.Invalid, fault.Message)),
+        ];
+
+        static JsonNode? At(JsonObject document, string field) => SimplePath.Find(document, $".{field}");
     }
 }

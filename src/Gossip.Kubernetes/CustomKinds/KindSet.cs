@@ -7,11 +7,17 @@ namespace Gossip.Kubernetes.CustomKinds;
 /// <summary>The kinds that a node serves at a moment: its own, and those that users defined. Immutable.</summary>
 sealed class KindSet
 {
-    public static readonly KindSet BuiltIn = new(ServedKinds.All, []);
+    public static readonly KindSet BuiltIn = new([], 0);
 
-    readonly IReadOnlyList<ObjectView> definitions;
+    readonly IReadOnlyList<Definition> definitions;
 
-    KindSet(IReadOnlyList<ServedKind> all, IReadOnlyList<ObjectView> definitions) => (All, this.definitions) = (all, definitions);
+    sealed record Definition(ObjectView Held, CustomKind[] Kinds);
+
+    /// <summary>Of the view that it was made from.</summary>
+    readonly ulong version;
+
+    KindSet(IReadOnlyList<Definition> definitions, ulong version) => (All, this.definitions, this.version) =
+        ([.. ServedKinds.All, .. definitions.SelectMany(one => one.Kinds)], definitions, version);
 
     public IReadOnlyList<ServedKind> All { get; }
 
@@ -25,8 +31,12 @@ sealed class KindSet
     public KindSet As(ClusterIndex cluster)
     {
         var now = cluster.ObjectsOf(CustomResourceDefinitionKind.Instance.Kind).Where(held => !held.Deleting).ToArray();
-        if (now.Select(Stamp).SequenceEqual(definitions.Select(Stamp))) return this;
-        return new KindSet([.. ServedKinds.All, .. now.SelectMany(CustomResourceDefinitionKind.KindsOf)], now);
+        if (cluster.View.Version < version || now.Select(Stamp).SequenceEqual(definitions.Select(one => Stamp(one.Held)))) return this;
+        // Watches of a kind end when it is made anew, so a kind whose own definition is unchanged is kept.
+        var known = definitions.ToDictionary(one => Stamp(one.Held));
+        return new KindSet(
+            [.. now.Select(held => known.GetValueOrDefault(Stamp(held)) ?? new(held, [.. CustomResourceDefinitionKind.KindsOf(held)]))],
+            cluster.View.Version);
     }
 
     static (Core.Primitives.Uid, ulong) Stamp(ObjectView held) => (held.Uid, held.Version);

@@ -18,7 +18,7 @@ abstract class AccessKind : ServedKind
             : null;
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
-        DefaultRoles.Of(Kind).FirstOrDefault(one => Name("", Roles.NameOf(one)) == name) is { } builtIn
+        DefaultRoles.Of(Kind).FirstOrDefault(one => NameOf(one) == name) is { } builtIn
             ? Default(builtIn)
             : base.Find(name, cluster);
 
@@ -27,9 +27,11 @@ abstract class AccessKind : ServedKind
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"{Singular} {name} is built in and cannot be changed: create one with another name";
 
+    ObjectName NameOf(JsonObject document) => Name(document.Below("metadata", "namespace").AsText(), Roles.NameOf(document));
+
     Entry Default(JsonObject document)
     {
-        var name = Name("", Roles.NameOf(document));
+        var name = NameOf(document);
         return new Entry(name, () =>
         {
             var root = (JsonObject)document.DeepClone();

@@ -3,10 +3,12 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
+using Gossip.Kubernetes.Security;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -29,12 +31,12 @@ sealed class ConfigMapKind : ServedKind
     public override bool TakesSettings => true;
 
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
-        Labelled(cluster, choice).Concat(RootCertificates(cluster, choice.Namespace)).OrderBy(entry => entry.Name);
+        Labelled(cluster, choice).Concat(BuiltIn(cluster, choice.Namespace)).OrderBy(entry => entry.Name);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(RootCertificates(cluster, ""));
+    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(BuiltIn(cluster, ""));
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
-        ?? (name.Name == ApiAccess.AuthorityMap ? RootCertificates(cluster, name.Namespace).Cast<Entry?>().FirstOrDefault() : null);
+        ?? BuiltIn(cluster, name.Namespace).Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.RotatesKeys ? null
         : change.Names(Kind).Concat(change.Names(NamespaceKind.Instance.Kind).Select(one => Name(one.Name, ApiAccess.AuthorityMap)));
@@ -63,6 +65,19 @@ sealed class ConfigMapKind : ServedKind
         ImmutableData.Changes(present, wanted);
 
     /// <param name="only">Empty for all namespaces.</param>
+    IEnumerable<Entry> BuiltIn(ClusterIndex cluster, string only)
+    {
+        var (all, name) = (RootCertificates(cluster, only), Name("kube-system", FrontProxy.ConfigMap));
+        if (only is not ("" or "kube-system") || cluster.Credentials is not ClusterCredentials keys || cluster.Find(name) is not null)
+            return all;
+        return all.Append(new Entry(name, () =>
+        {
+            var root = ShownObject.Of(this, name, StableHash.GuidText(0, StableHash.Of(name.Name)), 1);
+            root["data"] = keys.FrontProxy.Describe(Encoding.ASCII.GetString(keys.Authority.Span));
+            return root;
+        }));
+    }
+
     IEnumerable<Entry> RootCertificates(ClusterIndex cluster, string only) =>
         from @namespace in cluster.Credentials is null ? [] : only.Length == 0 ? NamespaceKind.ActiveNames(cluster) : [only]
         let name = Name(@namespace, ApiAccess.AuthorityMap)

@@ -50,7 +50,7 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
             this, Name(workload.Name.Namespace, Revisions.NameOf(workload.Name, revision.Template)),
             Revisions.UidOf(workload.Uid, revision.Template), workload.Version);
         var metadata = (JsonObject)root["metadata"]!;
-        var template = (JsonObject)JsonNode.Parse(revision.Json.Span)!;
+        var template = OriginalTemplate.AsWritten(revision.Json);
         var labels = template.Below("metadata", "labels")?.DeepClone() as JsonObject ?? [];
         labels["controller-revision-hash"] = Revisions.HashOf(revision.Template);
         metadata["creationTimestamp"] = ShownTime.Of(workload.CreatedAt.UnixMilliseconds);

@@ -9,6 +9,7 @@ using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
 using Gossip.Kubernetes.Plans;
+using Gossip.Kubernetes.Proxying;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -35,6 +36,7 @@ sealed class PodKind : ServedKind
         Stream("portforward", "PodPortForwardOptions", PortForward.AnswerAsync),
         DebugContainers.Subresource,
         Bindings.Subresource,
+        ProxySubresource.Of("Pod"),
         new("eviction", ["POST"], Evictions.EvictAsync) { Discovered = new DiscoveredSubresource("policy", "v1", "Eviction", ["create"]) },
     ];
 

@@ -66,7 +66,7 @@ sealed class ReplicaSetKind : WorkloadKind
         var metadata = (JsonObject)root["metadata"]!;
         var sent = ManifestMapper.ToJson(deployment);
         var hash = Revisions.HashOf(revision.Template);
-        var template = JsonNode.Parse(revision.Json.Span)!;
+        var template = OriginalTemplate.AsWritten(revision.Json);
         if (template["metadata"] is not JsonObject of) template["metadata"] = of = [];
         if (of["labels"] is not JsonObject labels) of["labels"] = labels = [];
         labels[Revisions.HashLabel] = hash;

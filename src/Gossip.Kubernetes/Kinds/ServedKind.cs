@@ -60,6 +60,14 @@ abstract class ServedKind
     /// <summary>Whether <c>kubectl get all</c> asks for it.</summary>
     public virtual bool IsInAll => false;
 
+    public virtual IReadOnlyList<string> Categories => IsInAll ? ["all"] : [];
+
+    /// <summary>A warning for every request in this version; mostly empty.</summary>
+    public virtual string Deprecation => "";
+
+    /// <summary>Both are the same objects under different names, such as two versions of a custom kind.</summary>
+    public bool IsVersionOf(ServedKind other) => ApiVersion != other.ApiVersion && TableKind == other.TableKind;
+
     public virtual IReadOnlyList<string> Verbs => ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"];
 
     public virtual IReadOnlyList<Subresource> Subresources => [];
@@ -91,7 +99,13 @@ abstract class ServedKind
     public virtual JsonObject Normalize(JsonObject root) => root;
 
     /// <summary>A copy of the document as it would be shown: in that spelling, with its defaults.</summary>
-    public JsonObject AsShown(JsonObject root) => Defaults.FillIn((JsonObject)Normalize(root).DeepClone(), Model);
+    public JsonObject AsShown(JsonObject root) => Defaults.FillIn(Denormalize((JsonObject)Normalize(root).DeepClone()), Model);
+
+    /// <summary>Rewrites a stored document in place, for a version whose fields have other names than the stored ones.</summary>
+    protected virtual JsonObject Denormalize(JsonObject stored) => stored;
+
+    /// <summary>The version that new objects are stored under.</summary>
+    public virtual string StoredApiVersion => ApiVersion;
 
     /// <summary>Rewrites what a document of one of the <see cref="FormerVersions"/> says in other words.</summary>
     public virtual void FromFormer(JsonObject root) { }
@@ -164,7 +178,7 @@ abstract class ServedKind
     protected virtual ulong? StampOf(ObjectView held, ClusterIndex cluster) => ShownObject.StampOf(held);
 
     /// <summary>An object that somebody sent, as it is shown.</summary>
-    protected virtual JsonObject Show(ObjectView held, ClusterIndex cluster) => ShownObject.Of(held);
+    protected virtual JsonObject Show(ObjectView held, ClusterIndex cluster) => OriginalTemplate.Restore(this, ShownObject.Of(held));
 
     // How it is written.
 

@@ -2,10 +2,12 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
 using Gossip.Kubernetes.Plans;
+using Gossip.Kubernetes.Proxying;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -23,6 +25,8 @@ sealed class ServiceKind : ServedKind
     };
 
     public override bool IsInAll => true;
+
+    public override IReadOnlyList<Subresource> Subresources { get; } = [ProxySubresource.Of("Service")];
 
     public override IReadOnlyList<SelectableField> SelectableFields { get; } = ["spec.clusterIP", "spec.type"];
 

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
 
@@ -30,7 +31,8 @@ static class Planner
                     $"namespace '{one.Name.Namespace}' does not exist: create it first, or put it into the same input"));
             if (view is not null && Find(view, one.Name) is { } present)
                 foreach (var change in one.Kind.ForbiddenChanges(
-                    one.Kind.AsShown(ManifestMapper.ToJson(present)), one.Kind.AsShown(one.Manifest.Root)))
+                    one.Kind.AsShown(OriginalTemplate.Restore(one.Kind, ManifestMapper.ToJson(present))),
+                             one.Kind.AsShown(one.Manifest.Root)))
                     faults.Add(one.Fault(change.Field, one.Manifest.Root.Below(change.Field.Split('.')), change.Reason, change.Message));
             steps.Add(Step(one, view, wanted.Select(other => other.Manifest)));
         }
@@ -61,7 +63,8 @@ static class Planner
         var action = PlanAction.Create;
         if (view is not null && Find(view, one.Name) is { } present)
         {
-            changes = [.. Differing(present.Fields.Where(field => DocumentFields.IsUsers(field.Path)), fields)];
+            var written = DocumentFields.Of(OriginalTemplate.Restore(one.Kind, ManifestMapper.ToJson(present)));
+            changes = [.. Differing(written, fields)];
             action = changes.IsEmpty ? PlanAction.Unchanged : PlanAction.Replace;
         }
         return new PlanStep(action, one.Name, one.Manifest.ApiVersion, fields, changes, [.. one.Kind.Outlook(one.Manifest, view, all)]);

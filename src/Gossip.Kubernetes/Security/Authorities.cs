@@ -10,17 +10,15 @@ namespace Gossip.Kubernetes.Security;
 /// </summary>
 sealed class Authorities
 {
-    const string Purpose = "gossip api authority";
-
     /// <summary>A client whose clock is behind must not find a fresh certificate to be of the future.</summary>
     public static readonly TimeSpan Skew = TimeSpan.FromHours(1);
 
     readonly CertificateAuthority[] all;
 
-    public Authorities(Keyring keyring)
+    public Authorities(Keyring keyring, string purpose = "gossip api authority")
     {
         Keyring = keyring;
-        all = [.. keyring.Derive(Purpose, CertificateAuthority.SeedLength).Select(seed => new CertificateAuthority(seed))];
+        all = [.. keyring.Derive(purpose, CertificateAuthority.SeedLength).Select(seed => new CertificateAuthority(seed))];
         Certificates = [.. all.Select(one => one.Certificate)];
         Vouched = [.. all.Skip(1).Select(older => older.Vouch(Primary))];
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Nodes;
 
 namespace Gossip.Kubernetes.Security;
 
@@ -15,6 +16,20 @@ sealed record Caller(string Name, ImmutableArray<string> Groups)
 
     /// <summary>Whoever reaches an API without users, as Kubernetes called it when it had one.</summary>
     public static readonly Caller Unsecured = new("system:unsecured", [Masters, Authenticated]);
+
+    /// <summary>Of a service account's object; empty for other users.</summary>
+    public string Uid { get; init; } = "";
+
+    /// <summary>What a token says besides, such as its pod.</summary>
+    public ImmutableDictionary<string, string> Extra { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    public JsonObject ToUserInfo()
+    {
+        var info = new JsonObject { ["username"] = Name, ["groups"] = new JsonArray([.. Groups.Select(group => (JsonNode)group)]) };
+        if (Uid.Length > 0) info["uid"] = Uid;
+        foreach (var (key, value) in Extra) (info["extra"] ??= new JsonObject())[key] = new JsonArray(value);
+        return info;
+    }
 
     public bool IsAnonymous => ReferenceEquals(this, Anonymous);
 

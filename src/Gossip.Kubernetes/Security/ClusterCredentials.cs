@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Security.Tokens;
 using Gossip.Node.Sealing;
 
@@ -12,17 +13,20 @@ sealed class ClusterCredentials : IClusterCredentials
     readonly Lazy<Authorities> authorities;
     readonly Lazy<TokenSeal> seal;
     readonly Lazy<byte[]> pem;
+    readonly Lazy<FrontProxy> frontProxy;
 
     public ClusterCredentials(Keyring keyring)
     {
         Keyring = keyring;
         authorities = new(() => new Authorities(keyring));
+        frontProxy = new(() => new FrontProxy(keyring));
         seal = new(() => TokenSeal.Of(keyring));
         pem = new(() => Encoding.ASCII.GetBytes(string.Concat(Authorities.Certificates.Select(one => one.ExportCertificatePem() + '\n'))));
     }
 
     public Keyring Keyring { get; }
     public Authorities Authorities => authorities.Value;
+    public FrontProxy FrontProxy => frontProxy.Value;
     public TokenSeal Seal => seal.Value;
     public ReadOnlyMemory<byte> Authority => pem.Value;
 

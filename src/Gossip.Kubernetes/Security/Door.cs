@@ -1,6 +1,7 @@
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Limits;
+using Gossip.Kubernetes.Security.Tokens;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Security;
@@ -20,6 +21,9 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     const string HowToBeKnown = "authentication is required: 'gossip kubeconfig --help' shows how to get a certificate";
 
     readonly Shares shares = new(Requests, lists: 2 * Environment.ProcessorCount);
+
+    /// <summary>For TokenReviews, which an API without users answers too. Null if the keys are not known.</summary>
+    public BearerTokens? Tokens { get; init; }
 
     /// <summary>
     /// The answer to a request that goes no further: one that is refused, or that asks about the door itself. Null for all others, and then
@@ -50,7 +54,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
         if (refused is not null) return refused;
         Enter(context, caller);
         return await ShareAsync(context, caller)
-            ?? (AccessReviews.IsOne(request) ? await AccessReviews.AnswerAsync(context, caller, table, identities?.Tokens) : null);
+            ?? (AccessReviews.IsOne(request) ? await AccessReviews.AnswerAsync(context, caller, table, Tokens) : null);
     }
 
     ApiAnswer? Enter(HttpContext context, Caller caller)

@@ -31,7 +31,11 @@ sealed class Histories(ClusterAccess node)
         var place = $"{kind.Root}/{kind.Plural}";
         lock (gate)
         {
-            if (!all.TryGetValue(place, out var history) || history.Kind != kind) all[place] = history = new KindHistory(kind);
+            if (!all.TryGetValue(place, out var history) || history.Kind != kind)
+            {
+                history?.Retire();
+                all[place] = history = new KindHistory(kind);
+            }
             if (!isSweeping) _ = Task.Run(SweepAsync);
             isSweeping = true;
             return history;
@@ -78,7 +82,11 @@ sealed class Histories(ClusterAccess node)
                 var cluster = await node.ChangedAsync(seen);
                 seen = cluster.View.Version;
                 var began = node.Clock.GetTimestamp();
-                foreach (var history in Watched()) history.Advance(cluster);
+                foreach (var history in Watched())
+                {
+                    history.Advance(cluster);
+                    if (history.Kind.Schema is not null && !node.KindsOf(cluster).All.Contains(history.Kind)) history.Retire();
+                }
                 await Task.Delay(node.Clock.GetElapsedTime(began) * PauseShare);
             }
             catch (Exception fault) when (fault is not OutOfMemoryException)

@@ -52,6 +52,18 @@ sealed class KindHistory(ServedKind kind)
         }
     }
 
+    /// <summary>The kind's definition has changed or is gone. Watches end, as in Kubernetes, and their clients start new ones.</summary>
+    public bool IsRetired { get; private set; }
+
+    public void Retire()
+    {
+        lock (gate)
+        {
+            IsRetired = true;
+            Announce();
+        }
+    }
+
     /// <summary>The kind as a view has it, or as a later one has that somebody else brought.</summary>
     public KindSnapshot Advance(ClusterIndex cluster)
     {
@@ -163,9 +175,14 @@ sealed class KindHistory(ServedKind kind)
         now = new KindSnapshot(this, number, cluster, before.Changes.With(removed, added));
         if (number == before.Number) return now;
         sweepsSinceChange = 0;
+        Announce();
+        return now;
+    }
+
+    void Announce()
+    {
         changed.SetResult();
         changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        return now;
     }
 
     /// <summary>The entries before and after a change, of each name that it may concern.</summary>

@@ -36,6 +36,10 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
         {
             // Its time is over, or the client is gone.
         }
+        catch (RequestRejected unconverted)
+        {
+            await RefuseAsync(unconverted.Answer, call.Gone);
+        }
         catch (TimeoutException)
         {
             call.Context.Abort();
@@ -64,7 +68,8 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
     {
         told = options.TellsState || version == 0 ? state.Number : version;
         if (options.TellsState)
-            foreach (var shown in state.Choose(choice)) await WriteAsync("ADDED", form.Alone(shown, call.Cluster.Clock.GetUtcNow()), ct);
+            foreach (var shown in await call.Cluster.Conversions.ShowAsync(form.Kind, state.Choose(choice), ct))
+                await WriteAsync("ADDED", form.Alone(shown, call.Cluster.Clock.GetUtcNow()), ct);
         if (options.MarksState) await WriteAsync("BOOKMARK", form.Bookmark(state.Version, endsInitial: true), ct);
         await FlushAsync(ct);
     }
@@ -73,7 +78,7 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
     {
         while (true)
         {
-            var changed = history.NextChange;
+            var (changed, isLast) = (history.NextChange, history.IsRetired);
             if (history.Since(told) is not { } changes)
             {
                 await RefuseAsync(ReadOptions.TooOld(history.Life.Text(told)), ct);
@@ -84,13 +89,15 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
             {
                 told++;
                 if (change.TypeFor(choice) is not { } type) continue;
-                await WriteAsync(type, change.In(form, call.Cluster.Clock.GetUtcNow()), ct);
+                var (shown, now) = (await call.Cluster.Conversions.ShowAsync(form.Kind, change.After, ct), call.Cluster.Clock.GetUtcNow());
+                await WriteAsync(type, ReferenceEquals(shown, change.After) ? change.In(form, now) : form.Alone(shown, now), ct);
                 hasSent = true;
             }
             // Another node knows an object's version too, but may have seen the changes in another order. It rejects a bookmark's.
             if (hasSent && options.Bookmarks && history.HasPeers)
                 await WriteAsync("BOOKMARK", form.Bookmark(history.Life.Text(told), endsInitial: false), ct);
             await FlushAsync(ct);
+            if (isLast) return;
             await WaitAsync(changed, ct);
         }
     }

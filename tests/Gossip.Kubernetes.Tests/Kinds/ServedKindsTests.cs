@@ -4,6 +4,7 @@ using Gossip.Core.Primitives;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Tests.Fakes;
 
 namespace Gossip.Kubernetes.Tests.Kinds;
@@ -14,7 +15,7 @@ public class ServedKindsTests
     public void Every_kind_that_is_written_is_served()
     {
         var written = typeof(ServedKind).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ServedKind)) && !type.IsAbstract
-            && type != typeof(CustomKind) && type != typeof(FormerKind) && !type.IsNested); // made of others, or for discovery alone
+            && type != typeof(CustomKind) && type != typeof(FormerKind) && type != typeof(ReviewKind) && !type.IsNested); // discovery only
         Assert.Equal(
             written.Select(type => type.Name).Order(StringComparer.Ordinal),
             ServedKinds.All.Select(kind => kind.GetType().Name).Distinct().Order(StringComparer.Ordinal));

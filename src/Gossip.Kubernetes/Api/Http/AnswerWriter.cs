@@ -19,6 +19,8 @@ static class AnswerWriter
         await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
     }
 
+    public static void Warn(HttpResponse response, string warning) => response.Headers.Append("Warning", $"299 - \"{Quoted(warning)}\"");
+
     static async Task WriteBodyAsync(HttpContext context, ApiAnswer answer)
     {
         var response = context.Response;
@@ -26,7 +28,7 @@ static class AnswerWriter
         response.ContentType = answer.ContentType;
         response.Headers.CacheControl = "no-cache, private";
         if (answer.RetryAfter > 0) response.Headers.RetryAfter = answer.RetryAfter.ToString(CultureInfo.InvariantCulture);
-        foreach (var warning in answer.Warnings) response.Headers.Append("Warning", $"299 - \"{Quoted(warning)}\"");
+        foreach (var warning in answer.Warnings) Warn(response, warning);
         if (answer.Raw is { } || answer.Items is null)
         {
             var whole = answer.Raw ?? JsonBytes.Plain(answer.Body);

@@ -99,6 +99,16 @@ static class Statuses
 
     public static ApiAnswer InternalError(string message) => Failure(500, "InternalError", message);
 
+    /// <summary>An admission webhook's denial, with the code and reason of its <paramref name="status"/> if it gave one.</summary>
+    public static ApiAnswer Denied(string webhook, JsonNode? status)
+    {
+        var (reason, message) = (status.Below("reason").AsText(), status.Below("message").AsText());
+        var why = message.Length > 0 ? $": {message}" : reason.Length > 0 ? $": {reason}" : " without explanation";
+        return Failure(
+            status.Below("code").AsInteger() is >= 400 and < 600 and var code ? (int)code : 400, reason,
+            $"admission webhook \"{webhook}\" denied the request{why}", status.Below("details")?.DeepClone() as JsonObject);
+    }
+
     /// <summary>422 with one cause a fault, or the code that the gravest fault asks for.</summary>
     public static ApiAnswer Invalid(ServedKind? kind, string name, IReadOnlyCollection<ManifestFault> faults)
     {

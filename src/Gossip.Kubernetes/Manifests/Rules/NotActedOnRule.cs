@@ -60,8 +60,6 @@ sealed class NotActedOnRule : ManifestRule
         [typeof(V1IngressClassSpec)] = Of("parameters"),
         [typeof(V1Endpoint)] = Of("deprecatedTopology", "hints"),
         [typeof(V1CustomResourceDefinitionSpec)] = Of("preserveUnknownFields"),
-        [typeof(V1CustomResourceDefinitionNames)] = Of("categories"),
-        [typeof(V1CustomResourceDefinitionVersion)] = Of("deprecated", "deprecationWarning"),
         [typeof(V1NamespaceSpec)] = Of("finalizers=[\"kubernetes\"]"),
     };
 

@@ -1,3 +1,4 @@
+using Gossip.Kubernetes.Api.Http;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Security.Access;
@@ -93,7 +94,7 @@ readonly ref struct AccessRequest
         if (subresource is "exec" or "attach" or "portforward") return "create"; // whatever the method of the upgrade is
         return request.Method switch
         {
-            "GET" or "HEAD" => IsWatch(request) ? "watch" : isOne ? "get" : "list",
+            "GET" or "HEAD" => subresource is not "proxy" && IsWatch(request) ? "watch" : isOne ? "get" : "list",
             "POST" => "create",
             "PUT" => "update",
             "PATCH" => "patch",
@@ -103,7 +104,7 @@ readonly ref struct AccessRequest
     }
 
     static bool IsWatch(HttpRequest request) =>
-        request.QueryString.HasValue && request.Query["watch"].ToString() is not ("" or "0" or "false");
+        request.QueryString.HasValue && QueryValues.IsTrue(request.Query["watch"]);
 
     /// <summary>
     /// A list that a field selector makes one of a single name is a read of that name, as <c>kubectl get -w NAME</c> asks for it.

@@ -9,9 +9,11 @@ namespace Gossip.Kubernetes.Security.Access;
 /// <summary>Questions about the door itself, which create no object: who am I, may I, may they (<c>kubectl auth</c>).</summary>
 static class AccessReviews
 {
-    const string Authorization = "authorization.k8s.io", Authentication = "authentication.k8s.io", Version = "v1";
-    const string Local = "localsubjectaccessreviews", Myself = "selfsubjectreviews";
+    public const string Authorization = "authorization.k8s.io", Authentication = "authentication.k8s.io";
+    const string Version = "v1", Local = "localsubjectaccessreviews", Myself = "selfsubjectreviews";
     const string AuthorizationPath = $"/apis/{Authorization}/{Version}", AuthenticationPath = $"/apis/{Authentication}";
+
+    const int MaxAudiences = 64;
 
     public static bool IsOne(HttpRequest request) => HttpMethods.IsPost(request.Method)
         && (request.Path.StartsWithSegments(AuthorizationPath, StringComparison.Ordinal)
@@ -46,6 +48,9 @@ static class AccessReviews
             _ => null,
         };
         if (status is null) return Statuses.BadRequest($"{what}: there is no such review, or its namespace is not that of the path");
+        review["kind"] = ReviewKind.All.First(kind => kind.Plural == what).Kind;
+        review["apiVersion"] = $"{parts[1]}/{Version}";
+        review["metadata"] ??= new JsonObject();
         review["status"] = status;
         return new ApiAnswer(201, review);
     }
@@ -55,23 +60,23 @@ static class AccessReviews
         ["kind"] = "SelfSubjectReview",
         ["apiVersion"] = $"{Authentication}/{version}",
         ["metadata"] = new JsonObject(),
-        ["status"] = new JsonObject { ["userInfo"] = UserInfo(caller) },
+        ["status"] = new JsonObject { ["userInfo"] = caller.ToUserInfo() },
     };
 
-    static JsonObject UserInfo(Caller caller) => new()
-    {
-        ["username"] = caller.Name,
-        ["groups"] = new JsonArray([.. caller.Groups.Select(group => (JsonNode)group)]),
-    };
-
-    /// <summary>For others that serve pods and want to know who calls them.</summary>
+    /// <summary>For others that serve pods and want to know who calls them. The token must be for one of the audiences.</summary>
     static async Task<JsonObject> ReadTokenAsync(BearerTokens tokens, JsonNode? spec, CancellationToken ct)
     {
-        var audience = (spec.Below("audiences") as JsonArray ?? []).Select(one => one.AsText()).FirstOrDefault() ?? AccountToken.Api;
-        var (who, wrong) = await tokens.IdentifyAsync(spec.Below("token").AsText(), audience, ct);
-        return who is null
-            ? new JsonObject { ["authenticated"] = false, ["error"] = wrong }
-            : new JsonObject { ["authenticated"] = true, ["user"] = UserInfo(who), ["audiences"] = new JsonArray(audience) };
+        var asked = (spec.Below("audiences") as JsonArray ?? []).Select(one => one.AsText()).Take(MaxAudiences);
+        var (user, audiences, error) = (default(Caller), new JsonArray(), "");
+        foreach (var audience in asked.DefaultIfEmpty(AccountToken.Api))
+        {
+            (var who, error) = await tokens.IdentifyAsync(spec.Below("token").AsText(), audience, ct);
+            if (who is not null) audiences.Add((JsonNode)audience);
+            user ??= who;
+        }
+        return user is null
+            ? new JsonObject { ["authenticated"] = false, ["user"] = new JsonObject(), ["error"] = error }
+            : new JsonObject { ["authenticated"] = true, ["user"] = user.ToUserInfo(), ["audiences"] = audiences };
     }
 
     static Caller Named(JsonNode? spec) =>

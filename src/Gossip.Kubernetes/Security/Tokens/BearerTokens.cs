@@ -12,7 +12,7 @@ namespace Gossip.Kubernetes.Security.Tokens;
 /// </summary>
 sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
 {
-    const string Scheme = "Bearer ";
+    const string Scheme = "Bearer ", PodName = "authentication.kubernetes.io/pod-name", PodUid = "authentication.kubernetes.io/pod-uid";
 
     /// <summary>So long after its account or pod has gone, a token may still count: it is not looked up for each request.</summary>
     static readonly TimeSpan Trust = TimeSpan.FromSeconds(5);
@@ -33,7 +33,8 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
     /// <exception cref="NodeAway">The node does not answer.</exception>
     public async Task<(Caller? Who, string Wrong)> IdentifyAsync(string token, string audience, CancellationToken ct)
     {
-        if (security.StaticTokens?.Find(token) is { } fixedly) return (fixedly, "");
+        if (security.StaticTokens?.Find(token) is { } fixedly)
+            return audience == AccountToken.Api ? (fixedly, "") : (null, $"the token is not accepted: it is not for {audience}");
         var (by, now) = (security.Seal, cluster.Clock.GetUtcNow());
         if (known.TryGetValue(token, out var seen) && ReferenceEquals(seen.By, by) && now < seen.Until && audience == AccountToken.Api)
             return (seen.Who, "");
@@ -44,7 +45,8 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
             return (null, $"the token is not accepted: it is for {string.Join(", ", read.Audiences)}, not for {audience}");
         if (WhyGone(read, await cluster.LookAsync(ct)) is { } why) return (null, $"the token is not accepted: {why}");
         var name = Caller.ServiceAccountName(read.Namespace, read.Account);
-        var who = Caller.Known(name, Caller.GroupsOfServiceAccount(name));
+        var who = Caller.Known(name, Caller.GroupsOfServiceAccount(name)) with { Uid = read.AccountUid };
+        if (read.Pod.Length > 0) who = who with { Extra = who.Extra.Add(PodName, read.Pod).Add(PodUid, read.PodUid) };
         if (audience != AccountToken.Api) return (who, "");
         if (known.Count >= KnownMax) known.Clear();
         known[token] = new Known(by, now + Trust < read.Expires ? now + Trust : read.Expires, who);

@@ -5,6 +5,7 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Webhooks;
 
 namespace Gossip.Kubernetes.Security.Tokens;
 
@@ -23,6 +24,7 @@ static class TokenRequests
         var set = ManifestReader.Read("request body", body.Span);
         if (!set.Faults.IsEmpty) return Statuses.Invalid(null, "", set.Faults);
         if (set.Manifests is not [{ Root: var request }]) return Statuses.BadRequest("the body must be one TokenRequest");
+        request = await SubresourceAdmission.CreateAsync(call, request, dryRun: false);
         var cluster = await call.Cluster.LookAsync(call.Gone);
         if (!ServiceAccountKind.IsThere(path.Namespace, path.Name, cluster)) return Statuses.NotFound(kind, path.Name);
         var bound = request.Below("spec", "boundObjectRef");

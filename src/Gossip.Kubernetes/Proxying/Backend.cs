@@ -1,0 +1,17 @@
+using Gossip.Core.Primitives;
+
+namespace Gossip.Kubernetes.Proxying;
+
+/// <summary>One address that the API can connect to.</summary>
+/// <param name="Pod">The pod at that address, which is reached through its node; null for a host that is dialled directly.</param>
+sealed record Backend(string Host, int Port, ObjectName? Pod = null);
+
+/// <summary>A server that the API calls: a webhook, an extension API server, or a pod behind a proxy subresource.</summary>
+/// <param name="Backends">Any one will do.</param>
+/// <param name="Authority">For the Host header.</param>
+/// <param name="Tls">Null for plain HTTP.</param>
+sealed record Upstream(IReadOnlyList<Backend> Backends, string Authority, UpstreamTls? Tls);
+
+/// <summary>Why a Service has no backend.</summary>
+/// <param name="Reason">As in an APIService's Available condition.</param>
+sealed record NoBackend(string Reason, string Message);

@@ -1,0 +1,56 @@
+using System.IO.Pipelines;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Node;
+
+namespace Gossip.Kubernetes.Proxying;
+
+/// <summary>A TCP connection to a pod, made by the pod's own node as for a port-forward. It needs no route from here, and no root.</summary>
+sealed class PodPortStream : Stream
+{
+    readonly CancellationTokenSource closed = new();
+    readonly Stream input, output;
+
+    public PodPortStream(PodAccess pods, ObjectName pod, int port)
+    {
+        var (toPod, fromPod) = (new Pipe(), new Pipe());
+        (input, output) = (fromPod.Reader.AsStream(), toPod.Writer.AsStream());
+        _ = RelayAsync();
+
+        async Task RelayAsync()
+        {
+            IOException? broken = null;
+            try
+            {
+                await pods.ForwardAsync(pod.Namespace, pod.Name, port, toPod.Reader.AsStream(), fromPod.Writer.AsStream(), closed.Token);
+            }
+            catch (Exception error) when (error is not OutOfMemoryException)
+            {
+                broken = new IOException(error is PodAccessException ? error.Message : $"the connection to pod {pod.Name} broke");
+            }
+            await fromPod.Writer.CompleteAsync(broken);
+            await toPod.Reader.CompleteAsync(broken);
+        }
+    }
+
+    public override bool CanRead => true;
+    public override bool CanWrite => true;
+    public override bool CanSeek => false;
+    public override long Length => throw new NotSupportedException();
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken ct = default) => input.ReadAsync(buffer, ct);
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken ct = default) => output.WriteAsync(buffer, ct);
+    public override int Read(byte[] buffer, int offset, int count) => input.Read(buffer, offset, count);
+    public override void Write(byte[] buffer, int offset, int count) => output.Write(buffer, offset, count);
+    public override Task FlushAsync(CancellationToken ct) => Task.CompletedTask; // Each write is flushed.
+    public override void Flush() { }
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing) _ = closed.CancelAsync();
+        base.Dispose(disposing);
+    }
+}
