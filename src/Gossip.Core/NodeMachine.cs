@@ -17,12 +17,14 @@ using Gossip.Core.Requests;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Tables.Quotas;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
 using Gossip.Core.Upgrades;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Core.Workloads;
+using Gossip.Core.Workloads.Scaling;
 
 namespace Gossip.Core;
 
@@ -114,11 +116,11 @@ sealed class NodeMachine
         voting = new VoterParts(config, HasMetOthers(config), Voters, Registers, strong, slots, swim, replicator, outbox, contents);
         Library = new LibraryParts(config, HasMetOthers(config), voting.Voter, Voters, strong, slots, swim, replicator, outbox);
         parts = new NodeParts([
-            swim, replicator, slots, views, bidder,
+            swim, replicator, slots, new ScaleDownWatch(slots), new QuotaBook(slots, swim), views, bidder,
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper, Auctioneer, leases, .. voting.All, .. LossParts(config, claims),
             budgetKeeper, evictor, Rebalancer, Spreader,
-            new WorkloadKeeper(config, slots, swim, replicator, replicator),
+            new WorkloadKeeper(config, slots, swim, replicator, replicator), new Autoscaler(config, slots, swim, replicator, replicator),
             new VolumeKeeper(claims, slots.Objects, swim, replicator, replicator),
             new DiskEvacuation(slots, Placed, hearsay, swim, moves, evictor, disk),
             new RangeMove(slots, Ranges, InheritedAddresses.Read(replicator.Own), swim, moves, evictor),
@@ -367,6 +369,7 @@ sealed class NodeMachine
             replicator.Changes.Clear();
             dirty.AddRange(slots.Dirty);
             slots.Dirty.Clear();
+            foreach (var part in slotObservers) part.OnSlots(dirty, turn);
             foreach (var pod in dirty)
                 foreach (var part in slotObservers) part.OnSlot(pod, turn);
             dirty.Clear();

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Simulation.Scenarios;
 using Gossip.Simulation.Time;
@@ -35,11 +36,11 @@ public class JobTests
     }
 
     /// <summary>In Berlin half past two never comes on 29 March 2026, and comes twice on 25 October.</summary>
-    [Theory, InlineData("2026-03-29T00:25Z"), InlineData("2026-10-25T00:25Z")]
-    public void A_night_on_which_clocks_change_has_one_tick_though_nodes_are_a_minute_apart(string begin)
+    [Theory, InlineData("2026-03-29T00:25Z", 0), InlineData("2026-10-25T00:25Z", 2)]
+    public void A_night_on_which_clocks_change_has_the_ticks_of_its_clock_though_nodes_are_a_minute_apart(string begin, int ticks)
     {
         var cluster = Scheduled(begin, ("spec.timeZone", "\"Europe/Berlin\"")).StepWallClock(1, 60.Seconds());
-        Assert.Equal(1, cluster.For(TimeSpan.FromMinutes(70)).ExpectJobsDone().Sometimes("a schedule makes a job"));
+        Assert.Equal(ticks, cluster.For(TimeSpan.FromMinutes(70)).ExpectJobsDone().Sometimes("a schedule makes a job"));
     }
 
     [Theory, InlineData("600", 1), InlineData("30", 0)]
@@ -48,6 +49,55 @@ public class JobTests
         var cluster = Scheduled("2026-06-01T02:29Z", ("spec.startingDeadlineSeconds", deadline))
             .LoseMachine(0).LoseMachine(1).For(180.Seconds()).Restart(0).Restart(1).For(90.Seconds());
         Assert.Equal(jobs, cluster.ExpectJobsDone().Sometimes("a schedule makes a job"));
+    }
+
+    [Fact]
+    public void The_deadline_counts_from_the_resumption()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds())
+            .Apply("Job/j", Workloads.Job("once", """ "suspend":true,"activeDeadlineSeconds":20 """));
+        Assert.Null(cluster.For(30.Seconds()).Object("Job/j").Job!.StartedAt);
+        cluster.Apply("Job/j", """{"suspend":null}""").ExpectJobsDone();
+    }
+
+    [Theory]
+    [InlineData(0, false), InlineData(0, true), InlineData(1, false), InlineData(1, true)]
+    public void A_pod_that_is_deleted_or_evicted_has_failed(int backoffLimit, bool evicts)
+    {
+        var cluster = Cluster.Of(3).For(5.Seconds()).Apply("Job/j", Workloads.Job("server", $"\"backoffLimit\":{backoffLimit}"));
+        var pod = new ObjectName("Pod", "default", Assert.Single(cluster.For(5.Seconds()).RunningNow));
+        cluster.World.Nodes[1].Ask(evicts ? new EvictPod(pod) : new DeleteObject(pod, null), _ => { });
+        Assert.Equal(1 + backoffLimit, cluster.RunsWithin(30.Seconds()));
+        var job = cluster.Object("Job/j").Job!;
+        Assert.Equal((1, backoffLimit == 0 ? "BackoffLimitExceeded" : ""), (job.Failures + job.FinalFailures, job.Failure));
+    }
+
+    [Fact]
+    public void Each_retry_waits_twice_as_long_and_a_suspension_forgets_no_failure()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply("Job/j", Workloads.Job("fail", "\"backoffLimit\":3"));
+        var times = new List<TimeSpan>();
+        for (var failures = 1; failures <= 3; failures++)
+            times.Add(cluster.Until(() => cluster.Object("Job/j").Job!.Failures == failures).Elapsed);
+        Assert.True(times[1] - times[0] > 10.Seconds() && times[2] - times[1] > 20.Seconds(), string.Join(' ', times));
+        Assert.Equal(3, cluster.Apply("Job/j", """{"suspend":true}""").For(5.Seconds()).Object("Job/j").Job!.Failures);
+    }
+
+    [Fact]
+    public void A_completed_pod_can_be_deleted_and_still_counts()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply("Job/j", Workloads.Job("once", "\"completions\":2")).ExpectJobsDone();
+        cluster.World.Nodes[0].Ask(new DeleteObject(new ObjectName("Pod", "default", cluster.View().Pods[0].Name), null), _ => { });
+        Assert.Single(cluster.For(10.Seconds()).View().Pods);
+        Assert.Equal("0-1", cluster.Object("Job/j").Job!.CompletedIndexes.Replace(',', '-'));
+    }
+
+    [Fact]
+    public void The_pods_of_an_indexed_job_are_named_by_their_index()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds())
+            .Apply("Job/j", Workloads.Job("server", """ "completionMode":"Indexed","completions":2,"parallelism":2 """)).For(5.Seconds());
+        Assert.Equal(["j-0", "j-1"], cluster.Launches().Select(pod => pod.Template.Hostname).Order());
     }
 
     /// <summary>Two nodes at that time, with a Job each night at half past two.</summary>

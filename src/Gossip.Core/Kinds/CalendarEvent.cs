@@ -64,6 +64,8 @@ sealed class CalendarEvent
     public string? ToCron()
     {
         if (!years.IsAny || isFromEnd || List(0, 59, seconds.Has) != "0") return null;
+        // A calendar needs both days to match, and cron only one.
+        if (weekdays != AllWeekdays && List(1, 31, days.Has) != "*") return null;
         return string.Join(' ', List(0, 59, minutes.Has), List(0, 23, hours.Has), List(1, 31, days.Has), List(1, 12, months.Has),
             List(0, 6, day => HasWeekday((DayOfWeek)day)));
 

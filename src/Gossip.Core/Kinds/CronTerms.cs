@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cronos;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -10,20 +12,21 @@ namespace Gossip.Core.Kinds;
 /// <summary>What happens when a tick comes while the Job of an earlier one runs.</summary>
 enum CronConcurrency : byte { Allow, Forbid, Replace }
 
-/// <summary>What a CronJob says, with Kubernetes' defaults. Cronos computes the times, also in hours that come twice or never.</summary>
+/// <summary>What a CronJob says, with Kubernetes' defaults.</summary>
+/// <param name="Next">Gives the first tick after a time, from that time and the CronJob's creation.</param>
 /// <param name="StartWithin">A tick that is later than that is not made up for; null: however late.</param>
 /// <param name="KeptSucceeded">How many Jobs that did well stay.</param>
 /// <param name="KeptFailed">How many Jobs that failed stay.</param>
 sealed record CronTerms(
-    CronExpression Schedule, TimeZoneInfo Zone, bool IsSuspended, CronConcurrency Concurrency, TimeSpan? StartWithin, int KeptSucceeded,
-    int KeptFailed, ReadOnlyMemory<byte> JobTemplate)
+    Func<DateTimeOffset, DateTimeOffset, DateTimeOffset?> Next, bool IsSuspended, CronConcurrency Concurrency, TimeSpan? StartWithin,
+    int KeptSucceeded, int KeptFailed, ReadOnlyMemory<byte> JobTemplate)
 {
     const string ScheduleField = "spec.schedule", ZoneField = "spec.timeZone", JobField = "spec.jobTemplate";
+    const string ScheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
-    /// <summary>If set, it takes the place of <see cref="Schedule"/>.</summary>
-    public TimerSchedule? Timer { get; init; }
+    public TimeZoneInfo Zone { get; private init; } = TimeZoneInfo.Utc;
 
-    /// <summary>When the CronJob was created. The timer's intervals count from there.</summary>
+    /// <summary>When the CronJob was created. Intervals count from there.</summary>
     public DateTimeOffset Created { get; init; }
 
     /// <summary>Null with the problem when the schedule cannot be read.</summary>
@@ -31,15 +34,18 @@ sealed record CronTerms(
     public static CronTerms? Read(Func<string, ReadOnlyMemory<byte>> json, out TemplateProblem problem)
     {
         problem = default;
-        if (!CronExpression.TryParse(Text(json(ScheduleField)), CronFormat.Standard, out var schedule))
-        {
-            problem = new TemplateProblem(ScheduleField, "is neither five fields (minute hour day month weekday) nor a name like @hourly");
-            return null;
-        }
         var zone = TimeZoneInfo.Utc;
         if (Text(json(ZoneField)) is { Length: > 0 } name && !TimeZoneInfo.TryFindSystemTimeZoneById(name, out zone!))
         {
             problem = new TemplateProblem(ZoneField, $"\"{name}\" is not a time zone known to this node: use a name like Europe/Berlin");
+            return null;
+        }
+        var schedule = Text(json(ScheduleField));
+        if (Parse(schedule, zone) is not { } next)
+        {
+            problem = new TemplateProblem(ScheduleField, schedule.Contains("TZ=", StringComparison.Ordinal)
+                ? $"cannot name a time zone: use {ZoneField}"
+                : "is neither five fields (minute hour day month weekday), nor a name like @hourly, nor an interval like @every 90m");
             return null;
         }
         TimerSchedule? timer = null;
@@ -51,7 +57,7 @@ sealed record CronTerms(
         }
         var within = WorkloadSpec.ReadNumber(json("spec.startingDeadlineSeconds"), -1);
         return new CronTerms(
-            schedule, zone, json("spec.suspend").Span.SequenceEqual("true"u8),
+            timer is null ? next : timer.NextAfter, json("spec.suspend").Span.SequenceEqual("true"u8),
             Text(json("spec.concurrencyPolicy")) switch
             {
                 "Forbid" => CronConcurrency.Forbid,
@@ -59,8 +65,19 @@ sealed record CronTerms(
                 _ => CronConcurrency.Allow,
             },
             within >= 0 ? TimeSpan.FromSeconds(within) : null, WorkloadSpec.ReadNumber(json("spec.successfulJobsHistoryLimit"), 3),
-            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField)) { Timer = timer };
+            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField)) { Zone = zone };
     }
+
+    /// <summary>Whether a schedule is valid here and not in Kubernetes.</summary>
+    public static bool IsExtension(string schedule) =>
+        CronSchedule.Parse(schedule) is null && CronExpression.TryParse(schedule, CronFormat.Standard, out _);
+
+    /// <summary>Earlier releases read schedules with Cronos. What only that accepts, such as <c>L</c>, keeps its meaning.</summary>
+    static Func<DateTimeOffset, DateTimeOffset, DateTimeOffset?>? Parse(string schedule, TimeZoneInfo zone) =>
+        CronSchedule.Parse(schedule) is { } fields ? (time, _) => fields.NextAfter(time, zone)
+        : CronSchedule.ParseInterval(schedule) is { } every ? new TimerSchedule([], [(every, every)]).NextAfter
+        : CronExpression.TryParse(schedule, CronFormat.Standard, out var extended) ? (time, _) => extended.GetNextOccurrence(time, zone)
+        : null;
 
     /// <summary>The last tick after one time and not after the other; null when there is none.</summary>
     public DateTimeOffset? LastWithin(DateTimeOffset after, DateTimeOffset until)
@@ -76,8 +93,7 @@ sealed record CronTerms(
         }
     }
 
-    public DateTimeOffset? NextAfter(DateTimeOffset time) =>
-        Timer is null ? Schedule.GetNextOccurrence(time, Zone) : Timer.NextAfter(time, Created);
+    public DateTimeOffset? NextAfter(DateTimeOffset time) => Next(time, Created);
 
     /// <summary>The fields of a Job made of the template; null when it is none.</summary>
     public IReadOnlyCollection<ObjectField>? JobFields()
@@ -103,6 +119,18 @@ sealed record CronTerms(
         {
             if (value.ValueKind != JsonValueKind.Null) fields.Add(new ObjectField(path, Encoding.UTF8.GetBytes(value.GetRawText())));
         }
+    }
+
+    /// <summary>The same for one tick, whose time is among the Job's annotations.</summary>
+    public IEnumerable<ObjectField>? JobFields(DateTimeOffset tick)
+    {
+        if (JobFields() is not { } fields) return null;
+        var given = fields.FirstOrDefault(field => field.Path == Fields.Annotations).Json;
+        var annotations = given.IsEmpty ? [] : JsonNode.Parse(given.Span)!.AsObject();
+        annotations[ScheduledAnnotation] = TimeZoneInfo.ConvertTime(tick, Zone)
+            .ToString("yyyy-MM-ddTHH:mm:sszzz", CultureInfo.InvariantCulture).Replace("+00:00", "Z", StringComparison.Ordinal);
+        return fields.Where(field => field.Path != Fields.Annotations)
+            .Append(new ObjectField(Fields.Annotations, Encoding.UTF8.GetBytes(annotations.ToJsonString())));
     }
 
     static string? Annotation(ReadOnlyMemory<byte> annotations, string key)

@@ -35,7 +35,7 @@ sealed class DaemonSetKind : ReplicatedKind
     /// <summary>The slot table knows the nodes.</summary>
     protected override List<SlotKey> KeysOf(Func<string, ReadOnlyMemory<byte>> json) => [];
 
-    protected override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json) => template with
+    public override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json) => template with
     {
         Tolerations = [.. template.Tolerations.IsDefault ? [] : template.Tolerations, .. Tolerated],
     };

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
@@ -16,6 +17,10 @@ sealed class JobKind : ReplicatedKind
 
     public override bool RunsToEnd => true;
 
+    /// <summary>The host name of a pod of an Indexed Job, <c>JOB-INDEX</c>; null for any other pod.</summary>
+    public static string? HostnameOf(ObjectName workload, PodId pod, PodTemplate template) =>
+        template.IsIndexed ? string.Create(CultureInfo.InvariantCulture, $"{workload.Name}-{pod.Ordinal}") : null;
+
     protected override TemplateProblem? CountProblem(Func<string, ReadOnlyMemory<byte>> json) =>
         OutOfRange(json, JobTerms.CompletionsField, 1) ?? OutOfRange(json, JobTerms.ParallelismField, 1);
 
@@ -23,7 +28,7 @@ sealed class JobKind : ReplicatedKind
     protected override List<SlotKey> KeysOf(Func<string, ReadOnlyMemory<byte>> json) =>
         OrdinalRanges.None.Smallest(JobTerms.Read(json).Completions);
 
-    protected override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json)
+    public override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json)
     {
         var policy = template.RestartPolicy == PodRestartPolicy.Always ? PodRestartPolicy.Never : template.RestartPolicy;
         // Where failures are judged, a pod has ended before it is judged, and is judged before another takes its place.
@@ -34,6 +39,7 @@ sealed class JobKind : ReplicatedKind
         var index = new EnvironmentVariable(IndexVariable, "", $"metadata.annotations['{IndexAnnotation}']");
         return completed with
         {
+            IsIndexed = true,
             Containers = [.. template.Containers.Select(one => one with { Environment = [index, .. one.Environment] })],
             InitContainers = [.. template.InitContainers.Select(one => one with { Environment = [index, .. one.Environment] })],
         };

@@ -4,7 +4,7 @@ namespace Gossip.Core.Kinds;
 /// <param name="Completions">How many pods have to do well.</param>
 /// <param name="Parallelism">How many run at a time.</param>
 /// <param name="BackoffLimit">So many may fail; one more, and the Job has.</param>
-/// <param name="Deadline">From its creation; null for none.</param>
+/// <param name="Deadline">From its start or its last resumption; null for none.</param>
 /// <param name="KeptFor">Once it is over, so long it stays; null for ever.</param>
 readonly record struct JobTerms(
     int Completions, int Parallelism, int BackoffLimit, bool IsIndexed, bool IsSuspended, TimeSpan? Deadline, TimeSpan? KeptFor)
@@ -21,7 +21,10 @@ readonly record struct JobTerms(
     /// <summary>When fewer than all completions are enough.</summary>
     public SuccessPolicy Success { get; init; }
 
-    public const string CompletionsField = "spec.completions", ParallelismField = "spec.parallelism";
+    /// <summary>It names no completions: once a pod has succeeded the work is done, and no failed pod is replaced.</summary>
+    public bool IsWorkQueue { get; init; }
+
+    public const string CompletionsField = "spec.completions", ParallelismField = "spec.parallelism", SuspendField = "spec.suspend";
 
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
     public static JobTerms Read(Func<string, ReadOnlyMemory<byte>> json)
@@ -31,9 +34,10 @@ readonly record struct JobTerms(
         return new JobTerms(
             Math.Max(0, WorkloadSpec.ReadNumber(json(CompletionsField), Math.Max(1, parallelism))), parallelism,
             Math.Max(0, WorkloadSpec.ReadNumber(json("spec.backoffLimit"), ofIndex < 0 ? 6 : int.MaxValue)),
-            json("spec.completionMode").Span.SequenceEqual("\"Indexed\""u8), json("spec.suspend").Span.SequenceEqual("true"u8),
+            json("spec.completionMode").Span.SequenceEqual("\"Indexed\""u8), json(SuspendField).Span.SequenceEqual("true"u8),
             Seconds(json("spec.activeDeadlineSeconds")), Seconds(json("spec.ttlSecondsAfterFinished")))
         {
+            IsWorkQueue = json(CompletionsField).IsEmpty,
             BackoffLimitPerIndex = ofIndex < 0 ? null : ofIndex,
             FailedIndexesMost = WorkloadSpec.ReadNumber(json("spec.maxFailedIndexes"), int.MaxValue),
             Failure = FailurePolicy.Read(json(FailurePolicy.Field)),

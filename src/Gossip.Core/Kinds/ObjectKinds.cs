@@ -36,13 +36,16 @@ static class ObjectKinds
         [ClusterRangesKind.Kind] = new ClusterRangesKind(),
         [NetworkPolicyKind.Kind] = new NetworkPolicyKind(),
         [LeaseKind.Kind] = new LeaseKind(),
+        [ResourceQuotaKind.Kind] = new ResourceQuotaKind(),
+        [LimitRangeKind.Kind] = new LimitRangeKind(),
+        [HorizontalPodAutoscalerKind.Kind] = new HorizontalPodAutoscalerKind(),
     };
 
     /// <summary>The other built-in kinds: the core stores them, and the API acts on them.</summary>
     static readonly string[] OfApi =
     [
-        "ClusterRole", "ClusterRoleBinding", "ControllerRevision", "CustomResourceDefinition", "Event", "HorizontalPodAutoscaler",
-        "Ingress", "IngressClass", "LimitRange", "ResourceQuota", "Role", "RoleBinding", "RuntimeClass",
+        "ClusterRole", "ClusterRoleBinding", "ControllerRevision", "CustomResourceDefinition", "Event",
+        "Ingress", "IngressClass", "Role", "RoleBinding", "RuntimeClass",
         "APIService", "CertificateSigningRequest", "CSIDriver", "CSINode", "CSIStorageCapacity", "FlowSchema",
         "MutatingWebhookConfiguration", "PodTemplate", "PriorityLevelConfiguration", "ValidatingAdmissionPolicy",
         "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "VolumeAttachment",

@@ -40,9 +40,6 @@ abstract class ReplicatedKind : WorkloadKind
     protected virtual List<SlotKey> KeysOf(Func<string, ReadOnlyMemory<byte>> json) =>
         OrdinalRanges.Read(json(Fields.Skip)).Smallest(WorkloadSpec.ReadReplicas(json(Fields.Replicas)));
 
-    /// <summary>The template with what every pod of this kind has besides.</summary>
-    protected virtual PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json) => template;
-
     protected static TemplateProblem? OutOfRange(Func<string, ReadOnlyMemory<byte>> json, string field, int missing) =>
         WorkloadSpec.ReadNumber(json(field), missing) is < 0 or > WorkloadSpec.ReplicasMax
             ? new TemplateProblem(field, $"is not a whole number from 0 to {WorkloadSpec.ReplicasMax}")

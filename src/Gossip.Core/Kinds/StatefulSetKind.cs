@@ -46,7 +46,7 @@ sealed class StatefulSetKind : ReplicatedKind
             : 0;
 
     /// <summary>A claim that is made from a template is each pod's own.</summary>
-    protected override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json)
+    public override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json)
     {
         var own = ClaimTemplates(json);
         if (template.Subdomain.Length == 0) template = template with { Subdomain = ServiceOf(json) };

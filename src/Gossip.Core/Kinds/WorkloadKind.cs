@@ -24,6 +24,9 @@ abstract class WorkloadKind : ObjectKind
     /// </summary>
     public virtual bool HasPlaces => IsOnEveryNode;
 
+    /// <summary>Its <c>spec.replicas</c> says how many pods it has.</summary>
+    public bool HasReplicas => IsScaled || HasPlaces && !IsOnEveryNode;
+
     /// <summary>Its pods end, and what counts is how many did well.</summary>
     public virtual bool RunsToEnd => false;
 
@@ -33,6 +36,9 @@ abstract class WorkloadKind : ObjectKind
 
     /// <summary>What a pod of it is called; null for <c>WORKLOAD-HASH-ORDINAL</c>.</summary>
     public virtual string? NameOf(ObjectName workload, PodId pod) => null;
+
+    /// <summary>The template with what every pod of this kind has besides.</summary>
+    public virtual PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json) => template;
 
     /// <summary>The pure function from an object's fields to its pods.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it.</param>

@@ -229,6 +229,7 @@ sealed class NetworkPlanner
     static string HostOf(PodView pod, Ipv4 address, string service)
     {
         if (!string.Equals(pod.Template.Subdomain, service, StringComparison.Ordinal)) return HostOf(address);
+        if (JobKind.HostnameOf(pod.Owner, pod.Id, pod.Template) is { } indexed) return indexed;
         if (pod.Template.Hostname.Length > 0) return pod.Template.Hostname;
         return ObjectKinds.WorkloadOf(pod.Owner) is StatefulSetKind ? pod.Name : HostOf(address);
     }

@@ -1,5 +1,5 @@
 namespace Gossip.Core.Ports;
 
-/// <summary>A question to the host app's own code, which runs at the edge: the core asks, and never waits.</summary>
+/// <summary>A request to code at the edge, such as the host app's own. The core never waits for the response.</summary>
 /// <param name="Number">Comes back with the answer.</param>
 abstract record HostCall(ulong Number);

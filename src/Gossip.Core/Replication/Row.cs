@@ -139,8 +139,14 @@ static class Fields
     public const string Rollout = "rollout";
     /// <summary>Of a Job's own facts: that it is over.</summary>
     public const string Ended = "ended";
-    /// <summary>Of a CronJob's own facts: the generation is the last minute since 1970 that is dealt with.</summary>
+    /// <summary>Of a CronJob's own facts: the generation is the minute since 1970 of its last tick, the value its second.</summary>
     public const string Ticked = "ticked";
+    /// <summary>Of a CronJob's own facts: the generation is the second since 1970 at which a Job of it last succeeded.</summary>
+    public const string LastSuccess = "last-success";
+    /// <summary>Of an object's own facts: the last event that its controller reported.</summary>
+    public const string Event = "event";
+    /// <summary>Of an admission: the LimitRange defaults that its pod got.</summary>
+    public const string Defaults = "defaults";
     /// <summary>Of a Job: which CronJob made it.</summary>
     public const string Cron = "gossip.cron";
     /// <summary>Of a claim, followed by a keeper's id and a time: the name of the PersistentVolume that it gave, as JSON.</summary>

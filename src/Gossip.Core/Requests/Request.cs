@@ -55,6 +55,11 @@ public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
 /// </summary>
 sealed record ReadObject(ObjectName Name) : Request;
 
+/// <summary>A dry run of a create or replace. The response is <see cref="WriteChecked"/>, or the write's rejection.</summary>
+sealed record CheckWrite(ObjectName Name, ImmutableArray<ObjectField> Fields) : Request;
+
+sealed record WriteChecked : Reply;
+
 /// <summary>Fetches writes to an object that other nodes have acknowledged and gossip has not delivered yet.</summary>
 /// <remarks>The response is <see cref="Refreshed"/>.</remarks>
 sealed record RefreshObject(ObjectName Name) : Request;

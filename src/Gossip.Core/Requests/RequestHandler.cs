@@ -6,6 +6,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Rollouts;
+using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 using Gossip.Core.View;
 
@@ -35,13 +36,19 @@ sealed class RequestHandler(
     readonly Dictionary<ObjectName, NameQueue> busy = [];
     readonly List<Finished> finished = [];
 
-    public ReadOnlySpan<Type> Questions => new[] { typeof(Look), typeof(CreateObject), typeof(ReplaceObject), typeof(DeleteObject) };
+    public ReadOnlySpan<Type> Questions =>
+        new[] { typeof(Look), typeof(CheckWrite), typeof(CreateObject), typeof(ReplaceObject), typeof(DeleteObject) };
 
     public void OnQuestion(RequestId id, Request request, Turn turn)
     {
         if (request is Look)
         {
             turn.Reply(id, new Seen(views.Build(turn.Now)));
+            return;
+        }
+        if (request is CheckWrite check)
+        {
+            turn.Reply(id, Check(check.Name, check.Fields, slots.Objects.Find(check.Name), null, out _) ?? (Reply)new WriteChecked());
             return;
         }
         var name = NameOf(request);
@@ -115,12 +122,10 @@ sealed class RequestHandler(
 
     Reply? Create(RequestId id, CreateObject create, Turn turn)
     {
-        if (ObjectRules.Check(create.Name, create.Fields, gangs, create.Template) is { } refused) return refused;
         if (slots.Objects.Find(create.Name) is not null) return new Refused(RefusedBecause.AlreadyExists, $"{create.Name} already exists");
-        if (SecondDefault(create.Name, create.Fields) is { } second) return second;
+        if (Check(create.Name, create.Fields, null, create.Template, out var fields) is { } refused) return refused;
         if (create.Parent != Uid.None && tables.Find(create.Parent) is null)
             return new Refused(RefusedBecause.NotFound, $"the namespace {create.Name.Namespace} has been deleted");
-        if (services.Complete(create.Name, create.Fields, null, out var fields) is { } taken) return taken;
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
         var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent };
@@ -134,26 +139,37 @@ sealed class RequestHandler(
 
     Reply? Replace(RequestId id, ReplaceObject replace, Turn turn)
     {
-        if (ObjectRules.Check(replace.Name, replace.Fields, gangs, replace.Template) is { } refused) return refused;
         var kind = ObjectKinds.Of(replace.Name);
         if (kind.NeedsConsent) return Guarded(replace.Name);
         // Who is to do something before an object goes says in it that it is done.
         var held = slots.Objects.FindEvenTerminating(replace.Name);
         if (held is null) return NotFound(replace.Name);
         if (replace.IfVersion != 0 && replace.IfVersion != held.Version) return Changed(replace.Name, replace.IfVersion);
-        if (SecondDefault(replace.Name, replace.Fields) is { } second) return second;
-        foreach (var fixedField in kind.FixedFields)
-            if (!held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(replace.Fields, fixedField).Span))
-                return new Refused(
-                    RefusedBecause.Invalid, $"{fixedField}: cannot be changed: delete the object and create it again", fixedField);
-        if (services.Complete(replace.Name, replace.Fields, held, out var fields) is { } taken) return taken;
+        if (Check(replace.Name, replace.Fields, held, replace.Template, out var fields) is { } refused) return refused;
         var cells = Differences(held, fields);
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
-        if (kind is WorkloadKind { IsScaled: true }) ChooseSkip(held, replace, turn.Now, cells);
+        var replicas = WorkloadSpec.ReadReplicas(ObjectRules.Json(replace.Fields, Fields.Replicas));
+        cells.AddRange(ScaleChoice.CellsFor(held, replicas, slots, turn.Monotonic));
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
         workloads.Expect(replace.Template);
         writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
         return null;
+    }
+
+    /// <summary>All checks of a write's content, which a dry run makes too.</summary>
+    /// <param name="held">The object that it replaces; null for a new one.</param>
+    /// <param name="completed">The fields with what the node allocates.</param>
+    Refused? Check(
+        ObjectName name, ImmutableArray<ObjectField> fields, CatalogObject? held, ParsedTemplate? parsed,
+        out ImmutableArray<ObjectField> completed)
+    {
+        completed = fields;
+        if ((ObjectRules.Check(name, fields, gangs, parsed) ?? SecondDefault(name, fields)) is { } refused) return refused;
+        foreach (var fixedField in ObjectKinds.Of(name).FixedFields)
+            if (held is not null && !held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(fields, fixedField).Span))
+                return new Refused(
+                    RefusedBecause.Invalid, $"{fixedField}: cannot be changed: delete the object and create it again", fixedField);
+        return services.Complete(name, fields, held, out completed);
     }
 
     /// <summary>The cells to write so that the object has these fields and no others; null for those that go.</summary>
@@ -185,14 +201,6 @@ sealed class RequestHandler(
         if (held.Json(Fields.Template).Span.SequenceEqual(json.Span)) return;
         if ((replace.Template ?? WorkloadSpec.ReadTemplate(replace.Name.Kind, replace.Fields))?.Template is { } next)
             cells.AddRange(Revisions.Change(held, next, json, RolloutRules.HistoryOf(Read)));
-    }
-
-    void ChooseSkip(CatalogObject held, ReplaceObject replace, Now now, List<(string, ReadOnlyMemory<byte>)> cells)
-    {
-        var replicas = WorkloadSpec.ReadReplicas(ObjectRules.Json(replace.Fields, Fields.Replicas));
-        var skip = ScaleChoice.SkipFor(held, replicas, slots, now.Monotonic);
-        ReadOnlyMemory<byte> json = skip.IsEmpty ? default : skip.ToJson();
-        if (!held.Json(Fields.Skip).Span.SequenceEqual(json.Span)) cells.Add((Fields.Skip, json));
     }
 
     Reply? Delete(RequestId id, DeleteObject delete, Turn turn)

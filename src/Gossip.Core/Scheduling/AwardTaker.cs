@@ -82,6 +82,7 @@ sealed class AwardTaker(
         [
             (Fields.Birth, AdmissionCodec.Write(birth)),
             (Fields.Status, AdmissionCodec.Write(AdmissionStatus.Admitted)),
+            .. Admission.DefaultsOf(template),
         ];
         var auction = award.Auction; // an award is large to be held until then
         writer.Create(RowKind.Admission, cells, turn, (_, later) =>

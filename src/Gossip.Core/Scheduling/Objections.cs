@@ -27,7 +27,8 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
         var soon = config.Timings.GossipInterval;
         if (room.Capacity.Unready.Length > 0) return new($"node is not ready: {room.Capacity.Unready}", soon);
         if (slots.Find(run.Pod) is not { } slot) return new(NotHeard, soon);
-        if (!slot.IsDesired || slot.Succeeded) return new(NotWanted, TimeSpan.Zero);
+        if (!slot.IsDesired || slot.Succeeded || slot.IsLost) return new(NotWanted, TimeSpan.Zero);
+        if (slot.Forbidden is { } why) return new(PendingReason.Forbidden + why, soon);
         if (slot.IsGated) return new("is held by its scheduling gates", TimeSpan.Zero);
         if (slots.LacksClass(slot)) return new(PendingReason.LacksClass(slot.Template), soon);
         if (slot.LacksVoters) return new(PendingReason.LacksVoters, soon);

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using System.Text;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;
 
@@ -190,6 +192,13 @@ public sealed record Admission
 
     /// <summary>The devices it holds; null when it asked for none.</summary>
     public DeviceGrant? Devices => hasDevices ? Birth.Devices : null;
+
+    /// <summary>The LimitRange defaults that its pod got; see <see cref="Quotas.ContainerDefaults"/>.</summary>
+    internal string Defaults => Row[Fields.Defaults] is { } cell ? Encoding.UTF8.GetString(cell.Value.Span) : "";
+
+    /// <summary>The cell that says so in a new admission; none if the pod got no defaults.</summary>
+    internal static (string, ReadOnlyMemory<byte>)[] DefaultsOf(PodTemplate pod) =>
+        pod.Declared is var (_, defaults) ? [(Fields.Defaults, Encoding.UTF8.GetBytes(defaults))] : [];
 
     /// <summary>As its row has it now: its birth never changes.</summary>
     internal Admission As(Row now, AdmissionStatus status) => this with { Row = now, Status = status };

@@ -43,6 +43,11 @@ sealed class Catalog
     /// <summary>Those from one name to another, both included, in order of name.</summary>
     public IEnumerable<CatalogObject> Between(ObjectName first, ObjectName last) => names.GetViewBetween(first, last).SelectMany(Every);
 
+    /// <summary>Those of a kind in a namespace that count, in order of name.</summary>
+    public IEnumerable<CatalogObject> OfKind(string kind, string @namespace) =>
+        Between(new ObjectName(kind, @namespace, ""), new ObjectName(kind, @namespace, "\uffff"))
+            .Where(held => held is { IsDeleting: false, NameConflict: false });
+
     public CatalogObject? Find(Uid uid) => byUid.GetValueOrDefault(uid);
 
     /// <summary>The one that counts under a name; null when all are being deleted, or there is none.</summary>

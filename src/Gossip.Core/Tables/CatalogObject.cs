@@ -41,15 +41,21 @@ sealed class CatalogObject
     /// <summary>Of a Job: that it is over; null while it is not.</summary>
     public JobEnd? End { get; private set; }
 
-    /// <summary>Of a CronJob: the last minute since 1970 that is dealt with; 0 while there is none.</summary>
-    public uint LastTick { get; private set; }
+    /// <summary>Of a CronJob: the time for which its last Job was made; null while there is none.</summary>
+    public WallTime? LastTick { get; private set; }
+
+    /// <summary>Of a CronJob: when a Job of it last succeeded; null while none has.</summary>
+    public WallTime? LastSuccess { get; private set; }
 
     /// <summary>What its keeper says of it as a whole, which may be here before it.</summary>
     internal void Take(PodFacts? own)
     {
         Rollout = Rollouts.Rollout.Read(own?.Greatest(Fields.Rollout));
         End = JobEnd.Read(own?.Greatest(Fields.Ended));
-        LastTick = own?.Greatest(Fields.Ticked)?.Generation ?? 0;
+        LastTick = own?.Greatest(Fields.Ticked) is { } tick
+            ? new WallTime(1000 * (60L * tick.Generation + (tick.Value.Span is [var second] ? second : 0)))
+            : null;
+        LastSuccess = own?.Greatest(Fields.LastSuccess) is { } success ? new WallTime(1000L * success.Generation) : null;
     }
 
     /// <summary>Every slot of it that lives, in order of id; wanted or not.</summary>

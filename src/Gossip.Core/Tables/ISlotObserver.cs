@@ -7,7 +7,10 @@ namespace Gossip.Core.Tables;
 interface ISlotObserver
 {
     /// <summary>A slot came, went, or differs. May be told twice.</summary>
-    void OnSlot(PodId pod, Turn turn);
+    void OnSlot(PodId pod, Turn turn) { }
+
+    /// <summary>All slots that changed together, before any observer is told of one of them.</summary>
+    void OnSlots(List<PodId> pods, Turn turn) { }
 
     /// <summary>A ConfigMap or Secret came, went, or differs.</summary>
     void OnConfig(ObjectName config, Turn turn) { }

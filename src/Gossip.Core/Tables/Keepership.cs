@@ -28,10 +28,13 @@ sealed class Keepership(NodeConfig config, IMemberList members) : INodePart
         members.Live is { Length: > 0 } live ? live[members.Successor(PointOf(row))].Id : members.Self;
 
     /// <summary>It is this node's to keep, and has been for long enough that what its last keeper decided is in the tables.</summary>
-    public bool Keeps(Uid row, Instant now)
+    public bool Keeps(Uid row, Instant now) => KeeperOf(row) == members.Self && HasSettled(row, now);
+
+    /// <summary>This node's start, and the loss of any node before it on the ring, are long enough ago.</summary>
+    public bool HasSettled(Uid row, Instant now)
     {
         var live = members.Live;
-        if (live.Length == 0 || KeeperOf(row) != members.Self) return false;
+        if (live.Length == 0) return false;
         if (now < begunAt + Patience || !hasSynced && live.Length > 1) return false;
         var point = PointOf(row);
         var own = Chunk.Distance(point, members.Self);

@@ -14,12 +14,17 @@ static class PendingReason
     /// <summary>How the reason of a gated pod begins; its gates' names follow.</summary>
     public const string Gated = "held by scheduling gates: ";
 
+    /// <summary>How the reason begins if a quota or LimitRange does not allow the pod.</summary>
+    public const string Forbidden = "is forbidden: ";
+
     public static string LacksClass(PodTemplate pod) => $"there is no PriorityClass \"{pod.PriorityClassName}\"";
 
     public const string LacksVoters = "is a singleton, and the cluster has no voters: run `gossip voters add NODE NODE NODE`";
 
     public static string Of(Slot slot, Func<NodeId, string> nodeName)
     {
+        if (slot.Forbidden is { } why) return Forbidden + why;
+        if (slot.IsLost) return "has failed, and its Job does not replace it";
         if (slot.IsGated) return Gated + string.Join(", ", slot.Template.SchedulingGates);
         if (slot.Summary is not { } round || round.Head is var head && head.Run.Epoch < slot.NextEpoch) return NoAuction;
         if (head.Winner != NodeId.None) return $"awarded to {nodeName(head.Winner)}, which has not accepted it yet";

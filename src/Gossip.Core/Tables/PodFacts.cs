@@ -82,6 +82,11 @@ sealed class PodFacts
     /// <summary>It failed for good, though its Job may go on; null while it did not.</summary>
     public CompletionLoss? Loss => slotRows.IsEmpty ? null : CompletionLoss.Read(Greatest(Fields.Lost));
 
+    /// <summary>How many of its runs failed, were followed by another, and count for their Job.</summary>
+    public int Failures => slotRows.IsEmpty ? 0 : slotRows.SelectMany(row => row.Cells)
+        .Where(cell => cell.Field.StartsWith(Fields.FailedPrefix, StringComparison.Ordinal) && cell.Value.Span.SequenceEqual(Yes))
+        .DistinctBy(cell => cell.Field).Count();
+
     /// <summary>A run of it ended for good, and its node still tells how.</summary>
     public bool HasEnded
     {
@@ -123,7 +128,7 @@ sealed class PodFacts
     public void CopyTo(Slot slot)
     {
         var (least, why, succeeded) = (Epoch.None, RunEnd.Deleted, false);
-        SortedSet<Epoch>? failed = null, uncounted = null;
+        SortedSet<Epoch>? failed = null;
         foreach (var row in slotRows)
             foreach (var cell in row)
             {
@@ -138,10 +143,7 @@ sealed class PodFacts
                 else if (cell.Field.StartsWith(Fields.FailedPrefix, StringComparison.Ordinal)
                     && uint.TryParse(
                         cell.Field.AsSpan(Fields.FailedPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch))
-                {
                     (failed ??= []).Add(new Epoch(epoch));
-                    if (cell.Value.Span.SequenceEqual(Uncounted)) (uncounted ??= []).Add(new Epoch(epoch));
-                }
             }
         var last = summaries.IsEmpty ? null : summaries[0];
         for (var i = 1; i < summaries.Length; i++)
@@ -150,7 +152,7 @@ sealed class PodFacts
         slot.LeastBecause = why;
         slot.Succeeded = succeeded;
         slot.FailedEpochs = failed is null ? [] : [.. failed];
-        slot.UncountedFailures = uncounted?.Count ?? 0;
+        slot.IsLost = Loss is not null;
         slot.Admissions = Admissions;
         slot.SummaryRow = last;
         slot.GreatestEpoch = Epoch.Max(greatestSeen, failed is null ? Epoch.None : failed.Max);

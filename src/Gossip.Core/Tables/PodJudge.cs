@@ -46,6 +46,14 @@ static class PodJudge
         return null;
     }
 
+    /// <summary>A live node has it, or it has ended.</summary>
+    public static bool IsHeld(Slot slot, IMemberList members)
+    {
+        foreach (var admission in slot.Admissions)
+            if (slot.Counts(admission) && (admission.Status.HasEnded || members.Find(admission.Node) is { IsLive: true })) return true;
+        return false;
+    }
+
     /// <summary>Somebody other than us has it.</summary>
     /// <param name="ready">And it is ready there, or has come to its end: to wait for it any longer is in vain.</param>
     public static bool AnotherStands(Slot slot, NodeId self, IMemberList members, bool ready = false)

@@ -12,7 +12,7 @@ static class PodReasons
     public static bool IsDisruption(string reason) => reason is Evicted or TaintedOut or Preempted or OutgrewNode;
 
     // What a pod waits for before it starts
-    public const string WaitingForHandover = "WaitingForHandover";
+    public const string WaitingForHandover = "WaitingForHandover", BackOff = "BackOff";
     public const string WaitingForGang = "WaitingForGang", WaitingForLease = "WaitingForLease", WaitingForRoom = "WaitingForRoom",
         WaitingForDependencies = "WaitingForDependencies", FailedMount = "FailedMount";
 

@@ -13,6 +13,15 @@ namespace Gossip.Core.Tables;
 /// </summary>
 static class ScaleChoice
 {
+    /// <summary>What is written together with a new replica count.</summary>
+    public static (string, ReadOnlyMemory<byte>)[] CellsFor(CatalogObject workload, int replicas, SlotTable slots, Instant now)
+    {
+        if (ObjectKinds.WorkloadOf(workload.Name) is not { IsScaled: true }) return [];
+        var skip = SkipFor(workload, replicas, slots, now);
+        ReadOnlyMemory<byte> json = skip.IsEmpty ? default : skip.ToJson();
+        return workload.Json(Fields.Skip).Span.SequenceEqual(json.Span) ? [] : [(Fields.Skip, json)];
+    }
+
     public static OrdinalRanges SkipFor(CatalogObject workload, int replicas, SlotTable slots, Instant now)
     {
         var skip = OrdinalRanges.Read(workload.Json(Fields.Skip));

@@ -23,8 +23,11 @@ sealed class Slot
     /// <summary>The workload (still) wants it. False for a slot that only lives in admissions that are to be drained.</summary>
     public bool IsDesired { get; internal set; }
 
-    /// <summary>It waits for somebody to take its scheduling gates away: until then there is no auction.</summary>
-    public bool IsGated => !Template.SchedulingGates.IsEmpty;
+    /// <summary>It gets no auction: it has scheduling gates, its namespace does not allow it, or it failed for good.</summary>
+    public bool IsGated => !Template.SchedulingGates.IsEmpty || Forbidden is not null || IsLost;
+
+    /// <summary>Which quota or LimitRange does not allow its next run; null if none. Written by <see cref="Quotas.QuotaBook"/>.</summary>
+    public string? Forbidden { get; internal set; }
 
     /// <summary>It is a singleton, and there is nobody to grant it. Written by <see cref="VoterBook"/>.</summary>
     public bool LacksVoters { get; internal set; }
@@ -47,8 +50,8 @@ sealed class Slot
     public bool Succeeded { get; internal set; }
     public ImmutableArray<Epoch> FailedEpochs { get; internal set; } = [];
 
-    /// <summary>How many of them do not count for their Job.</summary>
-    public int UncountedFailures { get; internal set; }
+    /// <summary>It is a completion of a Job that failed for good, and never runs again.</summary>
+    public bool IsLost { get; internal set; }
 
     /// <summary>Every admission the tables hold for it, first in order first (<see cref="Admission.Precedes"/>).</summary>
     public ImmutableArray<Admission> Admissions { get; internal set; } = [];

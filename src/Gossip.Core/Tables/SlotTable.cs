@@ -229,13 +229,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
 
     IEnumerable<Uid> Unneeded(Instant now) => garbage.Find(admission => nodes.Answers(admission.Node, TimeSpan.Zero, now));
 
-    bool IsHeld(Slot slot)
-    {
-        foreach (var admission in slot.Admissions)
-            if (slot.Counts(admission) && (admission.Status.HasEnded || members.Find(admission.Node) is { IsLive: true })) return true;
-        return false;
-    }
-
     void ApplyObject(in RowChange change, Now now)
     {
         if (catalog.Apply(change) is not { } changed) return;
@@ -299,14 +292,15 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     }
 
     /// <summary>Makes an object's slots what its spec says: only those that come or go are touched.</summary>
-    void Derive(CatalogObject workload, bool gone, Now now)
+    internal void Derive(CatalogObject workload, bool gone, Now now)
     {
         var onEveryNode = ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true };
         if (onEveryNode && workload.Spec is { Template: { } daemon } spec) workload.Spec = spec with { Keys = nodes.AdmittedBy(daemon) };
         var cohorts = gone || workload.IsDeleting || workload.NameConflict ? [] : Cohorts.Of(workload, facts);
+        var waiting = gone ? null : OrderedScaleDown.Waiting(workload, members);
         foreach (var slot in workload.Slots.ToArray())
         {
-            var keep = Cohorts.Have(cohorts, slot.Id);
+            var keep = Cohorts.Have(cohorts, slot.Id) || slot.IsDesired && waiting?.Contains(slot.Id) == true;
             if (slot.IsDesired == keep) continue;
             slot.IsDesired = keep;
             foreach (var observer in observers) observer.OnWanted(slot);
@@ -317,10 +311,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             foreach (var key in keys)
             {
                 var pod = new PodId(workload.Uid, key, template.Hash);
-                if (ReferenceEquals(Find(pod)?.Template, template)) continue;
-                var home = onEveryNode ? key.Node : default(NodeId?);
-                Add(workload, new Slot { Id = pod, Workload = workload.Name, Template = template, IsDesired = true, Home = home });
-                Touch(pod, now);
+                var known = Find(pod)?.Template;
+                if (!ReferenceEquals(known?.Declared?.Template ?? known, template)) Add(workload, pod, template, now);
             }
     }
 
@@ -334,8 +326,11 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             if (ObjectKinds.WorkloadOf(daemon.Name) is { IsOnEveryNode: true }) Derive(daemon, gone: false, now);
     }
 
-    void Add(CatalogObject workload, Slot slot)
+    /// <summary>Puts a desired pod into the table, in the place of one with another form of its template.</summary>
+    internal void Add(CatalogObject workload, PodId pod, PodTemplate template, Now now)
     {
+        var home = ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?);
+        var slot = new Slot { Id = pod, Workload = workload.Name, Template = template, IsDesired = true, Home = home };
         var replaced = Find(slot.Id);
         if (replaced is not null)
         {
@@ -350,6 +345,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         workload.Slots.Add(slot);
         byName.Put(slot);
         Tell(replaced, slot);
+        Touch(pod, now);
     }
 
     void ApplyAdmission(in RowChange change, Now now)
@@ -370,7 +366,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     }
 
     /// <summary>Brings a slot up to date with its facts, and drops what nobody wants and nobody runs.</summary>
-    void Touch(PodId pod, Now now)
+    internal void Touch(PodId pod, Now now)
     {
         Dirty.Add(pod);
         var known = facts.Find(pod);
@@ -382,7 +378,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;
         if (!slot.IsDesired && slot.Admissions.IsEmpty) Drop(slot);
-        else if (slot.IsDesired && !slot.Succeeded && !IsHeld(slot)) watched[pod] = slot;
+        else if (slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members)) watched[pod] = slot;
         else if (watched.Count > 0) watched.Remove(pod);
         if (!loading) IsOpen(slot, now.Monotonic);
     }

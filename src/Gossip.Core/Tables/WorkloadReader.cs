@@ -31,7 +31,8 @@ sealed class WorkloadReader
             changed.Json, change.After.Cells.Select(cell => cell.Field), sameTemplate ? changed.Spec?.Template : null, submitted);
         if (kind.IsRolledOut && (change.Before is null || HasOther(change.Before, change.After, Revisions.Prefix)))
             changed.Revisions = Revisions.Read(
-                change.After, [earlier, changed.Spec.Template, .. changed.Revisions.Select(revision => revision.Template)]);
+                change.After, template => kind.Complete(template, changed.Json),
+                [earlier, changed.Spec.Template, .. changed.Revisions.Select(revision => revision.Template)]);
         return true;
     }
 

@@ -23,7 +23,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
     {
         var role = ReadRole(item, isInit);
         var ports = ReadPorts(item, path);
-        var (requests, limits) = resources.Read(item, path);
+        var (requests, limits, zero) = resources.Read(item, path);
         var probes = new ProbeReader(faults, ports);
         if (role == ContainerRole.Init)
             foreach (var name in (ReadOnlySpan<string>)["startupProbe", "livenessProbe", "readinessProbe", "lifecycle"])
@@ -45,6 +45,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
             limits)
         {
             Role = role,
+            ZeroAmounts = zero,
             RestartPolicy = ReadRestartPolicy(item, path),
             RestartRules = ReadRestartRules(item, path),
             StopSignal = ReadStopSignal(item, path),

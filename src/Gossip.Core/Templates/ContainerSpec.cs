@@ -153,6 +153,9 @@ public sealed record ContainerSpec(
 {
     internal const string DefaultMessagePath = "/dev/termination-log";
 
+    /// <summary>Amounts that it sets to zero, such as <c>limits.cpu</c>. Unlike those that it leaves out, they get no default.</summary>
+    internal ImmutableArray<string> ZeroAmounts { get; init; } = [];
+
     /// <summary>Whether it starts before the others, beside them, or is one of them.</summary>
     public ContainerRole Role { get; init; }
 

@@ -199,6 +199,12 @@ public sealed record PodTemplate(
     /// <summary>Not stored with a running pod, so read it from the slot's template.</summary>
     internal PodRelations Relations { get; init; } = PodRelations.None;
 
+    /// <summary>It belongs to an Indexed Job. Not stored with a running pod.</summary>
+    internal bool IsIndexed { get; init; }
+
+    /// <summary>What it was before it got LimitRange defaults, and those defaults; null if it got none.</summary>
+    internal (PodTemplate Template, string Defaults)? Declared { get; init; }
+
     /// <summary>Many for a service, few for a machine of thousands of pods, and a fork bomb ends at it.</summary>
     public const int DefaultPidsLimit = 1024;
 

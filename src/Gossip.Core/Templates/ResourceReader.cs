@@ -7,7 +7,7 @@ namespace Gossip.Core.Templates;
 /// <summary>Amounts of a template: of each container, and of the pod together.</summary>
 sealed class ResourceReader(TemplateFaults faults)
 {
-    public (Resources Requests, Resources Limits) Read(JsonElement container, string path)
+    public (Resources Requests, Resources Limits, ImmutableArray<string> Zero) Read(JsonElement container, string path)
     {
         var resources = JsonTexts.Member(container, "resources", JsonValueKind.Object) ?? default;
         var limits = ReadAmounts(resources, "limits", $"{path}.resources");
@@ -15,7 +15,10 @@ sealed class ResourceReader(TemplateFaults faults)
         foreach (var (resource, most) in limits)
             if (!requests.TryAdd(resource, most) && requests[resource] > most)
                 faults.Refuse($"{path}.resources.requests.{resource}", "is more than its limit");
-        return (ToResources(requests), ToResources(limits));
+        return (ToResources(requests), ToResources(limits), [.. Zero("requests", requests), .. Zero("limits", limits)]);
+
+        static IEnumerable<string> Zero(string part, SortedDictionary<string, long> amounts) =>
+            amounts.Where(amount => amount.Value == 0).Select(amount => $"{part}.{amount.Key}");
     }
 
     /// <summary>What the pod itself costs beside its containers.</summary>
@@ -64,7 +67,7 @@ sealed class ResourceReader(TemplateFaults faults)
         return read;
     }
 
-    static Resources ToResources(SortedDictionary<string, long> amounts)
+    public static Resources ToResources(SortedDictionary<string, long> amounts)
     {
         var extended = ImmutableArray.CreateBuilder<ExtendedResource>();
         foreach (var (name, count) in amounts)

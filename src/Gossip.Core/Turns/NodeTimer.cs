@@ -33,6 +33,8 @@ enum NodeTimerKind : byte
     LockDue, LockLookupDue, ScheduleDue,
     // Queues
     QueueDue,
+    /// <summary>To measure the pods of a HorizontalPodAutoscaler.</summary>
+    AutoscalerDue,
 }
 
 /// <summary>

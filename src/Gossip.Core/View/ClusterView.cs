@@ -94,6 +94,9 @@ public sealed record ObjectView(
     /// <summary>Of a CronJob: for when its last Job was made; null while there was none.</summary>
     public WallTime? LastTick { get; init; }
 
+    /// <summary>Of a CronJob: when a Job of it last succeeded; null while none has.</summary>
+    internal WallTime? LastSuccess { get; init; }
+
     /// <summary>The JSON bytes of a field of the object, by its path; null when it has none.</summary>
     public ReadOnlyMemory<byte>? this[string path]
     {
@@ -115,6 +118,18 @@ public sealed record JobView(int Failures, WallTime? EndedAt, string Failure, st
 {
     /// <summary>The indexes that failed for good, as <c>1,3-5</c>.</summary>
     public string FailedIndexes { get; init; } = "";
+
+    /// <summary>The completions that succeeded, in the same form.</summary>
+    internal string CompletedIndexes { get; init; } = "";
+
+    /// <summary>Runs that failed and were followed by no other.</summary>
+    internal int FinalFailures { get; init; }
+
+    /// <summary>When it was created or last resumed; null while it is suspended.</summary>
+    internal WallTime? StartedAt { get; init; }
+
+    /// <summary>When it was last suspended or resumed; null if it is as it was created.</summary>
+    internal WallTime? SuspendChangedAt { get; init; }
 }
 
 /// <summary>A template that a workload has or had.</summary>
@@ -163,6 +178,9 @@ public sealed record PodView(
 
     /// <summary>What a host app's replica that runs once threw; else null. It outlasts the placement.</summary>
     internal string? Error { get; init; }
+
+    /// <summary>A quota or LimitRange does not allow it, so in Kubernetes it would not exist.</summary>
+    internal bool IsForbidden => PendingBecause.StartsWith(PendingReason.Forbidden, StringComparison.Ordinal);
 
     /// <summary>It ended for good.</summary>
     public bool HasEnded => Phase is PodPhase.Succeeded or PodPhase.Failed;

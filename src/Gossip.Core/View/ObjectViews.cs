@@ -5,11 +5,12 @@ using Gossip.Core.Tables;
 namespace Gossip.Core.View;
 
 /// <summary>Keeps the objects as readers see them. Only those are made anew that a change concerns, however many there are.</summary>
-sealed class ObjectViews(Catalog catalog)
+sealed class ObjectViews(SlotTable slots)
 {
     public static readonly Comparer<ObjectName> ByName = Comparer<ObjectName>.Create(static (one, other) =>
         string.CompareOrdinal(one.Namespace, other.Namespace) is not 0 and var byNamespace ? byNamespace : one.CompareTo(other));
 
+    readonly Catalog catalog = slots.Objects;
     ObjectIndex index = ObjectIndex.Empty;
     HashSet<ObjectName>? changed; // null: any may have
 
@@ -48,7 +49,7 @@ sealed class ObjectViews(Catalog catalog)
         foreach (var held in catalog.Every(name))
         {
             if (!ViewBuilder.IsShown(held)) continue;
-            var view = ViewBuilder.View(held);
+            var view = ViewBuilder.View(held, slots);
             if (before.RemoveAll(known => IsSame(known, view)) == 0) added.Add(view);
         }
         removed.AddRange(before);
@@ -56,5 +57,6 @@ sealed class ObjectViews(Catalog catalog)
 
     static bool IsSame(ObjectView before, ObjectView now) =>
         before.Uid == now.Uid && before.Version == now.Version && before.NameConflict == now.NameConflict
-        && before.Job == now.Job && before.Rollout == now.Rollout && before.LastTick == now.LastTick;
+        && before.Job == now.Job && before.Rollout == now.Rollout && before.LastTick == now.LastTick
+        && before.LastSuccess == now.LastSuccess;
 }

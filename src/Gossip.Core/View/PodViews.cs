@@ -148,7 +148,8 @@ sealed class PodViews(SlotTable slots, IMemberList members)
     string Shared(string reason) => string.Equals(reason, lastReason, StringComparison.Ordinal) ? lastReason : lastReason = reason;
 
     string Pending(Slot slot, GangState? gang) =>
-        slots.LacksClass(slot) ? PendingReason.LacksClass(slot.Template)
+        slot.Forbidden is not null ? PendingReason.Of(slot, NameOf)
+        : slots.LacksClass(slot) ? PendingReason.LacksClass(slot.Template)
         : slot.LacksVoters ? PendingReason.LacksVoters
         : !slot.IsGated && gang is { } state && PendingReason.Of(slot.Gang!, state) is { } together
         ? together

@@ -5,7 +5,6 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
-using Gossip.Core.Tables.Jobs;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.View;
@@ -16,10 +15,12 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     : INodePart, IMemberObserver, IRowObserver, ISlotObserver
 {
     readonly EventLog events = new();
-    readonly ObjectViews objects = new(slots.Objects);
+    readonly ObjectViews objects = new(slots);
     readonly PodViews pods = new(slots, members);
     readonly EndpointViews endpoints = new(members);
     ClusterView? built;
+
+    WorkloadEvents WorkloadEvents => field ??= new(slots, events);
 
     public VoterBook? Voters { get; init; }
 
@@ -32,6 +33,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             if (built is not null) NotePods(change);
         }
         if (notesEvents) EventRules.Note(change, slots, NameOf, events, turn.Wall);
+        if (notesEvents) WorkloadEvents.Note(change, turn.Wall);
         if (notesEvents) ClaimEvents.Note(change, slots.Objects, events, turn.Wall);
     }
 
@@ -47,6 +49,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     {
         pods.Note(pod);
         objects.Note(pod);
+        if (notesEvents) WorkloadEvents.Note(pod, turn.Wall);
     }
 
     public ClusterView Build(Now now)
@@ -91,7 +94,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     }
 
     /// <summary>An object as readers see it: without the cells that are Gossip's own.</summary>
-    public static ObjectView View(CatalogObject held)
+    /// <param name="slots">Null to leave out a Job's counts.</param>
+    public static ObjectView View(CatalogObject held, SlotTable? slots = null)
     {
         if (held.Strong is { } strong) return View(held.Name, strong, held.Count, held.Version) with { NameConflict = held.NameConflict };
         var fields = ImmutableArray.CreateBuilder<ObjectField>(held.Row.Count);
@@ -116,15 +120,11 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             Revisions = held.Revisions.IsEmpty
                 ? []
                 : [.. held.Revisions.Select(one => new RevisionView(one.Number, one.Template.Hash, one.Json, one.Cause))],
-            Job = ObjectKinds.WorkloadOf(held.Name) is { RunsToEnd: true }
-                ? new JobView(JobPods.FailuresOf(held), held.End?.At, held.End?.Failure ?? "", held.End?.Message ?? "")
-                {
-                    FailedIndexes = JobPods.LostOf(held).ToString(),
-                }
-                : null,
+            Job = ObjectKinds.WorkloadOf(held.Name) is { RunsToEnd: true } ? JobViews.Of(held, slots) : null,
             Volume = ClaimBook.VolumeOf(held),
             WhyLost = ClaimFiles.WhyLost(held),
-            LastTick = held.LastTick > 0 ? new WallTime(held.LastTick * 60_000L) : null,
+            LastTick = held.LastTick,
+            LastSuccess = held.LastSuccess,
             Rollout = held.Rollout is { } now ? new RolloutView(now.Target, now.IsWhole, now.Failed, now.Failure) : null,
         };
     }

@@ -5,12 +5,13 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Quotas;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Workloads;
 
 /// <summary>
-/// Makes the Jobs of a CronJob. A Job is named by the minute that it is for, and a fact says which minute was the last that is dealt
+/// Makes the Jobs of a CronJob. A Job is named by the minute that it is for, and a fact says which tick was the last that is dealt
 /// with: so no later keeper makes one again, whatever its clock says (W3). Of ticks that were missed the last is made up for.
 /// </summary>
 sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) : IDuty
@@ -31,14 +32,11 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         var now = turn.Wall.ToDateTimeOffset();
         var jobs = slots.Objects.Between(JobName(cron, "0"), JobName(cron, ":")) // ':' comes after the digits
             .Where(job => job is { IsDeleting: false, NameConflict: false } && CronOwner.Of(job) == cron.Uid).ToArray();
+        RecordSuccess(cron, jobs, turn);
         Tidy(jobs, terms, turn);
         if (terms.IsSuspended) return null;
-        var last = facts.NumberOf(cron.Uid, Fields.Ticked) is > 0 and var minute
-            ? DateTimeOffset.FromUnixTimeSeconds(60L * minute)
-            : DateTimeOffset.FromUnixTimeMilliseconds(cron.CreatedAt.UnixMilliseconds);
-        // The fact holds only the minute. Within it, the Jobs' names say which seconds are dealt with.
-        if (terms.LastWithin(last, now) is { } tick && !jobs.Any(job => terms.Timer is not null && IsLaterInMinute(job, cron, tick)))
-            Tick(cron, terms, tick, now, jobs, turn);
+        var last = cron.LastTick?.ToDateTimeOffset() ?? DateTimeOffset.FromUnixTimeMilliseconds(cron.CreatedAt.UnixMilliseconds);
+        if (terms.LastWithin(last, now) is { } tick) Tick(cron, terms, tick, now, jobs, turn);
         var next = terms.NextAfter(now) - now;
         return turn.Monotonic + (next < LookAgain ? next.Value : LookAgain);
     }
@@ -46,18 +44,42 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
     void Tick(CatalogObject cron, CronTerms terms, DateTimeOffset tick, DateTimeOffset now, CatalogObject[] jobs, Turn turn)
     {
         var active = jobs.Where(job => job.End is null).ToArray();
-        var isLate = now - tick > terms.StartWithin;
-        if (!isLate && terms.Concurrency == CronConcurrency.Forbid && active.Length > 0) return; // made up for when that one is over
-        var minute = (uint)(tick.ToUnixTimeSeconds() / 60);
         var name = JobName(cron, tick);
-        if (!isLate && !slots.Objects.Every(name).Any())
+        if (!slots.Objects.Every(name).Any())
         {
+            if (Obstacle(terms, tick, now, name, active.Length) is { } obstacle)
+            {
+                facts.Report(cron.Uid, obstacle, turn);
+                return; // the tick is made up for once that is gone
+            }
             if (terms.Concurrency == CronConcurrency.Replace) Delete(active, turn);
-            Create(cron, terms, name, turn);
+            Create(cron, terms, name, tick, turn);
+            facts.Report(cron.Uid, new ControllerEvent(false, "SuccessfulCreate", $"Created job {name.Name}"), turn);
         }
-        else if (minute == facts.NumberOf(cron.Uid, Fields.Ticked)) return;
         writing.Add(cron.Uid);
-        facts.Raise(cron.Uid, Fields.Ticked, minute, default, turn, (_, _) => writing.Remove(cron.Uid));
+        var (minute, second) = ((uint)(tick.ToUnixTimeSeconds() / 60), new[] { (byte)tick.Second });
+        facts.Raise(cron.Uid, Fields.Ticked, minute, second, turn, (_, _) => writing.Remove(cron.Uid));
+    }
+
+    /// <summary>Why a tick gets no Job now; null if it does.</summary>
+    ControllerEvent? Obstacle(CronTerms terms, DateTimeOffset tick, DateTimeOffset now, ObjectName job, int active)
+    {
+        if (now - tick > terms.StartWithin)
+            return new(true, "MissSchedule", string.Create(
+                CultureInfo.InvariantCulture, $"Missed scheduled time to start a job: {tick:R}"));
+        if (terms.Concurrency == CronConcurrency.Forbid && active > 0)
+            return new(true, "JobAlreadyActive", "Not starting job because prior execution is running and concurrency policy is Forbid");
+        var used = NamespaceLimits.UsedBy(slots.Objects, job.Kind, job.Namespace);
+        return NamespaceLimits.Of(slots.Objects, job.Namespace).Take(used, job.Kind, _ => default) is { } why
+            ? new(true, "FailedCreate", $"Error creating job: jobs.batch \"{job.Name}\" is forbidden: {why}")
+            : null;
+    }
+
+    /// <summary>The time outlasts the Job, which the history limit may delete at once.</summary>
+    void RecordSuccess(CatalogObject cron, CatalogObject[] jobs, Turn turn)
+    {
+        var second = jobs.Max(job => job.End is { Failure: "" } end ? end.At.UnixMilliseconds / 1000 : (long?)null);
+        if (second > facts.NumberOf(cron.Uid, Fields.LastSuccess)) facts.Raise(cron.Uid, Fields.LastSuccess, (uint)second, default, turn);
     }
 
     static ObjectName JobName(CatalogObject cron, string minute) => new(JobKind.Kind, cron.Name.Namespace, $"{cron.Name.Name}-{minute}");
@@ -66,14 +88,9 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         ? string.Create(CultureInfo.InvariantCulture, $"{tick.ToUnixTimeSeconds() / 60}")
         : string.Create(CultureInfo.InvariantCulture, $"{tick.ToUnixTimeSeconds() / 60}-{tick.Second:00}"));
 
-    /// <summary>A node whose clock is ahead may have started a later tick already.</summary>
-    static bool IsLaterInMinute(CatalogObject job, CatalogObject cron, DateTimeOffset tick) =>
-        job.Name.Name.StartsWith(JobName(cron, tick.AddSeconds(-tick.Second)).Name, StringComparison.Ordinal)
-        && string.CompareOrdinal(job.Name.Name, JobName(cron, tick).Name) > 0;
-
-    void Create(CatalogObject cron, CronTerms terms, ObjectName name, Turn turn)
+    void Create(CatalogObject cron, CronTerms terms, ObjectName name, DateTimeOffset tick, Turn turn)
     {
-        if (terms.JobFields() is not { } fields) return;
+        if (terms.JobFields(tick) is not { } fields) return;
         var owner = new JsonArray(new JsonObject
         {
             ["apiVersion"] = cron.Birth.ApiVersion,
@@ -103,6 +120,6 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
 
     void Delete(IEnumerable<CatalogObject> jobs, Turn turn)
     {
-        foreach (var job in jobs) writer.Edit(job.Uid, [(Fields.Deleting, Deletion.WriteGrace(TimeSpan.Zero))], turn);
+        foreach (var job in jobs) ObjectEnd.Begin(job, grace: null, writer, turn, (_, _) => { });
     }
 }

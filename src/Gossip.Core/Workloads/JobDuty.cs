@@ -27,8 +27,9 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
         var terms = JobTerms.Read(job.Json);
         if (job.End is { } end)
             return terms.KeptFor is not { } kept ? null : Wait(end.At.UnixMilliseconds, kept, turn) ?? Delete(job, turn);
-        var due = terms.Deadline is { } deadline ? Wait(job.CreatedAt.UnixMilliseconds, deadline, turn) : null;
-        var isLate = terms.Deadline is not null && due is null;
+        var start = JobPods.StartOf(job);
+        var due = terms.Deadline is { } deadline && start is { } from ? Wait(from.UnixMilliseconds, deadline, turn) : null;
+        var isLate = terms.Deadline is not null && start is not null && due is null;
         if (JobRules.EndOf(terms, JobPods.ProgressOf(job, slots, members), isLate) is not var (failure, message)) return due;
         writing.Add(job.Uid);
         facts.Raise(job.Uid, Fields.Ended, 1, new JobEnd(turn.Wall, failure, message).ToBytes(), turn, (_, _) => writing.Remove(job.Uid));

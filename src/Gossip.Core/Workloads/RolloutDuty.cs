@@ -72,7 +72,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         var steps = seen.IsWhole || wish.Gang is not null
             ? []
             : rules.HasPlaces ? RolloutPlan.Replace(rules, wish.Hash, workload.Spec!.Keys, seen.Pods)
-            : RolloutPlan.Next(rules, wish.Hash, workload.Spec!.Keys, seen.Pods, seen.OldRuns);
+            : RolloutPlan.Next(rules, wish.Hash, workload.Spec!.Keys, Grown(workload, wish.Hash, seen, rules), seen.OldRuns);
         // That a rollout failed is told until the next one, also after it was turned back.
         var isSameWish = last is not null && (last.Target == wish.Hash || last.Failed != 0 && wish.Hash == proven);
         var (failed, failure) = isSameWish ? (last!.Failed, last.Failure) : (0UL, "");
@@ -82,13 +82,22 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
             watch.FailedAt = now;
             (failed, failure) = (wish.Hash, seen.WhyNot);
         }
-        return isFirst && failed == 0 && !seen.IsWhole ? null : new Rollout(wish.Hash, proven, failed, failure, steps);
+        return isFirst && failed == 0 && !seen.IsWhole ? null
+            : new Rollout(wish.Hash, proven, failed, failure, steps) { Replicas = steps.IsEmpty ? 0 : workload.Spec!.Keys.Count };
     }
+
+    static IReadOnlyCollection<RolledPod> Grown(CatalogObject workload, ulong target, RolloutSight seen, RolloutRules rules) =>
+        rules.HasPlaces ? seen.Pods
+            : RolloutPlan.Grow(rules, target, workload.Rollout?.Replicas ?? 0, workload.Spec!.Keys.Count, seen.Pods);
 
     /// <summary>The user has it paused: only the number of pods follows the object. Null when that needs no word.</summary>
     static Rollout? Hold(CatalogObject workload, RolloutSight seen, RolloutRules rules) =>
         workload.Rollout is { IsWhole: false } last
-            ? last with { Steps = RolloutPlan.Hold(rules, last.Target, workload.Spec!.Keys, seen.Pods) }
+            ? last with
+            {
+                Steps = RolloutPlan.Hold(rules, last.Target, workload.Spec!.Keys, Grown(workload, last.Target, seen, rules)),
+                Replicas = workload.Spec.Keys.Count,
+            }
             : null;
 
     void Write(CatalogObject workload, Rollout step, RolloutSight seen, RolloutWatch watch, Turn turn)

@@ -82,6 +82,28 @@ static class RolloutPlan
         return Steps(target, fresh, old);
     }
 
+    /// <summary>
+    /// Proportional scaling: when a workload grows in the middle of a rollout, each old template gets its share of the new total. So a
+    /// template that does not work gets only its own share.
+    /// </summary>
+    /// <param name="before">The number of replicas when the last step was planned; 0 if that is not known.</param>
+    /// <returns>The pods, with those that the old templates gain.</returns>
+    public static IReadOnlyCollection<RolledPod> Grow(
+        RolloutRules rules, ulong target, int before, int now, IReadOnlyCollection<RolledPod> pods)
+    {
+        if (before <= 0 || now <= before || rules.IsRecreate) return pods;
+        var (oldMax, max) = (rules.BoundsOf(before).Most, rules.BoundsOf(now).Most);
+        var grown = pods.ToList();
+        foreach (var old in pods.Where(pod => pod.Template != target).GroupBy(pod => pod.Template).OrderByDescending(same => same.Count()))
+        {
+            var keys = old.Select(pod => pod.Key).ToHashSet();
+            var share = Math.Min(now, (int)Math.Round((double)keys.Count * max / oldMax, MidpointRounding.AwayFromZero));
+            for (var key = 0; keys.Count < share && grown.Count < max; key++)
+                if (keys.Add(key)) grown.Add(new RolledPod(key, old.Key, IsAvailable: false));
+        }
+        return grown;
+    }
+
     static SortedSet<SlotKey> Fresh(ulong target, IEnumerable<RolledPod> pods) =>
         new(pods.Where(pod => pod.Template == target).Select(pod => pod.Key));
 

@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Rollouts;
 
 namespace Gossip.Core.Workloads;
 
@@ -28,9 +29,10 @@ sealed record RolloutSight(
         var (fresh, freshAvailable, available, oldRuns, why) = (0, 0, 0, false, "");
         Instant? changesAt = null;
         var changedAt = workload.Row[Fields.Template]?.Stamp ?? Stamp.Zero;
+        var surplus = OrderedScaleDown.Waiting(workload, members);
         foreach (var slot in workload.Slots)
         {
-            if (!slot.IsDesired)
+            if (!slot.IsDesired || surplus?.Contains(slot.Id) == true)
             {
                 oldRuns |= RunsAnywhere(slot, members);
                 foreach (var admission in slot.Admissions) watch.Unwanted(admission.Run, now);

@@ -63,7 +63,14 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
         if (change.Kind == RowKind.Object) Touch(slots.Objects.Find(change.Uid), turn);
     }
 
-    public void OnSlot(PodId pod, Turn turn) => Touch(slots.Objects.Find(pod.Workload), turn);
+    public void OnSlot(PodId pod, Turn turn)
+    {
+        var workload = slots.Objects.Find(pod.Workload);
+        Touch(workload, turn);
+        // A CronJob may be waiting for this Job to end.
+        if (workload is { End: not null } or { IsDeleting: true } && CronOwner.Of(workload) is { } cron)
+            Touch(slots.Objects.Find(cron), turn);
+    }
 
     /// <summary>What a node kept that is gone is somebody else's now.</summary>
     public void OnMember(in MemberChange change, Turn turn)

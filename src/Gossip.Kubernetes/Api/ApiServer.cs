@@ -38,7 +38,6 @@ sealed class ApiServer : IAsyncDisposable
     readonly KestrelServer kestrel;
     readonly ServiceProvider services;
     readonly CancellationTokenSource stop = new();
-    Task scaling = Task.CompletedTask;
 
     ApiServer(KestrelServer kestrel, ServiceProvider services) => (this.kestrel, this.services) = (kestrel, services);
 
@@ -54,13 +53,9 @@ sealed class ApiServer : IAsyncDisposable
     /// <param name="ct">Gives up starting.</param>
     /// <param name="forPods">A second address to listen on, with the same port. The machine need not have it yet.</param>
     /// <exception cref="IOException">The port is taken.</exception>
-    public static async Task<ApiServer> StartAsync(
-        KubernetesApi api, IPEndPoint? at = null, CancellationToken ct = default, IPAddress? forPods = null)
-    {
-        var server = await ListenAsync(api, at, forPods, isFree: false, ct);
-        server.scaling = api.Autoscaler.RunAsync(server.stop.Token);
-        return server;
-    }
+    public static Task<ApiServer> StartAsync(
+        KubernetesApi api, IPEndPoint? at = null, CancellationToken ct = default, IPAddress? forPods = null) =>
+        ListenAsync(api, at, forPods, isFree: false, ct);
 
     /// <summary>Serves an API that already runs at one more address, which the machine need not have yet.</summary>
     /// <exception cref="IOException">The port is taken.</exception>
@@ -117,7 +112,6 @@ sealed class ApiServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await stop.CancelAsync();
-        await scaling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.Dispose();
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         await kestrel.StopAsync(patience.Token);

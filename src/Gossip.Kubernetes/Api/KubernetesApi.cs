@@ -5,7 +5,6 @@ using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Bounds;
-using Gossip.Kubernetes.Scaling;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Limits;
@@ -74,7 +73,6 @@ sealed class KubernetesApi
             Tokens = identities?.Tokens ?? (keys is null ? null : new BearerTokens(keys, cluster)),
         };
         Histories = cluster.Histories;
-        Autoscaler = new Autoscaler(cluster);
         route = new(() => Routes.Build(routes =>
         {
             new ServerEndpoints(cluster, aggregator).Map(routes);
@@ -86,9 +84,6 @@ sealed class KubernetesApi
     }
 
     internal Histories Histories { get; }
-
-    /// <summary>Works for as long as the API is served.</summary>
-    internal Autoscaler Autoscaler { get; }
 
     /// <summary>Those of the server, which it tells of each.</summary>
     internal Connections Connections { get; } = new(ApiServer.ConnectionsMax, ApiServer.Reserve);

@@ -59,7 +59,7 @@ sealed class Writer(ClusterAccess node)
         if (submission.Manager.Applies)
             fields = [.. fields, .. ManifestMapper.ManagedToFields(submission.Root.Below("metadata", "managedFields") as JsonArray)];
         await WriteAdmission.ValidateAsync(submission, () => WouldBe(submission, fields), null, node, cluster, ct);
-        if (submission.DryRun) return submission.Answer(201, WouldBe(submission, fields));
+        if (submission.DryRun) return await CheckAsync(submission, fields, ct) ?? submission.Answer(201, WouldBe(submission, fields));
         fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
         var parent = cluster.Find(NamespaceKind.Instance.Name("", name.Namespace))?.Uid ?? default;
         var request = new CreateObject(name, kind.StoredApiVersion, fields) { Template = template, Parent = parent };
@@ -119,19 +119,29 @@ sealed class Writer(ClusterAccess node)
         var managers = ManagersAfter(submission, present, wanted);
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);
-        if (submission.DryRun) return submission.Answer(200, Result());
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
         if (held is not null && Respelled(held, kind, fields) is { } same) (fields, template) = (same, null);
         // What a document does not say is not taken out by it: a status is written apart, and managers have entries of their own.
         fields = [.. fields, .. ManifestMapper.StatusToFields(StatusAfter(submission, present, wanted)),
             .. ManifestMapper.ManagedToFields(managers)];
+        if (submission.DryRun) return await CheckAsync(submission, fields, ct) ?? submission.Answer(200, Result());
         fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
         // The version shown may be that of the pod or node; the object's own, as of the same view, is what must not have moved.
         Request request = held is null
             ? new CreateObject(name, kind.StoredApiVersion, fields) { Template = template }
             : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields) { Template = template };
         return await ShowAsync(await node.AskAsync(request, ct), 200, submission, ct);
+    }
+
+    /// <summary>The rejection that the node would give the write; null if it would take it.</summary>
+    async Task<ApiAnswer?> CheckAsync(Submission submission, ImmutableArray<ObjectField> fields, CancellationToken ct)
+    {
+        var (kind, name) = (submission.Kind, submission.Name);
+        var refused = kind.IsStrong || StrongWrites.Asks(fields)
+            ? StrongWrites.Check(new ReplaceObject(name, 0, fields))
+            : await node.AskAsync(new CheckWrite(name, fields), ct) as Refused;
+        return refused is null ? null : Statuses.From(refused, kind, name.Name);
     }
 
     /// <summary>
@@ -161,6 +171,8 @@ sealed class Writer(ClusterAccess node)
     {
         var (kind, name) = (submission.Kind, submission.Name);
         if (NamespaceBounds.Refuse(root, present, kind, name, cluster) is { } refused) return (submission, refused);
+        if (NamespaceBounds.Warning(root, kind, name.Namespace, cluster) is { } forbidden)
+            submission = submission with { Warnings = [.. submission.Warnings, forbidden] };
         var security = PodSecurity.Judge(root, present, kind, name, cluster, node.PodSecurity);
         if (security.Warning.Length > 0) submission = submission with { Warnings = [.. submission.Warnings, security.Warning] };
         return (submission with { Note = security.Note }, security.Refused is { } no ? no with { Note = security.Note } : null);

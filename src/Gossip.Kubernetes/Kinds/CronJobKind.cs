@@ -24,7 +24,7 @@ sealed class CronJobKind : ServedKind
     public override bool IsInAll => true;
 
     public override IReadOnlyList<ManifestRule> Rules { get; } =
-        [new SpecPresentRule(), .. PodRules.All, new RunsToEndRule(), new JobPoliciesRule()];
+        [new SpecPresentRule(), .. PodRules.All, new RunsToEndRule(), new JobPoliciesRule(), new CronJobRule()];
 
     public override PodPart? PodOf(JsonObject root) =>
         root.Below("spec", "jobTemplate", "spec", "template") is JsonObject template && template["spec"] is JsonObject spec
@@ -50,7 +50,8 @@ sealed class CronJobKind : ServedKind
 
     /// <summary>Its status follows from its Jobs.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => ActiveOf(held, cluster).Aggregate(
-        StableHash.Mix(ShownObject.StampOf(held), (ulong)(held.LastTick?.UnixMilliseconds ?? 0)),
+        StableHash.Mix(
+            ShownObject.StampOf(held), (ulong)((held.LastTick?.UnixMilliseconds ?? 0) + (held.LastSuccess?.UnixMilliseconds ?? 0))),
         (stamp, job) => StableHash.Mix(stamp, ShownObject.StampOf(job)));
 
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
@@ -65,6 +66,8 @@ sealed class CronJobKind : ServedKind
             })]),
         };
         if (held.LastTick is { } last) status["lastScheduleTime"] = ShownTime.Of(last.UnixMilliseconds);
+        if (held.LastSuccess is { } success) status["lastSuccessfulTime"] = ShownTime.Of(success.UnixMilliseconds);
+        if (status["active"] is JsonArray { Count: 0 }) status.Remove("active");
         root["status"] = status;
         return root;
     }

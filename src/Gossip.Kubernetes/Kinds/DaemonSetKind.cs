@@ -47,12 +47,13 @@ sealed class DaemonSetKind : WorkloadKind
         pods = [.. pods.OrderBy(pod => pod.Id.Template == cluster.TemplateHash(held.Uid)).DistinctBy(pod => pod.Id.Key)];
         var available = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At));
         foreach (var field in (string[])["replicas", "readyReplicas", "availableReplicas"]) status.Remove(field);
-        status["desiredNumberScheduled"] = pods.Length;
+        var desired = cluster.PodsOf(held.Uid).Where(pod => !pod.Deleting).DistinctBy(pod => pod.Id.Key).Count();
+        status["desiredNumberScheduled"] = desired;
         status["currentNumberScheduled"] = pods.Count(pod => pod.Standing is not null);
         status["numberMisscheduled"] = 0;
         status["numberReady"] = pods.Count(pod => pod.Ready);
         status["updatedNumberScheduled"] = pods.Count(pod => pod.Id.Template == cluster.TemplateHash(held.Uid));
         status["numberAvailable"] = available;
-        if (pods.Length > available) status["numberUnavailable"] = pods.Length - available;
+        if (desired > available) status["numberUnavailable"] = desired - available;
     }
 }

@@ -3,6 +3,7 @@ using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using k8s.Models;
+using RolloutRules = Gossip.Core.Tables.Rollouts.RolloutRules;
 
 namespace Gossip.Kubernetes.Kinds;
 
@@ -71,15 +72,24 @@ sealed class DeploymentKind : WorkloadKind
         var available = (int)Cells.Number(status["availableReplicas"]);
         var updated = pods.Count(pod => pod.Id.Template == hash);
         status["updatedReplicas"] = updated;
-        if (wanted > available) status["unavailableReplicas"] = wanted - available;
-        var isAvailable = available >= wanted;
+        var desired = cluster.PodsOf(held.Uid).Count(pod => !pod.Deleting);
+        if (desired > available) status["unavailableReplicas"] = desired - available;
+        var isAvailable = available >= BoundsOf(held, wanted).MinAvailable;
+        // A rollout that is complete stays so when the Deployment is scaled, or loses a pod.
+        var isDone = held.Rollout is { IsWhole: true } whole && whole.Target == hash && pods.Length == updated
+            || updated == wanted && pods.Length == updated && available >= wanted;
         status["conditions"] = new JsonArray(
             Condition("Available", isAvailable, isAvailable ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",
                 $"{available} of {wanted} pods are available", held),
-            Progress(
-                held, hash, updated == wanted && pods.Length == updated && isAvailable,
-                $"{updated} of {wanted} pods are up to date"));
+            Progress(held, hash, isDone, $"{updated} of {wanted} pods are up to date"));
+        AddReplicaFailure(status, cluster.PodsOf(held.Uid));
     }
+
+    /// <summary>How many pods its strategy allows, and needs.</summary>
+    public static (int Max, int MinAvailable) BoundsOf(ObjectView deployment, int replicas) =>
+        RolloutRules.Read(path => deployment[path] ?? default) is { IsRecreate: false } rules
+            ? rules.BoundsOf(replicas)
+            : (replicas, replicas);
 
     /// <summary>In Kubernetes' words, for <c>kubectl rollout status</c> looks for some of them.</summary>
     static JsonObject Progress(ObjectView held, ulong? template, bool isDone, string message)

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Manifests.Rules;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -11,6 +12,8 @@ namespace Gossip.Kubernetes.Kinds;
 sealed class HorizontalPodAutoscalerKind() : StoredKind(typeof(V2HorizontalPodAutoscaler), "hpa")
 {
     public static readonly HorizontalPodAutoscalerKind Instance = new();
+
+    public override IReadOnlyList<ManifestRule> Rules { get; } = [new AutoscalerRule()];
 
     public override IReadOnlyList<Column> Columns { get; } =
     [

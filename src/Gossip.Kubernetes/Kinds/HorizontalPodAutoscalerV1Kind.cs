@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Manifests.Rules;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -16,6 +17,8 @@ sealed class HorizontalPodAutoscalerV1Kind() : StoredKind(typeof(V1HorizontalPod
     const string Percentage = "targetCPUUtilizationPercentage";
 
     public static readonly HorizontalPodAutoscalerV1Kind Instance = new();
+
+    public override IReadOnlyList<ManifestRule> Rules { get; } = [new AutoscalerRule()];
 
     public override IReadOnlyList<Column> Columns => HorizontalPodAutoscalerKind.Instance.Columns;
 
@@ -41,9 +44,14 @@ sealed class HorizontalPodAutoscalerV1Kind() : StoredKind(typeof(V1HorizontalPod
     {
         var root = base.Show(held, cluster);
         root["apiVersion"] = ApiVersion;
+        if (root["status"] is JsonObject status && (status["currentMetrics"] as JsonArray)?.FirstOrDefault(IsCpu)
+            .Below("resource", "current", "averageUtilization") is { } current)
+            status["currentCPUUtilizationPercentage"] = current.DeepClone();
         if (root["spec"] is not JsonObject spec || !spec.Remove("metrics", out var metrics)) return root;
-        var cpu = (metrics as JsonArray ?? []).FirstOrDefault(metric => metric.Below("resource", "name").AsText() == "cpu");
+        var cpu = (metrics as JsonArray ?? []).FirstOrDefault(IsCpu);
         if (cpu.Below("resource", "target", "averageUtilization") is { } percentage) spec[Percentage] = percentage.DeepClone();
         return root;
     }
+
+    static bool IsCpu(JsonNode? metric) => metric.Below("resource", "name").AsText() == "cpu";
 }

@@ -17,6 +17,9 @@ sealed class JobKind : WorkloadKind
     const string NameLabel = "batch.kubernetes.io/job-name", UidLabel = "batch.kubernetes.io/controller-uid";
     const string IndexLabel = "batch.kubernetes.io/job-completion-index";
 
+    static readonly string[] FixedFields =
+        ["template", "completions", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "successPolicy"];
+
     public static readonly JobKind Instance = new()
     {
         Kind = "Job",
@@ -37,7 +40,8 @@ sealed class JobKind : WorkloadKind
     [
         Column.OfName,
         new("Status", (job, _) => StateOf(job)),
-        new("Completions", (job, _) => $"{StatusOf(job, "succeeded")}/{job.Below("spec", "completions").AsInteger() ?? 1}"),
+        new("Completions", (job, _) => $"{StatusOf(job, "succeeded")}/"
+            + (job.Below("spec", "completions")?.ToString() ?? $"1 of {job.Below("spec", "parallelism")}")),
         new("Duration", (job, now) => DurationOf(job, now)),
         Column.OfAge,
         .. WideColumns,
@@ -52,10 +56,30 @@ sealed class JobKind : WorkloadKind
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {
-        if (!JsonNode.DeepEquals(present.Below("spec", "template"), wanted.Below("spec", "template")))
+        var isElastic = present.Below("spec", "completionMode").AsText() == "Indexed"
+            && JsonNode.DeepEquals(wanted.Below("spec", "completions"), wanted.Below("spec", "parallelism"));
+        // A queue, such as Kueue, says where a suspended Job is to run before it lets it start.
+        var isQueued = present.Below("spec", "suspend")?.ToJsonString() == "true" && present.Below("status", "startTime") is null;
+        foreach (var field in FixedFields)
+        {
+            var (before, after) = (present.Below("spec", field), wanted.Below("spec", field));
+            if (field == "template" && isQueued) (before, after) = (WithoutScheduling(before), WithoutScheduling(after));
+            // Without completions, the default follows from the parallelism, which may change.
+            if (JsonNode.DeepEquals(before, after) || field == "completions" && (isElastic || before is null || after is null)) continue;
             yield return new ForbiddenChange(
-                "spec.template", FaultReason.Invalid, "field is immutable: delete the Job and create it again");
+                $"spec.{field}", FaultReason.Invalid, "field is immutable: delete the Job and create it again");
+        }
     }
+
+    static JsonNode? WithoutScheduling(JsonNode? template)
+    {
+        if (template.Below("spec")?.DeepClone() is not JsonObject spec) return null;
+        foreach (var field in (ReadOnlySpan<string>)["nodeSelector", "tolerations", "schedulingGates"]) spec.Remove(field);
+        if (spec["affinity"] is JsonObject affinity && affinity.Remove("nodeAffinity") && affinity.Count == 0) spec.Remove("affinity");
+        return spec;
+    }
+
+    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) => [];
 
     public override void Label(JsonObject metadata, PodView pod)
     {
@@ -81,51 +105,17 @@ sealed class JobKind : WorkloadKind
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         foreach (var field in (string[])["observedGeneration", "replicas", "readyReplicas", "availableReplicas"]) status.Remove(field);
-        var succeeded = CompletionsOf(held, pods);
-        var failed = pods.Count(pod => pod.Phase == Core.Tables.PodPhase.Failed) + (held.Job?.Failures ?? 0);
-        var active = held.Job is { EndedAt: not null } ? 0 : pods.Count(pod => !pod.HasEnded);
-        status["startTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds);
-        if (active > 0) status["active"] = active;
-        status["ready"] = pods.Count(pod => pod.Ready);
-        if (succeeded.Length > 0) status["succeeded"] = succeeded.Length;
-        if (failed > 0) status["failed"] = failed;
-        if (held.Job?.FailedIndexes is { Length: > 0 } lost) status["failedIndexes"] = lost;
-        if (succeeded.Length > 0 && held["spec.completionMode"]?.Span.SequenceEqual("\"Indexed\""u8) == true)
-            status["completedIndexes"] = OrdinalRanges.Of(succeeded).ToString();
-        if (held.Job is not { EndedAt: { } at } end) return;
-        var time = ShownTime.Of(at.UnixMilliseconds);
-        if (end.Failure.Length == 0) status["completionTime"] = time;
-        status["conditions"] = new JsonArray(new JsonObject
-        {
-            ["type"] = end.Failure.Length == 0 ? "Complete" : "Failed",
-            ["status"] = "True",
-            ["reason"] = end.Failure.Length > 0 ? end.Failure : end.Message.Length > 0 ? "SuccessPolicy" : "CompletionsReached",
-            ["message"] = end.Message.Length > 0 ? end.Message : "Reached expected number of succeeded pods",
-            ["lastProbeTime"] = time,
-            ["lastTransitionTime"] = time,
-        });
+        if (held.Job is { } job) JobStatus.Fill(status, held, job, [.. cluster.PodsOf(held.Uid).Where(pod => !pod.IsForbidden)]);
     }
 
-    /// <summary>
-    /// The ordinals that succeeded, in order. Rows arrive in any order, so a Job's end may be here before one of its completions. A good
-    /// end that names no success policy says that the keeper saw all of them.
-    /// </summary>
-    static int[] CompletionsOf(ObjectView held, PodView[] pods) =>
-        held.Job is { EndedAt: not null, Failure: "", Message: "" } && held["spec.completions"] is { } json
-        && int.TryParse(json.Span, CultureInfo.InvariantCulture, out var completions)
-            ? [.. Enumerable.Range(0, completions)]
-            : [.. pods.Where(pod => pod.Phase == Core.Tables.PodPhase.Succeeded).Select(pod => pod.Id.Ordinal).Order()];
-
-    static string StateOf(JsonObject job)
-    {
-        if ((job.Below("status", "conditions") as JsonArray)?.FirstOrDefault() is { } condition) return condition.Below("type").AsText();
-        return job.Below("spec", "suspend")?.ToJsonString() == "true" ? "Suspended" : "Running";
-    }
+    static string StateOf(JsonObject job) => (job.Below("status", "conditions") as JsonArray)?
+        .LastOrDefault(condition => condition.Below("status").AsText() == "True").Below("type")?.ToString() ?? "Running";
 
     static string DurationOf(JsonObject job, DateTimeOffset now)
     {
-        var end = job.Below("status", "completionTime") ?? (job.Below("status", "conditions") as JsonArray)?[0].Below("lastTransitionTime");
+        var end = job.Below("status", "completionTime") ?? (job.Below("status", "conditions") as JsonArray)?
+            .FirstOrDefault(condition => condition.Below("type").AsText() == "Failed").Below("lastTransitionTime");
         var until = end is null ? now : DateTimeOffset.Parse(end.AsText(), CultureInfo.InvariantCulture);
-        return Ages.Since(job.Below("status", "startTime"), until);
+        return job.Below("status", "startTime") is { } start ? Ages.Since(start, until) : "";
     }
 }

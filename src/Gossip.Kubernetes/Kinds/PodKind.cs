@@ -98,7 +98,8 @@ sealed class PodKind : ServedKind
         foreach (var pod in pods)
         {
             if (last?.Name == pod.Name && last.Namespace == pod.Namespace) continue;
-            yield return last = pod;
+            last = pod;
+            if (!pod.IsForbidden) yield return pod;
             if (pod.Admissions.IsEmpty) continue;
             foreach (var ending in EndingOf(pod, cluster).DistinctBy(one => one.Name)) yield return ending;
         }
@@ -160,8 +161,9 @@ sealed class PodKind : ServedKind
         var isChanged = spec.Remove("priority") | spec.Remove(DebugContainers.Field);
         var metadata = root["metadata"];
         var name = Name(metadata.Below("namespace").AsText(), metadata.Below("name").AsText());
-        if (cluster.Find(name) is { } held && held["spec.nodeName"] is null) isChanged |= spec.Remove("nodeName");
-        return isChanged;
+        if (cluster.Find(name) is not { } held) return isChanged;
+        if (held["spec.nodeName"] is null) isChanged |= spec.Remove("nodeName");
+        return isChanged | PodResources.TakeOut(spec, held);
     }
 
     JsonObject Show(PodView pod, ClusterIndex cluster)
@@ -186,6 +188,7 @@ sealed class PodKind : ServedKind
         if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (pod.NodeName.Length > 0) spec["nodeName"] = pod.NodeName;
         spec["priority"] = pod.Priority;
+        PodResources.Show(spec, pod.Template);
         spec.Remove(DebugContainers.Field); // of a workload's template, which has no run
         if (!pod.Added.IsDefaultOrEmpty) spec[DebugContainers.Field] = DebugContainers.Show(pod.Added);
         root["status"] = PodStatus.Of(pod, cluster);

@@ -49,8 +49,11 @@ sealed class ReplicaSetKind : WorkloadKind
         $"replicaset {name} is a revision of a Deployment, which manages its pods: change or scale that, or roll back to this revision "
         + "with `kubectl rollout undo`";
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster) =>
+    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    {
         status["fullyLabeledReplicas"] = pods.Length;
+        AddReplicaFailure(status, cluster.PodsOf(held.Uid));
+    }
 
     /// <summary>What a pod of a Deployment names as its owner.</summary>
     public JsonObject RevisionOf(PodView pod) =>
@@ -59,7 +62,8 @@ sealed class ReplicaSetKind : WorkloadKind
 
     JsonObject Show(ObjectView deployment, RevisionView revision, ClusterIndex cluster)
     {
-        var pods = cluster.PodsOf(deployment.Uid).Where(pod => !pod.Deleting && pod.Id.Template == revision.Template).ToArray();
+        var desired = cluster.PodsOf(deployment.Uid).Where(pod => !pod.Deleting && pod.Id.Template == revision.Template).ToArray();
+        var pods = Array.FindAll(desired, pod => !pod.IsForbidden);
         var root = ShownObject.Of(
             this, Name(deployment.Name.Namespace, Revisions.NameOf(deployment.Name, revision.Template)),
             Revisions.UidOf(deployment.Uid, revision.Template), deployment.Version);
@@ -79,7 +83,7 @@ sealed class ReplicaSetKind : WorkloadKind
         var selector = sent.Below("spec", "selector")?.DeepClone() as JsonObject ?? [];
         if (selector["matchLabels"] is not JsonObject match) selector["matchLabels"] = match = [];
         match[Revisions.HashLabel] = hash;
-        root["spec"] = new JsonObject { ["replicas"] = pods.Length, ["selector"] = selector, ["template"] = template };
+        root["spec"] = new JsonObject { ["replicas"] = desired.Length, ["selector"] = selector, ["template"] = template };
         root["status"] = new JsonObject
         {
             ["observedGeneration"] = 1,
@@ -88,6 +92,8 @@ sealed class ReplicaSetKind : WorkloadKind
             ["readyReplicas"] = pods.Count(pod => pod.Ready),
             ["availableReplicas"] = pods.Count(pod => Revisions.IsAvailable(pod, deployment, cluster.View.At)),
         };
+        if (sent.Below("spec", "minReadySeconds") is { } seconds) root["spec"]!["minReadySeconds"] = seconds.DeepClone();
+        AddReplicaFailure((JsonObject)root["status"]!, desired);
         return root;
     }
 
@@ -99,6 +105,7 @@ sealed class ReplicaSetKind : WorkloadKind
         annotations.Remove(Revisions.CauseAnnotation);
         if (Revisions.CauseOf(deployment, revision) is { Length: > 0 } cause) annotations[Revisions.CauseAnnotation] = cause;
         annotations[Revisions.Annotation] = $"{revision.Number}";
+        annotations["deployment.kubernetes.io/max-replicas"] = $"{DeploymentKind.BoundsOf(deployment, (int)Wanted(sent)).Max}";
         annotations[Revisions.DesiredAnnotation] = $"{Wanted(sent)}";
         return annotations;
     }

@@ -23,6 +23,9 @@ sealed class ReplicationControllerKind : WorkloadKind
 
     public override IReadOnlyList<Column> Columns => SetColumns;
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster) =>
+    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    {
         status["fullyLabeledReplicas"] = pods.Length;
+        AddReplicaFailure(status, cluster.PodsOf(held.Uid));
+    }
 }

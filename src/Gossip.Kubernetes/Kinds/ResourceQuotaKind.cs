@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Quotas;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -36,11 +38,12 @@ sealed class ResourceQuotaKind() : StoredKind(typeof(V1ResourceQuota), "quota")
     {
         var root = base.Show(held, cluster);
         if (root.Below("spec", "hard") is not JsonObject hard) return root;
-        var used = cluster.UseOf(held.Name.Namespace);
+        var used = cluster.UsageOf(held.Name.Namespace).Of(Quota.Read(held.Name.Name, NamespaceUsage.Fields(held)));
         root["status"] = new JsonObject
         {
             ["hard"] = hard.DeepClone(),
-            ["used"] = new JsonObject(hard.Select(limit => KeyValuePair.Create(limit.Key, (JsonNode?)used.Text(limit.Key)))),
+            ["used"] = new JsonObject(hard.Select(limit => KeyValuePair.Create(
+                limit.Key, (JsonNode?)ResourceList.Format(limit.Key, used.GetValueOrDefault(Usage.Canonical(limit.Key)))))),
         };
         return root;
     }

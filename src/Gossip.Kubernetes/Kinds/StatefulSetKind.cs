@@ -47,6 +47,8 @@ sealed class StatefulSetKind : WorkloadKind
         var template = cluster.TemplateHash(held.Uid) ?? 0;
         var updated = pods.Count(pod => pod.Id.Template == template);
         var old = pods.FirstOrDefault(pod => pod.Id.Template != template)?.Id.Template ?? template;
+        status["replicas"] = cluster.PodsOf(held.Uid).Count(pod => !pod.IsForbidden); // a terminating pod still has its ordinal
+        status["collisionCount"] = 0;
         status["updatedReplicas"] = updated;
         status["currentReplicas"] = pods.Count(pod => pod.Id.Template == old);
         status["updateRevision"] = NameOf(held.Name.Name, template);

@@ -104,7 +104,7 @@ abstract class WorkloadKind : ServedKind
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        var pods = cluster.PodsOf(held.Uid).Where(pod => !pod.Deleting).ToArray();
+        var pods = cluster.PodsOf(held.Uid).Where(pod => !pod.Deleting && !pod.IsForbidden).ToArray();
         var status = new JsonObject
         {
             ["observedGeneration"] = held.Generation,
@@ -119,6 +119,20 @@ abstract class WorkloadKind : ServedKind
 
     /// <summary>Adds to a status what only this kind tells.</summary>
     protected abstract void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster);
+
+    /// <summary>Adds the condition ReplicaFailure if a quota or LimitRange forbids one of the pods.</summary>
+    protected static void AddReplicaFailure(JsonObject status, IEnumerable<PodView> pods)
+    {
+        if (pods.FirstOrDefault(pod => pod.IsForbidden) is not { } forbidden) return;
+        ((JsonArray)(status["conditions"] ??= new JsonArray())).Add((JsonNode)new JsonObject
+        {
+            ["type"] = "ReplicaFailure",
+            ["status"] = "True",
+            ["reason"] = "FailedCreate",
+            ["message"] = $"pods \"{forbidden.Name}\" {forbidden.PendingBecause}",
+            ["lastTransitionTime"] = ShownTime.Of(forbidden.CreatedAt.UnixMilliseconds),
+        });
+    }
 
     protected static long Wanted(JsonObject shown) => shown.Below("spec", "replicas").AsInteger() ?? 1;
 

@@ -92,7 +92,12 @@ static class Defaults
         [typeof(V1PersistentVolumeClaimSpec)] = [new("volumeMode", "Filesystem")],
         [typeof(V1PersistentVolumeSpec)] = [new("volumeMode", "Filesystem"), new("persistentVolumeReclaimPolicy", "Retain")],
         [typeof(V1StorageClass)] = [new("reclaimPolicy", "Delete"), new("volumeBindingMode", "Immediate")],
-        [typeof(V2HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
+        [typeof(V2HorizontalPodAutoscalerSpec)] =
+        [
+            new("minReplicas", 1),
+            new("metrics", _ => JsonNode.Parse(
+                """[{"type":"Resource","resource":{"name":"cpu","target":{"type":"Utilization","averageUtilization":80}}}]""")),
+        ],
         [typeof(V1HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
         [typeof(V1ValidatingWebhook)] = Webhook,
         [typeof(V1MutatingWebhook)] = [.. Webhook, new("reinvocationPolicy", "Never")],

@@ -18,6 +18,7 @@ using Gossip.Node.Store;
 using Gossip.Node.Streams;
 using Gossip.Node.Transport;
 using Gossip.Node.Workloads;
+using HostQuestion = Gossip.Core.Scheduling.HostQuestion;
 using HostRules = Gossip.Node.Scheduling.HostRules;
 
 namespace Gossip.Node;
@@ -90,7 +91,7 @@ sealed class RunningNode
             CheckData(machine, config);
             known = [.. machine.KnownAddresses.Reverse()];
             Loop = new NodeLoop(
-                machine, Transport, store, options.CompactAt, command => runtimes!.Perform(command), question => host!.Ask(question),
+                machine, Transport, store, options.CompactAt, command => runtimes!.Perform(command), OnCall,
                 meter, new RejectLog(app.Logger), notes, app.Sandbox);
             Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
@@ -191,6 +192,25 @@ sealed class RunningNode
         var watch = new SeedWatch(seeds, Name, sockets, Loop, options.Timings, app.Logger, options.Discover);
         if (seeds.Length > 0) Begin(watch.RunAsync);
         if (discovery is not null) Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
+    }
+
+    void OnCall(HostCall call)
+    {
+        if (call is UsageCall usage) _ = Task.Run(() => MeasureAsync(usage));
+        else host.Ask((HostQuestion)call);
+    }
+
+    /// <summary>If this fails, as when the node stops, the autoscaler tries again in its next period.</summary>
+    async Task MeasureAsync(UsageCall call)
+    {
+        try
+        {
+            Loop.Leave(NodeInput.PodReported(await Pods.MeasureAsync(call, stop.Token).ConfigureAwait(false)));
+        }
+        catch (Exception failed) when (failed is PodAccessException or OperationCanceledException)
+        {
+            if (!stop.IsCancellationRequested) note(new NodeNote(NoteLevel.Warning, "FailedGetResourceMetric", Name, failed.Message));
+        }
     }
 
     Task<SealedConnection> OpenSessionAsync(NodeAddress to, CancellationToken cancel) =>

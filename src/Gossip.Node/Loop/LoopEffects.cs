@@ -1,6 +1,5 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Scheduling;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 using Gossip.Node.Metrics;
@@ -10,7 +9,7 @@ namespace Gossip.Node.Loop;
 /// <summary>Performs what the machine asks for; nothing here waits for the world.</summary>
 sealed class LoopEffects(
     ITransport transport, LogWriter log, TimerQueue timers, Dictionary<ulong, TaskCompletionSource<Reply>> askers,
-    Action<PodCommand> perform, Action<HostQuestion> askHost, NodeMeter meter, RejectLog rejects, NoteLog notes,
+    Action<PodCommand> perform, Action<HostCall> askHost, NodeMeter meter, RejectLog rejects, NoteLog notes,
     Action<HostEvent> signal) : NodeEffects
 {
     /// <summary>The monotonic time of the turn, from which its timers count.</summary>
@@ -34,7 +33,7 @@ sealed class LoopEffects(
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => log.Append(position, record);
     public override void Perform(PodCommand command) => perform(command);
 
-    public override void AskHost(HostCall question) => askHost((HostQuestion)question);
+    public override void AskHost(HostCall question) => askHost(question);
 
     public override void Signal(HostEvent hostEvent) => signal(hostEvent);
 

@@ -60,7 +60,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     volatile int liveMembers = 1;
 
     public NodeLoop(
-        NodeMachine machine, ITransport transport, IStore store, long compactAt, Action<PodCommand> perform, Action<HostQuestion> askHost,
+        NodeMachine machine, ITransport transport, IStore store, long compactAt, Action<PodCommand> perform, Action<HostCall> askHost,
         NodeMeter meter, RejectLog rejects, NoteLog notes, ISandbox? sandbox = null)
     {
         (this.sandbox, Time) = (sandbox, sandbox?.Time ?? TimeProvider.System);

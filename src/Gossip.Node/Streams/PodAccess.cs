@@ -99,6 +99,13 @@ public sealed class PodAccess
             .OrderBy(pair => pair.Pod.Namespace, StringComparer.Ordinal).ThenBy(pair => pair.Pod.Name, StringComparer.Ordinal)];
     }
 
+    internal async Task<UsageMeasured> MeasureAsync(UsageCall call, CancellationToken cancel)
+    {
+        var view = await look(cancel).ConfigureAwait(false);
+        var used = await UsageAsync(call.Pods.Select(run => view.PodIndex.Find(run.Pod)).OfType<PodView>(), cancel).ConfigureAwait(false);
+        return new UsageMeasured(call.Number, [.. used.Select(one => (one.Pod.Standing!.Run, one.Containers))]);
+    }
+
     /// <summary>What each live node finds when it tries the network, in order of name.</summary>
     internal async Task<ImmutableArray<(string Node, ImmutableArray<NetworkFinding> Findings)>> CheckNetworkAsync(CancellationToken cancel)
     {

@@ -33,9 +33,10 @@ internal sealed class RolloutChecker(World world) : CalmChecker(world, "W1")
         var (most, least) = RolloutRules.Of(workload).BoundsOf(spec.Keys.Count);
         var (before, available, count, takes) = (0, 0, 0, "");
         foreach (var (_, keys) in step.Steps) count += keys.Length;
+        var surplus = OrderedScaleDown.Waiting(workload, node.Machine.Members); // they go whatever the rollout does
         foreach (var slot in workload.Slots)
         {
-            if (!slot.IsDesired) continue;
+            if (!slot.IsDesired || surplus?.Contains(slot.Id) == true) continue;
             before++;
             if (!IsAvailable(slot)) continue;
             if (step.Steps.Any(each => each.Template == slot.Id.Template && each.Keys.Contains(slot.Id.Key))) available++;

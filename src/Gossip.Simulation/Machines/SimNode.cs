@@ -364,8 +364,12 @@ internal sealed class SimNode : NodeEffects, ISimHost
         _ => "a datagram is rejected",
     });
 
-    /// <summary>Only a liar's rules ask, and nobody answers.</summary>
-    public override void AskHost(HostCall question) => Check.That(liar is not null);
+    /// <summary>Besides the autoscaler only a liar's rules ask, and nobody answers them.</summary>
+    public override void AskHost(HostCall question)
+    {
+        if (question is not UsageCall call) Check.That(liar is not null);
+        else if (World.Load.IsMeasuredBy(this)) Report(World.Load.Measure(call));
+    }
 
     public override void Signal(HostEvent hostEvent) => Signalled?.Invoke(this, hostEvent);
 

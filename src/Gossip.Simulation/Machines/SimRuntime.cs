@@ -192,7 +192,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         node.World.ContainerRan(node, start.Pod);
         node.Report(new ContainerStarted(start.Pod, name, attempt, node.Now.Wall));
         var spec = start.Start.Added ?? pod.Launch.Template.Find(name)!;
-        var crashes = Faults.Exits > 0 && random.Chance(Faults.Exits);
+        var crashes = spec.Command is ["fail"] || Faults.Exits > 0 && random.Chance(Faults.Exits);
         if (!crashes && spec.Role != ContainerRole.Init && spec.Command is not ["once"]) return;
         var code = !crashes ? 0 : random.Chance(0.5) ? 1 : 137;
         node.World.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)), WhilePowered(() => Exit(start.Pod, name, attempt, code)));

@@ -3,6 +3,7 @@ using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Core.Tables.Jobs;
 
 namespace Gossip.Simulation.Scenarios;
 
@@ -35,7 +36,7 @@ internal static class Jobs
         foreach (var job in observer.Machine!.Slots.Objects.All)
         {
             if (ObjectKinds.WorkloadOf(job.Name) is not { RunsToEnd: true } || job.IsDeleting || job.NameConflict) continue;
-            var succeeded = job.Slots.Count(slot => slot.Succeeded);
+            var succeeded = JobPods.FactsOf(job, observer.Machine.Slots).Count(pod => pod.Facts.HasSucceeded);
             var ran = world.Completed.Count(pod => pod.Workload == job.Uid);
             // A damaged disk may have had the only record of a completion. That the work was done is checked all the same.
             var isCounted = succeeded == ran || succeeded < ran && world.Nodes.Any(node => node.Disks > 0);
@@ -52,7 +53,7 @@ internal static class Jobs
         foreach (var job in observer.Machine!.Slots.Objects.All)
         {
             if (ObjectKinds.WorkloadOf(job.Name) is not { RunsToEnd: true } || job.IsDeleting || job.NameConflict) continue;
-            var succeeded = job.Slots.Count(slot => slot.Succeeded);
+            var succeeded = JobPods.FactsOf(job, observer.Machine.Slots).Count(pod => pod.Facts.HasSucceeded);
             if (job.End is not { Failure: "" } || succeeded != JobTerms.Read(job.Json).Completions)
                 return new Shortcoming("W4", observer, $"{job.Name} has {succeeded} completions: {job.End?.ToString() ?? "it goes on"}");
         }

@@ -51,7 +51,7 @@ public class JobRulesTests
     [Theory]
     [InlineData("backoffLimit=1", "main=1", false, 0, 0, nameof(AfterFailure.Again))]
     [InlineData("backoffLimit=1", "main=1", false, 1, 0, nameof(AfterFailure.Stays))]
-    [InlineData("backoffLimit=1", "main=1", true, 1, 0, nameof(AfterFailure.AgainUncounted))]
+    [InlineData("backoffLimit=1", "main=1", true, 0, 0, nameof(AfterFailure.Again))]
     [InlineData("backoffLimitPerIndex=1", "main=1", false, 50, 0, nameof(AfterFailure.Again))]
     [InlineData("backoffLimitPerIndex=1", "main=1", false, 50, 1, nameof(AfterFailure.FailsIndex))]
     [InlineData("backoffLimitPerIndex=9|podFailurePolicy=" + Policy, "main=3", false, 0, 0, nameof(AfterFailure.FailsIndex))]
@@ -63,7 +63,14 @@ public class JobRulesTests
         Assert.Equal(expected, JobRules.Judge(Terms(spec), Failure(codes, isDisrupted), ofJob, ofIndex).What.ToString());
 
     [Theory]
+    [InlineData("parallelism=3", nameof(AfterFailure.FailsIndex)), InlineData("parallelism=3|completions=3", nameof(AfterFailure.Again))]
+    public void A_work_queue_replaces_no_pod_after_one_has_succeeded(string spec, string expected) =>
+        Assert.Equal(expected, JobRules.Judge(Terms(spec), Failure("main=1"), 0, 0, hasSuccess: true).What.ToString());
+
+    [Theory]
     [InlineData("completions=3", "0 1", 0, 0, "", "", null)]
+    [InlineData("parallelism=3", "0", 1, 1, "", "", null)]
+    [InlineData("parallelism=3", "0", 2, 2, "", "", "")]
     [InlineData("completions=3", "0 1 2", 0, 0, "", "", "")]
     [InlineData("completions=3", "0 1", 0, 6, "pi-2", "", "BackoffLimitExceeded")]
     [InlineData("completions=3", "0 1", 1, 1, "", "why", "PodFailurePolicy")]

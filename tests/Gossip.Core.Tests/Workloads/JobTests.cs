@@ -201,20 +201,29 @@ public class JobTests
         Assert.Empty(Jobs);
     }
 
-    /// <summary>In Berlin half past two comes twice in October and never in March.</summary>
-    [Theory]
-    [InlineData("2026-10-24T12:00:00Z", "2026-10-25T12:00:00Z", "2026-10-25T00:30:00Z")]
-    [InlineData("2026-03-28T12:00:00Z", "2026-03-29T12:00:00Z", "2026-03-29T01:00:00Z")]
-    public void The_odd_hours_of_a_year_have_one_tick(string from, string until, string expected)
+    [Fact]
+    public void A_tick_within_a_minute_is_not_repeated_when_its_job_is_gone()
     {
-        var terms = CronTerms.Read(path => path switch
-        {
-            "spec.schedule" => "\"30 2 * * *\""u8.ToArray(),
-            "spec.timeZone" => "\"Europe/Berlin\""u8.ToArray(),
-            _ => default,
-        }, out _)!;
-        static DateTimeOffset At(string text) => DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
-        Assert.Equal(At(expected), terms.LastWithin(At(from), At(until)));
-        Assert.True(terms.NextAfter(At(expected)) > At(until));
+        Schedule("@every 61m7s");
+        cluster.Pass(TimeSpan.FromMinutes(62));
+        Look();
+        var job = Assert.Single(Jobs);
+        Assert.Contains("cronjob-scheduled-timestamp", System.Text.Encoding.UTF8.GetString(job.Json("metadata.annotations").Span));
+        cluster.Do(new Core.Requests.DeleteObject(job.Name, null));
+        Look();
+        Assert.Empty(Jobs);
+    }
+
+    [Fact]
+    public void A_quota_on_jobs_holds_a_tick_back_until_it_is_lifted()
+    {
+        var quota = new ObjectName(ResourceQuotaKind.Kind, "default", "q");
+        cluster.Create(quota, Field("spec.hard", """{"count/jobs.batch":0}"""));
+        Schedule("0 * * * *");
+        Look();
+        Assert.Empty(Jobs);
+        cluster.Do(new Core.Requests.DeleteObject(quota, null));
+        Look();
+        Assert.Single(Jobs);
     }
 }

@@ -59,6 +59,10 @@ sealed class RealCluster : IAsyncDisposable
         return (response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync())!);
     }
 
+    public Task<(HttpStatusCode Code, JsonNode Body)> GetAsync(string path) => SendAsync(0, HttpMethod.Get, path);
+
+    public Task<(HttpStatusCode Code, JsonNode Body)> PostAsync(string path, string body) => SendAsync(0, HttpMethod.Post, path, body);
+
     /// <summary>Until every pod is ready or done, and all nodes show the same: what one was told, the next can be asked.</summary>
     public Task UntilSettledAsync() => UntilAsync("all nodes show the same", views =>
         views[0].Pods.All(pod => !pod.Deleting && (pod.Ready || pod.HasEnded)) && views.Select(Summary).Distinct().Count() == 1);

@@ -18,48 +18,84 @@ public class NamespaceBoundsTests
         return set.Replace("REPLICAS", $"{replicas}", StringComparison.Ordinal).Replace("RESOURCES", resources, StringComparison.Ordinal);
     }
 
-    static async Task<ServedCluster> WithAsync(string kind, string spec)
+    static async Task<RealCluster> WithAsync(string kind, string spec)
     {
-        var served = await ServedCluster.StartAsync();
+        var served = await RealCluster.StartAsync(1);
         var (code, body) = await served.PostAsync($"{Core}/{kind}", $$"""{"metadata":{"name":"bound"},"spec":{{spec}}}""");
         Assert.True(code == HttpStatusCode.Created, body.ToJsonString());
         return served;
     }
 
-    [Fact]
-    public async Task A_quota_bounds_what_a_namespace_holds_and_tells_it()
-    {
-        await using var served = await WithAsync("resourcequotas", """{"hard":{"pods":"3","cpu":"1","configmaps":"1"}}""");
-        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync(Sets, Set(2, """{"requests":{"cpu":"300m"}}"""))).Code);
-        var (_, quota) = await served.GetAsync($"{Core}/resourcequotas/bound");
-        Assert.Equal("""{"pods":"2","cpu":"600m","configmaps":"0"}""", quota["status"]!["used"]!.ToJsonString());
+    static string Pod(string name, string resources) =>
+        $$"""{"metadata":{"name":"{{name}}"},"spec":{"containers":[{"name":"c","image":"i","resources":{{resources}} }]} }""";
 
-        var (code, status) = await served.SendAsync(HttpMethod.Put, $"{Sets}/web", Set(4, """{"requests":{"cpu":"300m"}}"""));
+    static async Task ForbiddenAsync(RealCluster served, string plural, string body, string message)
+    {
+        var (code, status) = await served.PostAsync($"{Core}/{plural}", body);
         Assert.Equal(HttpStatusCode.Forbidden, code);
-        Assert.Contains("exceeded quota: bound, requested: pods=2, used: pods=2, limited: pods=3", (string)status["message"]!,
-            StringComparison.Ordinal);
-        Assert.Equal(
-            HttpStatusCode.OK, (await served.SendAsync(HttpMethod.Put, $"{Sets}/web", Set(3, """{"limits":{"cpu":"300m"}}"""))).Code);
-        Assert.Equal(
-            HttpStatusCode.OK, (await served.SendAsync(HttpMethod.Put, $"{Sets}/web", Set(1, """{"requests":{"cpu":"1"}}"""))).Code);
-        (code, status) = await served.SendAsync(HttpMethod.Put, $"{Sets}/web", Set(1, "{}"));
-        Assert.Equal(HttpStatusCode.Forbidden, code);
-        Assert.Contains("must specify cpu for: c", (string)status["message"]!, StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{Core}/configmaps", """{"metadata":{"name":"a"}}""")).Code);
-        Assert.Equal(HttpStatusCode.Forbidden, (await served.PostAsync($"{Core}/configmaps", """{"metadata":{"name":"b"}}""")).Code);
+        Assert.Contains(message, (string)status["message"]!, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_range_fills_in_what_containers_do_not_say_and_refuses_what_is_beyond_it()
+    public async Task A_quota_rejects_pods_beyond_it_and_a_workload_says_which_it_lacks()
+    {
+        await using var served = await WithAsync("resourcequotas", """{"hard":{"pods":"3","cpu":"1","secrets":"1"}}""");
+        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync(Sets, Set(5, """{"limits":{"cpu":"400m"}}"""))).Code);
+        var (_, quota) = await served.GetAsync($"{Core}/resourcequotas/bound");
+        Assert.Equal("""{"pods":"2","cpu":"800m","secrets":"0"}""", quota["status"]!["used"]!.ToJsonString());
+        var pods = (await served.GetAsync($"{Core}/pods")).Body["items"]!.AsArray();
+        Assert.Equal(["400m", "400m"], pods.Select(pod => (string?)pod!["spec"]!["containers"]![0]!["resources"]!["requests"]!["cpu"]));
+        var status = (await served.GetAsync($"{Sets}/web")).Body["status"]!;
+        Assert.Equal((2, "ReplicaFailure"), ((int)status["replicas"]!, (string?)status["conditions"]![0]!["type"]));
+
+        await ForbiddenAsync(served, "pods", Pod("big", """{"requests":{"cpu":"300m"}}"""),
+            "exceeded quota: bound, requested: cpu=300m, used: cpu=800m, limited: cpu=1");
+        await ForbiddenAsync(served, "pods", Pod("vague", "{}"), "failed quota: bound: must specify cpu for: c");
+        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{Core}/pods", Pod("free", """{"requests":{"cpu":"0"}}"""))).Code);
+        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{Core}/secrets", """{"metadata":{"name":"a"}}""")).Code);
+        await ForbiddenAsync(served, "secrets", """{"metadata":{"name":"b"}}""", "requested: secrets=1, used: secrets=1");
+    }
+
+    [Theory]
+    [InlineData("requests.storage", "1Gi", "persistentvolumeclaims", "requests.storage=2Gi")]
+    [InlineData("local.storageclass.storage.k8s.io/persistentvolumeclaims", "0", "persistentvolumeclaims", "persistentvolumeclaims=1")]
+    [InlineData("services.nodeports", "1", "services", "services.nodeports=2"), InlineData("services.loadbalancers", "0", "services", "=1")]
+    public async Task A_quota_counts_storage_and_ports(string resource, string hard, string plural, string requested)
+    {
+        await using var served = await WithAsync("resourcequotas", $$"""{"hard":{"{{resource}}":"{{hard}}"} }""");
+        var spec = plural == "services"
+            ? """{"type":"LoadBalancer","ports":[{"name":"a","port":1},{"name":"b","port":2}]}"""
+            : """{"storageClassName":"local","accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"2Gi"}}}""";
+        await ForbiddenAsync(served, plural, $$"""{"metadata":{"name":"x"},"spec":{{spec}} }""", $"{requested}, used:");
+    }
+
+    [Fact]
+    public async Task A_range_gives_defaults_to_pods_and_not_to_templates_and_rejects_what_is_beyond_it()
     {
         await using var served = await WithAsync("limitranges", """
-            {"limits":[{"type":"Container","default":{"cpu":"500m"},"defaultRequest":{"cpu":"100m"},"max":{"cpu":"1"},"min":{"cpu":"50m"}}]}
+            {"limits":[{"type":"Container","defaultRequest":{"cpu":"250m"},"max":{"cpu":"1"},"min":{"cpu":"50m"},
+             "maxLimitRequestRatio":{"cpu":"4"}}]}
             """);
-        var (_, made) = await served.PostAsync(Sets, Set(1, "{}"));
-        var resources = made["spec"]!["template"]!["spec"]!["containers"]![0]!["resources"]!;
-        var filled = JsonNode.Parse("""{"limits":{"cpu":"500m"},"requests":{"cpu":"100m"}}""");
-        Assert.True(JsonNode.DeepEquals(filled, resources), resources.ToJsonString());
-        foreach (var beyond in (string[])["""{"limits":{"cpu":"2"}}""", """{"requests":{"cpu":"10m"}}"""])
-            Assert.Equal(HttpStatusCode.Forbidden, (await served.SendAsync(HttpMethod.Put, $"{Sets}/web", Set(1, beyond))).Code);
+        var (_, set) = await served.PostAsync(Sets, Set(1, "{}"));
+        Assert.Equal("{}", set["spec"]!["template"]!["spec"]!["containers"]![0]!["resources"]!.ToJsonString());
+        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{Core}/pods", Pod("bare", "{}"))).Code);
+        var pods = (await served.GetAsync($"{Core}/pods")).Body["items"]!.AsArray();
+        var filled = JsonNode.Parse("""{"limits":{"cpu":"1"},"requests":{"cpu":"250m"}}""");
+        Assert.Equal(2, pods.Count(pod => JsonNode.DeepEquals(filled, pod!["spec"]!["containers"]![0]!["resources"])));
+        await ForbiddenAsync(served, "pods", Pod("a", """{"limits":{"cpu":"2"}}"""), "per Container is 1, but limit is 2");
+        await ForbiddenAsync(served, "pods", Pod("b", """{"requests":{"cpu":"10m"}}"""), "is 50m, but request is 10m");
+        await ForbiddenAsync(served, "pods", Pod("c", """{"requests":{"cpu":"100m"}}"""), "but provided ratio is 10.0");
+        var aboveDefault = await served.PostAsync($"{Core}/pods", Pod("d", """{"requests":{"cpu":"3"}}"""));
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, aboveDefault.Code);
+    }
+
+    [Fact]
+    public async Task A_pod_with_only_limits_that_is_sent_back_stays_the_same_pod()
+    {
+        await using var served = await RealCluster.StartAsync(1);
+        var (_, made) = await served.PostAsync($"{Core}/pods", Pod("bare", """{"limits":{"memory":"0.5Gi"}}"""));
+        Assert.Equal("0.5Gi", (string?)made["spec"]!["containers"]![0]!["resources"]!["requests"]!["memory"]);
+        var (_, back) = await served.SendAsync(0, HttpMethod.Put, $"{Core}/pods/bare", made.ToJsonString());
+        Assert.Equal((string?)made["metadata"]!["uid"], (string?)back["metadata"]!["uid"]);
     }
 }

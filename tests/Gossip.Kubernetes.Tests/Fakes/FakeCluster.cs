@@ -60,7 +60,7 @@ sealed class FakeCluster
     {
         lock (gate)
         {
-            if (request is not (Look or RefreshObject)) Asked.Add(request);
+            if (request is not (Look or RefreshObject or CheckWrite)) Asked.Add(request);
             return Task.FromResult(Answer(request));
         }
     }
@@ -71,6 +71,7 @@ sealed class FakeCluster
         {
             case Look: return new Seen(View());
             case RefreshObject: return new Refreshed();
+            case CheckWrite: return new WriteChecked();
             case CreateObject create:
                 if (objects.ContainsKey(create.Name)) return new Refused(RefusedBecause.AlreadyExists, $"{create.Name} already exists");
                 var uid = new Uid(7, ++version);

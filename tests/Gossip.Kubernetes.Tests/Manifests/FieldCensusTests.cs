@@ -64,7 +64,7 @@ public class FieldCensusTests
     [InlineData("Volume", "csi", Support.Rejected)]
     [InlineData("VolumeProjection", "podCertificate", Support.Rejected)]
     [InlineData("Container", "volumeDevices", Support.Rejected)]
-    [InlineData("ResourceQuotaSpec", "scopes", Support.Rejected)]
+    [InlineData("ResourceQuotaSpec", "scopes", Support.HasEffect)]
     [InlineData("PersistentVolumeSpec", "csi", Support.NoEffect)]
     [InlineData("ContainerPort", "hostIP", Support.HasEffect)]
     [InlineData("ServiceAccount", "imagePullSecrets", Support.HasEffect)]

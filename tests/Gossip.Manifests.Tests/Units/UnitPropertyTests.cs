@@ -60,7 +60,7 @@ public sealed class UnitPropertyTests
         {
             if (CalendarEvent.Parse(Calendar(random)) is not { Zone.Id: "UTC" } calendar || calendar.ToCron() is not { } cron) continue;
             var time = new DateTimeOffset(2027, 1, 1, 0, 0, 0, TimeSpan.Zero).AddSeconds(random.Next(30_000_000));
-            Assert.Equal(Cronos.CronExpression.Parse(cron).GetNextOccurrence(time, TimeZoneInfo.Utc), calendar.NextAfter(time));
+            Assert.Equal(CronSchedule.Parse(cron)!.NextAfter(time, TimeZoneInfo.Utc), calendar.NextAfter(time));
             compared++;
         }
         Assert.InRange(compared, 30, 500);

@@ -1,6 +1,7 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 
 namespace Gossip.Core.Tables.Jobs;
 
@@ -15,11 +16,13 @@ static class JobPods
         foreach (var key in job.Spec!.Keys)
         {
             var known = facts.Find(new PodId(job.Uid, key, job.Spec.Template!.Hash));
-            var isLost = known is { Loss: not null };
-            var isOver = known is not null
-                && (known.HasSucceeded || job.End is not null && known.HasEnded || isLost && !known.Admissions.IsEmpty);
-            if (isOver) keys.Add(key);
-            else if (free > 0 && !isLost)
+            if (known is { HasSucceeded: true } or { Loss: not null } || known is { HasEnded: true } && job.End is not null)
+            {
+                if (IsStillShown(known)) keys.Add(key);
+                // This failure ends the Job, so no other pod starts in its place.
+                if (known.Loss is not null && terms.BackoffLimitPerIndex is null && !terms.IsWorkQueue) free--;
+            }
+            else if (free > 0)
             {
                 keys.Add(key);
                 free--;
@@ -28,52 +31,66 @@ static class JobPods
         return keys;
     }
 
+    /// <summary>A pod that has ended stays until somebody deletes it. A failed one also needs its node, which knows how it ended.</summary>
+    static bool IsStillShown(PodFacts pod)
+    {
+        var deletion = pod.Greatest(Fields.LeastEpoch);
+        if (pod.Greatest(Fields.Succeeded) is { IsNull: false } success) return !(deletion?.Stamp.CompareTo(success.Stamp) > 0);
+        return pod.Admissions.Any(run => !run.Status.Draining && run.Run.Epoch.Value >= (deletion?.Generation ?? 0));
+    }
+
+    /// <summary>When its deadline began to count: at its creation, or when it was last resumed. Null while it is suspended.</summary>
+    public static Stamp? StartOf(CatalogObject job) => job.Json(JobTerms.SuspendField).Span.SequenceEqual("true"u8)
+        ? null
+        : ResumptionOf(job) ?? job.CreatedAt;
+
+    /// <summary>When <c>spec.suspend</c> was last changed; null if it is as it was created.</summary>
+    public static Stamp? ResumptionOf(CatalogObject job) =>
+        job.Row[JobTerms.SuspendField] is { } cell && cell.Stamp != job.CreatedAt ? cell.Stamp : null;
+
     /// <summary>What follows from a run that failed, or was disrupted; null where no Job waits for it (any more).</summary>
     /// <param name="restarts">Of its containers: each was a failure too.</param>
     public static (AfterFailure What, string Why)? Judge(SlotTable slots, PodRun run, PodFailure failure, int restarts) =>
         Find(slots, run) is { } job && slots.Find(run.Pod) is { } slot
-            ? JobRules.Judge(JobTerms.Read(job.Json), failure, FailuresOf(job) + restarts, FailuresOf(slot))
+            ? JobRules.Judge(
+                JobTerms.Read(job.Json), failure, FailuresOf(job, slots) + restarts, slot.Facts?.Failures ?? 0,
+                job.Slots.Any(other => other.Succeeded))
             : null;
 
     /// <summary>What runs in place of what failed has failed more often than its Job allows.</summary>
     public static bool IsSpent(SlotTable slots, PodRun run, int restarts) =>
-        Find(slots, run) is { } job && FailuresOf(job) + restarts > JobTerms.Read(job.Json).BackoffLimit;
+        Find(slots, run) is { } job && FailuresOf(job, slots) + restarts > JobTerms.Read(job.Json).BackoffLimit;
 
     static CatalogObject? Find(SlotTable slots, PodRun run) =>
         slots.Objects.Find(run.Pod.Workload) is { End: null } job && ObjectKinds.WorkloadOf(job.Name) is { RunsToEnd: true } ? job : null;
 
-    /// <summary>Runs that failed, were followed by others, and count.</summary>
-    public static int FailuresOf(CatalogObject job)
-    {
-        var failures = 0;
-        foreach (var slot in job.Slots) failures += FailuresOf(slot);
-        return failures;
-    }
+    /// <summary>Runs that failed, were followed by others, and count. Also those of pods that are gone, as after a suspension.</summary>
+    public static int FailuresOf(CatalogObject job, SlotTable slots) => FactsOf(job, slots).Sum(pod => pod.Facts.Failures);
 
-    static int FailuresOf(Slot slot) => slot.FailedEpochs.Length - slot.UncountedFailures;
+    /// <summary>What is known of each completion that has begun.</summary>
+    public static IEnumerable<(int Index, PodFacts Facts)> FactsOf(CatalogObject job, SlotTable slots)
+    {
+        if (job.Spec is not { Template: { } template } spec) yield break;
+        foreach (var key in spec.Keys)
+            if (slots.FactsOf(new PodId(job.Uid, key, template.Hash)) is { } known) yield return (key.Ordinal, known);
+    }
 
     /// <summary>How far a Job is, by this node's tables and members.</summary>
     public static JobProgress ProgressOf(CatalogObject job, SlotTable slots, IMemberList members)
     {
         var succeeded = new HashSet<int>();
         var (lost, failed, broken) = (0, "", "");
-        foreach (var key in job.Spec!.Keys)
+        foreach (var (index, known) in FactsOf(job, slots))
         {
-            var pod = new PodId(job.Uid, key, job.Spec.Template!.Hash);
-            var slot = slots.Find(pod);
-            if (slot is { Succeeded: true }) succeeded.Add(key.Ordinal);
-            else if ((slot is null ? slots.FactsOf(pod) : slot.Facts)?.Loss is { } loss)
+            if (known.HasSucceeded) succeeded.Add(index);
+            else if (known.Loss is { } loss)
             {
                 lost++;
                 if (loss.IsOfJob) broken = loss.Why;
             }
-            else if (slot is { IsDesired: true } && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed }) failed = slot.Name;
+            else if (slots.Find(new PodId(job.Uid, index, job.Spec!.Template!.Hash)) is { IsDesired: true } slot
+                && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed }) failed = slot.Name;
         }
-        return new JobProgress(succeeded, lost, FailuresOf(job) + lost, failed, broken);
+        return new JobProgress(succeeded, lost, FailuresOf(job, slots) + lost, failed, broken);
     }
-
-    /// <summary>Of a Job that counts failures for each index: those that failed for good and whose last pod is still there.</summary>
-    public static OrdinalRanges LostOf(CatalogObject job) => JobTerms.Read(job.Json).BackoffLimitPerIndex is null
-        ? OrdinalRanges.None
-        : OrdinalRanges.Of(job.Slots.Where(slot => slot is { Succeeded: false, Facts.Loss: not null }).Select(slot => slot.Id.Ordinal));
 }

@@ -38,12 +38,14 @@ static class JobRules
 {
     /// <param name="ofJob">Runs of the whole Job that failed before and count; container restarts too.</param>
     /// <param name="ofIndex">Those of the same completion.</param>
-    public static (AfterFailure What, string Why) Judge(in JobTerms terms, PodFailure failure, int ofJob, int ofIndex)
+    /// <param name="hasSuccess">A pod of the Job has succeeded.</param>
+    public static (AfterFailure What, string Why) Judge(
+        in JobTerms terms, PodFailure failure, int ofJob, int ofIndex, bool hasSuccess = false)
     {
         var (action, why) = terms.Failure.Judge(failure) ?? (FailureAction.Count, "");
         if (action == FailureAction.FailJob) return (AfterFailure.FailsJob, why);
-        // Here what is disrupted runs elsewhere and does not count, unless the user wants it to.
-        if (action == FailureAction.Ignore || failure.IsDisrupted && why.Length == 0) return (AfterFailure.AgainUncounted, why);
+        if (terms.IsWorkQueue && hasSuccess) return (AfterFailure.FailsIndex, why);
+        if (action == FailureAction.Ignore) return (AfterFailure.AgainUncounted, why);
         if (terms.BackoffLimitPerIndex is { } most)
             return (action == FailureAction.FailIndex || ofIndex >= most ? AfterFailure.FailsIndex : AfterFailure.Again, why);
         return (ofJob >= terms.BackoffLimit ? AfterFailure.Stays : AfterFailure.Again, why);
@@ -63,7 +65,8 @@ static class JobRules
             return ("BackoffLimitExceeded", string.Create(
                 CultureInfo.InvariantCulture, $"Job has reached the specified backoff limit ({terms.BackoffLimit})")
                 + (now.Failed.Length > 0 ? $"; last failed {now.Failed}" : ""));
-        if (now.Succeeded.Count + now.Lost >= terms.Completions) return ("FailedIndexes", "Job has failed indexes");
+        if (now.Succeeded.Count + now.Lost >= terms.Completions)
+            return terms.IsWorkQueue && now.Succeeded.Count > 0 ? ("", "") : ("FailedIndexes", "Job has failed indexes");
         return isLate ? ("DeadlineExceeded", "Job was active longer than specified deadline") : null;
     }
 }

@@ -30,13 +30,14 @@ static class Revisions
 
     /// <summary>In order of number. A cell that cannot be read is none.</summary>
     /// <param name="known">Templates that were read already: the same one stands for the same pods.</param>
-    public static ImmutableArray<Revision> Read(Row row, params ReadOnlySpan<PodTemplate?> known)
+    /// <param name="complete">Adds what the workload's kind gives to its pods, to a template that is not among those.</param>
+    public static ImmutableArray<Revision> Read(Row row, Func<PodTemplate, PodTemplate> complete, params ReadOnlySpan<PodTemplate?> known)
     {
         List<(Revision Revision, Stamp At)>? found = null;
         foreach (var cell in row)
         {
             if (cell.IsNull || !cell.Field.StartsWith(Prefix, StringComparison.Ordinal)) continue;
-            if (Read(cell, known) is { } revision) (found ??= []).Add((revision, cell.Stamp));
+            if (Read(cell, complete, known) is { } revision) (found ??= []).Add((revision, cell.Stamp));
         }
         if (found is null) return [];
         found.Sort(static (one, other) => one.Revision.Number != other.Revision.Number
@@ -120,7 +121,7 @@ static class Revisions
         return buffer.Written.ToArray();
     }
 
-    static Revision? Read(in Cell cell, ReadOnlySpan<PodTemplate?> known)
+    static Revision? Read(in Cell cell, Func<PodTemplate, PodTemplate> complete, ReadOnlySpan<PodTemplate?> known)
     {
         try
         {
@@ -130,7 +131,8 @@ static class Revisions
             var cause = Codec.ReadText(ref reader, CauseMax, "revision.cause");
             if (reader.ReadBytes() is not { } bytes) return null;
             var json = System.Buffers.BuffersExtensions.ToArray(bytes);
-            if (PodTemplateReader.TryRead(json, out _) is not { } template) return null;
+            if (PodTemplateReader.TryRead(json, out _) is not { } read) return null;
+            var template = complete(read);
             foreach (var one in known)
                 if (one?.Hash == template.Hash) template = one;
             return new Revision(number, first, template, json, cause, cell.Field);

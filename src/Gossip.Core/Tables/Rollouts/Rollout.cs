@@ -32,10 +32,13 @@ sealed record Rollout(ulong Target, ulong Proven, ulong Failed, string Failure, 
     /// <summary>Every pod has the target, and all were available at a time.</summary>
     public bool IsWhole => Steps.IsEmpty;
 
+    /// <summary>The number of replicas that the steps were planned for; 0 without steps, and if release 0.1.0 planned them.</summary>
+    public int Replicas { get; init; }
+
     /// <summary>Says the same; records compare arrays by reference.</summary>
     public bool Equals(Rollout? other) =>
         other is not null && (Target, Proven, Failed) == (other.Target, other.Proven, other.Failed) && Failure == other.Failure
-        && Steps.Length == other.Steps.Length
+        && Replicas == other.Replicas && Steps.Length == other.Steps.Length
         && Steps.Zip(other.Steps).All(pair => pair.First.Template == pair.Second.Template
             && pair.First.Keys.AsSpan().SequenceEqual(pair.Second.Keys.AsSpan()));
 
@@ -46,7 +49,7 @@ sealed record Rollout(ulong Target, ulong Proven, ulong Failed, string Failure, 
     {
         var buffer = new WireBuffer(256);
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(Target);
         writer.Write(Proven);
         writer.Write(Failed);
@@ -58,6 +61,7 @@ sealed record Rollout(ulong Target, ulong Proven, ulong Failed, string Failure, 
             writer.Write(template);
             WriteKeys(ref writer, keys);
         }
+        writer.Write(Replicas);
         writer.Flush();
         return buffer.Written.ToArray();
     }
@@ -69,7 +73,7 @@ sealed record Rollout(ulong Target, ulong Proven, ulong Failed, string Failure, 
         try
         {
             var reader = new MessagePackReader(held.Value);
-            Codec.ReadArray(ref reader, Fields, "rollout");
+            var hasReplicas = Codec.ReadArray(ref reader, Fields, "rollout") > Fields;
             var (target, proven, failed) = (reader.ReadUInt64(), reader.ReadUInt64(), reader.ReadUInt64());
             var failure = Codec.ReadText(ref reader, FailureMax, "rollout.failure");
             var steps = ImmutableArray.CreateBuilder<RolloutStep>(Codec.ReadCount(ref reader, TemplatesMax, "rollout.steps"));
@@ -79,7 +83,8 @@ sealed record Rollout(ulong Target, ulong Proven, ulong Failed, string Failure, 
                 steps.Add(new RolloutStep(reader.ReadUInt64(), ReadKeys(ref reader)));
                 Codec.SkipRest(ref reader, fields - 2);
             }
-            return new Rollout(target, proven, failed, failure, steps.MoveToImmutable());
+            var replicas = hasReplicas ? reader.ReadInt32() : 0;
+            return new Rollout(target, proven, failed, failure, steps.MoveToImmutable()) { Replicas = replicas };
         }
         catch (Exception poison) when (Codec.IsMalformed(poison))
         {

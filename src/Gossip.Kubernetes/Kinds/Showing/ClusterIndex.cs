@@ -5,7 +5,6 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
-using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Bounds;
@@ -23,7 +22,7 @@ sealed class ClusterIndex(ClusterView view)
     Dictionary<NodeId, NodeView>? nodes;
     ILookup<string, ObjectView>? dependents, jobs;
     Dictionary<ObjectName, string>? balanced;
-    readonly ConcurrentDictionary<string, ResourceUse> uses = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, NamespaceUsage> usages = new(StringComparer.Ordinal);
 
     public ClusterView View => view;
 
@@ -48,17 +47,7 @@ sealed class ClusterIndex(ClusterView view)
 
     public IEnumerable<PodView> PodsOf(Uid owner) => view.PodIndex.OfOwner(owner);
 
-    /// <summary>What the objects of a namespace take, by the names of ResourceQuotas. Pods that have ended take nothing.</summary>
-    public ResourceUse UseOf(string @namespace) => uses.GetOrAdd(@namespace, _ =>
-    {
-        var use = new ResourceUse();
-        foreach (var held in view.ObjectIndex.InNamespace(@namespace))
-            if (held is { Deleting: false, NameConflict: false }
-                && ServedKinds.Of(held.Name.Kind) is { } kind
-                && !PodsOf(held.Uid).Any(pod => pod.Phase is PodPhase.Succeeded or PodPhase.Failed))
-                use.Add(kind, ManifestMapper.ToJson(held));
-        return use;
-    });
+    public NamespaceUsage UsageOf(string @namespace) => usages.GetOrAdd(@namespace, _ => new NamespaceUsage(view, @namespace));
 
     /// <summary>As <see cref="LoadBalancers.Judge"/> says; null for a service of another type.</summary>
     public string? WhyNotBalanced(ObjectView service) =>

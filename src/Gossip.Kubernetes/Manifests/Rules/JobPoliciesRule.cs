@@ -15,6 +15,9 @@ sealed class JobPoliciesRule : ManifestRule
         var at = pod.Prefix[..^".template.".Length];
         var isIndexed = job["completionMode"].AsText() == "Indexed";
         var endsOnce = pod.Spec["restartPolicy"].AsText() == "Never";
+        findings.OneOf($"{at}.completionMode", job["completionMode"], "NonIndexed", "Indexed");
+        foreach (var field in (ReadOnlySpan<string>)["backoffLimit", "activeDeadlineSeconds", "ttlSecondsAfterFinished"])
+            findings.Range($"{at}.{field}", job[field], 0, long.MaxValue);
         foreach (var field in (ReadOnlySpan<string>)["backoffLimitPerIndex", "successPolicy"])
             if (!isIndexed) Refuse(job, field, "needs completionMode: Indexed", at, findings);
         foreach (var field in (ReadOnlySpan<string>)["backoffLimitPerIndex", "podFailurePolicy"])

@@ -40,8 +40,7 @@ sealed class NotActedOnRule : ManifestRule
             "allocateLoadBalancerNodePorts=true", "healthCheckNodePort", "ipFamilies=[\"IPv4\"]", "ipFamilyPolicy=SingleStack",
             "loadBalancerClass", "loadBalancerIP", "loadBalancerSourceRanges", "sessionAffinityConfig", "trafficDistribution"),
         [typeof(V1NodeSpec)] = Of("configSource", "externalID", "podCIDR", "podCIDRs", "podPreemptionPolicy", "providerID"),
-        [typeof(V1JobSpec)] = Of(
-            "managedBy", "manualSelector", "scheduling", "selector"),
+        [typeof(V1JobSpec)] = Of("managedBy=kubernetes.io/job-controller", "manualSelector", "scheduling"),
         [typeof(V1PersistentVolumeClaimSpec)] = Of(
             "dataSource", "dataSourceRef", "volumeAttributesClassName", "volumeMode=Filesystem"),
         [typeof(V1PersistentVolumeSpec)] = Of(
@@ -54,7 +53,6 @@ sealed class NotActedOnRule : ManifestRule
         [typeof(V1ServiceAccount)] = Of("automountServiceAccountToken=true", "secrets"),
         [typeof(V1StorageClass)] = Of("allowVolumeExpansion=true", "allowedTopologies", "mountOptions", "parameters"),
         [typeof(V1RuntimeClass)] = Of("handler", "overhead", "scheduling"),
-        [typeof(V1LimitRangeItem)] = Of("maxLimitRequestRatio"),
         [typeof(V1LeaseSpec)] = Of("preferredHolder", "strategy"),
         [typeof(V1IngressBackend)] = Of("resource"),
         [typeof(V1IngressClassSpec)] = Of("parameters"),

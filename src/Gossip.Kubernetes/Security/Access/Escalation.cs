@@ -23,6 +23,7 @@ static class Escalation
         {
             CreateObject create => (create.Name, ManifestMapper.ToJson(create.Name, create.ApiVersion, create.Fields)),
             ReplaceObject replace => (replace.Name, ManifestMapper.ToJson(replace.Name, "", replace.Fields)),
+            CheckWrite check => (check.Name, ManifestMapper.ToJson(check.Name, "", check.Fields)),
             _ => throw new ArgumentException("not a write of an object", nameof(request)),
         };
         if (ServedKinds.Of(name.Kind) is BindingKind) CheckBinding(name, document, caller, table);
@@ -34,6 +35,7 @@ static class Escalation
     {
         CreateObject create => ServedKinds.Of(create.Name.Kind) is AccessKind,
         ReplaceObject replace => ServedKinds.Of(replace.Name.Kind) is AccessKind,
+        CheckWrite check => ServedKinds.Of(check.Name.Kind) is AccessKind,
         _ => false,
     };
 

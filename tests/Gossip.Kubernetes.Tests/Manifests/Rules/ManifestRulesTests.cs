@@ -111,7 +111,17 @@ public class ManifestRulesTests
         ("ResourceAmounts", Pod("containers: [{name: c, image: i, resources: {limits: {cpu: -1}}}]"),
             "spec.containers[0].resources.limits.cpu"),
         ("RoleReference", "{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: x}}", "roleRef"),
-        ("Quota", "{apiVersion: v1, kind: ResourceQuota, metadata: {name: x}, spec: {scopes: [BestEffort]}}", "spec.scopes"),
+        ("Quota", "{apiVersion: v1, kind: ResourceQuota, metadata: {name: x}, spec: {scopes: [Best]}}", "spec.scopes"),
+        ("Quota", "{apiVersion: v1, kind: ResourceQuota, metadata: {name: x}, spec: {scopes: [BestEffort], hard: {cpu: 1}}}",
+            "spec.hard.cpu"),
+        ("LimitRange",
+            "{apiVersion: v1, kind: LimitRange, metadata: {name: x}, spec: {limits: [{type: Pod, min: {cpu: 2}, max: {cpu: 1}}]}}",
+            "spec.limits[0].max.cpu"),
+        ("Autoscaler", "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: x}, "
+            + "spec: {minReplicas: 3, maxReplicas: 2, scaleTargetRef: {kind: Deployment, name: x}}}", "spec.maxReplicas"),
+        ("CronJob", "{apiVersion: batch/v1, kind: CronJob, metadata: {name: x}, spec: {schedule: '@daily', concurrencyPolicy: forbid, "
+            + "jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}}}",
+            "spec.concurrencyPolicy"),
         ("Definition", "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x}}", "spec"),
         ("NotActedOn", Pod($"shareProcessNamespace: true, containers: [{Container}]"), "spec.shareProcessNamespace"),
         ("NotActedOn", Pod("containers: [{name: c, image: i, securityContext: {procMount: Unmasked}}]"),

@@ -1,0 +1,33 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Tables.Rollouts;
+
+/// <summary>
+/// A StatefulSet with the policy OrderedReady loses one pod at a time, from the highest ordinal down, and only while the pods that stay
+/// are ready. Until its turn, a surplus pod is still desired and stays in its Services. Pods on dead nodes are not waited for.
+/// </summary>
+static class OrderedScaleDown
+{
+    public static bool HasSurplus(CatalogObject workload) => workload.Spec is { Template: not null } spec
+        && ObjectKinds.WorkloadOf(workload.Name)!.StartsInOrder(workload.Json) && workload.Slots.Any(slot => IsSurplus(slot, spec));
+
+    /// <summary>The surplus pods whose turn has not come.</summary>
+    public static HashSet<PodId>? Waiting(CatalogObject workload, IMemberList members)
+    {
+        if (workload.IsDeleting || workload.NameConflict || !HasSurplus(workload)) return null;
+        var spec = workload.Spec!;
+        var ready = workload.Slots.Count(slot => !IsSurplus(slot, spec) && PodJudge.First(slot, members) is { Status.Ready: true });
+        var isBlocked = ready < spec.Keys.Count;
+        HashSet<PodId> waiting = [];
+        foreach (var slot in workload.Slots.Where(slot => IsSurplus(slot, spec)).OrderByDescending(slot => slot.Id.Key))
+        {
+            if (isBlocked && PodJudge.First(slot, members) is not null) waiting.Add(slot.Id);
+            isBlocked |= slot.Admissions.Any(run => !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true });
+        }
+        return waiting;
+    }
+
+    static bool IsSurplus(Slot slot, WorkloadSpec spec) => spec.Keys.BinarySearch(slot.Id.Key) < 0;
+}

@@ -1,0 +1,97 @@
+using System.Text;
+using Gossip.Core.Replication;
+using Gossip.Simulation.Time;
+using static Gossip.Simulation.Tests.Workloads;
+
+namespace Gossip.Simulation.Tests;
+
+/// <summary>Workloads are scaled by autoscalers and by users, also in the middle of other changes.</summary>
+public class ScalingTests
+{
+    const string Web = "Deployment/web", Scaler = "HorizontalPodAutoscaler/web";
+
+    /// <summary>Each pod requests 10m, and is to use 8m.</summary>
+    static Cluster Autoscaled(Cluster cluster, int min = 1) => cluster.Apply(Scaler, $$"""
+        {"scaleTargetRef":{"kind":"Deployment","name":"web"},"minReplicas":{{min}},"maxReplicas":6,
+         "behavior":{"scaleDown":{"stabilizationWindowSeconds":60} } }
+        """);
+
+    static int Replicas(Cluster cluster) => int.Parse(cluster.Object(Web)[Fields.Replicas]!.Value.Span);
+
+    static string Status(Cluster cluster) => Encoding.UTF8.GetString((cluster.Object(Scaler)["status"] ?? default).Span);
+
+    [Fact]
+    public void Replicas_follow_the_load_whichever_node_dies()
+    {
+        var cluster = Autoscaled(Cluster.Of(3).For(5.Seconds()).Apply(Web, Spec("\"replicas\":1")));
+        for (var node = 0; node < 3; node++)
+        {
+            cluster.World.Load.Total = 8 * (2 + node);
+            cluster.LoseMachine(node).Until(() => Replicas(cluster) == 2 + node).Restart(node).For(10.Seconds());
+        }
+        cluster.World.Load.Total = 0;
+        Assert.Equal(4, Replicas(cluster.For(30.Seconds())));
+        cluster.Until(() => Replicas(cluster) == 1).For(1.Seconds());
+        Assert.Contains(cluster.View().Events, seen =>
+            seen is { Reason: "SuccessfulRescale", Message: "New size: 1; reason: All metrics below target" });
+    }
+
+    [Fact]
+    public void The_bounds_hold_without_metrics_and_an_idle_autoscaler_writes_nothing()
+    {
+        var cluster = Autoscaled(Cluster.Of(2).For(5.Seconds()).Apply(Web, Spec("\"replicas\":1", "\"args\":[]")), min: 3).For(5.Seconds());
+        Assert.Equal(3, Replicas(cluster));
+        Assert.Contains("missing request for cpu in container main", Status(cluster.For(35.Seconds())));
+        var version = cluster.World.Nodes[0].Machine!.Tables.Version;
+        Assert.Equal(version, cluster.For(35.Seconds()).World.Nodes[0].Machine!.Tables.Version);
+    }
+
+    [Fact]
+    public void A_rollout_adds_no_replicas()
+    {
+        var cluster = Autoscaled(Cluster.Of(2).For(5.Seconds()).Apply(Web, Spec("\"replicas\":2")), min: 2);
+        cluster.World.Load.Total = 14;
+        cluster.For(35.Seconds()).Apply(Web, Spec(
+            """ "minReadySeconds":40,"strategy":{"rollingUpdate":{"maxSurge":2,"maxUnavailable":0}} """, pod: "\"hostname\":\"new\","));
+        cluster.Watch(60.Seconds(), _ => Assert.Equal(2, Replicas(cluster))).ExpectRolledOut();
+    }
+
+    /// <summary>Without an API server, a node of 0.1.0 runs no autoscaler. As the only one, it runs them all.</summary>
+    [Theory, InlineData("", 3), InlineData("https://old", 1)]
+    public void A_node_of_the_first_release_keeps_its_autoscalers(string apiUrl, int replicas)
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply(Web, Spec("\"replicas\":1"));
+        var old = cluster.World.Nodes[1];
+        old.Config = old.Config with { Release = "", Card = old.Config.Card with { ApiUrl = apiUrl } };
+        cluster.Stop(1).Restart(1).For(10.Seconds());
+        cluster.World.Load.IsMeasuredBy = node => node != old;
+        Assert.Equal(replicas, Replicas(Autoscaled(cluster, min: 3).For(20.Seconds())));
+    }
+
+    [Fact]
+    public void A_stuck_rollout_is_scaled_in_proportion()
+    {
+        var cluster = Cluster.Of(3).For(5.Seconds())
+            .Apply(Web, Spec(""" "replicas":4,"strategy":{"rollingUpdate":{"maxSurge":1,"maxUnavailable":0}} """)).For(10.Seconds())
+            .Apply(Web, Spec("\"replicas\":4", pod: """ "nodeSelector":{"no":"node"}, """)).For(5.Seconds());
+        var pods = cluster.Apply(Web, """{"replicas":8}""").For(10.Seconds()).View().Pods;
+        Assert.Equal((7, 2), (pods.Count(pod => pod.Ready), pods.Count(pod => !pod.Ready)));
+    }
+
+    [Theory]
+    [InlineData("OrderedReady", "4 3 2 1"), InlineData("Parallel", "4 1")]
+    public void A_stateful_set_loses_one_pod_at_a_time(string policy, string desired)
+    {
+        var cluster = Cluster.Of(3).For(5.Seconds()).Apply("StatefulSet/db", Spec($"\"replicas\":4,\"podManagementPolicy\":\"{policy}\""));
+        for (var node = 0; node < 3; node++) cluster.SlowToStop(node, 2.Seconds());
+        List<int> seen = [cluster.For(10.Seconds()).RunningNow.Count()];
+        cluster.Apply("StatefulSet/db", """{"replicas":1}""").Watch(15.Seconds(), running =>
+        {
+            seen.Add(cluster.View().Pods.Count(pod => !pod.Deleting));
+            if (policy != "Parallel")
+                Assert.InRange(cluster.World.Nodes.Sum(node => node.Runtime.Pods.Values.Count(pod => pod.Stopping)), 0, 1);
+        });
+        Assert.Equal(desired, string.Join(' ', seen.Distinct()));
+        Assert.Equal(["db-0"], cluster.RunningNow);
+    }
+}
