@@ -34,11 +34,12 @@ sealed class ApiFollower : IAsyncDisposable
         IPEndPoint[] listening =
             [.. new[] { first.Url, first.PodUrl }.OfType<Uri>().Select(url => new IPEndPoint(IPAddress.Parse(url.IdnHost), url.Port))];
         if (IPAddress.IsLoopback(home)) home = IPAddress.None; // an API on loopback stays there
-        if (!listening.Any(at => at.Address.Equals(home) || at.Address.Equals(resolver))) return;
+        if (listening.All(at => IPAddress.IsLoopback(at.Address))) return;
         for (var version = 0UL; ;)
         {
             var view = await node.ChangesSinceAsync(version, stop.Token);
             version = view.Version;
+            if (api.Certificates is { } certificates) certificates.ServiceAddress = RangesRecord.RangesOf(view).Api;
             foreach (var at in listening)
             {
                 var now = at.Address.Equals(home) ? node.Address.ToIPAddress()

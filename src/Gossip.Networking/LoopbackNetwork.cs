@@ -26,6 +26,7 @@ public sealed class LoopbackNetwork : IPodNetwork
     readonly Action<NodeNote> note;
     IPAddress self;
     readonly Relay? relay;
+    readonly CancellationTokenSource end = new();
     NameServer? names;
 
     LoopbackNetwork(RuntimeFacts facts) => (note, self, relay) = (facts.Note, IPAddress.Parse(facts.Address.Host), facts.Relay);
@@ -72,7 +73,7 @@ public sealed class LoopbackNetwork : IPodNetwork
         }
         names.Use(new NameTable(
             [.. plan.Names.Select(name => name.Address is { } address ? name with { Address = terms.SeenByPods(address) } : name)],
-            plan.Ranges.Services));
+            terms.Services));
     }
 
     IEnumerable<IPEndPoint> PlacesOf(Balancer balancer, ClusterRanges ranges)
@@ -91,7 +92,7 @@ public sealed class LoopbackNetwork : IPodNetwork
         if (proxies.TryGetValue((balancer.Protocol, at), out var open)) return open;
         try
         {
-            open = balancer.Protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay);
+            open = balancer.Protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay, end.Token);
             proxies.Add((balancer.Protocol, at), open);
             return open;
         }
@@ -116,6 +117,7 @@ public sealed class LoopbackNetwork : IPodNetwork
     /// <summary>Ends every connection that goes through this node.</summary>
     public ValueTask DisposeAsync()
     {
+        end.Cancel();
         lock (proxies)
         {
             foreach (var proxy in proxies.Values) proxy.Dispose();

@@ -52,6 +52,7 @@ public sealed class MachineNetwork : IPodNetwork
     ClusterRanges? served; // by the name server
     volatile string told = "";
     IReadOnlyList<string> overlaps = [];
+    volatile Ipv4[] dnsServers = [];
 
     /// <param name="Done">The machine is so.</param>
     sealed record Order(NetworkPlan Plan, TaskCompletionSource Done);
@@ -119,7 +120,7 @@ public sealed class MachineNetwork : IPodNetwork
         if (names is null) return tried; // another node of this machine sees to the rest
         var began = Stopwatch.GetTimestamp();
         var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
-        var areSame = ReadRules.Match(json, RuleSet.Of(plan));
+        var areSame = ReadRules.Match(json, RuleSet.Of(plan, dnsServers: dnsServers));
         var found = new NetworkFinding(
             "rules", Stopwatch.GetElapsedTime(began), areSame ? "" : $"differ from the cluster's state; {Mended}");
         began = Stopwatch.GetTimestamp();
@@ -201,7 +202,8 @@ public sealed class MachineNetwork : IPodNetwork
             return Tell("routes", unrouted);
         if (plan.HasPolicies && (isCheck || !applied.HasPolicies)) await MachineLinks.JudgeBridgesAsync().ConfigureAwait(false);
         if (isFresh || plan.Names != applied.Names) names!.Use(new NameTable(plan.Names, plan.Ranges.Services));
-        if (await WriteAsync(RuleSet.Of(plan, rules), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
+        FindDnsServers(plan);
+        if (await WriteAsync(RuleSet.Of(plan, rules, dnsServers), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
             return Tell("rules", refused);
         if (conntrack is not null)
             foreach (var words in connections.Outdated(applied, plan)) await conntrack.RunAsync(words).ConfigureAwait(false);
@@ -238,6 +240,15 @@ public sealed class MachineNetwork : IPodNetwork
         {
             // The node ends.
         }
+    }
+
+    void FindDnsServers(NetworkPlan plan)
+    {
+        var found = LocalDnsServers.Of(plan);
+        foreach (var address in found.Except(dnsServers).Where(address => address != plan.Ranges.Resolver))
+            note(new NodeNote(
+                NoteLevel.Warning, "ServiceNotOpened", "port 53", $"another program listens at {address}:53, so no LoadBalancer does"));
+        dnsServers = found;
     }
 
     bool TryServeNames(ClusterRanges ranges)

@@ -4,6 +4,7 @@ using System.Text;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Networking.Proxies;
 
 namespace Gossip.Networking.Tests;
 
@@ -79,6 +80,39 @@ public sealed class LoopbackNetworkTests : IAsyncDisposable
         var refused = await Assert.ThrowsAsync<SocketException>(CallAsync);
         Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
         Assert.Empty(notes);
+    }
+
+    [Fact]
+    public async Task An_open_connection_outlasts_the_services_last_endpoint()
+    {
+        using var pod = new TcpListener(IPAddress.Parse($"127.77.{Own}.5"), 0);
+        pod.Start();
+        Apply(PortProtocol.Tcp, new Backend(Ipv4.TryParse($"127.77.{Own}.5")!.Value, (ushort)((IPEndPoint)pod.LocalEndpoint).Port));
+        using var client = new TcpClient();
+        await client.ConnectAsync(Seen, 7780);
+        using var accepted = await pod.AcceptSocketAsync();
+
+        Apply(PortProtocol.Tcp);
+        await Assert.ThrowsAsync<SocketException>(CallAsync);
+        await accepted.SendAsync(new byte[] { 7 });
+        Assert.Equal(1, await client.Client.ReceiveAsync(new byte[1]));
+    }
+
+    [Fact]
+    public void A_client_keeps_its_pod_while_others_come_and_go_and_a_stranger_gets_none()
+    {
+        static Backend Pod(int number) => new(new Ipv4(0x7F00_0000 + (uint)number), 80);
+        var two = new Balancer("web", PortProtocol.Tcp, [], [Pod(2), Pod(3)], KeepsClients: true, ShowsCaller: true);
+        var picker = new BackendPicker();
+        Backend[] Picks(Balancer balancer) =>
+            [.. Enumerable.Range(0, 64).Select(client => picker.For(balancer, new IPAddress([192, 0, 2, (byte)client])).First())];
+
+        var first = Picks(two);
+        Assert.Equal(2, first.Distinct().Count());
+        Assert.Equal(first, Picks(two with { To = [Pod(1), Pod(2), Pod(3)] }));
+        var fewer = Picks(two with { To = [Pod(1), Pod(3)] });
+        Assert.All(first.Zip(fewer).Where(pair => pair.First == Pod(3)), pair => Assert.Equal(Pod(3), pair.Second));
+        Assert.Empty(picker.For(two with { Sources = [Ipv4Range.TryParse("10.0.0.0/8")!.Value] }, IPAddress.Loopback));
     }
 
     [Fact]

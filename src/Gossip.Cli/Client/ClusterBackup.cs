@@ -106,6 +106,8 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         if (metadata["ownerReferences"] is JsonArray { Count: > 0 } || metadata["deletionTimestamp"] is not null) return null;
         if (metadata["creationTimestamp"] is null) return null; // every cluster has it, as the namespace default
         if (kind == "PriorityClass" && metadata.Text("name").StartsWith("system-", StringComparison.Ordinal)) return null; // likewise
+        var service = kind == "Service" ? metadata.Text("name") : metadata.Below("labels", "kubernetes.io/service-name").AsText();
+        if ((metadata.Text("namespace"), service) is ("default", "kubernetes") or ("kube-system", "kube-dns")) return null; // likewise
         var wanted = shown.DeepClone().AsObject();
         (wanted["apiVersion"], wanted["kind"]) = (apiVersion, kind);
         wanted.Remove("status");

@@ -15,6 +15,13 @@ namespace Gossip.Core.Network;
 /// <param name="NodeName">Where it is, as far as it says so.</param>
 sealed record GivenEndpoint(Ipv4 Address, string Host, string NodeName, bool IsReady, ImmutableArray<NamedPort> Ports)
 {
+    public bool IsServing { get; init; } = IsReady;
+
+    public bool IsTerminating { get; init; }
+
+    /// <summary>It is from an Endpoints object, which counts only for a Service without a selector.</summary>
+    public bool IsMirrored { get; init; }
+
     /// <summary>Which port it has for one of the service's, by its name; 0 for none.</summary>
     public ushort On(ServicePort port)
     {
@@ -30,14 +37,17 @@ sealed record GivenEndpoint(Ipv4 Address, string Host, string NodeName, bool IsR
 /// </summary>
 sealed class GivenEndpoints
 {
-    const string OfService = "kubernetes.io/service-name";
+    public const string OfService = "kubernetes.io/service-name", ManagedBy = "endpointslice.kubernetes.io/managed-by";
+
+    /// <summary>The managers of the slices that are derived from a selector, and from Endpoints.</summary>
+    public const string SliceController = "endpointslice-controller.k8s.io", MirrorController = "endpointslicemirroring-controller.k8s.io";
 
     /// <summary>Only Endpoints have it.</summary>
     const string Subsets = "subsets";
 
     Dictionary<Uid, (ulong Version, ImmutableArray<GivenEndpoint> Endpoints)> read = []; // looked up only
 
-    /// <summary>By the service, in order of address; one that has two of an address counts it once.</summary>
+    /// <summary>By the service, in order of address.</summary>
     public IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> Read(ClusterView view)
     {
         var kept = new Dictionary<Uid, (ulong, ImmutableArray<GivenEndpoint>)>();
@@ -47,15 +57,28 @@ sealed class GivenEndpoints
             if (one.NameConflict || one.Deleting) continue;
             var endpoints = read.TryGetValue(one.Uid, out var known) && known.Version == one.Version ? known.Endpoints : [.. Read(one)];
             kept[one.Uid] = (one.Version, endpoints);
-            var service = one[Subsets] is not null ? one.Name.Name : NodeBook.ReadLabels(one[Fields.Labels] ?? default)[OfService];
-            if (service is not null) given.Add((new ObjectName(ServiceKind.Kind, one.Name.Namespace, service), endpoints));
+            if (ServiceOf(one) is { } service) given.Add((new ObjectName(ServiceKind.Kind, one.Name.Namespace, service), endpoints));
         }
         read = kept;
         var services = RangesRecord.RangesOf(view).Services; // a Service is no endpoint
         return given.GroupBy(one => one.Service).ToDictionary(
             service => service.Key,
             service => service.SelectMany(one => one.Endpoints).Where(one => !services.Contains(one.Address))
-                .DistinctBy(one => one.Address).OrderBy(one => one.Address).ToImmutableArray());
+                .OrderBy(one => one.Address).ToImmutableArray());
+    }
+
+    /// <summary>Whether an Endpoints object leads anywhere. Some are only locks, and others opt out.</summary>
+    public static bool IsMirrored(ObjectView endpoints) =>
+        NodeBook.ReadLabels(endpoints[Fields.Labels] ?? default)["endpointslice.kubernetes.io/skip-mirror"] != "true"
+        && !(JsonTexts.TryParse(endpoints[Fields.Annotations] ?? default) is { } annotations
+            && JsonTexts.Text(annotations, "control-plane.alpha.kubernetes.io/leader") is not null);
+
+    /// <summary>A stored copy of a derived slice, as from a backup, has the addresses of pods that are long gone.</summary>
+    static string? ServiceOf(ObjectView one)
+    {
+        if (one[Subsets] is not null) return IsMirrored(one) ? one.Name.Name : null;
+        var labels = NodeBook.ReadLabels(one[Fields.Labels] ?? default);
+        return labels[ManagedBy] is SliceController or MirrorController ? null : labels[OfService];
     }
 
     static IEnumerable<GivenEndpoint> Read(ObjectView one)
@@ -67,18 +90,25 @@ sealed class GivenEndpoints
                 foreach (var (member, isReady) in ((string, bool)[])[("addresses", true), ("notReadyAddresses", false)])
                     foreach (var address in Items(JsonTexts.Member(subset, member, JsonValueKind.Array)))
                         if (ReadAddress(JsonTexts.Text(address, "ip")) is { } ip)
-                            yield return Make(ip, address, isReady, ReadPorts(JsonTexts.Member(subset, "ports", JsonValueKind.Array)));
+                            yield return Make(ip, address, isReady, ReadPorts(JsonTexts.Member(subset, "ports", JsonValueKind.Array))) with
+                            {
+                                IsMirrored = true,
+                            };
             yield break;
         }
         var endpoints = JsonTexts.TryParse(one["endpoints"] ?? default);
         var ports = JsonTexts.TryParse(one["ports"] ?? default);
         foreach (var endpoint in Items(endpoints))
         {
-            var isReady = JsonTexts.Member(endpoint, "conditions", JsonValueKind.Object) is not { } now
-                || JsonTexts.Member(now, "ready", JsonValueKind.False) is null;
+            var now = JsonTexts.Member(endpoint, "conditions", JsonValueKind.Object);
+            bool Is(string condition, JsonValueKind value) => now is { } known && JsonTexts.Member(known, condition, value) is not null;
             // All addresses of one endpoint are the same machine's: the first counts, as for kube-proxy.
             if (JsonTexts.Texts(endpoint, "addresses") is [var first, ..] && ReadAddress(first) is { } ip)
-                yield return Make(ip, endpoint, isReady, ReadPorts(ports));
+                yield return Make(ip, endpoint, !Is("ready", JsonValueKind.False), ReadPorts(ports)) with
+                {
+                    IsServing = !Is("serving", JsonValueKind.False),
+                    IsTerminating = Is("terminating", JsonValueKind.True),
+                };
         }
     }
 

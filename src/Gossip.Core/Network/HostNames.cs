@@ -12,7 +12,7 @@ namespace Gossip.Core.Network;
 /// <param name="plan">Of the same view.</param>
 sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
 {
-    readonly NameTable names = new(plan.Names);
+    readonly NameTable names = new(plan.Names, plan.Ranges.Services);
 
     /// <summary>The version of the view.</summary>
     public ulong Version => view.Version;

@@ -2,18 +2,28 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Network;
 
 /// <summary>What the cluster's DNS says to a question, whatever is asked of the name.</summary>
 /// <param name="Addresses">A records.</param>
 /// <param name="Targets">SRV records.</param>
-/// <param name="Pointer">Of an address, the name that it belongs to; else empty.</param>
-/// <param name="Alias">Another name to ask for, outside of the cluster; else empty.</param>
-sealed record NameAnswer(ImmutableArray<Ipv4> Addresses, ImmutableArray<NameTarget> Targets, string Pointer = "", string Alias = "")
+/// <param name="Alias">The CNAME record; empty for none.</param>
+sealed record NameAnswer(ImmutableArray<Ipv4> Addresses, ImmutableArray<NameTarget> Targets, string Alias = "")
 {
     /// <summary>The name is there, or others below it are, and nothing is known of it.</summary>
     public static readonly NameAnswer Nothing = new([], []);
+
+    /// <summary>PTR records.</summary>
+    public ImmutableArray<string> Pointers { get; init; } = [];
+
+    /// <summary>The TXT record; empty for none.</summary>
+    public string Text { get; init; } = "";
+
+    /// <summary>A headless Service without ready endpoints, for which DNS returns NXDOMAIN.</summary>
+    public bool IsUnready =>
+        !ReferenceEquals(this, Nothing) && Addresses.Length + Targets.Length + Pointers.Length + Alias.Length + Text.Length == 0;
 }
 
 /// <summary>Where a named port is found.</summary>
@@ -25,48 +35,77 @@ readonly record struct NameTarget(string Host, Ipv4 Address, ushort Port);
 /// </summary>
 sealed class NameTable
 {
+    /// <summary>The name in the zone's NS and SOA records.</summary>
+    public const string Server = $"ns.dns.{AddressPlan.Domain}";
+
     const string Services = $"svc.{AddressPlan.Domain}", Pods = $".pod.{AddressPlan.Domain}", Reverse = ".in-addr.arpa";
 
     readonly Dictionary<string, NameAnswer> names = new(StringComparer.OrdinalIgnoreCase); // looked up only
-    readonly HashSet<string> parents = new(StringComparer.OrdinalIgnoreCase) { AddressPlan.Domain, Services, Pods[1..] };
+    readonly HashSet<string> parents = new(StringComparer.OrdinalIgnoreCase)
+    {
+        AddressPlan.Domain, Services, Pods[1..], $"dns.{AddressPlan.Domain}",
+    };
 
     readonly Lazy<NameTable> filled; // at the first query: most plans of a burst never get one
 
-    readonly Ipv4Range range;
+    readonly ClusterRanges ranges;
 
     /// <param name="range">The range of Services; null for the default.</param>
     public NameTable(ImmutableArray<ServiceName> services, Ipv4Range? range = null) =>
-        (filled, this.range) = (new(() => Fill(services)), range ?? AddressPlan.Services);
+        (filled, ranges) = (new(() => Fill(services)), ClusterRanges.Default with { Services = range ?? AddressPlan.Services });
 
     NameTable Fill(ImmutableArray<ServiceName> services)
     {
-        foreach (var service in services)
+        names[$"dns-version.{AddressPlan.Domain}"] = NameAnswer.Nothing with { Text = "1.1.0" };
+        names[Server] = new NameAnswer([ranges.Resolver], []);
+        foreach (var service in SystemServices.Names(ranges).Concat(services)) Add(service);
+        // A host name is the better answer for an address: programs such as Kerberos compare it with their own.
+        var pointers = from service in services
+                       where service is { Address: null, Alias.Length: 0 }
+                       from host in service.Hosts
+                       group (host.IsNamed, Name: $"{host.Host}.{NameOf(service)}") by host.Address;
+        foreach (var address in pointers)
         {
-            var called = $"{service.Name}.{service.Namespace}.{Services}";
-            parents.Add($"{service.Namespace}.{Services}");
-            names[called] = service switch
-            {
-                { Alias.Length: > 0 } => new NameAnswer([], [], Alias: service.Alias),
-                { Address: { } address } => new NameAnswer([address], []),
-                _ => new NameAnswer([.. service.Hosts.Select(host => host.Address)], []),
-            };
-            foreach (var host in service.Hosts.GroupBy(host => host.Host, StringComparer.Ordinal))
-                names[$"{host.Key}.{called}"] = new NameAnswer([.. host.Select(one => one.Address)], []);
-            if (service.Address is { } own) names[Turned(own)] = NameAnswer.Nothing with { Pointer = called };
-            else
-                foreach (var host in service.Hosts)
-                    names[Turned(host.Address)] = NameAnswer.Nothing with { Pointer = $"{host.Host}.{called}" };
-            foreach (var port in service.Ports)
-            {
-                var protocol = $"_{port.Protocol.ToString().ToLowerInvariant()}.{called}";
-                parents.Add(protocol);
-                names[$"_{port.Name}.{protocol}"] = new NameAnswer([], service.Address is { } at
-                    ? [new NameTarget(called, at, port.Number)]
-                    : [.. service.Hosts.Select(host => new NameTarget($"{host.Host}.{called}", host.Address, port.Number))]);
-            }
+            var best = address.Where(one => one.IsNamed || !address.Any(other => other.IsNamed));
+            names[Turned(address.Key)] = NameAnswer.Nothing with { Pointers = [.. best.Select(one => one.Name).Distinct()] };
         }
         AddAliases(services);
         return this;
+    }
+
+    static string NameOf(ServiceName service) => $"{service.Name}.{service.Namespace}.{Services}";
+
+    /// <summary>As in CoreDNS, the name of a Service or host also has SRV records, for all ports. StatefulSets find peers so.</summary>
+    void Add(ServiceName service)
+    {
+        var called = NameOf(service);
+        parents.Add($"{service.Namespace}.{Services}");
+        if (service.Alias.Length > 0)
+        {
+            names[called] = Ipv4.TryParse(service.Alias) is { } ip ? new([ip], []) : new([], [], service.Alias.TrimEnd('.'));
+            return;
+        }
+        ImmutableArray<NamedPort> ports = service.Ports.IsEmpty ? [new NamedPort("", PortProtocol.Tcp, 0)] : service.Ports;
+        IEnumerable<NameTarget> Targets(IEnumerable<NamedHost> hosts, int port) => service.Address is { } at
+            ? [new NameTarget(called, at, ports[port].Number)]
+            : from host in hosts
+              let number = host.Ports.IsEmpty ? ports[port].Number : host.Ports[port]
+              where number != 0 || service.Ports.IsEmpty
+              select new NameTarget($"{host.Host}.{called}", host.Address, number);
+        NameAnswer Answer(IEnumerable<Ipv4> addresses, IEnumerable<NamedHost> hosts) =>
+            new([.. addresses.Distinct()], [.. ports.SelectMany((_, port) => Targets(hosts, port)).Distinct()]);
+
+        names[called] = Answer(service.Address is { } own ? [own] : service.Hosts.Select(host => host.Address), service.Hosts);
+        if (service.Address is { } address) names[Turned(address)] = NameAnswer.Nothing with { Pointers = [called] };
+        foreach (var host in service.Hosts.GroupBy(host => host.Host, StringComparer.Ordinal))
+            names[$"{host.Key}.{called}"] = Answer(host.Select(one => one.Address), host);
+        for (var port = 0; port < ports.Length; port++)
+        {
+            if (ports[port].Name.Length == 0) continue;
+            var protocol = $"_{ports[port].Protocol.ToString().ToLowerInvariant()}.{called}";
+            parents.Add(protocol);
+            names[$"_{ports[port].Name}.{protocol}"] = new NameAnswer([], [.. Targets(service.Hosts, port).Distinct()]);
+        }
     }
 
     /// <summary>An alias never hides another name. Services that share one answer together.</summary>
@@ -74,14 +113,14 @@ sealed class NameTable
     {
         var aliases = services.SelectMany(service => service.DnsAliases
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Select(alias => (Name: $"{alias}.{service.Namespace}.{Services}", Of: $"{service.Name}.{service.Namespace}.{Services}")));
+            .Select(alias => (Name: $"{alias}.{service.Namespace}.{Services}", Of: NameOf(service))));
         foreach (var alias in aliases.GroupBy(one => one.Name, one => names[one.Of], StringComparer.OrdinalIgnoreCase))
             names.TryAdd(alias.Key, alias.First() with { Addresses = [.. alias.SelectMany(answer => answer.Addresses).Distinct()] });
     }
 
     /// <summary>Whether the cluster answers for a name; others know the rest.</summary>
-    public bool IsOurs(string name) =>
-        IsBelow(name, AddressPlan.Domain) || AddressOf(name) is { } address && range.Contains(address);
+    public bool IsOurs(string name) => IsBelow(name, AddressPlan.Domain)
+        || AddressOf(name) is { } address && (ranges.Services.Contains(address) || filled.Value.names.ContainsKey(name));
 
     /// <summary>The names that a pod tries for a short one, in its order.</summary>
     public static IEnumerable<string> Completed(string name, string @namespace) =>
@@ -96,6 +135,7 @@ sealed class NameTable
         // 100-64-5-2.default.pod.cluster.local is 100.64.5.2, whoever has it.
         if (!name.EndsWith(Pods, StringComparison.OrdinalIgnoreCase)) return null;
         var labels = name[..^Pods.Length].Split('.');
+        if (labels is [var @namespace] && parents.Contains($"{@namespace}.{Services}")) return NameAnswer.Nothing;
         return labels is [var address, _] && address.Count(letter => letter == '-') == 3
             && Ipv4.TryParse(address.Replace('-', '.')) is { } pod ? new NameAnswer([pod], []) : null;
     }

@@ -44,8 +44,11 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
                 .. (endpoints?.Ready ?? []).Select(one => new EndpointReport(
                     one.PodName, one.NodeName, one.Ip, !IsSuspected(one) || !isAnySure,
                     !IsSuspected(one) ? "ready" : isAnySure ? "its node is suspected, and others are ready" : "its node is suspected")),
-                .. (endpoints?.NotReady ?? []).Select(one => new EndpointReport(one.PodName, one.NodeName, one.Ip, false, "not ready")),
-                .. (endpoints is null ? given : []).Select(one => new EndpointReport(
+                .. (endpoints?.NotReady ?? []).Select(one => new EndpointReport(
+                    one.PodName, one.NodeName, one.Ip, spec.ShowsUnready, "not ready")),
+                .. (endpoints?.Terminating ?? []).Select(one => new EndpointReport(
+                    one.PodName, one.NodeName, one.Ip, spec.ShowsUnready || one.IsServing && endpoints!.Ready.IsEmpty, "terminating")),
+                .. given.Where(one => endpoints is null || !one.IsMirrored).Select(one => new EndpointReport(
                     "", one.NodeName, one.Address.ToString(), one.IsReady, one.IsReady ? "set manually" : "set manually, not ready")),
             ]);
     }

@@ -28,7 +28,22 @@ static class PodResolver
         ImmutableArray<string> options = asksCluster && !dns.Options.Any(option => option.StartsWith("ndots:", StringComparison.Ordinal))
             ? ["ndots:5", .. dns.Options]
             : dns.Options;
-        var lines = servers.Select(server => $"nameserver {server}").ToList();
+        return Text(servers, searches, options);
+    }
+
+    /// <summary>Adds a pod's <c>dnsConfig</c> to the machine's file, for a pod that does not use the cluster's DNS.</summary>
+    public static string Merge(string machine, PodDns dns)
+    {
+        var lines = machine.Split('\n').Select(line => line.Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries)).ToArray();
+        IEnumerable<string> Values(string key) =>
+            lines.Where(words => words is [var first, ..] && first == key).SelectMany(words => words[1..]);
+        var kept = Values("options").Where(option => !dns.Options.Any(own => own.Split(':')[0] == option.Split(':')[0]));
+        return Text([.. Values("nameserver"), .. dns.Nameservers], [.. Values("search"), .. dns.Searches], [.. kept, .. dns.Options]);
+    }
+
+    static string Text(ImmutableArray<string> servers, ImmutableArray<string> searches, ImmutableArray<string> options)
+    {
+        var lines = servers.Distinct(StringComparer.Ordinal).Select(server => $"nameserver {server}").ToList();
         if (!searches.IsEmpty) lines.Add($"search {string.Join(' ', searches.Distinct(StringComparer.Ordinal))}");
         if (!options.IsEmpty) lines.Add($"options {string.Join(' ', options)}");
         return string.Join('\n', lines) + "\n";

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Templates;
+using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
 
@@ -50,8 +52,26 @@ sealed record ServiceSpec(
 {
     public const string AddressField = "spec.clusterIP", PortsField = "spec.ports", AliasesAnnotation = "gossip.dev/dns-aliases";
 
-    /// <summary>A client stays with its pod for as long as the pods are the same.</summary>
+    public const string ClassField = "spec.loadBalancerClass";
+
+    const string SourceRangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges";
+
+    /// <summary>A client stays with its pod, for <see cref="AffinitySeconds"/> after its last connection.</summary>
     public bool KeepsClients { get; init; }
+
+    public int AffinitySeconds { get; init; }
+
+    /// <summary>The callers that the load balancer accepts; null for all.</summary>
+    public ImmutableArray<Ipv4Range>? SourceRanges { get; init; }
+
+    /// <summary>The addresses that the controller of its <c>loadBalancerClass</c> gave it.</summary>
+    public ImmutableArray<Ipv4> ForeignBalancerIps { get; init; } = [];
+
+    /// <summary>From <c>trafficDistribution</c>. A preference for the node falls back to the zone.</summary>
+    public bool PrefersNode { get; init; }
+
+    /// <inheritdoc cref="PrefersNode"/>
+    public bool PrefersZone { get; init; }
 
     /// <summary>Connections from outside go to pods of the node that they reach, and these see who calls.</summary>
     public bool IsLocalOutside { get; init; }
@@ -71,10 +91,15 @@ sealed record ServiceSpec(
     /// <summary>It wants ports of the nodes.</summary>
     public bool HasNodePorts => Type is ServiceType.NodePort or ServiceType.LoadBalancer;
 
+    public static ServiceSpec Of(ObjectView service) => Read(path => service[path] ?? default);
+
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
     public static ServiceSpec Read(Func<string, ReadOnlyMemory<byte>> json)
     {
         var address = Text(json(AddressField));
+        var (annotations, distribution) = (JsonTexts.TryParse(json(Fields.Annotations)), Text(json("spec.trafficDistribution")));
+        string Annotation(string key) => annotations is { } all ? JsonTexts.Text(all, key) ?? "" : "";
+        var isForeign = Text(json(ClassField)).Length > 0 && Text(json("spec.type")) == "LoadBalancer";
         return new ServiceSpec(
             Text(json("spec.type")) switch
             {
@@ -90,9 +115,43 @@ sealed record ServiceSpec(
             IsLocalOutside = Text(json("spec.externalTrafficPolicy")) == "Local",
             IsLocalInside = Text(json("spec.internalTrafficPolicy")) == "Local",
             ShowsUnready = json("spec.publishNotReadyAddresses").Span.SequenceEqual("true"u8),
-            DnsAliases = JsonTexts.TryParse(json(Fields.Annotations)) is { } all ? JsonTexts.Text(all, AliasesAnnotation) ?? "" : "",
+            DnsAliases = Annotation(AliasesAnnotation),
+            AffinitySeconds = ReadAffinity(json("spec.sessionAffinityConfig")),
+            SourceRanges = ReadRanges(json("spec.loadBalancerSourceRanges"), Annotation(SourceRangesAnnotation)),
+            ForeignBalancerIps = isForeign ? ReadBalancerIps(json("status")) : [],
+            PrefersNode = distribution == "PreferSameNode",
+            PrefersZone = distribution is "PreferSameNode" or "PreferSameZone" or "PreferClose",
         };
     }
+
+    static int ReadAffinity(ReadOnlyMemory<byte> json) =>
+        JsonTexts.TryParse(json) is { } config && JsonTexts.Member(config, "clientIP", JsonValueKind.Object) is { } byIp
+        && JsonTexts.Member(byIp, "timeoutSeconds", JsonValueKind.Number) is { } timeout && timeout.TryGetInt32(out var seconds)
+            ? Math.Clamp(seconds, 1, 86_400)
+            : Balancer.DefaultAffinitySeconds;
+
+    /// <summary>A range that cannot be read admits nobody.</summary>
+    static ImmutableArray<Ipv4Range>? ReadRanges(ReadOnlyMemory<byte> json, string annotation)
+    {
+        var texts = Texts(json) is [_, ..] listed ? listed : annotation.Split(',', StringSplitOptions.RemoveEmptyEntries);
+        if (texts.Length == 0) return null;
+        Ipv4Range[] ranges = [.. texts.Select(text => ReadRange(text.Trim())).OfType<Ipv4Range>().Distinct()];
+        // nftables rejects a set in which one range contains another.
+        return [.. ranges.Where(range => !Array.Exists(ranges, other => other.Bits < range.Bits && other.Contains(range.First)))];
+    }
+
+    static Ipv4Range? ReadRange(string text) =>
+        text.Split('/') is [var first, var length] && Ipv4.TryParse(first) is { } address
+        && byte.TryParse(length, out var bits) && bits <= 32
+            ? Ipv4Range.Around(address, bits)
+            : null;
+
+    static ImmutableArray<Ipv4> ReadBalancerIps(ReadOnlyMemory<byte> json) =>
+        JsonTexts.TryParse(json) is { } status && JsonTexts.Member(status, "loadBalancer", JsonValueKind.Object) is { } balancer
+        && JsonTexts.Member(balancer, "ingress", JsonValueKind.Array) is { } points
+            ? [.. points.EnumerateArray().Where(point => JsonTexts.Text(point, "ipMode") != "Proxy")
+                .Select(point => Ipv4.TryParse(JsonTexts.Text(point, "ip"))).OfType<Ipv4>()]
+            : [];
 
     static ImmutableArray<ServicePort> ReadPorts(ReadOnlyMemory<byte> json)
     {
@@ -117,16 +176,12 @@ sealed record ServiceSpec(
         return ports.DrainToImmutable();
     }
 
-    static ImmutableArray<Ipv4> ReadAddresses(ReadOnlyMemory<byte> json)
-    {
-        var read = JsonTexts.TryParse(json);
-        if (read?.ValueKind != JsonValueKind.Array) return [];
-        return
-        [
-            .. read.Value.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.String)
-                .Select(item => Ipv4.TryParse(JsonTexts.Scalar(item))).OfType<Ipv4>(),
-        ];
-    }
+    static ImmutableArray<Ipv4> ReadAddresses(ReadOnlyMemory<byte> json) =>
+        [.. Texts(json).Select(text => Ipv4.TryParse(text)).OfType<Ipv4>()];
+
+    static string[] Texts(ReadOnlyMemory<byte> json) => JsonTexts.TryParse(json) is { ValueKind: JsonValueKind.Array } items
+        ? [.. items.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.String).Select(JsonTexts.Scalar)]
+        : [];
 
     static ushort Number(JsonElement of, string name) =>
         JsonTexts.Member(of, name, JsonValueKind.Number) is { } value && value.TryGetUInt16(out var number) ? number : (ushort)0;

@@ -121,14 +121,23 @@ readonly record struct PodRoute(Ipv4Range To, Ipv4 Via, string Key);
 /// <param name="Name">Its own in the plan: <c>default/frontend:80/tcp</c>.</param>
 /// <param name="At">Where callers find it; of port 0 there is none.</param>
 /// <param name="To">In order of address. None: connections are refused.</param>
-/// <param name="KeepsClients">One client's connections go to the same pod, as long as the pods are the same.</param>
+/// <param name="KeepsClients">One client's connections go to the same pod, as long as that is among the backends.</param>
 /// <param name="ShowsCaller">The pod sees who calls; so it must be on this machine.</param>
 sealed record Balancer(
     string Name, PortProtocol Protocol, ImmutableArray<Frontend> At, ImmutableArray<Backend> To, bool KeepsClients, bool ShowsCaller)
 {
+    public const int DefaultAffinitySeconds = 10_800;
+
+    /// <summary>How long after its last connection a client keeps its pod.</summary>
+    public int AffinitySeconds { get; init; } = DefaultAffinitySeconds;
+
+    /// <summary>The callers that it accepts; null for all.</summary>
+    public ImmutableArray<Ipv4Range>? Sources { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(Balancer? other) => ReferenceEquals(this, other) || other is not null && Name == other.Name
-        && Protocol == other.Protocol
+        && Protocol == other.Protocol && AffinitySeconds == other.AffinitySeconds
+        && Sources.HasValue == other.Sources.HasValue && (Sources ?? []).AsSpan().SequenceEqual((other.Sources ?? []).AsSpan())
         && KeepsClients == other.KeepsClients && ShowsCaller == other.ShowsCaller
         && At.AsSpan().SequenceEqual(other.At.AsSpan()) && To.AsSpan().SequenceEqual(other.To.AsSpan());
 
@@ -152,7 +161,7 @@ sealed record FarPod(string Namespace, string Name);
 /// <summary>What DNS tells of a service.</summary>
 /// <param name="Address">Null for a headless one, whose name leads to its hosts, and for an alias.</param>
 /// <param name="Alias">Another name that stands for it; empty for none.</param>
-/// <param name="Ports">Named ports, for SRV records.</param>
+/// <param name="Ports">For SRV records.</param>
 /// <param name="Hosts">The pods behind it, in order of address.</param>
 sealed record ServiceName(
     string Namespace, string Name, Ipv4? Address, string Alias, ImmutableArray<NamedPort> Ports, ImmutableArray<NamedHost> Hosts)
@@ -169,8 +178,24 @@ sealed record ServiceName(
     public override int GetHashCode() => (int)StableHash.Of(Name);
 }
 
-/// <summary>A port of a service that has a name.</summary>
+/// <summary>A port of a service; its name may be empty.</summary>
 readonly record struct NamedPort(string Name, PortProtocol Protocol, ushort Number);
 
 /// <param name="Host">Its own name below the service's; see <c>spec.hostname</c> and <c>spec.subdomain</c>.</param>
-readonly record struct NamedHost(string Host, Ipv4 Address);
+readonly record struct NamedHost(string Host, Ipv4 Address)
+{
+    /// <summary>Its number for each port of the service, or 0. Empty where they are the service's own.</summary>
+    public ImmutableArray<ushort> Ports { get; init; } = [];
+
+    public bool IsNamed => Host != Generated(Address);
+
+    /// <summary>The name of an endpoint without a host name.</summary>
+    public static string Generated(Ipv4 address) => address.ToString().Replace('.', '-');
+
+    /// <inheritdoc/>
+    public bool Equals(NamedHost other) =>
+        Host == other.Host && Address == other.Address && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan());
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => (int)Address.Value;
+}

@@ -195,11 +195,25 @@ public sealed record PodView(
 /// <summary>The addresses behind a Service: every ready pod that it selects, on a live node.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndpointsView(
-    ObjectName Service, ulong Version, ImmutableArray<EndpointView> Ready, ImmutableArray<EndpointView> NotReady);
+    ObjectName Service, ulong Version, ImmutableArray<EndpointView> Ready, ImmutableArray<EndpointView> NotReady)
+{
+    /// <summary>Runs that are ending, and are in neither of the other lists.</summary>
+    internal ImmutableArray<EndpointView> Terminating { get; init; } = [];
+
+    internal bool HasSameAddresses(EndpointsView other) =>
+        Ready.SequenceEqual(other.Ready) && NotReady.SequenceEqual(other.NotReady) && Terminating.SequenceEqual(other.Terminating);
+}
 
 /// <summary>A pod behind a service: what an endpoint tells of it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EndpointView(string Ip, string PodName, string NodeName, string PodUid);
+public readonly record struct EndpointView(string Ip, string PodName, string NodeName, string PodUid)
+{
+    /// <summary>Its own name below the Service's; empty for none.</summary>
+    internal string Hostname { get => field ?? ""; init; }
+
+    /// <summary>Its containers pass their readiness probes. A terminating pod is never ready, but may be serving.</summary>
+    internal bool IsServing { get; init; }
+}
 
 /// <summary>Something that happened to an object, as this node saw it. Every node derives its own from the rows it sees change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -47,16 +47,20 @@ sealed class EndpointViews(IMemberList members)
             var before = endpoints.Find(name);
             if (services.TryGetValue(name, out var service))
             {
-                var view = new EndpointsView(name, version, Addresses(service, ready: true), Addresses(service, ready: false));
-                if (edited.Contains(name) || !before!.Ready.SequenceEqual(view.Ready) || !before.NotReady.SequenceEqual(view.NotReady))
-                    added.Add(view);
+                var view = new EndpointsView(name, version, Addresses(service, ready: true), Addresses(service, ready: false))
+                {
+                    Terminating = Terminating(service),
+                };
+                if (edited.Contains(name) || !before!.HasSameAddresses(view)) added.Add(view);
             }
             else if (before is not null) removed.Add(before);
         }
         return endpoints = endpoints.With(removed, added);
     }
 
-    static bool HasAddress(PodView pod) => pod is { Deleting: false, Ip.Length: > 0, Phase: PodPhase.Running or PodPhase.Pending };
+    static bool HasAddress(PodView pod) => pod.Admissions.Any(HasAddress);
+
+    static bool HasAddress(Admission run) => run.Status is { Ip.Length: > 0, HasEnded: false };
 
     void Move(PodView pod, bool isAdded, HashSet<ObjectName> moved)
     {
@@ -79,6 +83,7 @@ sealed class EndpointViews(IMemberList members)
         var held = objects.Named(name).Where(one => !one.NameConflict).MinBy(one => one.Deleting);
         if (held?[Fields.Selector] is not { IsEmpty: false } json || Selector.TryRead(json, out _) is not { IsEmpty: false } selector)
             return;
+        if (held["spec.type"]?.Span.SequenceEqual("\"ExternalName\""u8) == true) return;
         // The label that the fewest Services have: all of one chart may share their first.
         var label = selector.Pairs.Select(pair => new LabelKey(name.Namespace, pair.Key, pair.Value))
             .DefaultIfEmpty(new LabelKey(name.Namespace, "", "")).MinBy(key => byLabel.GetValueOrDefault(key)?.Count ?? 0);
@@ -89,7 +94,35 @@ sealed class EndpointViews(IMemberList members)
 
     ImmutableArray<EndpointView> Addresses(Service service, bool ready) =>
     [
-        .. service.Pods.Where(pod => pod.Ready == ready && members.Find(pod.Standing!.Node) is { HasPods: true })
-            .Select(pod => new EndpointView(pod.Ip, pod.Name, pod.NodeName, pod.Uid)),
+        .. from pod in service.Pods
+           where pod is { Deleting: false, Standing: not null } && pod.Ready == ready && IsReachable(pod.Standing)
+           select EndpointOf(pod, pod.Standing!, service),
     ];
+
+    ImmutableArray<EndpointView> Terminating(Service service) =>
+    [
+        .. from pod in service.Pods
+           from run in pod.Admissions
+           where (pod.Deleting || run.Status.Draining || !(run.Run.Epoch >= pod.Standing?.Run.Epoch)) && IsReachable(run)
+           select EndpointOf(pod, run, service),
+    ];
+
+    bool IsReachable(Admission run) => HasAddress(run) && members.Find(run.Node) is { HasPods: true };
+
+    EndpointView EndpointOf(PodView pod, Admission run, Service service) =>
+        new(run.Status.Ip, pod.Name, members.NameOf(run.Node), run.Run == pod.Standing?.Run ? pod.Uid : run.Run.Uid)
+        {
+            Hostname = HostnameOf(pod, service.Name.Name),
+            IsServing = run.Status.Ready || run.Status.Phase == PodPhase.Running && run.Status.Containers.All(container =>
+                container.Ready || pod.Template.Find(container.Name) is not { Role: not ContainerRole.Ephemeral }),
+        };
+
+    /// <summary>Only a pod that names the Service as its subdomain has its own name there.</summary>
+    static string HostnameOf(PodView pod, string service)
+    {
+        if (!string.Equals(pod.Template.Subdomain, service, StringComparison.Ordinal)) return "";
+        if (JobKind.HostnameOf(pod.Owner, pod.Id, pod.Template) is { } indexed) return indexed;
+        if (pod.Template.Hostname.Length > 0) return pod.Template.Hostname;
+        return ObjectKinds.WorkloadOf(pod.Owner) is StatefulSetKind ? pod.Name : "";
+    }
 }

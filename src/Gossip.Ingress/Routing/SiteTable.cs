@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
 using Gossip.Kubernetes.Kinds;
@@ -164,23 +163,14 @@ sealed class SiteTable
         var port = Items(ports).FirstOrDefault(port => asked.Below("number").AsInteger() is { } number
             ? port.Below("port").AsInteger() == number
             : port.Below("name").AsText() == asked.Below("name").AsText());
-        var endpoints = cluster.View.EndpointIndex.Find(name);
         if (port is null) return new Site(called, [], IsHttp2: false);
-        var isHttp2 = port.Below("appProtocol").AsText() == "kubernetes.io/h2c";
-        if (endpoints is null)
-        {
-            var wanted = new ServicePort(port.Below("name").AsText(), PortProtocol.Tcp, 0, "", 0);
-            return new Site(called, [.. new GivenEndpoints().Read(cluster.View).GetValueOrDefault(name, [])
-                .Where(one => one.IsReady && one.On(wanted) != 0)
-                .Select(one => new IPEndPoint(IPAddress.Parse(one.Address.ToString()), one.On(wanted)))], isHttp2);
-        }
-        var pods = from subset in EndpointSubsets.Of(endpoints, [port.DeepClone()], cluster)
-                   from number in Items(subset.Below("ports")).Take(1)
-                   from address in Items(subset.Below("addresses"))
-                   select IPAddress.TryParse(address.Below("ip").AsText(), out var ip)
-                       ? new IPEndPoint(ip, (int)number.Below("port").AsInteger()!.Value)
-                       : null;
-        return new Site(called, [.. pods.OfType<IPEndPoint>()], isHttp2);
+        var spec = ServiceSpec.Of(cluster.Find(name)!);
+        var wanted = spec.Ports.First(one => one.Name == port.Below("name").AsText());
+        var endpoints = ServiceEndpoint.Of(name, spec, cluster.View, new GivenEndpoints().Read(cluster.View).GetValueOrDefault(name, []));
+        var pods = ServiceEndpoint.Usable(endpoints.Where(one => one.On(wanted) != 0));
+        return new Site(
+            called, [.. pods.Select(one => new IPEndPoint(IPAddress.Parse(one.Ip), one.On(wanted)))],
+            port.Below("appProtocol").AsText() == "kubernetes.io/h2c");
     }
 
     static IEnumerable<JsonNode?> Items(JsonNode? list) => list as JsonArray ?? [];

@@ -55,15 +55,18 @@ static class NetworkDocuments
     /// </summary>
     public static JsonObject? Find(ClusterView view, string @namespace, string name)
     {
-        var names = new NameTable(new NetworkPlanner().Plan(view).Names);
+        var plan = new NetworkPlanner().Plan(view);
+        var names = new NameTable(plan.Names, plan.Ranges.Services);
         foreach (var full in NameTable.Completed(name.TrimEnd('.'), @namespace))
             if (names.Find(full) is { } answer)
                 return new JsonObject
                 {
                     ["name"] = full,
                     ["addresses"] = new JsonArray([.. answer.Addresses.Select(address => (JsonNode)address.ToString())]),
-                    ["targets"] = new JsonArray([.. answer.Targets.Select(target => (JsonNode)$"{target.Host}:{target.Port}")]),
-                    ["pointer"] = answer.Pointer,
+                    ["targets"] = new JsonArray([
+                        .. answer.Targets.Where(_ => answer.Addresses.IsEmpty).Select(target => (JsonNode)$"{target.Host}:{target.Port}"),
+                    ]),
+                    ["pointer"] = answer.Pointers.FirstOrDefault(""),
                     ["alias"] = answer.Alias,
                 };
         return null;

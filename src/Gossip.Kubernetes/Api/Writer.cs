@@ -123,7 +123,7 @@ sealed class Writer(ClusterAccess node)
             : ContentOf(submission, cluster, isCompleted);
         if (held is not null && Respelled(held, kind, fields) is { } same) (fields, template) = (same, null);
         // What a document does not say is not taken out by it: a status is written apart, and managers have entries of their own.
-        fields = [.. fields, .. ManifestMapper.StatusToFields(StatusAfter(submission, present, wanted)),
+        fields = [.. fields, .. ManifestMapper.StatusToFields(StatusAfter(submission, held, wanted)),
             .. ManifestMapper.ManagedToFields(managers)];
         if (submission.DryRun) return await CheckAsync(submission, fields, ct) ?? submission.Answer(200, Result());
         fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
@@ -179,10 +179,10 @@ sealed class Writer(ClusterAccess node)
     }
 
     /// <summary>Where the status is after a write that is not one of the status alone.</summary>
-    static JsonObject StatusAfter(Submission submission, JsonObject present, JsonObject wanted) => submission.Kind.StatusIs switch
+    static JsonObject StatusAfter(Submission submission, ObjectView? held, JsonObject wanted) => submission.Kind.StatusIs switch
     {
         StatusRole.PartOfDocument => wanted,
-        StatusRole.WrittenApart => submission.OfStatus ? wanted : present,
+        StatusRole.WrittenApart => submission.OfStatus ? wanted : held is null ? [] : ManifestMapper.ToJson(held),
         _ => [],
     };
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -9,11 +10,12 @@ using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
 
-/// <summary>EndpointSlices: one for each service whose pods have addresses, and those that users wrote.</summary>
+/// <summary>EndpointSlices: those of a Service's pods, those that mirror an Endpoints object, and those that users wrote.</summary>
 [method: SetsRequiredMembers]
 sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
 {
-    const string OfService = "kubernetes.io/service-name", ManagedBy = "endpointslice.kubernetes.io/managed-by";
+    /// <summary>The default of Kubernetes' controller.</summary>
+    const int MaxEndpoints = 100;
 
     public static readonly EndpointSliceKind Instance = new();
 
@@ -30,59 +32,91 @@ sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
         Column.OfAge,
     ];
 
-    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
-        SlicesOf(ServiceKind.Instance.Name(name.Namespace, DerivedName.OwnerOf(name)), cluster).Where(entry => entry.Name == name)
-            .Cast<Entry?>().FirstOrDefault() ?? base.Find(name, cluster);
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
+        ?? new[] { DerivedName.OwnerOf(name), name.Name }
+            .SelectMany(owner => SlicesOf(ServiceKind.Instance.Name(name.Namespace, owner), cluster))
+            .Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
 
-    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
-        change.Services.SelectMany(service => SlicesOf(service, change.Before).Concat(SlicesOf(service, change.After)))
-            .Select(entry => entry.Name));
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change)
+    {
+        if (!ZonesOf(change.Before).SequenceEqual(ZonesOf(change.After))) return null;
+        var services = change.Services.Union(SystemService.Changed(change))
+            .Union(change.Names(EndpointsKind.Instance.Kind).Select(name => ServiceKind.Instance.Name(name.Namespace, name.Name)));
+        return change.Names(Kind).Concat(
+            services.SelectMany(service => SlicesOf(service, change.Before).Concat(SlicesOf(service, change.After)))
+                .Select(entry => entry.Name));
 
-    IEnumerable<Entry> SlicesOf(ObjectName service, ClusterIndex cluster) =>
-        cluster.View.EndpointIndex.Find(service) is { } endpoints ? Slices(endpoints, cluster) : [];
+        static IEnumerable<(string, string?)> ZonesOf(ClusterIndex cluster) =>
+            from node in cluster.View.Nodes
+            where node.Labels[BalancerPlanner.ZoneLabel] is not null
+            select (node.Member.Name, node.Labels[BalancerPlanner.ZoneLabel]);
+    }
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => cluster.View.Endpoints
-        .SelectMany(endpoints => Slices(endpoints, cluster)).Concat(base.List(cluster));
+    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
+        cluster.ObjectsOf(ServiceKind.Instance.Kind).Select(service => service.Name).Union([SystemService.Api, SystemService.Dns])
+            .SelectMany(service => SlicesOf(service, cluster)));
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"endpointslice {name} is computed from its service: change the service's selector";
+        $"endpointslice {name} is computed from its service: change the service's selector, or its Endpoints if it has none";
 
-    /// <summary>Pods that resolve a port's name alike share a slice; mostly there is one.</summary>
-    IEnumerable<Entry> Slices(EndpointsView endpoints, ClusterIndex cluster)
+    IEnumerable<Entry> SlicesOf(ObjectName name, ClusterIndex cluster)
     {
-        if (cluster.Find(endpoints.Service) is not { } service) return [];
-        var ports = ManifestMapper.ToJson(service).Below("spec", "ports") as JsonArray;
-        return EndpointSubsets.Of(endpoints, ports, cluster).OfType<JsonObject>().Select((subset, number) =>
+        if (SystemService.Find(name, cluster) is { } system)
+            return Slices(name, [.. system.Groups().DefaultIfEmpty(new([], []))], isFirstPlain: name == SystemService.Api, slice =>
+                system.Head(this, slice.Name, cluster));
+        if (cluster.Find(name) is not { } service) return [];
+        if (cluster.View.EndpointIndex.Find(name) is not null)
         {
-            var name = Name(service.Name.Namespace, $"{service.Name.Name}-{number}");
-            return new Entry(name, () => Show(name, service, subset, endpoints.Version));
-        }).ToArray();
+            // A Service without pods has one empty slice.
+            EndpointGroup[] groups = [.. EndpointGroup.OfPods(service, cluster).DefaultIfEmpty(new([], []))];
+            return Slices(name, groups, isFirstPlain: false, slice => Head(slice, service, GivenEndpoints.SliceController));
+        }
+        if (cluster.Find(EndpointsKind.Instance.Name(name.Namespace, name.Name)) is not { } written || written["subsets"] is not { } subsets
+            || !GivenEndpoints.IsMirrored(written)) return [];
+        return Slices(
+            name, [.. EndpointGroup.OfSubsets(JsonNode.Parse(subsets.Span)).Where(group => group.Endpoints.Count > 0)], isFirstPlain: false,
+            slice => Head(slice, written, GivenEndpoints.MirrorController));
     }
 
-    JsonObject Show(ObjectName name, ObjectView service, JsonObject subset, ulong version)
+    /// <param name="isFirstPlain">The first slice has the Service's own name.</param>
+    IEnumerable<Entry> Slices(ObjectName service, EndpointGroup[] groups, bool isFirstPlain, Func<ObjectName, JsonObject> head)
     {
-        var uid = StableHash.GuidText(StableHash.Mix(service.Uid.Birth.Writer.Value, service.Uid.Birth.Seq),
-            StableHash.Of(name.ToString()));
-        var root = ShownObject.Of(this, name, uid, version);
+        var parts =
+            from alike in groups
+            from family in alike.Endpoints.GroupBy(one => one["addresses"]![0].AsText().Contains(':') ? "IPv6" : "IPv4").DefaultIfEmpty()
+            from endpoints in family?.Chunk(MaxEndpoints) ?? [[]]
+            select (Family: family?.Key ?? "IPv4", alike.Ports, Endpoints: endpoints);
+        return parts.Select((part, number) =>
+        {
+            var name = Name(service.Namespace, isFirstPlain && number == 0 ? service.Name : $"{service.Name}-{SuffixOf(service, number)}");
+            return new Entry(name, () =>
+            {
+                var root = head(name);
+                root["metadata"]!["labels"]![GivenEndpoints.OfService] = service.Name;
+                root["addressType"] = part.Family;
+                root["endpoints"] = new JsonArray([.. part.Endpoints.Select(one => one.DeepClone())]);
+                root["ports"] = part.Ports.DeepClone();
+                return root;
+            });
+        });
+    }
+
+    /// <summary>Five characters, like a generated name's, so that it is unlike the names that users give to their own slices.</summary>
+    static string SuffixOf(ObjectName service, int number) =>
+        FormattableString.Invariant($"{(StableHash.Of(service.ToString()) + (ulong)number) & 0xF_FFFF:x5}");
+
+    /// <param name="owner">The Service, or the Endpoints that are mirrored.</param>
+    JsonObject Head(ObjectName name, ObjectView owner, string manager)
+    {
+        var uid = StableHash.GuidText(StableHash.Mix(owner.Uid.Birth.Writer.Value, owner.Uid.Birth.Seq), StableHash.Of(name.ToString()));
+        var root = ShownObject.Of(this, name, uid, owner.Version);
         var metadata = (JsonObject)root["metadata"]!;
-        metadata["creationTimestamp"] = ShownTime.Of(service.CreatedAt.UnixMilliseconds);
-        metadata["labels"] = new JsonObject { [OfService] = service.Name.Name, [ManagedBy] = "gossip" };
-        metadata["ownerReferences"] = new JsonArray(
-            ShownObject.OwnerReference(ServiceKind.Instance.ApiVersion, service.Name.Kind, service.Name.Name, service.Uid.ToString()));
-        root["addressType"] = "IPv4";
-        root["endpoints"] = new JsonArray([
-            .. (subset["addresses"] as JsonArray ?? []).Select(one => Endpoint(one, true)),
-            .. (subset["notReadyAddresses"] as JsonArray ?? []).Select(one => Endpoint(one, false)),
-        ]);
-        root["ports"] = subset["ports"]?.DeepClone();
+        metadata["generateName"] = $"{owner.Name.Name}-";
+        metadata["creationTimestamp"] = ShownTime.Of(owner.CreatedAt.UnixMilliseconds);
+        var labels = metadata["labels"] = EndpointsKind.LabelsFrom(owner);
+        labels[GivenEndpoints.ManagedBy] = manager;
+        metadata["ownerReferences"] =
+            new JsonArray(ShownObject.OwnerReference("v1", owner.Name.Kind, owner.Name.Name, owner.Uid.ToString()));
         return root;
     }
-
-    static JsonNode Endpoint(JsonNode? address, bool isReady) => new JsonObject
-    {
-        ["addresses"] = new JsonArray(address.Below("ip").AsText()),
-        ["conditions"] = new JsonObject { ["ready"] = isReady, ["serving"] = isReady, ["terminating"] = false },
-        ["nodeName"] = address.Below("nodeName").AsText(),
-        ["targetRef"] = address.Below("targetRef")?.DeepClone(),
-    };
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -31,41 +32,58 @@ sealed class EndpointsKind : ServedKind
         Column.OfAge,
     ];
 
-    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
-        cluster.View.EndpointIndex.Find(ServiceKind.Instance.Name(name.Namespace, name.Name)) is { } derived
-            ? new Entry(name, () => Show(derived, cluster))
+    public override Entry? Find(ObjectName name, ClusterIndex cluster)
+    {
+        var owner = ServiceKind.Instance.Name(name.Namespace, name.Name);
+        if (SystemService.Find(owner, cluster) is { } system) return new Entry(name, () => Show(system, cluster));
+        return cluster.View.EndpointIndex.Find(owner) is not null && cluster.Find(owner) is { } service
+            ? new Entry(name, () => ShowSelected(service, cluster))
             : base.Find(name, cluster);
+    }
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.Names(Kind).Concat(change.Services.Select(service => Name(service.Namespace, service.Name)));
+        change.Names(Kind).Concat(change.Services.Concat(SystemService.Changed(change)).Select(NameOf));
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster)
-    {
-        var derived = cluster.View.Endpoints.Select(one => one.Service).ToHashSet();
-        return cluster.View.Endpoints.Select(one => new Entry(NameOf(one), () => Show(one, cluster)))
-            .Concat(base.List(cluster).Where(entry => !derived.Contains(ServiceKind.Instance.Name(entry.Name.Namespace, entry.Name.Name))));
-    }
+    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
+        cluster.View.EndpointIndex.All.Select(one => one.Service).Concat([SystemService.Api, SystemService.Dns]).Select(NameOf)
+            .Union(cluster.ObjectsOf(Kind).Select(held => held.Name)).Select(name => Find(name, cluster)).OfType<Entry>();
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"endpoints {name} are computed from the service {name}: change its selector";
 
-    ObjectName NameOf(EndpointsView endpoints) => Name(endpoints.Service.Namespace, endpoints.Service.Name);
-
-    JsonObject Show(EndpointsView endpoints, ClusterIndex cluster)
+    /// <summary>The labels that Endpoints and EndpointSlices take from the object that they derive from.</summary>
+    public static JsonObject LabelsFrom(ObjectView owner)
     {
-        var root = ManifestMapper.ToJson(NameOf(endpoints), ApiVersion, []);
-        var metadata = (JsonObject)root["metadata"]!;
-        var service = cluster.Find(endpoints.Service);
-        if (service is not null)
-        {
-            metadata["uid"] =
-                StableHash.GuidText(StableHash.Mix(service.Uid.Birth.Writer.Value, service.Uid.Birth.Seq), StableHash.Of(Kind));
-            metadata["creationTimestamp"] = ShownTime.Of(service.CreatedAt.UnixMilliseconds);
-            if (service["metadata.labels"] is { } labels) metadata["labels"] = JsonNode.Parse(labels.Span);
-        }
-        metadata["resourceVersion"] = ShownObject.Text(endpoints.Version);
-        root["subsets"] = EndpointSubsets.Of(
-            endpoints, service is null ? null : ManifestMapper.ToJson(service).Below("spec", "ports") as JsonArray, cluster);
+        var labels = owner["metadata.labels"] is { } json ? JsonNode.Parse(json.Span) as JsonObject ?? [] : [];
+        if (owner[ServiceSpec.AddressField]?.Span.SequenceEqual("\"None\""u8) == true) labels["service.kubernetes.io/headless"] = "";
+        return labels;
+    }
+
+    ObjectName NameOf(ObjectName service) => Name(service.Namespace, service.Name);
+
+    JsonObject Show(SystemService system, ClusterIndex cluster)
+    {
+        var root = system.Head(this, system.Name.Name, cluster);
+        root["metadata"]!["labels"]!["endpointslice.kubernetes.io/skip-mirror"] = "true";
+        return WithSubsets(root, system.Groups());
+    }
+
+    JsonObject ShowSelected(ObjectView service, ClusterIndex cluster)
+    {
+        var uid = StableHash.GuidText(StableHash.Mix(service.Uid.Birth.Writer.Value, service.Uid.Birth.Seq), StableHash.Of(Kind));
+        var root = ShownObject.Of(this, NameOf(service.Name), uid, service.Version);
+        root["metadata"]!["creationTimestamp"] = ShownTime.Of(service.CreatedAt.UnixMilliseconds);
+        var labels = root["metadata"]!["labels"] = LabelsFrom(service);
+        labels["endpoints.kubernetes.io/managed-by"] = "endpoint-controller";
+        // A pod that has none of the Service's named ports is no endpoint of it.
+        var hasPorts = !ServiceSpec.Of(service).Ports.IsEmpty;
+        return WithSubsets(root, EndpointGroup.OfPods(service, cluster).Where(group => group.Ports.Count > 0 || !hasPorts));
+    }
+
+    static JsonObject WithSubsets(JsonObject root, IEnumerable<EndpointGroup> groups)
+    {
+        JsonNode[] subsets = [.. groups.Select(group => group.ToSubset()).OfType<JsonNode>()];
+        if (subsets.Length > 0) root["subsets"] = new JsonArray(subsets);
         return root;
     }
 

@@ -26,14 +26,14 @@ sealed class ServiceKind : ServedKind
 
     public override bool IsInAll => true;
 
-    public override IReadOnlyList<Subresource> Subresources { get; } = [ProxySubresource.Of("Service")];
+    public override IReadOnlyList<Subresource> Subresources => [ProxySubresource.Of("Service"), StatusWrites.Of(this)];
 
     public override IReadOnlyList<SelectableField> SelectableFields { get; } = ["spec.clusterIP", "spec.type"];
 
     public override string? NameProblem(string name) => Names.ServiceName(name);
 
     public override IReadOnlyList<ManifestRule> Rules { get; } =
-        [new SpecPresentRule(), new ServiceTypeRule(), new ServiceSelectorRule(), new ServicePortsRule()];
+        [new SpecPresentRule(), new ServiceTypeRule(), new ServiceSelectorRule(), new ServicePortsRule(), new ServiceTrafficRule()];
 
     public override IEnumerable<string> Outlook(Manifest manifest, ClusterView? view, IEnumerable<Manifest> all) =>
         ServiceOutlook.Of(manifest, view, all);
@@ -55,7 +55,59 @@ sealed class ServiceKind : ServedKind
         new("Selector", (service, _) => Cells.Pairs(service.Below("spec", "selector")), Wide: true),
     ];
 
-    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+    /// <summary>The controller of a <c>loadBalancerClass</c> writes it. Of any other Service, the computed one is shown.</summary>
+    public override StatusRole StatusIs => StatusRole.WrittenApart;
+
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        SystemService.Find(name, cluster) is { } system ? EntryOf(system, cluster) : base.Find(name, cluster);
+
+    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
+        base.List(cluster).Concat(SystemService.All(cluster).Select(system => EntryOf(system, cluster)));
+
+    public override string WhyNotWritten(string name, JsonObject shown) => $"service {name} is served by the nodes, and cannot be changed";
+
+    /// <summary>Drops empty values, which mean the default, and the fields that only another type of Service has.</summary>
+    public override JsonObject Normalize(JsonObject root)
+    {
+        if (root["spec"] is not JsonObject) return root;
+        root = (JsonObject)root.DeepClone();
+        var spec = (JsonObject)root["spec"]!;
+        RemoveEmpty(spec);
+        if (spec.Remove("clusterIPs", out var all) && all is JsonArray { Count: > 0 } listed) spec["clusterIP"] ??= listed[0]?.DeepClone();
+        var type = TypeOf(root);
+        foreach (var port in (spec["ports"] as JsonArray ?? []).OfType<JsonObject>())
+        {
+            RemoveEmpty(port);
+            if (type is "ClusterIP" or "ExternalName") port.Remove("nodePort");
+        }
+        string[] unused = type switch
+        {
+            "ExternalName" => ["clusterIP", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy", "externalTrafficPolicy"],
+            "ClusterIP" when spec["externalIPs"] is not JsonArray { Count: > 0 } => ["externalTrafficPolicy"],
+            _ => [],
+        };
+        foreach (var field in unused) spec.Remove(field);
+        if (type != "LoadBalancer") spec.Remove("allocateLoadBalancerNodePorts");
+        if (spec["sessionAffinity"].AsText() != "ClientIP") spec.Remove("sessionAffinityConfig");
+        return root;
+    }
+
+    static void RemoveEmpty(JsonObject fields)
+    {
+        foreach (var (key, _) in fields.Where(field => field.Value is JsonValue value && value.ToJsonString() is "0" or "\"\"").ToArray())
+            fields.Remove(key);
+    }
+
+    Entry EntryOf(SystemService system, ClusterIndex cluster) => new(system.Name, () =>
+    {
+        var root = system.Head(this, system.Name.Name, cluster);
+        root["spec"] = system.Spec();
+        root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject() };
+        return root;
+    });
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind)
+        .Concat(SystemService.Changed(change)).Concat(
         change.MovesNodes || change.Touches(Core.Kinds.PodRangeKind.Kind) || change.Objects(Kind).Any(LoadBalancers.IsOne)
             ? change.After.ObjectsOf(Kind).Where(LoadBalancers.IsOne).Select(held => held.Name)
             : []);
@@ -67,13 +119,16 @@ sealed class ServiceKind : ServedKind
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
+        (root["spec"] as JsonObject)?.Remove("clusterIPs"); // an old copy; the default follows clusterIP
+        if (root.Below("spec", "loadBalancerClass").AsText().Length > 0 && root.Below("status", "loadBalancer") is not null) return root;
         var status = root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject() };
         if (cluster.WhyNotBalanced(held) is not { } why) return root;
         var hosts = from node in cluster.View.Nodes
                     where node.Member.HasPods && cluster.Find(RangeBook.NameOf(node.Member.Name)) is not null // it has a network
                     select node.Member.Address.Host;
         if (why.Length == 0)
-            status["loadBalancer"]!["ingress"] = new JsonArray([.. hosts.Distinct().Select(host => new JsonObject { ["ip"] = host })]);
+            status["loadBalancer"]!["ingress"] =
+                new JsonArray([.. hosts.Distinct().Select(host => new JsonObject { ["ip"] = host, ["ipMode"] = "VIP" })]);
         else
             status["conditions"] = new JsonArray(new JsonObject
             {

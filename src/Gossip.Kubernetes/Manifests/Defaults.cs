@@ -84,8 +84,24 @@ static class Defaults
         [
             new("type", "ClusterIP"), new("sessionAffinity", "None"),
             new("internalTrafficPolicy", spec => spec["type"].AsText() == "ExternalName" ? null : "Cluster"),
-            new("externalTrafficPolicy", spec => spec["type"].AsText() is "NodePort" or "LoadBalancer" ? "Cluster" : null),
+            new("externalTrafficPolicy", spec =>
+                spec["type"].AsText() is "NodePort" or "LoadBalancer" || spec["externalIPs"] is JsonArray { Count: > 0 }
+                    ? "Cluster"
+                    : null),
+            new("clusterIPs", spec => spec["clusterIP"].AsText() is { Length: > 0 } address ? new JsonArray(address) : null),
+            new("ipFamilyPolicy", spec =>
+                spec["type"].AsText() == "ExternalName" ? null : IsOnlyAName(spec) ? "RequireDualStack" : "SingleStack"),
+            new("ipFamilies", spec => spec["type"].AsText() == "ExternalName" ? null
+                : IsOnlyAName(spec) && spec["ipFamilyPolicy"].AsText() != "SingleStack" ? new JsonArray("IPv4", "IPv6")
+                : new JsonArray("IPv4")),
+            new("allocateLoadBalancerNodePorts", spec => spec["type"].AsText() == "LoadBalancer" ? true : null),
+            new("sessionAffinityConfig", spec => spec["sessionAffinity"].AsText() == "ClientIP" ? new JsonObject() : null),
         ],
+        [typeof(V1SessionAffinityConfig)] = [Empty("clientIP")],
+        [typeof(V1ClientIPConfig)] = [new("timeoutSeconds", 10_800)],
+        [typeof(Corev1EndpointPort)] = [Tcp],
+        [typeof(Discoveryv1EndpointPort)] = [new("name", ""), Tcp],
+        [typeof(V1Endpoint)] = [Empty("conditions")],
         [typeof(V1ServicePort)] = [Tcp, new("targetPort", port => port["port"]?.DeepClone())],
         [typeof(V1NetworkPolicyPort)] = [Tcp],
         [typeof(V1Secret)] = [new("type", "Opaque")],
@@ -106,6 +122,10 @@ static class Defaults
         [typeof(Apiextensionsv1ServiceReference)] = [Https],
         [typeof(Apiregistrationv1ServiceReference)] = [Https],
     };
+
+    /// <summary>A headless Service without a selector. It takes endpoints of both IP families, whatever the cluster has.</summary>
+    public static bool IsOnlyAName(JsonObject spec) =>
+        spec["clusterIP"].AsText() == "None" && spec["selector"] is not JsonObject { Count: > 0 };
 
     /// <summary>Writes into a document what it leaves out, and returns it.</summary>
     public static JsonObject FillIn(JsonObject document, Type model)

@@ -2,6 +2,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Api.Http;
 
 namespace Gossip.Kubernetes.Security;
 
@@ -15,13 +18,24 @@ sealed class ServerCertificates(ApiSecurity security, IReadOnlyList<string> name
     static readonly TimeSpan Life = TimeSpan.FromDays(30), RenewBefore = TimeSpan.FromDays(10);
 
     /// <summary>Every pod and service has these names for the API.</summary>
-    public static readonly IReadOnlyList<string> InCluster =
-        ["localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local"];
+    public static readonly IReadOnlyList<string> InCluster = ["localhost", .. RequestGuard.ServiceNames];
 
     readonly ConcurrentDictionary<IPAddress, Shown> shown = new();
 
     /// <param name="Options">Shared by all connections to one address, so that clients can resume sessions.</param>
     sealed record Shown(SslServerAuthenticationOptions Options, Authorities By, DateTimeOffset RenewAt);
+
+    /// <summary>The cluster IP of the Service <c>kubernetes</c>, which depends on the cluster's ranges.</summary>
+    public Ipv4 ServiceAddress
+    {
+        get;
+        set
+        {
+            if (field == value) return;
+            field = value;
+            shown.Clear();
+        }
+    } = ClusterRanges.Default.Api;
 
     /// <param name="local">The address that a client reached.</param>
     public SslServerAuthenticationOptions For(IPAddress local)
@@ -36,7 +50,7 @@ sealed class ServerCertificates(ApiSecurity security, IReadOnlyList<string> name
     {
         var all = new SubjectAlternativeNameBuilder();
         all.AddIpAddress(local);
-        foreach (var name in InCluster.Concat(names).Distinct(StringComparer.OrdinalIgnoreCase))
+        foreach (var name in InCluster.Concat(names).Append(ServiceAddress.ToString()).Distinct(StringComparer.OrdinalIgnoreCase))
             if (!IPAddress.TryParse(name, out var address)) all.AddDnsName(name);
             else if (!address.Equals(local)) all.AddIpAddress(address);
         var certificate = by.Primary.IssueServer(all, now - Authorities.Skew, now + Life);

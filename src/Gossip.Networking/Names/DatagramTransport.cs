@@ -39,7 +39,8 @@ sealed class DatagramTransport(IPEndPoint at) : IServerTransport
 
         public void Keep(ReadOnlySpan<byte> question, ReadOnlySpan<byte> answer)
         {
-            if (answer.Length > Number && (answer[Number] & Authoritative) != 0 && answers.Count < AnswersMost)
+            // Several records come in another order each time.
+            if (answer is [_, _, var flags, _, _, _, 0, <= 1, ..] && (flags & Authoritative) != 0 && answers.Count < AnswersMost)
                 answers[KeyOf(question)] = answer.ToArray();
         }
 

@@ -15,6 +15,11 @@ sealed class NameServer : IDisposable
     /// <summary>How long a caller may believe an answer, seconds: pods come and go.</summary>
     public const int Lifetime = 5;
 
+    /// <summary>A longer chain of ExternalNames is taken for a loop.</summary>
+    const int MaxAliases = 8;
+
+    static readonly DomainName Zone = DomainName.Parse(AddressPlan.Domain);
+
     readonly DnsServer server;
     readonly DatagramTransport datagrams;
     readonly TcpServerTransport streams;
@@ -62,10 +67,7 @@ sealed class NameServer : IDisposable
         {
             response.IsAuthoritiveAnswer = true;
             response.IsRecursionAllowed = true;
-            Answer(question, names.Find(name), response);
-            if (question.RecordType is RecordType.A or RecordType.Aaaa
-                && response.AnswerRecords is [CNameRecord { CanonicalName: var alias }])
-                response.AnswerRecords.AddRange(await AskOthersAsync(alias, question.RecordType).ConfigureAwait(false));
+            await AnswerOwnAsync(question, response).ConfigureAwait(false);
             return;
         }
         var options = new DnsQueryOptions
@@ -86,29 +88,61 @@ sealed class NameServer : IDisposable
         response.AuthorityRecords.AddRange(answer.AuthorityRecords);
     }
 
-    static void Answer(DnsQuestion question, NameAnswer? known, DnsMessage response)
+    /// <summary>Follows an ExternalName to its target, which may be a name of the cluster, or another ExternalName.</summary>
+    async Task AnswerOwnAsync(DnsQuestion question, DnsMessage response)
     {
-        var name = question.Name;
-        if (known is null) response.ReturnCode = ReturnCode.NxDomain;
-        else if (known.Alias.Length > 0) response.AnswerRecords.Add(new CNameRecord(name, Lifetime, DomainName.Parse(known.Alias)));
-        else if (question.RecordType == RecordType.A)
-            foreach (var address in known.Addresses) response.AnswerRecords.Add(AddressRecord(name, address));
-        else if (question.RecordType == RecordType.Ptr && known.Pointer.Length > 0)
-            response.AnswerRecords.Add(new PtrRecord(name, Lifetime, DomainName.Parse(known.Pointer)));
-        else if (question.RecordType == RecordType.Srv)
-            foreach (var target in known.Targets)
+        var (table, name, type) = (names, question.Name, question.RecordType);
+        for (var aliases = 0; aliases <= MaxAliases; aliases++)
+        {
+            var text = name.ToString().TrimEnd('.');
+            if (!table.IsOurs(text))
             {
-                var host = DomainName.Parse(target.Host);
-                response.AnswerRecords.Add(new SrvRecord(name, Lifetime, 0, 100, target.Port, host));
-                response.AdditionalRecords.Add(AddressRecord(host, target.Address));
+                response.AnswerRecords.AddRange(await AskOthersAsync(name, type).ConfigureAwait(false));
+                return;
             }
-        if (response.AnswerRecords.Count > 0) return;
-        // Says how long "there is none" may be believed.
-        var domain = DomainName.Parse(AddressPlan.Domain);
-        response.AuthorityRecords.Add(new SoaRecord(
-            domain, Lifetime, DomainName.Parse($"ns.dns.{AddressPlan.Domain}"), DomainName.Parse($"hostmaster.{AddressPlan.Domain}"),
-            1, 7200, 1800, 86400, Lifetime));
+            var known = table.Find(text);
+            if (known is not { Alias.Length: > 0 } || !DomainName.TryParse(known.Alias, out var target))
+            {
+                Answer(name, type, known, response);
+                return;
+            }
+            response.AnswerRecords.Add(new CNameRecord(name, Lifetime, name = target!));
+            if (type == RecordType.CName) return;
+        }
+        response.AnswerRecords.Clear();
+        response.ReturnCode = ReturnCode.ServerFailure;
     }
+
+    static void Answer(DomainName name, RecordType type, NameAnswer? known, DnsMessage response)
+    {
+        DnsRecordBase[] records = known is null
+            ? []
+            : [.. RecordsOf(name, known).Where(one => type == RecordType.Any || one.RecordType == type)];
+        // Most clients take the first address.
+        Random.Shared.Shuffle(records);
+        response.AnswerRecords.AddRange(records);
+        if (type == RecordType.Srv && known is not null)
+            response.AdditionalRecords.AddRange(known.Targets.DistinctBy(target => (target.Host, target.Address))
+                .Select(target => AddressRecord(DomainName.Parse(target.Host), target.Address)));
+        if (known is null or { IsUnready: true }) response.ReturnCode = ReturnCode.NxDomain;
+        if (records.Length == 0) response.AuthorityRecords.Add(Authority()); // says how long "there is none" may be cached
+    }
+
+    static IEnumerable<DnsRecordBase> RecordsOf(DomainName name, NameAnswer known)
+    {
+        foreach (var address in known.Addresses) yield return AddressRecord(name, address);
+        foreach (var pointer in known.Pointers) yield return new PtrRecord(name, Lifetime, DomainName.Parse(pointer));
+        foreach (var target in known.Targets.DistinctBy(target => (target.Host, target.Port)))
+            yield return new SrvRecord(name, Lifetime, 0, 100, target.Port, DomainName.Parse(target.Host));
+        if (known.Text.Length > 0) yield return new TxtRecord(name, Lifetime, known.Text);
+        if (!name.Equals(Zone)) yield break;
+        yield return Authority();
+        yield return new NsRecord(Zone, Lifetime, DomainName.Parse(NameTable.Server));
+    }
+
+    static SoaRecord Authority() => new(
+        Zone, Lifetime, DomainName.Parse(NameTable.Server), DomainName.Parse($"hostmaster.{AddressPlan.Domain}"),
+        1, 7200, 1800, 86400, Lifetime);
 
     async Task<List<DnsRecordBase>> AskOthersAsync(DomainName name, RecordType type) =>
         (await others.QueryAsync(new DnsQuestion(name, type, RecordClass.INet), new() { IsRecursionDesired = true })

@@ -17,12 +17,15 @@ sealed class ConnectionProxy : IServiceProxy
     readonly Socket listener;
     readonly Relay? relay;
     readonly CancellationTokenSource closed = new();
+    readonly CancellationToken cut;
+    readonly BackendPicker picker = new();
     volatile Balancer? balancer;
 
+    /// <param name="cut">Ends the open connections. They outlast the proxy, which closes when its last pod starts to terminate.</param>
     /// <exception cref="SocketException">Somebody else has the port.</exception>
-    public ConnectionProxy(IPEndPoint at, Relay? relay = null)
+    public ConnectionProxy(IPEndPoint at, Relay? relay = null, CancellationToken cut = default)
     {
-        this.relay = relay;
+        (this.relay, this.cut) = (relay, cut);
         listener = SharedSocket.Bind(at, SocketType.Stream);
         listener.Listen(Backlog);
         _ = AcceptAsync();
@@ -54,9 +57,8 @@ sealed class ConnectionProxy : IServiceProxy
         {
             if (balancer is not { } now) return;
             caller.NoDelay = true;
-            var first = SharedSocket.FirstOf(now, (IPEndPoint)caller.RemoteEndPoint!);
-            for (var attempt = 0; attempt < now.To.Length; attempt++)
-                if (await TryJoinAsync(caller, SharedSocket.Choose(now, first, attempt)).ConfigureAwait(false)) return;
+            foreach (var backend in picker.For(now, ((IPEndPoint)caller.RemoteEndPoint!).Address))
+                if (await TryJoinAsync(caller, backend).ConfigureAwait(false)) return;
         }
         catch (Exception gone)
             when (gone is SocketException or IOException or PodAccessException or OperationCanceledException or ObjectDisposedException)
@@ -71,13 +73,13 @@ sealed class ConnectionProxy : IServiceProxy
         if (backend.Far is { } far && relay is not null)
         {
             using var stream = new NetworkStream(caller);
-            await relay(far, backend.Port, stream, closed.Token).ConfigureAwait(false);
+            await relay(far, backend.Port, stream, cut).ConfigureAwait(false);
             return true;
         }
         using var pod = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(closed.Token);
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cut);
             patience.CancelAfter(Patience);
             await pod.ConnectAsync(SharedSocket.PlaceOf(backend), patience.Token).ConfigureAwait(false);
         }
@@ -94,9 +96,9 @@ sealed class ConnectionProxy : IServiceProxy
         var buffer = ArrayPool<byte>.Shared.Rent(BufferSize); // most connections are short
         try
         {
-            while (await from.ReceiveAsync(buffer, closed.Token).ConfigureAwait(false) is > 0 and var read)
+            while (await from.ReceiveAsync(buffer, cut).ConfigureAwait(false) is > 0 and var read)
                 for (var sent = 0; sent < read;)
-                    sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), closed.Token).ConfigureAwait(false);
+                    sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), cut).ConfigureAwait(false);
             to.Shutdown(SocketShutdown.Send); // the other way may go on
         }
         finally

@@ -18,6 +18,7 @@ sealed class DatagramProxy : IServiceProxy
     readonly Socket socket;
     readonly CancellationTokenSource closed = new();
     readonly ConcurrentDictionary<IPEndPoint, (Socket Pod, IPEndPoint At)> callers = new();
+    readonly BackendPicker picker = new();
     volatile Balancer? balancer;
 
     /// <exception cref="SocketException">Somebody else has the port.</exception>
@@ -59,7 +60,7 @@ sealed class DatagramProxy : IServiceProxy
     {
         if (callers.TryGetValue(caller, out var known)) return known.Pod;
         if (balancer is not { To.IsEmpty: false } now || callers.Count >= MostCallers) return null;
-        var at = SharedSocket.PlaceOf(SharedSocket.Choose(now, SharedSocket.FirstOf(now, caller), attempt: 0));
+        if (picker.For(now, caller.Address).Select(SharedSocket.PlaceOf).FirstOrDefault() is not { } at) return null;
         var pod = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         pod.Connect(at);
         callers[caller] = (pod, at);

@@ -34,14 +34,5 @@ static class SharedSocket
         }
     }
 
-    /// <summary>Where the search for a caller's pod begins: where it began before if the service wants that, else anywhere.</summary>
-    public static uint FirstOf(Balancer balancer, IPEndPoint caller) =>
-        balancer.KeepsClients ? (uint)caller.Address.GetHashCode() : (uint)Random.Shared.Next();
-
-    /// <param name="first">Drawn once for a caller, so that a later attempt never asks a pod again that refused it.</param>
-    /// <param name="attempt">Others after the first one did not answer.</param>
-    public static Backend Choose(Balancer balancer, uint first, int attempt) =>
-        balancer.To[(int)((first + (uint)attempt) % (uint)balancer.To.Length)];
-
     public static IPEndPoint PlaceOf(Backend pod) => new(IPAddress.Parse(pod.Address.ToString()), pod.Port);
 }

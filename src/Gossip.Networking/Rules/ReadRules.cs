@@ -6,7 +6,7 @@ namespace Gossip.Networking.Rules;
 static class ReadRules
 {
     /// <summary>The fixed part has so many rules.</summary>
-    const int FixedRules = 39;
+    const int FixedRules = 41;
 
     /// <summary>Whether the machine has these rules and no others of ours.</summary>
     /// <param name="json">Of <c>nft -j list table ip gossip</c>; empty when there is no such table.</param>
@@ -45,7 +45,7 @@ static class ReadRules
                 if (note.Length < 16 || RuleSet.HashOf(expected[place]) != note[..16]) return false;
             }
             else if ((item.TryGetProperty("map", out var set) || item.TryGetProperty("set", out set))
-                && set.TryGetProperty("elem", out var list))
+                && set.TryGetProperty("elem", out var list) && !Affinity.IsSet(set.GetProperty("name").GetString()!))
             {
                 if (!wanted.Elements.TryGetValue(set.GetProperty("name").GetString()!, out var expected)) return false;
                 foreach (var element in list.EnumerateArray())

@@ -38,6 +38,9 @@ sealed class RuleSet
     /// <summary>By set or map, each element and where it leads; nowhere for one of a set.</summary>
     public SortedDictionary<string, Dictionary<string, string>> Elements { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The sets of <see cref="Affinity"/>, with their timeouts in seconds. The kernel fills them.</summary>
+    public Dictionary<string, int> Clients { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The texts of each balancer, which are most of the work.</summary>
     readonly Dictionary<Balancer, Texts> texts = new(ReferenceEqualityComparer.Instance); // looked up only
 
@@ -45,15 +48,19 @@ sealed class RuleSet
     sealed record Texts(string Chain, ImmutableArray<string> Rules, List<(string Set, string Key, string Chain)> Elements);
 
     /// <param name="before">What it is like, mostly: of what did not change the text is taken from there.</param>
-    public static RuleSet Of(NetworkPlan plan, RuleSet? before = null)
+    /// <param name="dnsServers">The machine's addresses whose port 53 no Service gets.</param>
+    public static RuleSet Of(NetworkPlan plan, RuleSet? before = null, Ipv4[]? dnsServers = null)
     {
         var rules = new RuleSet { Ranges = plan.Ranges };
+        foreach (var address in dnsServers ?? []) rules.Add("dnsservers", address.ToString(), "");
         foreach (var balancer in plan.Balancers)
         {
             if (balancer.Protocol == PortProtocol.Sctp) continue;
             var texts = rules.texts[balancer] = before?.texts.GetValueOrDefault(balancer) ?? TextsOf(balancer);
             if (!texts.Rules.IsEmpty) rules.Chains[texts.Chain] = texts.Rules;
             foreach (var (set, key, chain) in texts.Elements) rules.Add(set, key, chain);
+            if (!balancer.KeepsClients) continue;
+            foreach (var pod in balancer.To) rules.Clients[Affinity.SetOf(balancer, pod)] = balancer.AffinitySeconds;
         }
         foreach (var (address, port) in plan.Gossip)
             foreach (var protocol in (string[])["tcp", "udp"])
@@ -78,7 +85,8 @@ sealed class RuleSet
     {
         var protocol = balancer.Protocol == PortProtocol.Udp ? "udp" : "tcp";
         var isServed = !balancer.To.IsEmpty;
-        var texts = new Texts(ChainOf(ToService, balancer.Name), isServed ? [RuleOf(balancer, protocol)] : [], []);
+        var texts = new Texts(
+            ChainOf(ToService, balancer.Name), [.. RulesOf(balancer, protocol).Select(rule => Noted(rule, balancer.Name))], []);
         foreach (var (address, port) in balancer.At)
         {
             var (set, key) = address is { } at
@@ -103,14 +111,16 @@ sealed class RuleSet
         elements.TryAdd(key, chain); // two services that name one external address: the first in order has it
     }
 
-    static string RuleOf(Balancer balancer, string protocol)
+    static IEnumerable<string> RulesOf(Balancer balancer, string protocol)
     {
+        if (balancer.To.IsEmpty) yield break;
+        if (balancer.Sources is { } sources) yield return sources.IsEmpty ? "drop" : $"ip saddr != {{ {string.Join(", ", sources)} }} drop";
         var mark = balancer.ShowsCaller ? "" : FormattableString.Invariant($"meta mark set meta mark or 0x{Masqueraded:x} ");
-        var choice = balancer.KeepsClients ? "jhash ip saddr" : "numgen random";
+        var dnat = $"{mark}meta l4proto {protocol} dnat ip to";
+        if (balancer.KeepsClients)
+            foreach (var rule in Affinity.RulesOf(balancer, dnat)) yield return rule;
         var pods = balancer.To.Select((pod, place) => FormattableString.Invariant($"{place} : {pod.Address} . {pod.Port}"));
-        var rule = FormattableString.Invariant(
-            $"{mark}meta l4proto {protocol} dnat ip to {choice} mod {balancer.To.Length} map {{ {string.Join(", ", pods)} }}");
-        return Noted(rule, balancer.Name);
+        yield return FormattableString.Invariant($"{dnat} numgen random mod {balancer.To.Length} map {{ {string.Join(", ", pods)} }}");
     }
 
     /// <summary>With a comment by which it is read back, and for whom it is: at most 128 characters, as nft has it.</summary>
@@ -126,6 +136,9 @@ sealed class RuleSet
         var script = new StringBuilder();
         foreach (var (set, elements) in before.Elements)
             Write(script, "delete", set, Without(elements, Elements.GetValueOrDefault(set, None)));
+        foreach (var (set, seconds) in Clients.Where(set => !before.Clients.ContainsKey(set.Key)))
+            script.Append(CultureInfo.InvariantCulture,
+                $"add set ip gossip {set} {{ type ipv4_addr; flags dynamic,timeout; timeout {seconds}s; }}\n");
         foreach (var (chain, rules) in Chains)
         {
             if (before.Chains.TryGetValue(chain, out var old) && old.AsSpan().SequenceEqual(rules.AsSpan())) continue;
@@ -136,6 +149,8 @@ sealed class RuleSet
             Write(script, "add", set, Without(elements, before.Elements.GetValueOrDefault(set, None)));
         foreach (var chain in before.Chains.Keys.Where(chain => !Chains.ContainsKey(chain)))
             script.Append(CultureInfo.InvariantCulture, $"flush chain ip gossip {chain}\ndelete chain ip gossip {chain}\n");
+        foreach (var set in before.Clients.Keys.Where(set => !Clients.ContainsKey(set)))
+            script.Append(CultureInfo.InvariantCulture, $"delete set ip gossip {set}\n");
         return script.ToString();
     }
 
@@ -171,10 +186,12 @@ sealed class RuleSet
           set loops { type ipv4_addr . ipv4_addr; }
           set ranges { type ipv4_addr; }
           set machines { type ipv4_addr; }
+          set dnsservers { type ipv4_addr; }
           map ingress { type ipv4_addr : verdict; }
           map egress { type ipv4_addr : verdict; }
           chain refuse {
             ip daddr . meta l4proto . th dport @unserved goto refused
+            ip daddr @dnsservers th dport 53 return
             ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport @unservedports goto refused
           }
           chain refused { meta l4proto tcp reject with tcp reset; reject; }
@@ -186,6 +203,7 @@ sealed class RuleSet
           chain refuse-own { type filter hook output priority -110; policy accept; jump refuse; }
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
+            ip daddr @dnsservers th dport 53 return
             ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport vmap @ports
           }
           chain balance-others { type nat hook prerouting priority -100; policy accept; jump balance; }

@@ -31,7 +31,16 @@ sealed class RuleWriter(SystemTool nft) : IDisposable
 
     /// <summary>Writes the whole table, in place of whatever there was.</summary>
     /// <returns>What went wrong; empty when nothing did.</returns>
-    public Task<string> ReplaceAsync(RuleSet rules) => RunAsync(RuleSet.Fixed(rules.Ranges) + rules.Since(new RuleSet()));
+    public async Task<string> ReplaceAsync(RuleSet rules)
+    {
+        var script = RuleSet.Fixed(rules.Ranges) + rules.Since(new RuleSet());
+        if (rules.Clients.Count == 0) return await RunAsync(script).ConfigureAwait(false);
+        var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
+        // Lost affinity is no reason to go without rules.
+        return await RunAsync(script + Affinity.Restore(json, rules.Clients)).ConfigureAwait(false) is ""
+            ? ""
+            : await RunAsync(script).ConfigureAwait(false);
+    }
 
     /// <param name="script">One command a line, as <see cref="RuleSet.Since"/> makes them.</param>
     /// <returns>What went wrong; empty when nothing did.</returns>

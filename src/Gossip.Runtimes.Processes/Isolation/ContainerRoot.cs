@@ -131,7 +131,7 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     {
         WriteReadable("/etc/hostname", PodHostname.Of(launch) + "\n");
         WriteReadable("/etc/hosts", PodNames.Hosts(launch, ip));
-        if (launch.Resolver.Length > 0) WriteReadable("/etc/resolv.conf", launch.Resolver);
+        if (PodNames.Resolver(launch) is { Length: > 0 } resolver) WriteReadable("/etc/resolv.conf", resolver);
         // often a link into /run
         else if (File.Exists("/etc/resolv.conf")) WriteReadable("/etc/resolv.conf", File.ReadAllText("/etc/resolv.conf"));
     }

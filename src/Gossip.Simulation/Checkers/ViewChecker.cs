@@ -47,7 +47,7 @@ internal sealed class ViewChecker(World world) : Checker(world, "V1")
         if (!shown.Objects.Select(Head).SequenceEqual(fresh.Objects.Select(Head))) return "other objects";
         if (!shown.Budgets.SequenceEqual(fresh.Budgets)) return "other budgets";
         foreach (var (one, other) in shown.Endpoints.Zip(fresh.Endpoints))
-            if (one.Service != other.Service || !one.Ready.SequenceEqual(other.Ready) || !one.NotReady.SequenceEqual(other.NotReady))
+            if (one.Service != other.Service || !one.HasSameAddresses(other))
                 return $"other endpoints of {one.Service.Name}";
         return null;
     }

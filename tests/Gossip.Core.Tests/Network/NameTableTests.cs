@@ -37,8 +37,9 @@ public class NameTableTests
         var answer = names.Find(name);
         Assert.Equal(expected, answer is null ? null : string.Join(' ',
         [
-            .. answer.Addresses.Select(address => address.ToString()), .. answer.Targets.Select(target => $"{target.Host}:{target.Port}"),
-            .. new[] { answer.Alias, answer.Pointer }.Where(text => text.Length > 0),
+            .. answer.Addresses.Select(address => address.ToString()),
+            .. answer.Targets.Where(_ => answer.Addresses.IsEmpty).Select(target => $"{target.Host}:{target.Port}"),
+            .. answer.Pointers.Append(answer.Alias).Where(text => text.Length > 0),
         ]));
     }
 

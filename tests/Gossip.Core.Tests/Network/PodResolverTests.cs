@@ -9,6 +9,13 @@ public class PodResolverTests
 {
     const string Cluster = "nameserver 10.96.0.10;search shop.svc.cluster.local svc.cluster.local cluster.local;options ndots:5;";
 
+    [Fact]
+    public void A_dns_config_adds_to_the_machines_file() => Assert.Equal(
+        "nameserver 192.0.2.1\nnameserver 192.0.2.2\nsearch lan shop.test\noptions edns0 ndots:2\n",
+        PodResolver.Merge(
+            "# made by DHCP\nnameserver 192.0.2.1\nsearch lan\noptions ndots:1 edns0\n",
+            new PodDns(DnsPolicy.Default, ["192.0.2.2", "192.0.2.1"], ["shop.test"], ["ndots:2"])));
+
     [Theory]
     [InlineData("", Cluster)]
     [InlineData("\"hostNetwork\":true,", "")]

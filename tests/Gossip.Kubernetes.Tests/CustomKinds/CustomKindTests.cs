@@ -65,7 +65,8 @@ public class CustomKindTests
         Assert.Equal(("shops.example/v1beta1", "Service", "Rome"),
             ((string)older["apiVersion"]!, (string)older["kind"]!, (string)older["spec"]!["town"]!));
         var (_, services) = await served.GetAsync("/api/v1/namespaces/default/services");
-        Assert.Empty((JsonArray)services["items"]!); // another group's kind of that name
+        // Another group's kind of that name.
+        Assert.Equal("kubernetes", (string)Assert.Single((JsonArray)services["items"]!)!["metadata"]!["name"]!);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Core.Primitives;
 using Gossip.Networking.Machine;
 using Gossip.Networking.Rules;
 
@@ -41,6 +42,27 @@ public class KernelTests
         Assert.Contains("No such file", await writer.ChangeAsync(steps[0].Since(steps[3]) + "delete chain ip gossip absent\n"));
         Assert.True(await has(steps[3])); // nothing of a change that failed
     });
+
+    [Fact]
+    public async Task Clients_keep_their_pod_when_pods_are_added_and_when_the_table_is_replaced()
+    {
+        Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
+        static RuleSet Sticky(int pods)
+        {
+            var plan = RuleSetTests.Plan(pods);
+            var balancer = plan.Balancers[0] with { KeepsClients = true, Sources = [Ipv4Range.TryParse("192.0.2.0/24")!.Value] };
+            return RuleSet.Of(plan with { Balancers = [balancer] }, dnsServers: [plan.Ranges.Resolver]);
+        }
+        var (one, three, none) = (Sticky(1), Sticky(3), Sticky(0));
+        var script = RuleSet.Fixed(one.Ranges) + one.Since(new RuleSet())
+            + $"add element ip gossip {one.Clients.Keys.Single()} {{ 192.0.2.77 }}\n" + three.Since(one);
+        var scaled = await ListAsync(script);
+        Assert.True(ReadRules.Match(scaled, three));
+
+        var restarted = await ListAsync(RuleSet.Fixed(one.Ranges) + three.Since(new RuleSet()) + Affinity.Restore(scaled, three.Clients));
+        Assert.Contains("192.0.2.77", restarted, StringComparison.Ordinal);
+        Assert.DoesNotContain("clients-", await ListAsync(script + none.Since(three)), StringComparison.Ordinal);
+    }
 
     [Fact]
     public Task Five_thousand_services_with_fifty_thousand_endpoints_are_written_and_changed() => OnAMachineAsync(async (writer, has) =>

@@ -15,6 +15,10 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
 {
     const int HttpPort = 80, HttpsPort = 443;
 
+    /// <summary>The DNS names of the Service <c>kubernetes</c>.</summary>
+    public static readonly IReadOnlyList<string> ServiceNames =
+        ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local"];
+
     /// <summary>Why the request goes no further; null when it may.</summary>
     public ApiAnswer? Refuse(HttpContext context)
     {
@@ -51,6 +55,9 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
         var port = host.Port ?? usual;
         foreach (var other in told)
             if ((other.Port ?? usual) == port && string.Equals(other.Host, host.Host, StringComparison.OrdinalIgnoreCase)) return true;
+        // Pods call the Service kubernetes. No page can have one of its names, or an address, lead here with our certificate.
+        if (context.Request.IsHttps && (ServiceNames.Contains(host.Host.TrimEnd('.'), StringComparer.OrdinalIgnoreCase)
+            || port == HttpsPort && IPAddress.TryParse(host.Host, out _))) return true;
         if (port != context.Connection.LocalPort) return false;
         if (string.Equals(host.Host, "localhost", StringComparison.OrdinalIgnoreCase)) return true;
         return IPAddress.TryParse(host.Host, out var address)

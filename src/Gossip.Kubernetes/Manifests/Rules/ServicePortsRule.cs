@@ -22,11 +22,12 @@ sealed class ServicePortsRule : ManifestRule
     {
         if (port["port"] is null) findings.Fault($"{field}.port", port, FaultReason.Missing, "is missing: set it from 1 to 65535");
         findings.Range($"{field}.port", port["port"], 1, 65535);
+        // Go clients send a targetPort of 0 for none.
         if (port["targetPort"] is JsonValue target && target.GetValueKind() == JsonValueKind.String)
-            findings.FaultIf(Names.PortName(target.AsText()), $"{field}.targetPort", target);
-        else findings.Range($"{field}.targetPort", port["targetPort"], 1, 65535);
+            findings.FaultIf(target.AsText() is "" ? null : Names.PortName(target.AsText()), $"{field}.targetPort", target);
+        else if (port["targetPort"].AsInteger() != 0) findings.Range($"{field}.targetPort", port["targetPort"], 1, 65535);
         findings.Range($"{field}.nodePort", port["nodePort"], 0, 65535);
-        findings.OneOf($"{field}.protocol", port["protocol"], "TCP", "UDP", "SCTP");
+        if (port["protocol"].AsText().Length > 0) findings.OneOf($"{field}.protocol", port["protocol"], "TCP", "UDP", "SCTP");
         var name = port["name"].AsText();
         if (name.Length > 0) findings.FaultIf(Names.Label(name), $"{field}.name", port["name"]);
         if (count > 1 && name.Length == 0)

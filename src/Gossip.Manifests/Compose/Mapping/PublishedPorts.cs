@@ -24,7 +24,7 @@ sealed record PodPort(int Number, string Protocol, bool IsPublic = false, int? H
 sealed class PublishedPorts(Target target)
 {
     /// <summary>No LoadBalancer gets these.</summary>
-    static readonly int[] Reserved = [22, 53, 4789, 7373, 51820];
+    static readonly int[] Reserved = [22, 4789, 7373, 51820];
 
     readonly Dictionary<int, Service> owners = [];
     readonly Diagnostics diagnostics = target.Diagnostics;

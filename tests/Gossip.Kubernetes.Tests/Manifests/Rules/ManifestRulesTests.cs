@@ -61,6 +61,8 @@ public class ManifestRulesTests
         ("SpecPresent", "{apiVersion: v1, kind: Service, metadata: {name: x}}", "spec"),
         ("SpecPresent", "{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: x}}", "spec"),
         ("ServiceType", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {type: ExternalName}}", "spec.externalName"),
+        ("ServiceTraffic", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {ports: [{port: 1}], sessionAffinity: clientIP}}",
+            "spec.sessionAffinity"),
         ("ServiceSelector", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {ports: [{port: 1}], selector: {a: b c}}}",
             "spec.selector[a]"),
         ("ServicePorts", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {}}", "spec.ports"),

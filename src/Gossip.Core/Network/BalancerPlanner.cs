@@ -1,0 +1,103 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.View;
+
+namespace Gossip.Core.Network;
+
+/// <summary>Plans one Service for this node: which endpoints each of its addresses leads to, and what DNS says about it.</summary>
+sealed class BalancerPlanner
+{
+    public const string ZoneLabel = "topology.kubernetes.io/zone";
+
+    readonly Dictionary<string, NodeView> nodes;
+    readonly NodeView? self;
+
+    public BalancerPlanner(ClusterView view)
+    {
+        nodes = view.Nodes.ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
+        self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self);
+    }
+
+    /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
+    public IEnumerable<Balancer> BalancersOf(ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints, bool isAtNodes)
+    {
+        foreach (var port in spec.Ports)
+        {
+            var called = string.Create(
+                CultureInfo.InvariantCulture, $"{name.Namespace}/{name.Name}:{port.Number}/{port.Protocol.ToString().ToLowerInvariant()}");
+            Balancer Make(string suffix, IEnumerable<Frontend> at, bool isLocal, bool showsCaller) =>
+                new(called + suffix, port.Protocol, [.. at], Backends(spec, port, endpoints, isLocal), spec.KeepsClients, showsCaller)
+                {
+                    AffinitySeconds = spec.AffinitySeconds,
+                };
+            if (spec is { HasAddress: true, Address: { } address })
+                yield return Make("", [new Frontend(address, port.Number)], spec.IsLocalInside, showsCaller: true);
+
+            List<Frontend> balanced = [.. spec.ForeignBalancerIps.Select(ip => new Frontend(ip, port.Number))], outside = [];
+            if (isAtNodes) balanced.Add(new Frontend(null, port.Number));
+            if (spec.HasNodePorts && port.NodePort != 0) outside.Add(new Frontend(null, port.NodePort));
+            // As in Kubernetes, source ranges guard the load balancer's addresses, and not the node port.
+            if (spec.SourceRanges is null) outside.AddRange(balanced);
+            else if (balanced.Count > 0)
+                yield return Make(" from its source ranges", balanced, spec.IsLocalOutside, spec.IsLocalOutside) with
+                {
+                    Sources = spec.SourceRanges,
+                };
+            outside.AddRange(spec.ExternalIps.Select(ip => new Frontend(ip, port.Number)));
+            if (outside.Count > 0) yield return Make(" from outside", outside, spec.IsLocalOutside, spec.IsLocalOutside);
+        }
+    }
+
+    public ServiceName NameOf(ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints)
+    {
+        var hosts =
+            from one in Prefer([.. endpoints.Where(one => one.IsReady)], IsUnsuspected)
+            let address = Ipv4.TryParse(one.Ip)
+            where address is not null
+            orderby address.Value
+            select new NamedHost(one.Hostname.Length > 0 ? one.Hostname : NamedHost.Generated(address.Value), address.Value)
+            {
+                Ports = spec.IsHeadless ? [.. spec.Ports.Select(port => one.On(port))] : [],
+            };
+        return new ServiceName(
+            name.Namespace, name.Name, spec.HasAddress ? spec.Address : null, spec.Type == ServiceType.ExternalName ? spec.Alias : "",
+            [.. spec.Ports.Select(port => new NamedPort(port.Name, port.Protocol, port.Number))], [.. hosts])
+        {
+            DnsAliases = spec.DnsAliases,
+        };
+    }
+
+    ImmutableArray<Backend> Backends(ServiceSpec spec, ServicePort port, ServiceEndpoint[] endpoints, bool isLocal)
+    {
+        var usable = Prefer(
+            ServiceEndpoint.Usable(endpoints.Where(one => (!isLocal || IsHere(one)) && one.On(port) != 0)), IsUnsuspected);
+        if (spec.PrefersNode) usable = Prefer(usable, IsHere);
+        if (spec.PrefersZone && self?.Labels[ZoneLabel] is { } zone)
+            usable = Prefer(usable, one => nodes.GetValueOrDefault(one.NodeName)?.Labels[ZoneLabel] == zone);
+        var backends =
+            from one in usable
+            let address = Ipv4.TryParse(one.Ip)
+            where address is not null
+            orderby address.Value
+            select new Backend(address.Value, one.On(port)) { Far = FarOf(one, address.Value) };
+        return [.. backends.Distinct()];
+    }
+
+    /// <summary>Those that pass the test, or all if none does.</summary>
+    static ServiceEndpoint[] Prefer(ServiceEndpoint[] endpoints, Predicate<ServiceEndpoint> test) =>
+        Array.FindAll(endpoints, test) is [_, ..] preferred ? preferred : endpoints;
+
+    bool IsHere(ServiceEndpoint one) => one.NodeName == self?.Member.Name;
+
+    bool IsUnsuspected(ServiceEndpoint one) =>
+        one.Pod is null || nodes.GetValueOrDefault(one.NodeName)?.Member.State != MemberState.Suspect;
+
+    FarPod? FarOf(ServiceEndpoint one, Ipv4 address) =>
+        address.Value >> 24 == 127 && one.Pod is { } pod && self is not null
+        && nodes.GetValueOrDefault(one.NodeName)?.Member.Address.Host != self.Member.Address.Host
+            ? new FarPod(pod.Namespace, one.PodName)
+            : null;
+}
