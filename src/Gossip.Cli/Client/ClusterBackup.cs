@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Sealing;
 
@@ -108,6 +110,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         if (kind == "PriorityClass" && metadata.Text("name").StartsWith("system-", StringComparison.Ordinal)) return null; // likewise
         var service = kind == "Service" ? metadata.Text("name") : metadata.Below("labels", "kubernetes.io/service-name").AsText();
         if ((metadata.Text("namespace"), service) is ("default", "kubernetes") or ("kube-system", "kube-dns")) return null; // likewise
+        if (metadata.Below("annotations", LocalVolumes.ProvisionedBy).AsText() == StorageClassKind.LocalProvisioner) return null;
         var wanted = shown.DeepClone().AsObject();
         (wanted["apiVersion"], wanted["kind"]) = (apiVersion, kind);
         wanted.Remove("status");

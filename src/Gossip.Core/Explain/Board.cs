@@ -151,9 +151,9 @@ sealed class Board
 
     static void Count(Slot slot, Budget[] budgets, bool isReady)
     {
-        ImmutableArray<Budget> by = [.. budgets.Where(budget => budget.Selects(slot.Workload.Namespace, slot.Template.Labels))];
+        ImmutableArray<Budget> by = [.. budgets.Where(budget => budget.Selects(slot.Workload.Namespace, slot.Labels))];
         var isExpected = slot.IsDesired && !slot.Succeeded;
-        slot.Budgets = new BudgetShare(slot.Template, by, isExpected, isExpected && isReady && !by.IsEmpty);
+        slot.Budgets = new BudgetShare(slot.Labels, by, isExpected, isExpected && isReady && !by.IsEmpty);
         foreach (var budget in by)
         {
             budget.Expected += slot.Budgets.IsExpected ? 1 : 0;
@@ -178,6 +178,7 @@ sealed class Board
             Id = pod.Id,
             Workload = pod.Owner,
             Template = pod.Template,
+            InitialLabels = pod.Labels,
             IsDesired = !pod.Deleting,
             Admissions = pod.Admissions,
             Succeeded = pod.Phase == PodPhase.Succeeded || pod.Error is not null,

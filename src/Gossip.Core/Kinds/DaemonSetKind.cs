@@ -30,6 +30,9 @@ sealed class DaemonSetKind : ReplicatedKind
     public override string NameOf(ObjectName workload, PodId pod) => string.Create(
         CultureInfo.InvariantCulture, $"{workload.Name}-{StableHash.Mix(pod.Key.Value, pod.Template) >> 24:x10}");
 
+    public override Labels SharedLabelsOf(ObjectName workload, PodId pod) =>
+        Labels.Of(("controller-revision-hash", RevisionOf(pod.Template)));
+
     protected override TemplateProblem? CountProblem(Func<string, ReadOnlyMemory<byte>> json) => null;
 
     /// <summary>The slot table knows the nodes.</summary>

@@ -21,6 +21,13 @@ sealed class JobKind : ReplicatedKind
     public static string? HostnameOf(ObjectName workload, PodId pod, PodTemplate template) =>
         template.IsIndexed ? string.Create(CultureInfo.InvariantCulture, $"{workload.Name}-{pod.Ordinal}") : null;
 
+    public override Labels SharedLabelsOf(ObjectName workload, PodId pod) => Labels.Of(
+        ("batch.kubernetes.io/controller-uid", pod.Workload.ToString()), ("batch.kubernetes.io/job-name", workload.Name),
+        ("controller-uid", pod.Workload.ToString()), ("job-name", workload.Name));
+
+    public override Labels OwnLabelsOf(ObjectName workload, PodId pod, PodTemplate template) =>
+        template.IsIndexed ? Labels.Of((IndexAnnotation, pod.Key.ToString())) : Labels.Empty;
+
     protected override TemplateProblem? CountProblem(Func<string, ReadOnlyMemory<byte>> json) =>
         OutOfRange(json, JobTerms.CompletionsField, 1) ?? OutOfRange(json, JobTerms.ParallelismField, 1);
 

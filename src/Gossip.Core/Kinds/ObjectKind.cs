@@ -54,6 +54,9 @@ enum KindRole
 
     /// <summary>It says which addresses the cluster gives to pods and Services.</summary>
     ClusterRanges,
+
+    /// <summary>It holds the labels and annotations that were written to a derived pod.</summary>
+    PodMetadata,
 }
 
 /// <summary>
@@ -78,6 +81,13 @@ class ObjectKind
 
     /// <summary>An object of it may ask for a register. Kinds that pods and addresses derive from must work in every partition.</summary>
     public bool MayBeStrong => Role is KindRole.Kept or KindRole.Configuration;
+
+    /// <summary>The finalizer that keeps a deleted object while it is in use or has contents; null for none.</summary>
+    public virtual string? Finalizer => null;
+
+    /// <summary>Which objects are inside one, and so are deleted before it; null for a kind that contains none.</summary>
+    /// <param name="json">The value of a field; empty when the object does not have it, or it is null.</param>
+    public virtual Predicate<ObjectName>? ContentsOf(ObjectName name, Func<string, ReadOnlyMemory<byte>> json) => null;
 
     /// <summary>What is wrong with an object of this kind; null when nothing is.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it, or it is null.</param>

@@ -39,12 +39,14 @@ static class ObjectKinds
         [ResourceQuotaKind.Kind] = new ResourceQuotaKind(),
         [LimitRangeKind.Kind] = new LimitRangeKind(),
         [HorizontalPodAutoscalerKind.Kind] = new HorizontalPodAutoscalerKind(),
+        [CustomResourceDefinitionKind.Kind] = new CustomResourceDefinitionKind(),
+        [PodMetadataKind.Kind] = new PodMetadataKind(),
     };
 
     /// <summary>The other built-in kinds: the core stores them, and the API acts on them.</summary>
     static readonly string[] OfApi =
     [
-        "ClusterRole", "ClusterRoleBinding", "ControllerRevision", "CustomResourceDefinition", "Event",
+        "ClusterRole", "ClusterRoleBinding", "ControllerRevision", "Event",
         "Ingress", "IngressClass", "Role", "RoleBinding", "RuntimeClass",
         "APIService", "CertificateSigningRequest", "CSIDriver", "CSINode", "CSIStorageCapacity", "FlowSchema",
         "MutatingWebhookConfiguration", "PodTemplate", "PriorityLevelConfiguration", "ValidatingAdmissionPolicy",

@@ -6,4 +6,6 @@ sealed class PersistentVolumeClaimKind : ObjectKind
     public const string Kind = "PersistentVolumeClaim";
 
     public override KindRole Role => KindRole.Claim;
+
+    public override string Finalizer => "kubernetes.io/pvc-protection";
 }

@@ -6,4 +6,6 @@ sealed class PersistentVolumeKind : ObjectKind
     public const string Kind = "PersistentVolume";
 
     public override KindRole Role => KindRole.Volume;
+
+    public override string Finalizer => "kubernetes.io/pv-protection";
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Templates;
@@ -24,6 +25,12 @@ sealed class StatefulSetKind : ReplicatedKind
 
     public override string NameOf(ObjectName workload, PodId pod) =>
         string.Create(CultureInfo.InvariantCulture, $"{workload.Name}-{pod.Ordinal}");
+
+    public override Labels SharedLabelsOf(ObjectName workload, PodId pod) =>
+        Labels.Of(("controller-revision-hash", $"{workload.Name}-{RevisionOf(pod.Template)}"));
+
+    public override Labels OwnLabelsOf(ObjectName workload, PodId pod, PodTemplate template) =>
+        Labels.Of(("apps.kubernetes.io/pod-index", pod.Key.ToString()), ("statefulset.kubernetes.io/pod-name", NameOf(workload, pod)));
 
     public override bool StartsInOrder(Func<string, ReadOnlyMemory<byte>> json) =>
         !json("spec.podManagementPolicy").Span.SequenceEqual("\"Parallel\""u8);
@@ -76,7 +83,7 @@ sealed class StatefulSetKind : ReplicatedKind
                 if (JsonTexts.Member(claim, "metadata", JsonValueKind.Object) is { } metadata
                     && JsonTexts.Text(metadata, "name") is { Length: > 0 } name
                     && JsonTexts.Member(claim, "spec", JsonValueKind.Object) is { } spec)
-                    templates[name] = [.. spec.EnumerateObject().Select(field =>
+                    templates[name] = [.. MetadataOfClaim(metadata, json), .. spec.EnumerateObject().Select(field =>
                         new ObjectField($"spec.{field.Name}", Encoding.UTF8.GetBytes(field.Value.GetRawText())))];
         }
         catch (Exception broken) when (JsonTexts.IsBroken(broken))
@@ -84,5 +91,19 @@ sealed class StatefulSetKind : ReplicatedKind
             // Then no claims are made, and pods that mount them wait and say so.
         }
         return templates;
+    }
+
+    /// <summary>As in Kubernetes, a claim has its template's metadata and the labels by which the set selects its pods.</summary>
+    static IEnumerable<ObjectField> MetadataOfClaim(JsonElement metadata, Func<string, ReadOnlyMemory<byte>> json)
+    {
+        var labels = new JsonObject();
+        var selector = JsonTexts.TryParse(json(Fields.Selector)) ?? default;
+        foreach (var (key, value) in JsonTexts.Labels(metadata, "labels").With(JsonTexts.Labels(selector, "matchLabels")))
+            labels[key] = value;
+        if (labels.Count > 0) yield return new ObjectField(Fields.Labels, Encoding.UTF8.GetBytes(labels.ToJsonString()));
+        if (JsonTexts.Member(metadata, "annotations", JsonValueKind.Object) is { } annotations)
+            yield return new ObjectField(Fields.Annotations, Encoding.UTF8.GetBytes(annotations.GetRawText()));
+        if (JsonTexts.Member(metadata, "finalizers", JsonValueKind.Array) is { } finalizers)
+            yield return new ObjectField(Fields.Finalizers, Encoding.UTF8.GetBytes(finalizers.GetRawText()));
     }
 }

@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 
 namespace Gossip.Core.Kinds;
 
@@ -7,16 +8,24 @@ sealed class StorageClassKind : ObjectKind
 {
     public const string Kind = "StorageClass";
 
-    /// <summary>The class that every cluster has, and that of claims which name none.</summary>
+    /// <summary>The class that every cluster has. It is the default unless another is marked so.</summary>
     public const string Local = "local";
+
+    public const string LocalProvisioner = "gossip.dev/local", NoProvisioner = "kubernetes.io/no-provisioner";
+    public const string DefaultAnnotation = "storageclass.kubernetes.io/is-default-class";
 
     public override KindRole Role => KindRole.VolumeClass;
 
     public static ObjectName NameOf(string storageClass) => new(Kind, "", storageClass);
 
     /// <summary>Nobody makes volumes for its claims: they wait for those that there are.</summary>
-    public static bool MakesNone(Func<string, ReadOnlyMemory<byte>> json) =>
-        json("provisioner").Span.SequenceEqual("\"kubernetes.io/no-provisioner\""u8);
+    public static bool MakesNone(Func<string, ReadOnlyMemory<byte>> json) => ProvisionerOf(json) == NoProvisioner;
+
+    public static string ProvisionerOf(Func<string, ReadOnlyMemory<byte>> json) =>
+        JsonTexts.TryParse(json("provisioner")) is { } name ? JsonTexts.Scalar(name) : "";
+
+    public static bool IsDefault(Func<string, ReadOnlyMemory<byte>> json) =>
+        JsonTexts.Text(JsonTexts.TryParse(json(Fields.Annotations)) ?? default, DefaultAnnotation) == "true";
 
     /// <summary>A claim gets its volume once a node is to run a pod with it.</summary>
     public static bool WaitsForPod(Func<string, ReadOnlyMemory<byte>> json) =>

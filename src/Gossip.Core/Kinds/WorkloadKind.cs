@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
@@ -39,6 +40,15 @@ abstract class WorkloadKind : ObjectKind
 
     /// <summary>The template with what every pod of this kind has besides.</summary>
     public virtual PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json) => template;
+
+    /// <summary>The labels that Kubernetes adds to all pods of one template.</summary>
+    public virtual Labels SharedLabelsOf(ObjectName workload, PodId pod) => Labels.Empty;
+
+    /// <summary>And those that tell its pods apart.</summary>
+    public virtual Labels OwnLabelsOf(ObjectName workload, PodId pod, PodTemplate template) => Labels.Empty;
+
+    /// <summary>The hash of a template, as names and labels have it.</summary>
+    public static string RevisionOf(ulong template) => ((uint)(template >> 32)).ToString("x8", CultureInfo.InvariantCulture);
 
     /// <summary>The pure function from an object's fields to its pods.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it.</param>

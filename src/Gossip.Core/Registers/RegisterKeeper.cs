@@ -41,7 +41,7 @@ sealed class RegisterKeeper(RegisterBook book, SlotTable slots, VoterBook voters
         if (!IsFirst(list)) return;
         foreach (var name in Due(mending, [.. Names().Where(Differs)], MendAfter, turn.Monotonic))
             proposer.Take(new ReadObject(name), null, turn);
-        foreach (var held in slots.Abandoned.Where(held => held.Strong is not null).Take(Most).ToArray())
+        foreach (var held in slots.Garbage.Abandoned(turn.Monotonic).Where(held => held.Strong is not null).Take(Most).ToArray())
             proposer.Take(new DeleteObject(held.Name, null) { IfVersion = held.Count }, null, turn);
     }
 

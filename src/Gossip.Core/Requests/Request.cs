@@ -47,6 +47,9 @@ public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
 
     /// <summary>Of several objects of the name, made in different partitions, this one alone; <see cref="Uid.None"/> for all.</summary>
     public Uid Only { get; init; }
+
+    /// <summary>The object stays until the dependents that block its deletion are gone.</summary>
+    internal bool InForeground { get; init; }
 }
 
 /// <summary>

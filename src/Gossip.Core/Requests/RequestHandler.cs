@@ -35,6 +35,7 @@ sealed class RequestHandler(
 
     readonly Dictionary<ObjectName, NameQueue> busy = [];
     readonly List<Finished> finished = [];
+    readonly Finalizers finalizers = new(slots);
 
     public ReadOnlySpan<Type> Questions =>
         new[] { typeof(Look), typeof(CheckWrite), typeof(CreateObject), typeof(ReplaceObject), typeof(DeleteObject) };
@@ -216,20 +217,37 @@ sealed class RequestHandler(
         {
             if (--left == 0) finished.Add(new Finished(id, delete.Name, Uid.None));
         }
-        foreach (var found in concerned) ObjectEnd.Begin(found, delete.Grace, writer, turn, Then);
+        foreach (var found in concerned)
+            ObjectEnd.Begin(
+                found, delete.Grace, writer, turn, Then,
+                found.IsDeleting ? null : finalizers.AtDeletion(found, delete.InForeground, turn.Monotonic));
         return null;
     }
 
     /// <summary>Its workload still wants it: the next epoch is to be another pod, on whatever node wins it.</summary>
     Reply? DeleteDerived(RequestId id, DeleteObject delete, Turn turn)
     {
-        if (slots.Find(delete.Name.Namespace, delete.Name.Name) is not { } slot) return NotFound(delete.Name);
+        if (slots.Find(delete.Name.Namespace, delete.Name.Name) is not { } slot) return DeleteEnding(id, delete, turn);
         if (!slot.IsDesired && delete.Grace is null) return new Deleted(delete.Name);
         var shown = slots.Standing(slot, turn.Monotonic)?.Run.Epoch ?? slot.NextEpoch;
         var least = Epoch.Max(slot.GreatestEpoch, shown).Next;
         RunEnds.Raise(
             slot, least, RunEnd.Deleted, tables, writer, turn, (_, _) => finished.Add(new Finished(id, delete.Name, Uid.None)),
                 delete.Grace);
+        return null;
+    }
+
+    /// <summary>An instance that was deleted before, and is listed under a name of its own, can be given less time.</summary>
+    Reply? DeleteEnding(RequestId id, DeleteObject delete, Turn turn)
+    {
+        if (PodName.SplitEnding(delete.Name.Name) is not var (name, epoch) || slots.Find(delete.Name.Namespace, name) is not { } slot
+            || slot.Admissions.All(held => held.Run.Epoch != epoch))
+            return NotFound(delete.Name);
+        if (epoch < slot.LeastEpoch && !(delete.Grace < (slot.Facts?.GraceOf(epoch) ?? slot.Template.TerminationGrace)))
+            return new Deleted(delete.Name);
+        RunEnds.Raise(
+            slot, Epoch.Max(slot.LeastEpoch, epoch.Next), slot.LeastBecause, tables, writer, turn,
+            (_, _) => finished.Add(new Finished(id, delete.Name, Uid.None)), delete.Grace);
         return null;
     }
 

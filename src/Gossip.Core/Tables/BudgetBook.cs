@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;
 
@@ -72,7 +71,7 @@ sealed class BudgetBook : ITableObserver
         Count(
             slot, before with
             {
-                Template = slot.Template, By = ReferenceEquals(before.Template, slot.Template) ? before.By : BudgetsOf(slot),
+                Labels = slot.Labels, By = ReferenceEquals(before.Labels, slot.Labels) ? before.By : BudgetsOf(slot),
             });
     }
 
@@ -92,7 +91,7 @@ sealed class BudgetBook : ITableObserver
     {
         foreach (var slot in slots)
             if (string.Equals(slot.Workload.Namespace, @namespace, StringComparison.Ordinal))
-                Count(slot, new BudgetShare(slot.Template, BudgetsOf(slot), false, false));
+                Count(slot, new BudgetShare(slot.Labels, BudgetsOf(slot), false, false));
     }
 
     void Count(Slot slot, BudgetShare now)
@@ -120,15 +119,15 @@ sealed class BudgetBook : ITableObserver
     {
         ImmutableArray<Budget>.Builder? found = null;
         foreach (var budget in budgets.Values)
-            if (budget.Selects(slot.Workload.Namespace, slot.Template.Labels))
+            if (budget.Selects(slot.Workload.Namespace, slot.Labels))
                 (found ??= ImmutableArray.CreateBuilder<Budget>()).Add(budget);
         return found?.DrainToImmutable() ?? [];
     }
 }
 
 /// <summary>Which budgets count a slot, and as what they have counted it.</summary>
-/// <param name="Template">Whose labels were looked at.</param>
-readonly record struct BudgetShare(PodTemplate? Template, ImmutableArray<Budget> By, bool IsExpected, bool IsHealthy)
+/// <param name="Labels">By which they were chosen.</param>
+readonly record struct BudgetShare(Labels? Labels, ImmutableArray<Budget> By, bool IsExpected, bool IsHealthy)
 {
     public static readonly BudgetShare None = new(null, [], false, false);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -22,6 +23,10 @@ sealed class CatalogObject
 
     /// <summary>Somebody wants to do something before it is gone: it stays until they have taken their names out of the list.</summary>
     public bool HasFinalizers => Json(Fields.Finalizers) is { IsEmpty: false } list && !list.Span.SequenceEqual("[]"u8);
+
+    public ImmutableArray<string> Finalizers => JsonTexts.TryParse(Json(Fields.Finalizers)) is { ValueKind: JsonValueKind.Array } list
+        ? [.. list.EnumerateArray().Select(JsonTexts.Scalar)]
+        : [];
 
     /// <summary>Another object of the name counts instead: this one derives nothing.</summary>
     public bool NameConflict { get; internal set; }

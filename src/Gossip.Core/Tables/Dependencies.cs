@@ -51,7 +51,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
     /// <summary>A Job's pod may end before this node has seen it run.</summary>
     bool HasStarted(ObjectName service, Instant now) =>
         slots.Objects.Find(service) is { } held && SelectorOf(held) is { IsEmpty: false } selector
-        && slots.Slots.Any(slot => slot.Workload.Namespace == service.Namespace && selector.Matches(slot.Template.Labels)
+        && slots.Slots.Any(slot => slot.Workload.Namespace == service.Namespace && selector.Matches(slot.Labels)
             && (slot.Succeeded || slot.IsDesired && slots.Standing(slot, now) is { Status.Phase: PodPhase.Running }));
 
     /// <summary>Whether a pod is one of those that serve what the other depends on.</summary>
@@ -63,7 +63,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         foreach (var name in dependent.Template.DependsOn.AddRange(dependent.Template.AfterStarted))
         {
             if (slots.Objects.Find(new ObjectName(ServiceKind.Kind, @namespace, name)) is not { } held) continue;
-            if (SelectorOf(held) is { IsEmpty: false } selector && selector.Matches(slot.Template.Labels)) return true;
+            if (SelectorOf(held) is { IsEmpty: false } selector && selector.Matches(slot.Labels)) return true;
         }
         return false;
     }
@@ -73,7 +73,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
     {
         foreach (var service in slots.Objects.OfRole(KindRole.Service))
             if (string.Equals(service.Name.Namespace, slot.Workload.Namespace, StringComparison.Ordinal)
-                && SelectorOf(service) is { IsEmpty: false } selector && selector.Matches(slot.Template.Labels))
+                && SelectorOf(service) is { IsEmpty: false } selector && selector.Matches(slot.Labels))
                 return true;
         return false;
     }
@@ -100,7 +100,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         foreach (var slot in slots.Slots)
         {
             if (!string.Equals(slot.Workload.Namespace, name.Namespace, StringComparison.Ordinal)) continue;
-            if (!selector.Matches(slot.Template.Labels) || !IsReady(slot, now)) continue;
+            if (!selector.Matches(slot.Labels) || !IsReady(slot, now)) continue;
             service.Witness = slot.Id;
             return true;
         }

@@ -9,14 +9,19 @@ namespace Gossip.Core.Tables;
 /// whatever is left of pods whose object is gone; and what somebody put into a namespace that was removed meanwhile. Dead nodes are not
 /// waited for: when one returns, the object's birth dot is covered and its row is not there, so the node ends the pod itself.
 /// </summary>
-sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts)
+sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners pods)
 {
     readonly SortedSet<Uid> deleting = [];
     readonly SortedSet<PodId> strays = []; // without a slot: a workload knows those of its own
     readonly SortedSet<PodId> orphans = [];
     readonly SortedDictionary<Uid, Uid> parentless = []; // objects whose namespace has no row here: not yet, or not any more
 
-    readonly OwnerBook owners = new(tables, catalog);
+    public OwnerBook Owners { get; } = new(tables, catalog, pods);
+    public Contents Contents { get; } = new(catalog);
+
+    /// <summary>Objects that are being deleted, and wait for finalizers.</summary>
+    public IEnumerable<CatalogObject> Finalizing =>
+        deleting.Count == 0 ? [] : deleting.Select(uid => catalog.Find(uid)!).Where(held => held.HasFinalizers);
 
     public bool IsEmpty => deleting.Count == 0 && orphans.Count == 0;
 
@@ -24,7 +29,8 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts)
     public void Note(CatalogObject workload, bool gone)
     {
         NoteParent(workload, gone);
-        owners.Note(workload, gone);
+        Owners.Note(workload, gone);
+        Contents.Note(workload, gone);
         if (gone) deleting.Remove(workload.Uid);
         else if (workload.IsDeleting) deleting.Add(workload.Uid);
         if (!gone) return;
@@ -43,14 +49,12 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts)
     }
 
     /// <summary>Objects whose namespace or whose owners are gone, whenever they arrive: to be deleted like the others in it.</summary>
-    public IEnumerable<CatalogObject> Abandoned
+    public IEnumerable<CatalogObject> Abandoned(Instant now)
     {
-        get
-        {
-            foreach (var (child, parent) in parentless)
-                if (tables.Covers(parent) && catalog.Find(child) is { } held) yield return held;
-            foreach (var orphan in owners.Orphans) yield return orphan;
-        }
+        foreach (var (child, parent) in parentless)
+            if (tables.Covers(parent) && catalog.Find(child) is { } held) yield return held;
+        foreach (var orphan in Owners.Orphans(now)) yield return orphan;
+        foreach (var inside in Contents.Doomed) yield return inside;
     }
 
     void NoteParent(CatalogObject held, bool gone)

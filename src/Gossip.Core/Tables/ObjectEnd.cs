@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Replication;
 using Gossip.Core.Turns;
@@ -8,14 +11,36 @@ namespace Gossip.Core.Tables;
 static class ObjectEnd
 {
     /// <param name="grace">For its pods; null for their own.</param>
-    public static void Begin(CatalogObject held, TimeSpan? grace, IRowWriter writer, Turn turn, WriteDone then)
+    /// <param name="finalizers">Null for those that it has.</param>
+    public static void Begin(
+        CatalogObject held, TimeSpan? grace, IRowWriter writer, Turn turn, WriteDone then, ImmutableArray<string>? finalizers = null)
     {
-        if (ObjectKinds.RoleOf(held.Name) != KindRole.Workload && !held.HasFinalizers)
+        var wanted = finalizers ?? held.Finalizers;
+        if (IsOver(held, wanted))
         {
             writer.Remove(held.Uid, turn, then);
             return;
         }
         var given = grace ?? held.Spec?.Template?.TerminationGrace ?? TimeSpan.Zero;
-        writer.Edit(held.Uid, [(Fields.Deleting, Deletion.WriteGrace(given))], turn, then);
+        writer.Edit(held.Uid, [(Fields.Deleting, Deletion.WriteGrace(given)), .. CellsFor(held, wanted)], turn, then);
+    }
+
+    /// <summary>An object that is being deleted keeps only some of its finalizers.</summary>
+    public static void Release(CatalogObject held, ImmutableArray<string> remaining, IRowWriter writer, Turn turn, WriteDone then)
+    {
+        if (IsOver(held, remaining)) writer.Remove(held.Uid, turn, then);
+        else writer.Edit(held.Uid, [.. CellsFor(held, remaining)], turn, then);
+    }
+
+    static bool IsOver(CatalogObject held, ImmutableArray<string> finalizers) =>
+        finalizers.IsEmpty && ObjectKinds.RoleOf(held.Name) != KindRole.Workload;
+
+    static List<(string, ReadOnlyMemory<byte>)> CellsFor(CatalogObject held, ImmutableArray<string> finalizers)
+    {
+        if (finalizers.SequenceEqual(held.Finalizers)) return [];
+        ReadOnlyMemory<byte> json = finalizers.IsEmpty
+            ? []
+            : Encoding.UTF8.GetBytes(new JsonArray([.. finalizers.Select(name => (JsonNode)name)]).ToJsonString());
+        return [(Fields.Finalizers, json), .. ElementMerge.CellsFor(held, Fields.Finalizers, json)];
     }
 }

@@ -12,6 +12,7 @@ namespace Gossip.Core.Tables;
 readonly record struct PodName(string Namespace, string Workload, uint? Template, int Ordinal)
 {
     const int HashDigits = 8;
+    const string EndingMark = "-run";
 
     public static PodName Of(Slot slot) => Of(slot.Workload, slot.Id);
 
@@ -32,6 +33,16 @@ readonly record struct PodName(string Namespace, string Workload, uint? Template
             && new PodName(@namespace, name[..first], template, ordinal) is var derived && derived.ToString() == name) return derived;
         return new PodName(@namespace, name, null, 0);
     }
+
+    /// <summary>The name of an instance that is still ending while the next one has the pod's name.</summary>
+    public static string OfEnding(string name, Epoch run) => $"{name}{EndingMark}{run}";
+
+    /// <summary>The reverse; null for any other name.</summary>
+    public static (string Name, Epoch Run)? SplitEnding(string name) =>
+        name.LastIndexOf(EndingMark, StringComparison.Ordinal) is > 0 and var at
+        && uint.TryParse(name.AsSpan(at + EndingMark.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
+            ? (name[..at], new Epoch(epoch))
+            : null;
 
     public override string ToString() => Template is { } template
         ? string.Create(CultureInfo.InvariantCulture, $"{Workload}-{template:x8}-{Ordinal}")

@@ -20,6 +20,29 @@ sealed class Slot
     public string Name => PodName.Of(this).ToString();
     public required PodTemplate Template { get; init; }
 
+    /// <summary>The template's labels with those that its kind adds. Written by <see cref="PodLabels"/>.</summary>
+    internal Labels InitialLabels { get => field ?? Template.Labels; set; }
+
+    /// <summary>What users wrote to its instances; null for nothing. Written by <see cref="PodLabels"/>.</summary>
+    internal ImmutableDictionary<Epoch, PodMetadata>? Edits { get; set; }
+
+    /// <summary>Of its latest instance. Services and budgets select by them.</summary>
+    public Labels Labels => Edits is null ? InitialLabels : LabelsOf(LatestEpoch);
+
+    public Labels LabelsOf(Epoch run) => Edits?.GetValueOrDefault(run)?.Labels ?? InitialLabels;
+
+    /// <summary>Of the last instance that was placed and that nobody has ended; else of the one to come.</summary>
+    public Epoch LatestEpoch
+    {
+        get
+        {
+            var latest = Epoch.None;
+            foreach (var admission in Admissions)
+                if (Counts(admission)) latest = Epoch.Max(latest, admission.Run.Epoch);
+            return latest == Epoch.None ? NextEpoch : latest;
+        }
+    }
+
     /// <summary>The workload (still) wants it. False for a slot that only lives in admissions that are to be drained.</summary>
     public bool IsDesired { get; internal set; }
 

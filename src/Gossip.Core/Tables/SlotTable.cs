@@ -43,7 +43,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         nodes = new NodeBook(catalog, members, timings);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
-        garbage = new Garbage(tables, catalog, facts);
+        garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members));
     }
 
     /// <summary>
@@ -54,7 +54,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public SlotTable Load(params ITableObserver[] told)
     {
         Check.That(loading);
-        observers = told;
+        observers = [new PodLabels(slots), garbage.Owners, .. told];
         Version = tables.Version;
         foreach (var member in members.All) Place(member.Id, default);
         foreach (var kind in (RowKind[])[RowKind.Object, RowKind.Slot, RowKind.Admission, RowKind.Summary])
@@ -123,7 +123,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
 
     /// <summary>Rows that nobody needs any more, for any node to remove.</summary>
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
-    internal IEnumerable<CatalogObject> Abandoned => garbage.Abandoned;
+    internal Garbage Garbage => garbage;
 
     /// <summary>The operator's side of a node (labels, taints, cordon), laid over its card.</summary>
     public NodeSettings SettingsOf(NodeId node) => nodes.SettingsOf(node);
@@ -273,6 +273,9 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 break;
             case KindRole.Claim: // the volumes of own pods may be elsewhere now
                 Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Where(pod => Find(pod)?.Claims is not null));
+                break;
+            case KindRole.PodMetadata when PodMetadataKind.RunOf(changed.Name) is { } run:
+                Touch(run.Pod, now);
                 break;
             case KindRole.Configuration:
                 DirtyConfig.Add(changed.Name);

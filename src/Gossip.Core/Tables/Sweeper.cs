@@ -6,8 +6,8 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// Removes the rows that nobody needs, and deletes what belongs to a removed namespace. Both are idempotent, so any node may; the ring's
-/// successor of the row does, so that a cluster does not log each removal once for every node.
+/// Removes the rows that nobody needs, deletes what has lost its namespace or owners, and removes the cluster's own finalizers. All is
+/// idempotent, so any node may; the ring's successor of the row does, so that a cluster does not log each removal once for every node.
 /// </summary>
 sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : INodePart
 {
@@ -17,7 +17,12 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
     readonly HashSet<Uid> asked = []; // on their way to the log; never enumerated
     readonly List<Uid> found = [];
     readonly List<CatalogObject> abandoned = [];
+    readonly Finalizers finalizers = new(slots);
     Instant next;
+    bool isSynced;
+
+    /// <summary>Before that, an object may look unused only because its users have not arrived.</summary>
+    public void OnSynced(Turn turn) => isSynced = true;
 
     public void OnSettled(Turn turn)
     {
@@ -26,16 +31,35 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
         found.Clear();
         foreach (var row in slots.Removable(turn.Monotonic))
             if (IsOurs(row) && asked.Add(row)) found.Add(row);
-        foreach (var row in found) writer.Remove(row, turn, (removed, _) => asked.Remove(removed));
+        foreach (var row in found) writer.Remove(row, turn, Done);
         abandoned.Clear();
-        foreach (var held in slots.Abandoned)
+        foreach (var held in slots.Garbage.Abandoned(turn.Monotonic))
             if (!held.Birth.IsCopy && IsOurs(held.Uid) && asked.Add(held.Uid)) abandoned.Add(held);
-        foreach (var held in abandoned) ObjectEnd.Begin(held, grace: null, writer, turn, (ended, _) => asked.Remove(ended));
+        foreach (var held in abandoned)
+            ObjectEnd.Begin(
+                held, grace: null, writer, turn, Done,
+                finalizers.AtDeletion(held, inForeground: slots.Garbage.Owners.IsAwaited(held.Uid), turn.Monotonic));
+        if (isSynced) RemoveFinalizers(turn);
     }
 
+    void RemoveFinalizers(Turn turn)
+    {
+        foreach (var held in slots.Garbage.Finalizing)
+            if (IsOurs(held.Uid) && finalizers.Remaining(held, turn.Monotonic) is var remaining
+                && remaining.Length < held.Finalizers.Length && asked.Add(held.Uid))
+                ObjectEnd.Release(held, remaining, writer, turn, Done);
+    }
+
+    void Done(Uid row, Turn turn) => asked.Remove(row);
+
+    /// <summary>Release 0.1.0, which reports no version, neither removes finalizers nor collects what pods own. So it is skipped.</summary>
     bool IsOurs(Uid row)
     {
         var live = members.Live;
-        return live.Length == 0 || live[members.Successor(StableHash.Mix(row.Birth.Writer.Value, row.Birth.Seq))].Id == members.Self;
+        if (live.Length == 0) return true;
+        var at = members.Successor(StableHash.Mix(row.Birth.Writer.Value, row.Birth.Seq));
+        if (members.Find(members.Self) is { IsLive: true, Release.Length: > 0 })
+            for (var skipped = 0; skipped < live.Length && live[at].Release.Length == 0; skipped++) at = (at + 1) % live.Length;
+        return live[at].Id == members.Self;
     }
 }

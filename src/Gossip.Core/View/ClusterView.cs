@@ -173,6 +173,23 @@ public sealed record PodView(
     /// <summary>The template's ephemeral containers as they were sent; see <see cref="EphemeralReader"/>.</summary>
     internal ImmutableArray<ReadOnlyMemory<byte>> Added { get; init; } = [];
 
+    /// <summary>The instance that it shows.</summary>
+    internal PodRun Run => new(Id, Standing?.Run.Epoch ?? NextEpoch);
+
+    /// <summary>Of the instance to come, while none is placed.</summary>
+    internal Epoch NextEpoch { get; init; }
+
+    /// <inheritdoc cref="Slot.InitialLabels"/>
+    internal Labels InitialLabels { get => field ?? Template.Labels; init; }
+
+    /// <inheritdoc cref="Slot.Edits"/>
+    internal ImmutableDictionary<Epoch, PodMetadata>? Edits { get; init; }
+
+    /// <summary>Services and network policies select by them.</summary>
+    internal Labels Labels => LabelsOf(Run.Epoch);
+
+    internal Labels LabelsOf(Epoch run) => Edits?.GetValueOrDefault(run)?.Labels ?? InitialLabels;
+
     /// <summary>The files of its claims are on one node, so it cannot run anywhere else.</summary>
     internal bool IsPinned { get; init; }
 

@@ -65,10 +65,10 @@ sealed class EndpointViews(IMemberList members)
     void Move(PodView pod, bool isAdded, HashSet<ObjectName> moved)
     {
         if (!HasAddress(pod)) return;
-        foreach (var (key, value) in pod.Template.Labels.Append(new("", "")))
+        foreach (var (key, value) in pod.Labels.Append(new("", "")))
             foreach (var service in byLabel.GetValueOrDefault(new LabelKey(pod.Namespace, key, value)) ?? [])
             {
-                if (!service.Selector.Matches(pod.Template.Labels)) continue;
+                if (!service.Selector.Matches(pod.Labels)) continue;
                 var at = service.Pods.BinarySearch(pod, PodOrder);
                 if (isAdded && at < 0) service.Pods.Insert(~at, pod);
                 else if (!isAdded && at >= 0) service.Pods.RemoveAt(at);
@@ -87,7 +87,7 @@ sealed class EndpointViews(IMemberList members)
         // The label that the fewest Services have: all of one chart may share their first.
         var label = selector.Pairs.Select(pair => new LabelKey(name.Namespace, pair.Key, pair.Value))
             .DefaultIfEmpty(new LabelKey(name.Namespace, "", "")).MinBy(key => byLabel.GetValueOrDefault(key)?.Count ?? 0);
-        var selected = pods.PlacedIn(name.Namespace).Where(pod => selector.Matches(pod.Template.Labels) && HasAddress(pod));
+        var selected = pods.PlacedIn(name.Namespace).Where(pod => selector.Matches(pod.Labels) && HasAddress(pod));
         var service = services[name] = new Service(name, selector, label, [.. selected]);
         if (!byLabel.TryAdd(label, [service])) byLabel[label].Add(service);
     }

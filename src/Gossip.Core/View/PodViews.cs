@@ -137,6 +137,9 @@ sealed class PodViews(SlotTable slots, IMemberList members)
             Priority = standing?.Priority ?? slots.PriorityOf(slot),
             IsPinned = slot.IsPinned,
             Error = error,
+            NextEpoch = epoch,
+            InitialLabels = slot.InitialLabels,
+            Edits = slot.Edits,
             Added = slot.Facts?.AddedTo(epoch) ?? [],
         };
     }

@@ -40,7 +40,8 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
         var taken = new HashSet<string>(StringComparer.Ordinal);
         foreach (var claim in objects.OfRole(KindRole.Claim)) Settle(claim, taken, turn);
         foreach (var volume in claims.Volumes)
-            if (volume.GoesWithClaim && Uid.TryParse(volume.ClaimUid) is { } owner && tables.Covers(owner) && tables.Find(owner) is null)
+            if (volume.GoesWithClaim && Uid.TryParse(volume.ClaimUid) is { } owner && tables.Covers(owner) && tables.Find(owner) is null
+                && objects.Find(volume.Row) is { IsDeleting: false })
                 Write(volume.Row, (Fields.Deleting, Deletion.WriteGrace(TimeSpan.Zero)), turn);
     }
 

@@ -148,9 +148,12 @@ sealed class ClusterAccess
     {
         var called = kind.Name(@namespace, name);
         var cluster = await (kind.IsStrong || mayBeStale ? LookAsync(ct) : RefreshAsync(called, ct));
+        if (!mayBeStale && kind.StoredApart(called, cluster) is { } apart) cluster = await RefreshAsync(apart, ct);
         var copy = cluster.Find(called);
         if (!kind.IsStrong && copy is not { Count: > 0 })
-            return Read(cluster).Look(kind, @namespace, name) is { } listed ? new Found(cluster, listed, copy, kind.TakesSettings) : null;
+            return Read(cluster).Look(kind, @namespace, name) is { } listed
+                ? new Found(cluster, listed, copy, kind.TakesSettings) { StoredApart = kind.StoredApart(called, cluster) }
+                : null;
         // A version is of one value: this node's copy of the very version is as good as the register, which then compares versions.
         if (version.Length > 0 && copy is not null && ShownObject.Text(copy.Count) == version)
             return Strong(cluster, kind, copy with { Version = copy.Count });

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
-using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -58,13 +58,13 @@ sealed class Deleter(ClusterAccess node)
         var review = new AdmissionRequest(cluster, Operation.Delete, kind, name) { OldObject = shown, DryRun = options.DryRun };
         if (path.Subresource.Length == 0) await node.Admission.ReviewAsync(review, ct); // An eviction has had its own.
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
-        if (options.Orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
-        if (options.IsForeground && !kind.HasDerived && await DeleteDependentsAsync(uid, cluster, ct) is { } late) return late;
-        foreach (var first in kind.DeletedWith(name, cluster))
+        var orphans = options.Orphans || Terminating.FinalizersOf(shown).Contains("orphan");
+        if (orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
+        foreach (var first in kind.DeletedWith(name, cluster).Concat(orphans ? [] : UncollectedDependents(found, uid)))
             if (await node.AskAsync(new DeleteObject(first, options.Grace), ct) is Refused { Because: not RefusedBecause.NotFound } stays)
                 return Statuses.Unavailable($"{first} could not be deleted: {stays.Message}; try again");
         var seen = options.Uid.Length > 0 || options.Version.Length > 0 ? found.Held?.Version ?? 0 : 0;
-        var reply = await node.AskAsync(new DeleteObject(name, options.Grace) { IfVersion = seen }, ct);
+        var reply = await node.AskAsync(new DeleteObject(name, options.Grace) { IfVersion = seen, InForeground = options.IsForeground }, ct);
         if (reply is Refused refused) return Statuses.From(refused, kind, path.Name);
         if (kind.IsMadeOnce(shown)) await NameClaims.ReleaseAsync(node, name, ct);
         if (kind.IsStrong || found.Held is { Count: > 0 }) return Statuses.Success(kind, path.Name, uid);
@@ -76,23 +76,11 @@ sealed class Deleter(ClusterAccess node)
         return reply is Deleted { Warning: { Length: > 0 } warning } ? answer with { Warnings = [warning] } : answer;
     }
 
-    /// <summary>Deletes all that would be without an owner, and waits until it is gone; the answer says who stays.</summary>
-    async Task<ApiAnswer?> DeleteDependentsAsync(string uid, ClusterIndex cluster, CancellationToken ct)
-    {
-        var (going, dependents) = (new HashSet<string> { uid }, new List<ObjectView>());
-        for (var next = new Queue<string>([uid]); next.TryDequeue(out var owner);)
-            foreach (var held in cluster.DependentsOf(owner))
-            {
-                if (!ClusterIndex.OwnersOf(held).All(going.Contains) || !going.Add(held.Uid.ToString())) continue;
-                dependents.Add(held);
-                next.Enqueue(held.Uid.ToString());
-            }
-        foreach (var held in dependents) await node.AskAsync(new DeleteObject(held.Name, null) { Only = held.Uid }, ct);
-        return await node.UntilAsync(now => (dependents = dependents.FindAll(held => now.Object(held.Uid) is not null)) is [],
-            DependentsWithin, ct)
-            ? null
-            : Statuses.Unavailable($"{dependents[0].Name} depends on it and is still being deleted: try again when that is gone");
-    }
+    /// <summary>The core collects what rows and pods own. The uid of a node or of a strong object is neither's.</summary>
+    static IEnumerable<ObjectName> UncollectedDependents(Found owner, string uid) =>
+        owner.Held is { Count: > 0 } || owner.Shown.Name.Kind == NodeKind.Instance.Kind
+            ? owner.Cluster.DependentsOf(uid).Where(held => ClusterIndex.OwnersOf(held).All(other => other == uid)).Select(held => held.Name)
+            : [];
 
     /// <summary>Takes the object out of the owners that others name; the answer says who could not be written.</summary>
     async Task<ApiAnswer?> DisownAsync(string uid, ClusterIndex cluster, CancellationToken ct)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
@@ -43,10 +44,12 @@ sealed class Writer(ClusterAccess node)
         var cluster = await LookBeforeCreateAsync(submission, ct);
         if (IsOnlyEnding(kind, cluster.Find(name)))
             await node.UntilAsync(now => !IsOnlyEnding(kind, (cluster = now).Find(name)), Deleter.DependentsWithin, ct);
+        if (Terminating.RejectCreate(kind, name, cluster) is { } closed) return closed;
         if (!cluster.HasNamespace(name.Namespace)) return Statuses.NotFound(NamespaceKind.Instance, name.Namespace);
         var isStrong = kind.IsStrong || StrongWrites.Asks(submission.Manifest.Fields);
         var present = isStrong && !submission.DryRun ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know
-        if (present is not null && !(kind.TakesSettings && cluster.Find(name) is null)) return Statuses.AlreadyExists(kind, name.Name);
+        if (present is not null && !(kind.TakesSettings && cluster.Find(name) is null))
+            return Statuses.AlreadyExists(kind, name.Name, isBeingDeleted: cluster.Find(name) is { Deleting: true });
         if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
         var isCompleted = NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
@@ -99,10 +102,11 @@ sealed class Writer(ClusterAccess node)
                 kind, name.Name, $"Precondition failed: UID in precondition: {uid}, UID in object meta: {Metadata(present, "uid")}");
         if (version.Length > 0 && !found.IsAt(version)) return Statuses.Conflict(kind, name.Name);
         if (IsOnlyEnding(kind, held)) return Statuses.NotFound(kind, name.Name);
+        if (found.StoredApart is { } apart) return await WritePodMetadataAsync(submission, apart, found, present, ct);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
         var wanted = submission.OfStatus ? WithStatus(present, root["status"]) : kind.AsShown(root);
-        if (kind.ForbiddenChanges(present, wanted).ToArray() is { Length: > 0 } changes)
+        if (kind.ForbiddenChanges(present, wanted).Concat(Terminating.NewFinalizers(present, wanted)).ToArray() is { Length: > 0 } changes)
             return Statuses.Invalid(
                 kind, name.Name,
                 [.. changes.Select(change => new ManifestFault("", 1, default, "", change.Field, change.Reason, change.Message))]);
@@ -142,6 +146,24 @@ sealed class Writer(ClusterAccess node)
             ? StrongWrites.Check(new ReplaceObject(name, 0, fields))
             : await node.AskAsync(new CheckWrite(name, fields), ct) as Refused;
         return refused is null ? null : Statuses.From(refused, kind, name.Name);
+    }
+
+    async Task<ApiAnswer> WritePodMetadataAsync(
+        Submission submission, ObjectName apart, Found found, JsonObject present, CancellationToken ct)
+    {
+        var (kind, name) = (submission.Kind, submission.Name);
+        var wanted = kind.AsShown(submission.Root);
+        if (!PodMetadataWrites.ChangesOnlyMetadata(kind.AsShown(present), wanted))
+            return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
+        submission = submission with { Warnings = [] }; // they are about the template
+        var managers = ManagersAfter(submission, present, wanted);
+        JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
+        await WriteAdmission.ValidateAsync(submission, Result, present, node, found.Cluster, ct);
+        if (submission.DryRun) return submission.Answer(200, Result());
+        var reply = await node.AskAsync(PodMetadataWrites.Of(apart, found, wanted, managers), ct);
+        return reply is Refused { Because: RefusedBecause.AlreadyExists }
+            ? Statuses.Conflict(kind, name.Name)
+            : await ShowAsync(reply, 200, submission, ct);
     }
 
     /// <summary>

@@ -54,6 +54,11 @@ sealed class CustomKind : ServedKind
     /// <summary>Other groups may have a kind of the same name: what the tables call it names the group too.</summary>
     public override string TableKind => $"{Kind}.{Group}";
 
+    public override string? WhyNotCreated(ClusterIndex cluster) =>
+        cluster.Find(new(Core.Kinds.CustomResourceDefinitionKind.Kind, "", Resource)) is { Deleting: true }
+            ? "create not allowed while custom resource definition is terminating"
+            : null;
+
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<string> ShortNames => shortNames;

@@ -30,7 +30,7 @@ sealed class KindSet
     /// <summary>The same set as long as the definitions are: what is kept of a kind is kept by the kind itself.</summary>
     public KindSet As(ClusterIndex cluster)
     {
-        var now = cluster.ObjectsOf(CustomResourceDefinitionKind.Instance.Kind).Where(held => !held.Deleting).ToArray();
+        var now = cluster.ObjectsOf(CustomResourceDefinitionKind.Instance.Kind).ToArray();
         if (cluster.View.Version < version || now.Select(Stamp).SequenceEqual(definitions.Select(one => Stamp(one.Held)))) return this;
         // Watches of a kind end when it is made anew, so a kind whose own definition is unchanged is kept.
         var known = definitions.ToDictionary(one => Stamp(one.Held));

@@ -60,12 +60,6 @@ sealed class DeploymentKind : WorkloadKind
 
     public override JsonObject OwnerOf(PodView pod) => ReplicaSetKind.Instance.RevisionOf(pod);
 
-    public override void Label(JsonObject metadata, PodView pod)
-    {
-        if (metadata["labels"] is not JsonObject labels) metadata["labels"] = labels = [];
-        labels[Revisions.HashLabel] = Revisions.HashOf(pod.Id.Template);
-    }
-
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         var hash = cluster.TemplateHash(held.Uid);

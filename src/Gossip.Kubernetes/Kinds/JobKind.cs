@@ -14,8 +14,7 @@ namespace Gossip.Kubernetes.Kinds;
 /// <summary>Jobs: each with its completions counted, and how it ended.</summary>
 sealed class JobKind : WorkloadKind
 {
-    const string NameLabel = "batch.kubernetes.io/job-name", UidLabel = "batch.kubernetes.io/controller-uid";
-    const string IndexLabel = "batch.kubernetes.io/job-completion-index";
+    const string UidLabel = "batch.kubernetes.io/controller-uid";
 
     static readonly string[] FixedFields =
         ["template", "completions", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "successPolicy"];
@@ -81,13 +80,11 @@ sealed class JobKind : WorkloadKind
 
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) => [];
 
-    public override void Label(JsonObject metadata, PodView pod)
+    public override void CompletePod(JsonObject metadata, JsonObject spec, PodView pod)
     {
-        if (metadata["labels"] is not JsonObject labels) metadata["labels"] = labels = [];
-        labels[NameLabel] = pod.Owner.Name;
-        labels["job-name"] = pod.Owner.Name;
-        labels[UidLabel] = pod.OwnerUid.ToString();
-        labels[IndexLabel] = pod.Id.Key.ToString();
+        if (Core.Kinds.JobKind.HostnameOf(pod.Owner, pod.Id, pod.Template) is not { } hostname) return;
+        spec["hostname"] = hostname;
+        (metadata["annotations"] ??= new JsonObject())[Core.Kinds.JobKind.IndexAnnotation] = pod.Id.Key.ToString();
     }
 
     /// <summary>Clients find its pods by a selector that nobody writes.</summary>

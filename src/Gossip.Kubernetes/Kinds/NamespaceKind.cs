@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -14,6 +15,8 @@ sealed class NamespaceKind : ServedKind
 {
     /// <summary>Of requests and documents that name none.</summary>
     public const string Default = "default";
+
+    const string ContentsFinalizer = Core.Kinds.NamespaceKind.ContentsFinalizer;
 
     /// <summary>Every cluster has them.</summary>
     public static readonly IReadOnlyList<string> Initial = [Default, "kube-node-lease", "kube-public", "kube-system"];
@@ -58,7 +61,25 @@ sealed class NamespaceKind : ServedKind
         .Concat(Initial.Select(name => Name("", name)).Where(name => cluster.Find(name) is null).Select(EntryOfInitial))
         .OrderBy(entry => entry.Name);
 
-    protected override JsonObject Show(ObjectView held, ClusterIndex cluster) => Complete(base.Show(held, cluster), held.Deleting);
+    public override IReadOnlyList<Subresource> Subresources { get; } = [NamespaceFinalize.Subresource];
+
+    /// <summary>One that is terminating shows what is left in it.</summary>
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.Names(Kind).Concat(change.After.ObjectsOf(Kind).Where(held => held.Deleting).Select(held => held.Name));
+
+    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => held.Deleting ? null : base.StampOf(held, cluster);
+
+    /// <summary>The core keeps all finalizers in one list, and Kubernetes has this one in the spec.</summary>
+    protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
+    {
+        var root = Complete(base.Show(held, cluster), held.Deleting);
+        if (!held.Deleting) return root;
+        var finalizers = root.Below("metadata", "finalizers") as JsonArray ?? [];
+        if (finalizers.RemoveAll(name => name.AsText() == ContentsFinalizer) == 0) root["spec"] = new JsonObject();
+        if (finalizers.Count == 0) ((JsonObject)root["metadata"]!).Remove("finalizers");
+        root["status"]!["conditions"] = NamespaceConditions.Of(held, cluster);
+        return root;
+    }
 
     public override string? WhyNotDeleted(string name) => Initial.Contains(name) ? "this namespace may not be deleted" : null;
 
@@ -69,6 +90,12 @@ sealed class NamespaceKind : ServedKind
     {
         var isChanged = (root["spec"] as JsonObject)?.Remove("finalizers") == true;
         if (isChanged && root["spec"] is JsonObject { Count: 0 }) root.Remove("spec");
+        if (cluster.Find(Name("", root.Below("metadata", "name").AsText())) is { Deleting: true } held
+            && Terminating.FinalizersOf(ManifestMapper.ToJson(held)).Contains(ContentsFinalizer))
+        {
+            ((JsonArray)(root["metadata"]!["finalizers"] ??= new JsonArray())).Add((JsonNode)ContentsFinalizer);
+            isChanged = true;
+        }
         if (root.Below("metadata", "labels") is not JsonObject labels || !labels.Remove(PodSetReader.NameOfNamespace)) return isChanged;
         if (labels.Count == 0) ((JsonObject)root["metadata"]!).Remove("labels");
         return true;
@@ -82,7 +109,7 @@ sealed class NamespaceKind : ServedKind
     {
         var metadata = root["metadata"]!;
         (metadata["labels"] ??= new JsonObject())[PodSetReader.NameOfNamespace] = metadata["name"].AsText();
-        root["spec"] = new JsonObject { ["finalizers"] = new JsonArray((JsonNode)"kubernetes") };
+        root["spec"] = new JsonObject { ["finalizers"] = new JsonArray((JsonNode)ContentsFinalizer) };
         root["status"] = new JsonObject { ["phase"] = deleting ? "Terminating" : "Active" };
         return root;
     }

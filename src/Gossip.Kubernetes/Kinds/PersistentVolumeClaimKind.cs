@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -30,14 +29,20 @@ sealed class PersistentVolumeClaimKind : ServedKind
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,
-        Column.At("Status", "status.phase", "Pending"),
-        new("Volume", (claim, _) => claim.Below("spec", "volumeName").AsText() is { Length: > 0 } volume ? volume
-            : NodeOf(claim) is { Length: > 0 } node ? $"local-{node}" : ""),
+        new("Status", (claim, _) => Cells.PhaseOrTerminating(claim)),
+        Column.At("Volume", "spec.volumeName", ""),
         Column.At("Capacity", "status.capacity.storage", ""),
         new("Access Modes", (claim, _) => Cells.AccessModes(claim.Below("status", "accessModes"))),
         Column.At("StorageClass", "spec.storageClassName", ""),
         Column.OfAge,
     ];
+
+    public override string CaveatOf(JsonObject root, ClusterView cluster)
+    {
+        var fields = ManifestMapper.ToFields(root, this);
+        var name = Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText());
+        return new ClaimStorage(name, path => ObjectRules.Json(fields, path), cluster).Warning;
+    }
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {
@@ -54,15 +59,35 @@ sealed class PersistentVolumeClaimKind : ServedKind
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
     {
         var metadata = root["metadata"]!;
-        if (cluster.Find(Name(metadata["namespace"].AsText(), metadata["name"].AsText())) is not { } held) return false;
-        var present = ManifestMapper.ToJson(held);
-        if (NodeOf(present).Length == 0) return false;
+        var held = cluster.Find(Name(metadata["namespace"].AsText(), metadata["name"].AsText()));
+        var isChanged = root["spec"] is JsonObject spec && TakeOutStorage(spec, root, held, cluster);
+        if (held is null || ManifestMapper.ToJson(held) is var present && NodeOf(present).Length == 0) return isChanged;
         if (metadata["annotations"] is not JsonObject annotations) metadata["annotations"] = annotations = [];
         foreach (var key in (string[])[ClaimBinding.NodeAnnotation, ClaimBinding.ReclaimAnnotation])
             if (present.Below("metadata", "annotations", key) is { } value) annotations[key] = value.DeepClone();
             else annotations.Remove(key);
         return true;
     }
+
+    /// <summary>A restored claim has a new uid, so it must not keep the name of the old one's local volume either.</summary>
+    static bool TakeOutStorage(JsonObject spec, JsonObject root, ObjectView? held, ClusterIndex cluster)
+    {
+        var volume = spec["volumeName"].AsText();
+        var isLocal = volume.StartsWith(LocalVolumes.Prefix, StringComparison.Ordinal) && NodeOf(root).Length > 0
+            && cluster.Find(PersistentVolumeKind.Instance.Name("", volume)) is null;
+        var isDefault = held is not null && held["spec.storageClassName"] is null && spec["storageClassName"].AsText() == ClassOf(held, cluster);
+        return (isLocal && spec.Remove("volumeName")) | (isDefault && spec.Remove("storageClassName"));
+    }
+
+    /// <summary>Of a claim that names none; null if it is for a volume without a class.</summary>
+    static string? ClassOf(ObjectView held, ClusterIndex cluster)
+    {
+        if (LocalVolumes.HasOne(held)) return Core.Kinds.StorageClassKind.Local;
+        var storage = StorageOf(held, cluster);
+        return storage.Terms.Class ?? (storage.IsForVolumes ? null : Core.Kinds.StorageClassKind.Local);
+    }
+
+    static ClaimStorage StorageOf(ObjectView held, ClusterIndex cluster) => new(held.Name, path => held[path] ?? default, cluster.View);
 
     long SizeOf(JsonObject claim)
     {
@@ -91,7 +116,8 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var status = new JsonObject { ["phase"] = phase };
         if (root["spec"] is JsonObject spec)
         {
-            if (held.Volume.Length > 0) spec["volumeName"] = held.Volume;
+            if (held.Volume.Length + node.Length > 0) spec["volumeName"] = held.Volume.Length > 0 ? held.Volume : LocalVolumes.NameOf(held);
+            if (spec["storageClassName"] is null && ClassOf(held, cluster) is { } given) spec["storageClassName"] = given;
             if (phase == "Bound")
             {
                 status["accessModes"] = (volume ?? spec)["accessModes"]?.DeepClone();
@@ -103,6 +129,12 @@ sealed class PersistentVolumeClaimKind : ServedKind
             ["type"] = "Usable", ["status"] = "False", ["reason"] = reason, ["message"] = why,
             ["lastTransitionTime"] = phase == "Pending" ? ShownTime.Of(held.CreatedAt.UnixMilliseconds) : null,
         });
+        else if (LocalVolumes.HasOne(held) && StorageOf(held, cluster).WhySubstitute is { } less)
+            status["conditions"] = new JsonArray(new JsonObject
+            {
+                ["type"] = "AsRequested", ["status"] = "False", ["reason"] = "LocalVolume", ["message"] = less,
+                ["lastTransitionTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds),
+            });
         root["status"] = status;
         return root;
     }
@@ -118,14 +150,10 @@ sealed class PersistentVolumeClaimKind : ServedKind
                 "NodeLost", $"its files are on node {node}, which is gone: its pods wait for that node. To start without the files, delete "
                 + "and recreate this claim");
         if (phase != "Pending") return null;
-        var volumes = cluster.ObjectsOf(PersistentVolumeKind.Instance.Kind).Select(one => VolumeSpec.Read(
-            one.Uid, one.Name.Name, path => one[path] ?? default, new TemplateFaults())).ToArray();
-        var terms = ClaimTerms.Read(path => held[path] ?? default);
-        var isMadeByNobody = terms.Class is { Length: > 0 } named && cluster.Find(StorageClassKind.Instance.Name("", named)) is { } its
-            && Core.Kinds.StorageClassKind.MakesNone(path => its[path] ?? default);
-        return VolumeChoice.IsFor(held.Name, terms, volumes, isMadeByNobody)
-            ? ("FailedBinding", VolumeChoice.WhyNone(held.Name, terms, volumes))
-            : ("WaitForFirstConsumer", "the volume is created on the node that first runs a pod with this claim");
+        var storage = StorageOf(held, cluster);
+        return storage.IsForVolumes
+            ? ("FailedBinding", storage.WhyNoVolume)
+            : ("WaitForFirstConsumer", storage.WhySubstitute ?? "the volume is created on the node that first runs a pod with this claim");
     }
 
     static string? WhyFilesAreLost(ObjectView held, string node, ClusterIndex cluster) =>

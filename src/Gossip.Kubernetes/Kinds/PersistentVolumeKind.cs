@@ -9,10 +9,12 @@ using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
 
-/// <summary>PersistentVolumes: volumes that somebody made by hand, for claims that fit them.</summary>
+/// <summary>PersistentVolumes: those that somebody made for claims that fit them, and the local volumes of other claims.</summary>
 [method: SetsRequiredMembers]
 sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv", namespaced: false)
 {
+    const string ClaimKind = Core.Kinds.PersistentVolumeClaimKind.Kind;
+
     public static readonly PersistentVolumeKind Instance = new();
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new SpecPresentRule(), new PersistentVolumeRule()];
@@ -28,15 +30,33 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
         Column.At("Capacity", "spec.capacity.storage"),
         new("Access Modes", (volume, _) => Cells.AccessModes(volume.Below("spec", "accessModes"))),
         Column.At("Reclaim Policy", "spec.persistentVolumeReclaimPolicy", "Retain"),
-        Column.At("Status", "status.phase", "Available"),
+        new("Status", (volume, _) => Cells.PhaseOrTerminating(volume)),
         new("Claim", (volume, _) => volume.Below("spec", "claimRef") is { } of
             ? $"{of.Below("namespace").AsText()}/{of.Below("name").AsText()}" : ""),
         Column.At("StorageClass", "spec.storageClassName", ""),
         Column.OfAge,
     ];
 
-    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
-        change.Touches(PersistentVolumeClaimKind.Instance.Kind) ? change.After.ObjectsOf(Kind).Select(held => held.Name) : []);
+    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
+        base.List(cluster).Concat(cluster.ObjectsOf(ClaimKind).Where(LocalVolumes.HasOne).Select(EntryOfLocal));
+
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        base.Find(name, cluster) ?? (LocalVolumes.ClaimOf(name.Name, cluster) is { } claim ? EntryOfLocal(claim) : null);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind)
+        .Concat(change.Objects(ClaimKind).Select(claim => Name("", LocalVolumes.NameOf(claim))))
+        .Concat(change.Touches(ClaimKind) ? change.After.ObjectsOf(Kind).Select(held => held.Name) : []);
+
+    public override string WhyNotWritten(string name, JsonObject shown) =>
+        $"persistentvolume {name} is the local volume of claim {shown.Below("spec", "claimRef", "name").AsText()}: change or delete "
+        + "that claim. The reclaim policy comes from the claim's class, and is fixed at binding";
+
+    Entry EntryOfLocal(ObjectView claim)
+    {
+        var name = Name("", LocalVolumes.NameOf(claim));
+        var uid = StableHash.GuidText(StableHash.Of(name.Name), StableHash.Of(Kind));
+        return new Entry(name, () => LocalVolumes.Show(ShownObject.Of(this, name, uid, claim.Version), claim));
+    }
 
     /// <summary>Its phase follows from its claim.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
@@ -46,7 +66,7 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
         var root = base.Show(held, cluster);
         var claim = root.Below("spec", "claimRef", "uid").AsText();
         var phase = claim.Length == 0 ? "Available"
-            : Uid.TryParse(claim) is { } uid && cluster.Object(uid) is { Deleting: false } ? "Bound" : "Released";
+            : Uid.TryParse(claim) is { } uid && cluster.Object(uid) is not null ? "Bound" : "Released";
         root["status"] = new JsonObject { ["phase"] = phase };
         return root;
     }

@@ -11,6 +11,8 @@ using Gossip.Kubernetes.Manifests.Rules;
 using Gossip.Kubernetes.Plans;
 using Gossip.Kubernetes.Proxying;
 using k8s.Models;
+using Fields = Gossip.Core.Replication.Fields;
+using PodMetadataKind = Gossip.Core.Kinds.PodMetadataKind;
 
 namespace Gossip.Kubernetes.Kinds;
 
@@ -72,22 +74,62 @@ sealed class PodKind : ServedKind
     ];
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        WithEnding(cluster.View.PodIndex.All, cluster).Select(pod => EntryOf(pod, cluster));
+        WithEnding(cluster.View.PodIndex.All, cluster).Select(pod => EntryOf(pod, cluster)).Concat(Ended(cluster.ObjectsOf(Kind), cluster));
 
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
         WithEnding(choice.Namespace.Length == 0 ? cluster.View.PodIndex.All : cluster.View.PodIndex.InNamespace(choice.Namespace), cluster)
-            .Where(pod => !choice.HasSelectors || MayMatch(pod, choice, cluster)).Select(pod => EntryOf(pod, cluster));
+            .Where(pod => !choice.HasSelectors || MayMatch(pod, choice, cluster)).Select(pod => EntryOf(pod, cluster))
+            .Concat(Ended(cluster.ObjectsOf(Kind), cluster));
 
-    public override Entry? Find(ObjectName name, ClusterIndex cluster)
-    {
-        var pods = cluster.View.PodIndex;
-        return WithEnding(pods.Named(name.Namespace, DerivedName.OwnerOf(name)).Concat(pods.Named(name.Namespace, name.Name)), cluster)
-            .FirstOrDefault(pod => pod.Name == name.Name) is { } found ? EntryOf(found, cluster) : null;
-    }
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => ViewOf(name, cluster) is { } found
+        ? EntryOf(found, cluster)
+        : Ended(cluster.View.ObjectIndex.Named(name), cluster).Cast<Entry?>().FirstOrDefault();
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
         PodChanges.Of(change).SelectMany(pod => pod.Admissions.Select(held => RunName(pod, held)).Prepend(pod.Name)
-            .Select(name => Name(pod.Namespace, name)));
+            .Select(name => Name(pod.Namespace, name))).Concat(change.Names(Kind));
+
+    public override ObjectName? StoredApart(ObjectName name, ClusterIndex cluster) =>
+        cluster.Find(name) is null && ViewOf(name, cluster) is { } pod ? PodMetadataKind.NameOf(pod.Namespace, pod.Run) : null;
+
+    public override ObjectView? StoredOf(ObjectName name, ClusterIndex cluster) =>
+        cluster.Find(name) ?? (ViewOf(name, cluster) is { } pod ? MetadataOf(pod, cluster) : null);
+
+    static PodView? ViewOf(ObjectName name, ClusterIndex cluster)
+    {
+        var pods = cluster.View.PodIndex;
+        return WithEnding(pods.Named(name.Namespace, DerivedName.OwnerOf(name)).Concat(pods.Named(name.Namespace, name.Name)), cluster)
+            .FirstOrDefault(pod => pod.Name == name.Name);
+    }
+
+    static ObjectView? MetadataOf(PodView pod, ClusterIndex cluster) =>
+        pod.Edits is null ? null : cluster.Find(PodMetadataKind.NameOf(pod.Namespace, pod.Run));
+
+    static void Overlay(JsonObject metadata, ObjectView written)
+    {
+        var stored = ManifestMapper.ToJson(written)["metadata"]!;
+        foreach (var field in (string[])["labels", "annotations", "managedFields"])
+        {
+            if (stored[field] is { } value) metadata[field] = value.DeepClone();
+            else metadata.Remove(field);
+        }
+    }
+
+    /// <summary>Deleted bare pods of which only the object is left, until its finalizers are removed.</summary>
+    static IEnumerable<Entry> Ended(IEnumerable<ObjectView> objects, ClusterIndex cluster) =>
+        from held in objects
+        where held.Deleting && held[Fields.Finalizers] is not null && ViewOf(held.Name, cluster) is null
+        select new Entry(held.Name, () => ShowEnded(held));
+
+    /// <summary>Its placement is gone, and with it the number of its instance. Unless it was moved, that was the first.</summary>
+    static JsonObject ShowEnded(ObjectView held)
+    {
+        var root = ShownObject.Of(held);
+        if (Core.Kinds.WorkloadSpec.ReadTemplate(held.Name.Kind, held.Fields)?.Template is { } template)
+            root["metadata"]!["uid"] = new PodRun(new PodId(held.Uid, 0, template.Hash), Epoch.First).Uid;
+        root["status"] = new JsonObject { ["phase"] = "Failed", ["reason"] = "Terminating", ["message"] = "it waits for its finalizers" };
+        return root;
+    }
 
     Entry EntryOf(PodView pod, ClusterIndex cluster) => new(Name(pod.Namespace, pod.Name), () => Show(pod, cluster));
 
@@ -114,12 +156,10 @@ sealed class PodKind : ServedKind
         if (choice.Labels.IsEmpty) return true;
         if (pod.Owner.Kind == Kind)
             return cluster.Object(pod.OwnerUid) is not { } held || choice.Labels.Matches(ShownObject.LabelsOf(held));
-        var metadata = new JsonObject();
-        (ServedKinds.Of(pod.Owner.Kind) as WorkloadKind)?.Label(metadata, pod);
-        return choice.Labels.Matches(pod.Template.Labels.With(Labels.Of(metadata["labels"].AsTexts())));
+        return choice.Labels.Matches(pod.Labels);
     }
 
-    static string RunName(PodView pod, Admission held) => $"{pod.Name}-run{held.Run.Epoch.Value}";
+    static string RunName(PodView pod, Admission held) => PodName.OfEnding(pod.Name, held.Run.Epoch);
 
     /// <summary>
     /// Runs that somebody ended, and that still have their grace while the next one is there already: a pod keeps its name, so each is
@@ -148,7 +188,8 @@ sealed class PodKind : ServedKind
     public override string WhyNotWritten(string name, JsonObject shown)
     {
         var owner = (shown.Below("metadata", "ownerReferences") as JsonArray)?.FirstOrDefault();
-        return $"pod {name} is managed by {owner.Below("kind").AsText()} {owner.Below("name").AsText()}: change its template";
+        return $"pod {name} is managed by {owner.Below("kind").AsText()} {owner.Below("name").AsText()}, so only its labels and "
+            + "annotations can be written: change its template";
     }
 
     /// <summary>
@@ -180,12 +221,14 @@ sealed class PodKind : ServedKind
         if (pod.Deleting)
             ShownObject.Tell(cluster.Object(pod.OwnerUid)?.Deletion ?? new Deletion(cluster.View.At, pod.Template.TerminationGrace),
                 metadata);
+        if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (!isBare && ServedKinds.Of(pod.Owner.Kind) is WorkloadKind owner)
         {
             metadata["ownerReferences"] = new JsonArray(owner.OwnerOf(pod));
-            owner.Label(metadata, pod);
+            if (pod.Labels.Count > 0) metadata["labels"] = PodSpecOf.Map(pod.Labels);
+            owner.CompletePod(metadata, spec, pod);
+            if (MetadataOf(pod, cluster) is { } written) Overlay(metadata, written);
         }
-        if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (pod.NodeName.Length > 0) spec["nodeName"] = pod.NodeName;
         spec["priority"] = pod.Priority;
         PodResources.Show(spec, pod.Template);

@@ -203,6 +203,15 @@ abstract class ServedKind
     /// <summary>What is deleted before it.</summary>
     public virtual IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) => [];
 
+    /// <summary>Where the labels and annotations of something without an object are kept; null where they cannot be written.</summary>
+    public virtual ObjectName? StoredApart(ObjectName name, ClusterIndex cluster) => null;
+
+    /// <summary>The object whose writes the resourceVersion of a name follows.</summary>
+    public virtual ObjectView? StoredOf(ObjectName name, ClusterIndex cluster) => cluster.Find(name);
+
+    /// <summary>Why no object of this kind can be created now; null when one can.</summary>
+    public virtual string? WhyNotCreated(ClusterIndex cluster) => null;
+
     /// <summary>The response to the object's creation.</summary>
     public virtual JsonObject AsCreated(JsonObject shown) => shown;
 

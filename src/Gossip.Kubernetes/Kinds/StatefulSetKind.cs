@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -34,12 +36,36 @@ sealed class StatefulSetKind : WorkloadKind
 
     public override PodPart? PodOf(JsonObject root) => base.PodOf(Normalize(root));
 
-    public override void Label(JsonObject metadata, PodView pod)
+    /// <summary>Its claims are created later, when nobody reads a response.</summary>
+    public override string CaveatOf(JsonObject root, ClusterView cluster)
     {
-        if (metadata["labels"] is not JsonObject labels) metadata["labels"] = labels = [];
-        labels["statefulset.kubernetes.io/pod-name"] = pod.Name;
-        labels["apps.kubernetes.io/pod-index"] = pod.Id.Key.ToString();
-        labels["controller-revision-hash"] = NameOf(pod.Owner.Name, pod.Id.Template);
+        var fields = ManifestMapper.ToFields(root, this);
+        var (@namespace, name) = (root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText());
+        var warnings =
+            from template in Core.Kinds.StatefulSetKind.ClaimTemplates(path => ObjectRules.Json(fields, path))
+            let first = PersistentVolumeClaimKind.Instance.Name(@namespace, $"{template.Key}-{name}-0")
+            let warning = new ClaimStorage(first, path => ObjectRules.Json(template.Value, path), cluster).Warning
+            where warning.Length > 0
+            select $"claim template {template.Key}: {warning}";
+        return string.Join("; ", warnings.Append(base.CaveatOf(root, cluster)).Where(warning => warning.Length > 0));
+    }
+
+    /// <summary>Operators find a pod's claims and DNS name here.</summary>
+    public override void CompletePod(JsonObject metadata, JsonObject spec, PodView pod)
+    {
+        var name = PodName.Of(pod.Owner, pod.Id).ToString();
+        spec["hostname"] = name;
+        if (pod.Template.Subdomain.Length > 0) spec["subdomain"] = pod.Template.Subdomain;
+        foreach (var claim in pod.Template.Volumes.OfType<ClaimVolume>().Where(claim => claim.IsOfPod))
+        {
+            var volumes = (JsonArray)(spec["volumes"] ??= new JsonArray());
+            volumes.RemoveAll(volume => volume.Below("name").AsText() == claim.Name);
+            volumes.Add((JsonNode)new JsonObject
+            {
+                ["name"] = claim.Name,
+                ["persistentVolumeClaim"] = new JsonObject { ["claimName"] = $"{claim.Name}-{name}" },
+            });
+        }
     }
 
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)

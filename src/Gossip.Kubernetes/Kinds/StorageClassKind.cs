@@ -1,8 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Manifests;
 using k8s.Models;
+using Classes = Gossip.Core.Kinds.StorageClassKind;
 
 namespace Gossip.Kubernetes.Kinds;
 
@@ -12,8 +15,11 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
 {
     public static readonly StorageClassKind Instance = new();
 
-    public override string Caveat =>
-        "a claim gets a PersistentVolume of its class, or where there is none a directory on the node that first runs a pod with it";
+    public override string CaveatOf(JsonObject root, ClusterView cluster) =>
+        root["provisioner"].AsText() is not (Classes.LocalProvisioner or Classes.NoProvisioner) and var provisioner
+            ? $"the provisioner {provisioner} is not supported: a claim gets a PersistentVolume of its class, or where there is none a "
+            + "local volume on the node that first runs a pod with it"
+            : "";
 
     public override IReadOnlyList<Column> Columns { get; } =
     [
@@ -29,17 +35,21 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
 
     /// <summary>Every cluster has the class <c>local</c>. An object of that name takes its place.</summary>
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        cluster.Find(Local) is null ? base.List(cluster).Append(new Entry(Local, ShowLocal)) : base.List(cluster);
+        cluster.Find(Local) is null ? base.List(cluster).Append(new Entry(Local, () => ShowLocal(cluster))) : base.List(cluster);
+
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Touches(Kind) ? null : [];
 
     public override bool TakesSettings => true;
 
-    ObjectName Local => Name("", Core.Kinds.StorageClassKind.Local);
+    ObjectName Local => Name("", Classes.Local);
 
-    JsonObject ShowLocal()
+    JsonObject ShowLocal(ClusterIndex cluster)
     {
         var root = ShownObject.Of(this, Local, StableHash.GuidText(StableHash.Of(Kind), 0), 1);
-        root["metadata"]!["annotations"] = new JsonObject { ["storageclass.kubernetes.io/is-default-class"] = "true" };
-        (root["provisioner"], root["volumeBindingMode"], root["allowVolumeExpansion"]) = ("gossip.dev/local", "WaitForFirstConsumer", true);
+        if (ClaimStorage.DefaultClass(cluster.View) is null)
+            root["metadata"]!["annotations"] = new JsonObject { [Classes.DefaultAnnotation] = "true" };
+        root["provisioner"] = Classes.LocalProvisioner;
+        (root["volumeBindingMode"], root["allowVolumeExpansion"]) = ("WaitForFirstConsumer", true);
         return root;
     }
 }

@@ -89,8 +89,8 @@ abstract class WorkloadKind : ServedKind
     public virtual JsonObject OwnerOf(PodView pod) =>
         ShownObject.OwnerReference(ApiVersion, Kind, pod.Owner.Name, pod.OwnerUid.ToString());
 
-    /// <summary>Adds the labels that Kubernetes gives to pods of this kind.</summary>
-    public virtual void Label(JsonObject metadata, PodView pod) { }
+    /// <summary>Adds what Kubernetes sets for pods of this kind, besides labels.</summary>
+    public virtual void CompletePod(JsonObject metadata, JsonObject spec, PodView pod) { }
 
     public override IEnumerable<string> Outlook(Manifest manifest, ClusterView? view, IEnumerable<Manifest> all) =>
         PodOutlook.Of((int)(manifest.Spec.Below("replicas").AsInteger() ?? 1), PodOf(manifest.Root)?.Spec, view, all);

@@ -11,7 +11,7 @@ static class ServiceOutlook
     {
         var selector = Labels.Of(manifest.Spec?["selector"].AsTexts() ?? []);
         if (selector.Count == 0) yield break;
-        var pods = view?.Pods.Count(pod => pod.Template.Labels.Contains(selector)) ?? 0;
+        var pods = view?.Pods.Count(pod => pod.Labels.Contains(selector)) ?? 0;
         bool IsSelected(Manifest other) =>
             other.Spec.Below("template", "metadata", "labels") is { } labels && Labels.Of(labels.AsTexts()).Contains(selector);
         var coming = all.Where(IsSelected)

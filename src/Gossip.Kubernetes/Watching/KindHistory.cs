@@ -204,7 +204,7 @@ sealed class KindHistory(ServedKind kind)
     {
         var previous = earlier is { } known ? VersionOf(known, before) : 0;
         // A write that a reader cannot see is a change as well, or this node's version would differ from the others'.
-        var isWritten = !ObjectVersions.IsOf(previous, name, cluster.Find(name));
+        var isWritten = !ObjectVersions.IsOf(previous, name, kind.StoredOf(name, cluster));
         if (earlier?.Stamp is { } stamp && later?.Stamp == stamp && !isWritten) return null;
         var was = earlier is { } old ? cache.Find(name) ?? Render(old, before) : null;
         if (later is not { } entry)
@@ -245,7 +245,7 @@ sealed class KindHistory(ServedKind kind)
         (first, lastForgotten, forgottenUntil) = (++number + 1, "", seenAt.UnixMilliseconds);
         var previous = earlier is { } known ? VersionOf(known, before) : 0;
         if (later is not { } entry) return null;
-        var isSame = earlier?.Stamp is { } stamp && entry.Stamp == stamp && ObjectVersions.IsOf(previous, name, cluster.Find(name));
+        var isSame = earlier?.Stamp is { } stamp && entry.Stamp == stamp && ObjectVersions.IsOf(previous, name, kind.StoredOf(name, cluster));
         return isSame ? null : ObjectVersions.Next(kind, entry, cluster, previous, seenAt);
     }
 

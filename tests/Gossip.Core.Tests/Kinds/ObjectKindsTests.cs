@@ -7,11 +7,14 @@ public sealed class ObjectKindsTests
 {
     static ReadOnlyMemory<byte> Nothing(string field) => default;
 
+    static string WithoutGroup(string kind) => kind.Split('.')[0];
+
     [Fact]
     public void Every_name_leads_to_its_kind()
     {
         Assert.NotEmpty(ObjectKinds.Names);
-        Assert.All(ObjectKinds.Names, name => Assert.Equal($"{name}Kind", ObjectKinds.Of(new ObjectName(name, "", "one")).GetType().Name));
+        Assert.All(ObjectKinds.Names, name =>
+            Assert.Equal($"{WithoutGroup(name)}Kind", ObjectKinds.Of(new ObjectName(name, "", "one")).GetType().Name));
     }
 
     /// <summary>A kind whose file is there and whose line is not would be kept and shown, and do nothing.</summary>
@@ -21,7 +24,7 @@ public sealed class ObjectKindsTests
         var there = typeof(ObjectKind).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ObjectKind)) && !type.IsAbstract);
         Assert.Equal(
             there.Select(type => type.Name[..^"Kind".Length]).Order(StringComparer.Ordinal),
-            ObjectKinds.Names.Order(StringComparer.Ordinal));
+            ObjectKinds.Names.Select(WithoutGroup).Order(StringComparer.Ordinal));
     }
 
     [Fact]

@@ -99,6 +99,8 @@ public class VolumeKeeperTests
         Ask("a");
         Look();
         cluster.Do(new DeleteObject(Volume("one"), null));
+        Assert.Equal("one", cluster.Claims.StateOf(cluster.Slots.Objects.Find(Claim("a"))!).Volume?.Name);
+        cluster.Do(new ReplaceObject(Volume("one"), 0, [])); // removes the finalizer that protects it
         Make("two");
         Look();
         Assert.StartsWith("its PersistentVolume one is gone", cluster.Claims.StateOf(cluster.Slots.Objects.Find(Claim("a"))!).Problem);

@@ -50,13 +50,15 @@ public class ObjectEndpointsTests
         var (_, owner) = await cluster.SendAsync(0, HttpMethod.Post, Maps, """{"metadata": {"name": "owner"}}""");
         await cluster.SendAsync(0, HttpMethod.Post, Maps, $$$"""
             {"metadata": {"name": "held", "finalizers": ["a.b/c"], "ownerReferences": [
-              {"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": "{{{owner.Below("metadata", "uid")}}}"}]}}
+              {"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": "{{{owner.Below("metadata", "uid")}}}",
+               "blockOwnerDeletion": true}]}}
             """);
-        var deletion = cluster.SendAsync(0, HttpMethod.Delete, $"{Maps}/owner?propagationPolicy=Foreground");
+        var (_, deleted) = await cluster.SendAsync(0, HttpMethod.Delete, $"{Maps}/owner?propagationPolicy=Foreground");
+        Assert.Equal("""["foregroundDeletion"]""", deleted.Below("metadata", "finalizers")!.ToJsonString());
         await cluster.UntilAsync("it goes", views => views[0].Objects.Any(held => held is { Name.Name: "held", Deleting: true }));
         Assert.Equal(HttpStatusCode.OK, (await cluster.SendAsync(0, HttpMethod.Get, $"{Maps}/owner")).Code);
         await cluster.SendAsync(0, HttpMethod.Put, $"{Maps}/held", "{}");
-        Assert.Equal(HttpStatusCode.OK, (await deletion).Code);
+        await cluster.UntilAsync("the owner goes", views => views[0].Objects.All(held => held.Name.Name != "owner"));
     }
 
     [Fact]

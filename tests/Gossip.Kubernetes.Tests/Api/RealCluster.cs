@@ -7,6 +7,7 @@ using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Tests.Api.Pods;
 using Gossip.Node;
 using Gossip.Node.Sealing;
@@ -42,7 +43,8 @@ sealed class RealCluster : IAsyncDisposable
             options.Runtimes.Add(_ => runtime);
             var node = new GossipNode(Microsoft.Extensions.Options.Options.Create(options));
             await node.StartAsync(default);
-            var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync);
+            var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync,
+                keys: new ApiSecurity(() => node.Keyring));
             cluster.members.Add((node, await ApiServer.StartAsync(api)));
             // Leases need the voter list, which the first node creates shortly after its start.
             await cluster.UntilAsync("it knows the voters", views => views.All(view => view.Objects.Any(IsVoters)));

@@ -203,6 +203,12 @@ sealed class FakeCluster
             id, isPod ? owner.Name.Name : $"{owner.Name.Name}-abcdef01-{ordinal}", owner.Name.Namespace,
             StableHash.GuidText(id.Hash(), epoch.Value), owner.Name, owner.Uid, template, Start, owner.Version, false,
             admission, node?.Member.Name ?? "", admission is null ? PodPhase.Pending : told.Phase,
-            admission is null ? $"no node has runtime '{runtime}'" : "", null, admission is null ? [] : [admission, .. lingering]);
+            admission is null ? $"no node has runtime '{runtime}'" : "", null, admission is null ? [] : [admission, .. lingering])
+        {
+            NextEpoch = epoch,
+            InitialLabels = Core.Kinds.ObjectKinds.WorkloadOf(owner.Name) is { } kind
+                ? template.Labels.With(kind.SharedLabelsOf(owner.Name, id)).With(kind.OwnLabelsOf(owner.Name, id, template))
+                : template.Labels,
+        };
     }
 }

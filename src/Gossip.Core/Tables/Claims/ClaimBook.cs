@@ -22,6 +22,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     readonly Dictionary<NodeId, PlacedNode> nodes = []; // live ones; looked up only
     readonly Dictionary<Uid, (NodeId Node, long Bytes)> local = []; // bound claims without a PersistentVolume
     readonly Dictionary<NodeId, Int128> claimed = []; // their sums; looked up only
+    string? defaultClass;
 
     public static ObjectName NameOf(ClaimVolume volume, Slot slot) => new(
         PersistentVolumeClaimKind.Kind, slot.Workload.Namespace, volume.IsOfPod ? $"{volume.Name}-{slot.Name}" : volume.Claim);
@@ -54,6 +55,13 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 
     public VolumeSpec? Find(string volume) => volumes.GetValueOrDefault(volume);
 
+    /// <summary>With the default class filled in.</summary>
+    public ClaimTerms TermsOf(Func<string, ReadOnlyMemory<byte>> json) => ClaimTerms.Read(json).OrDefault(defaultClass);
+
+    /// <summary>Of several that are marked, the newest, as in Kubernetes.</summary>
+    public static string? DefaultClassIn(Catalog objects) =>
+        objects.OfRole(KindRole.VolumeClass).Where(one => StorageClassKind.IsDefault(one.Json)).MaxBy(one => one.CreatedAt)?.Name.Name;
+
     /// <summary>Whether a claim is for a PersistentVolume, and not for a folder of its first node.</summary>
     public bool IsForVolumes(ObjectName claim, ClaimTerms terms) =>
         VolumeChoice.IsFor(claim, terms, volumes.Values, Says(terms, StorageClassKind.MakesNone));
@@ -67,7 +75,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
                 ? new(volume, null)
                 : new(null, $"its PersistentVolume {name} belongs to claim {volume.Claim?.Name} now");
         if (NodeOf(claim) is { Length: > 0 }) return default;
-        var terms = ClaimTerms.Read(claim.Json);
+        var terms = TermsOf(claim.Json);
         return IsForVolumes(claim.Name, terms) ? new(null, VolumeChoice.WhyNone(claim.Name, terms, volumes.Values)) : default;
     }
 
@@ -79,7 +87,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     public VolumeSpec? ChoiceFor(CatalogObject claim, IReadOnlySet<string> taken)
     {
         if (StateOf(claim).Problem is null) return null;
-        var terms = ClaimTerms.Read(claim.Json);
+        var terms = TermsOf(claim.Json);
         var at = NodeOfPod(claim.Name);
         if (at is null && Says(terms, StorageClassKind.WaitsForPod)) return null;
         return VolumeChoice.Fitting(claim.Name, terms, volumes.Values).Where(volume => !taken.Contains(volume.Name))
@@ -95,7 +103,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
             if (volume is not ClaimVolume mounted || objects.Find(NameOf(mounted, slot)) is not { } claim) continue;
             var state = StateOf(claim);
             if (state.Volume is { } bound) needs.Add(([bound], $"cannot reach PersistentVolume {bound.Name}"));
-            else if (state.Problem is not null && ClaimTerms.Read(claim.Json) is var terms && Says(terms, StorageClassKind.WaitsForPod))
+            else if (state.Problem is not null && TermsOf(claim.Json) is var terms && Says(terms, StorageClassKind.WaitsForPod))
                 needs.Add(([.. VolumeChoice.Fitting(claim.Name, terms, volumes.Values)],
                     $"has no free PersistentVolume for claim {claim.Name.Name}"));
         }
@@ -117,7 +125,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
         foreach (var mounted in slot.Template.Volumes.OfType<ClaimVolume>())
         {
             var held = objects.Find(NameOf(mounted, slot));
-            var terms = ClaimTerms.Read(held is null ? path => ObjectRules.Json(TemplateOf(mounted, slot), path) : held.Json);
+            var terms = TermsOf(held is null ? path => ObjectRules.Json(TemplateOf(mounted, slot), path) : held.Json);
             if ((held is null || NodeOf(held) is null) && !IsForVolumes(NameOf(mounted, slot), terms))
                 bytes += Math.Clamp(terms.Storage, 0, Resources.Greatest);
         }
@@ -156,9 +164,13 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     {
         if (change.Role == KindRole.Volume)
         {
-            if (change.Counting is not { } held) volumes.Remove(change.Object.Name.Name);
-            else volumes[held.Name.Name] = VolumeSpec.Read(held.Uid, held.Name.Name, held.Json, new TemplateFaults());
+            // A volume that is being deleted goes on serving its claim, and is given to no other.
+            if (objects.FindEvenTerminating(change.Object.Name) is { } held
+                && VolumeSpec.Read(held.Uid, held.Name.Name, held.Json, new TemplateFaults()) is var read
+                && (!held.IsDeleting || read.ClaimUid.Length > 0)) volumes[held.Name.Name] = read;
+            else volumes.Remove(change.Object.Name.Name);
         }
+        if (change.Role == KindRole.VolumeClass) defaultClass = DefaultClassIn(objects);
         if (change.Role is KindRole.Volume or KindRole.VolumeClass or KindRole.Claim) IsUnsettled = true;
         if (change.Role != KindRole.Claim) return;
         Count(change.Object.Uid);

@@ -23,4 +23,8 @@ sealed record ClaimTerms(
             json("spec.selector") is { IsEmpty: false } selector ? Selector.TryRead(selector, out _) : null,
             VolumeSpec.Text(Of("spec.volumeName")) ?? "", VolumeSpec.Text(Of("spec.volumeMode")) == "Block");
     }
+
+    /// <summary>A claim that names neither a class nor a volume gets the class that a user has marked as the default.</summary>
+    public ClaimTerms OrDefault(string? defaultClass) =>
+        Class is null && VolumeName.Length == 0 && Selector is null ? this with { Class = defaultClass } : this;
 }

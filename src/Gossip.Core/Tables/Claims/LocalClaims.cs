@@ -1,3 +1,4 @@
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Tables.Claims;
@@ -17,9 +18,26 @@ static class LocalClaims
     const int NameMost = 200; // 255 of a file's name - 37 for the uid - the ending
 
     /// <summary><c>NAMESPACE/NAME_UID</c>; of one that is retained <c>NAMESPACE/NAME</c>.</summary>
-    public static string PathOf(CatalogObject claim) => ClaimBinding.Of(claim)?.Reclaim == "Delete"
-        ? $"{claim.Name.Namespace}/{claim.Name.Name[..Math.Min(NameMost, claim.Name.Name.Length)]}_{claim.Uid}"
-        : $"{claim.Name.Namespace}/{claim.Name.Name}";
+    public static string PathOf(CatalogObject claim) => PathOf(claim.Name, claim.Uid, ClaimBinding.Of(claim)?.Reclaim);
+
+    public static string PathOf(ObjectName claim, Uid uid, string? reclaim) => reclaim == "Delete"
+        ? $"{claim.Namespace}/{claim.Name[..Math.Min(NameMost, claim.Name.Length)]}_{uid}"
+        : $"{claim.Namespace}/{claim.Name}";
+
+    /// <summary>How a local volume falls short of what a claim asks for, and the remedy; null if it does not.</summary>
+    /// <param name="provisioner">Of the claim's class; null if there is no such class.</param>
+    public static string? WhySubstitute(ClaimTerms terms, string? provisioner)
+    {
+        var cause = terms.Class is not (null or StorageClassKind.Local) && provisioner is null
+            ? $"storage class \"{terms.Class}\" does not exist"
+            : provisioner is not (null or StorageClassKind.LocalProvisioner) ? $"the provisioner {provisioner} is not supported"
+            : terms.AccessModes.FirstOrDefault(mode => mode is "ReadWriteMany" or "ReadOnlyMany") is { } shared
+            ? $"no PersistentVolume of its class provides {shared}"
+            : null;
+        return cause is null ? null
+            : $"{cause}, so the claim gets a local volume on one node's disk. It is not replicated, and all its pods run on that node. "
+            + "For other storage, first create a PersistentVolume of the claim's class. To accept this, use class local and ReadWriteOnce";
+    }
 
     /// <summary>The claim that a path's files go with; null when they stay.</summary>
     public static Uid? OwnerOf(string path) => path.Split('_') is [_, var uid] ? Uid.TryParse(uid) : null;

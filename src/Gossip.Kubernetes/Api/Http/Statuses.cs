@@ -29,8 +29,9 @@ static class Statuses
     public static ApiAnswer NotFoundPath(string path) =>
         Failure(404, "NotFound", $"the server could not find the requested resource: {path}");
 
-    public static ApiAnswer AlreadyExists(ServedKind kind, string name) =>
-        Failure(409, "AlreadyExists", $"{kind.Resource} \"{name}\" already exists", Details(kind, name));
+    public static ApiAnswer AlreadyExists(ServedKind kind, string name, bool isBeingDeleted = false) => Failure(
+        409, "AlreadyExists", $"{(isBeingDeleted ? "object is being deleted: " : "")}{kind.Resource} \"{name}\" already exists",
+        Details(kind, name));
 
     public static ApiAnswer Conflict(ServedKind kind, string name, string why = Modified) =>
         Failure(409, "Conflict", $"Operation cannot be fulfilled on {kind.Resource} \"{name}\": {why}", Details(kind, name));

@@ -46,6 +46,9 @@ static class Cells
 {
     public static long Number(JsonNode? node) => node.AsInteger() ?? 0;
 
+    public static string PhaseOrTerminating(JsonObject shown) =>
+        shown.Below("metadata", "deletionTimestamp") is null ? shown.Below("status", "phase").AsText() : "Terminating";
+
     public static string OrNone(string text) => text.Length == 0 ? "<none>" : text;
 
     /// <summary>A map of labels as kubectl prints it.</summary>

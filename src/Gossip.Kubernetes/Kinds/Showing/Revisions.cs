@@ -21,10 +21,10 @@ static class Revisions
     public const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
     /// <summary>On pods and ReplicaSets: which of a Deployment's templates they are of.</summary>
-    public const string HashLabel = "pod-template-hash";
+    public const string HashLabel = Core.Kinds.DeploymentKind.HashLabel;
 
     /// <summary>As in the names of pods: the first half of the template's hash.</summary>
-    public static string HashOf(ulong template) => ((uint)(template >> 32)).ToString("x8", CultureInfo.InvariantCulture);
+    public static string HashOf(ulong template) => Core.Kinds.WorkloadKind.RevisionOf(template);
 
     /// <summary>Of what is shown for a template: a ReplicaSet or a ControllerRevision.</summary>
     public static string NameOf(ObjectName workload, ulong template) => $"{workload.Name}-{HashOf(template)}";

@@ -48,6 +48,32 @@ public sealed class TokenTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_token_Secret_is_filled_when_it_is_read_and_its_token_ends_with_it()
+    {
+        const string Secrets = "/api/v1/namespaces/default/secrets";
+        async Task<string> CreateAsync(string name)
+        {
+            var created = await PostAsync(Secrets, $$$"""
+                {"type": "kubernetes.io/service-account-token",
+                 "metadata": {"name": "{{{name}}}", "annotations": {"kubernetes.io/service-account.name": "robot"}} }
+                """);
+            Assert.Null(created["data"]);
+            var data = JsonNode.Parse(await admin.GetStringAsync($"{Secrets}/{name}"))!["data"]!.AsObject();
+            Assert.Equal(["ca.crt", "namespace", "token"], data.Select(pair => pair.Key).Order());
+            return Encoding.UTF8.GetString(Convert.FromBase64String((string)data["token"]!));
+        }
+        var (kept, revoked) = (await CreateAsync("kept"), await CreateAsync("revoked"));
+
+        await admin.DeleteAsync($"{Secrets}/revoked");
+        await CreateAsync("revoked");
+
+        Assert.Equal(200, (await GetAsync(kept, Pods)).Code);
+        Assert.Equal(401, (await GetAsync(revoked, Pods)).Code);
+        await admin.DeleteAsync($"{Accounts}/robot");
+        Assert.Equal(HttpStatusCode.NotFound, (await admin.GetAsync($"{Secrets}/kept")).StatusCode);
+    }
+
+    [Fact]
     public async Task A_token_that_does_not_hold_is_refused_in_words()
     {
         var (now, seal) = (DateTimeOffset.UtcNow, TokenSeal.Of(api.Keyring));

@@ -1,0 +1,36 @@
+using System.Collections.Immutable;
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+
+namespace Gossip.Core.Tables;
+
+/// <summary>Gives each slot the labels that its kind adds to the template's, and the metadata that users wrote to its pods.</summary>
+sealed class PodLabels(SlotSet<PodId> slots) : ITableObserver
+{
+    readonly Dictionary<PodId, ImmutableDictionary<Epoch, PodMetadata>> edits = []; // looked up only; may arrive before their slot
+    (PodId Pod, Labels OfTemplate, Labels Shared)? last; // slots of one template come in a row, and keep one instance
+
+    public void OnSlot(Slot? before, Slot? after)
+    {
+        if (after is null || ObjectKinds.WorkloadOf(after.Workload) is not { } kind) return;
+        var given = after.Template.Labels;
+        if (last is not { } known || !known.Pod.IsLike(after.Id) || !ReferenceEquals(known.OfTemplate, given))
+            last = known = (after.Id, given, given.With(kind.SharedLabelsOf(after.Workload, after.Id)));
+        after.InitialLabels = known.Shared.With(kind.OwnLabelsOf(after.Workload, after.Id, after.Template));
+        after.Edits = edits.GetValueOrDefault(after.Id);
+    }
+
+    public void OnObject(in ObjectChange change)
+    {
+        if (change.Role != KindRole.PodMetadata || PodMetadataKind.RunOf(change.Object.Name) is not { } run) return;
+        var ofPod = edits.GetValueOrDefault(run.Pod, ImmutableDictionary<Epoch, PodMetadata>.Empty).Remove(run.Epoch);
+        if (change.Counting is { } held) ofPod = ofPod.Add(run.Epoch, new(Read(held, Fields.Labels), Read(held, Fields.Annotations)));
+        if (ofPod.IsEmpty) edits.Remove(run.Pod);
+        else edits[run.Pod] = ofPod;
+        if (slots.Find(run.Pod) is { } slot) slot.Edits = ofPod.IsEmpty ? null : ofPod;
+    }
+
+    static Labels Read(CatalogObject held, string field) =>
+        JsonTexts.TryReadLabels(JsonTexts.TryParse(held.Json(field)) ?? default) ?? Labels.Empty;
+}

@@ -1,0 +1,48 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Classes = Gossip.Core.Kinds.StorageClassKind;
+using Volumes = Gossip.Core.Kinds.PersistentVolumeKind;
+
+namespace Gossip.Kubernetes.Kinds.Showing;
+
+/// <summary>Which storage a claim gets, by the rules of <see cref="ClaimBook"/> and the classes and volumes of a view.</summary>
+sealed class ClaimStorage
+{
+    readonly ObjectName name;
+    readonly ClusterView view;
+    readonly string? provisioner;
+
+    public ClaimStorage(ObjectName name, Func<string, ReadOnlyMemory<byte>> json, ClusterView view)
+    {
+        (this.name, this.view) = (name, view);
+        Terms = ClaimTerms.Read(json).OrDefault(DefaultClass(view));
+        if (Terms.Class is { } named && view.ObjectIndex.Find(Classes.NameOf(named)) is { } its)
+            provisioner = Classes.ProvisionerOf(path => its[path] ?? default);
+    }
+
+    public ClaimTerms Terms { get; }
+
+    /// <summary>It waits for a PersistentVolume, and gets no local one.</summary>
+    public bool IsForVolumes => VolumeChoice.IsFor(name, Terms, AllVolumes, provisioner == Classes.NoProvisioner);
+
+    public string WhyNoVolume => VolumeChoice.WhyNone(name, Terms, [.. AllVolumes]);
+
+    /// <inheritdoc cref="LocalClaims.WhySubstitute"/>
+    public string? WhySubstitute => LocalClaims.WhySubstitute(Terms, provisioner);
+
+    /// <summary>For whoever creates the claim; empty if it gets what it asks for.</summary>
+    public string Warning => WhySubstitute is { } why && !IsForVolumes ? why
+        : Terms.AccessModes.Contains("ReadWriteOncePod") ? "ReadWriteOncePod is not enforced: several pods on one node can use the claim"
+        : "";
+
+    IEnumerable<VolumeSpec> AllVolumes => view.ObjectIndex.OfKind(Volumes.Kind).Where(one => !one.NameConflict)
+        .Select(one => VolumeSpec.Read(one.Uid, one.Name.Name, path => one[path] ?? default, new TemplateFaults()));
+
+    /// <inheritdoc cref="ClaimBook.DefaultClassIn"/>
+    public static string? DefaultClass(ClusterView view) => view.ObjectIndex.OfRole(KindRole.VolumeClass)
+        .Where(one => one is { Deleting: false, NameConflict: false } && Classes.IsDefault(path => one[path] ?? default))
+        .MaxBy(one => one.CreatedAt)?.Name.Name;
+}

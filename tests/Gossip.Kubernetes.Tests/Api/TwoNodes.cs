@@ -1,0 +1,90 @@
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Kubernetes.Tests.Api;
+
+/// <summary>A real cluster that several test classes share. Each test works in a namespace of its own.</summary>
+[CollectionDefinition(nameof(TwoNodes))]
+public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
+{
+    readonly HttpClient http = new();
+    int namespaces;
+
+    internal RealCluster Cluster { get; private set; } = null!;
+
+    /// <param name="Warnings">One per line.</param>
+    public sealed record Response(HttpStatusCode Code, JsonNode Body, string Warnings)
+    {
+        public string this[params string[] path] => Body.Below(path)?.ToString() ?? "";
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        Cluster = await RealCluster.StartAsync(2);
+        await Cluster.UntilAsync("both have met", views => views.All(view => view.Nodes.Count(node => node.Member.IsLive) == 2));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        http.Dispose();
+        await Cluster.DisposeAsync();
+    }
+
+    /// <summary>The paths of a new namespace in the core group and in apps.</summary>
+    public async Task<(string Core, string Apps)> NamespaceAsync()
+    {
+        var name = $"test-{++namespaces}";
+        await OkAsync("POST", "/api/v1/namespaces", $$$"""{"metadata":{"name":"{{{name}}}"}}""");
+        return ($"/api/v1/namespaces/{name}", $"/apis/apps/v1/namespaces/{name}");
+    }
+
+    public async Task<Response> SendAsync(string method, string path, string? body = null, int node = 0)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(Cluster.UrlOf(node), path));
+        var type = method == "PATCH" ? "application/merge-patch+json" : "application/json";
+        if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, type);
+        using var response = await http.SendAsync(request);
+        var warnings = response.Headers.TryGetValues("Warning", out var all) ? string.Join('\n', all) : "";
+        return new Response(response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync())!, warnings);
+    }
+
+    public async Task<Response> OkAsync(string method, string path, string? body = null, int node = 0)
+    {
+        var response = await SendAsync(method, path, body, node);
+        Assert.True(response.Code is HttpStatusCode.OK or HttpStatusCode.Created, $"{method} {path}: {response.Body}");
+        return response;
+    }
+
+    public async Task<Response> UntilAsync(string path, Func<Response, bool> holds, int node = 0)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (true)
+        {
+            var response = await SendAsync("GET", path, node: node);
+            if (holds(response)) return response;
+            Assert.False(timeout.IsCancellationRequested, $"{path} stayed {response.Body}");
+            await Task.Delay(25);
+        }
+    }
+
+    public Task UntilGoneAsync(string path) => UntilAsync(path, response => response.Code == HttpStatusCode.NotFound);
+
+    /// <summary>Creates the StatefulSet <c>db</c>, and waits until both nodes show its pods as running.</summary>
+    /// <param name="claim">The spec of its claim template, without the size.</param>
+    public async Task<Response> StartSetAsync((string Core, string Apps) space, int replicas = 1, string claim = "")
+    {
+        var created = await OkAsync("POST", $"{space.Apps}/statefulsets", $$$$$"""
+            {"metadata":{"name":"db"},"spec":{"replicas":{{{{{replicas}}}}},"serviceName":"db","podManagementPolicy":"Parallel",
+            "selector":{"matchLabels":{"app":"db"}},"template":{"metadata":{"labels":{"app":"db"},"annotations":{"a":"1"}},
+            "spec":{"containers":[{"name":"main","image":"db","volumeMounts":[{"name":"data","mountPath":"/data"}]}]}},
+            "volumeClaimTemplates":[{"metadata":{"name":"data","labels":{"backup":"nightly"},"annotations":{"note":"kept"}},
+            "spec":{ {{{{{claim}}}}} "resources":{"requests":{"storage":"1Mi"}}}}]}}
+            """);
+        for (var pod = 0; pod < replicas; pod++)
+            for (var node = 0; node < 2; node++)
+                await UntilAsync($"{space.Core}/pods/db-{pod}", shown => shown["status", "phase"] == "Running", node);
+        return created;
+    }
+}
