@@ -8,7 +8,7 @@ static class LabelSelector
 {
     public static readonly Selector Everything = new(Labels.Empty, []);
 
-    /// <summary><c>a=b, c!=d, e in (f,g), h notin (i), j, !k</c>; null with a problem when it is not that.</summary>
+    /// <summary><c>a=b, c!=d, e in (f,g), h notin (i), j, !k, l>1</c>; null with a problem when it is not that.</summary>
     public static Selector? Parse(string text, out string problem)
     {
         problem = "";
@@ -18,8 +18,8 @@ static class LabelSelector
         {
             if (ParseOne(part) is not { } term || !IsSound(term))
             {
-                problem =
-                    $"unable to parse requirement: '{part}' is not one of key=value, key!=value, key in (a,b), key notin (a,b), key, !key";
+                problem = $"unable to parse requirement: '{part}' is not one of "
+                    + "key=value, key!=value, key in (a,b), key notin (a,b), key>1, key<1, key, !key";
                 return null;
             }
             terms.Add(term);
@@ -27,7 +27,8 @@ static class LabelSelector
         return new Selector(Labels.Empty, [.. terms]);
     }
 
-    static bool IsSound(SelectorTerm term) => NameGrammar.IsLabelKey(term.Key) && term.Values.All(value => NameGrammar.IsLabelValue(value));
+    static bool IsSound(SelectorTerm term) => NameGrammar.IsLabelKey(term.Key) && term.Values.All(value => NameGrammar.IsLabelValue(value))
+        && (term.Operator is not (SelectorOperator.GreaterThan or SelectorOperator.LessThan) || long.TryParse(term.Values[0], out _));
 
     /// <summary>As kubectl prints it.</summary>
     public static string Format(Selector selector) =>
@@ -42,7 +43,10 @@ static class LabelSelector
     };
 
     static readonly (string Sign, SelectorOperator Operator)[] Signs =
-        [("!=", SelectorOperator.NotIn), ("==", SelectorOperator.In), ("=", SelectorOperator.In)];
+    [
+        ("!=", SelectorOperator.NotIn), ("==", SelectorOperator.In), ("=", SelectorOperator.In),
+        (">", SelectorOperator.GreaterThan), ("<", SelectorOperator.LessThan),
+    ];
 
     static SelectorTerm? ParseOne(string part)
     {

@@ -4,7 +4,7 @@ namespace Gossip.Kubernetes.Tests;
 
 public class LabelSelectorTests
 {
-    static readonly Labels Web = Labels.Of(("app", "web"), ("tier", "front"));
+    static readonly Labels Web = Labels.Of(("app", "web"), ("tier", "front"), ("size", "7"));
 
     [Theory]
     [InlineData("", true)]
@@ -20,6 +20,10 @@ public class LabelSelectorTests
     [InlineData("!tier", false)]
     [InlineData("!zone, app in (web)", true)]
     [InlineData("app=", false)]
+    [InlineData("size>5, size < 10", true)]
+    [InlineData("size>7", false)]
+    [InlineData("app<5", false)]
+    [InlineData("zone<5", false)]
     public void It_selects_as_kubectl_does(string text, bool matches)
     {
         var selector = LabelSelector.Parse(text, out var problem);
@@ -30,6 +34,8 @@ public class LabelSelectorTests
     [Theory]
     [InlineData("app in web")]
     [InlineData("=x")]
+    [InlineData("size>x")]
+    [InlineData("size>=5")]
     [InlineData("a,,b")]
     [InlineData("app in (a")]
     [InlineData("a=b c")]

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using System.Globalization;
 using System.Text.Json;
 using Gossip.Core.Primitives;
 
@@ -20,6 +21,12 @@ public enum SelectorOperator : byte
 
     /// <summary>The label does not exist.</summary>
     DoesNotExist,
+
+    /// <summary>The value is a greater whole number than this one. Only a query can ask for it.</summary>
+    GreaterThan,
+
+    /// <summary>The value is a smaller whole number than this one. Only a query can ask for it.</summary>
+    LessThan,
 }
 
 /// <summary>One of a selector's <c>matchExpressions</c>.</summary>
@@ -35,8 +42,12 @@ public readonly record struct SelectorTerm(string Key, SelectorOperator Operator
             SelectorOperator.In => value is not null && Values.Contains(value, StringComparer.Ordinal),
             SelectorOperator.NotIn => value is null || !Values.Contains(value, StringComparer.Ordinal),
             SelectorOperator.Exists => value is not null,
+            SelectorOperator.GreaterThan => Number(value) > Number(Values[0]),
+            SelectorOperator.LessThan => Number(value) < Number(Values[0]),
             _ => value is null,
         };
+
+        static long? Number(string? text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) ? n : null;
     }
 
     /// <inheritdoc/>
@@ -45,6 +56,8 @@ public readonly record struct SelectorTerm(string Key, SelectorOperator Operator
         SelectorOperator.In => $"{Key} in ({string.Join(',', Values)})",
         SelectorOperator.NotIn => $"{Key} notin ({string.Join(',', Values)})",
         SelectorOperator.Exists => Key,
+        SelectorOperator.GreaterThan => $"{Key}>{Values[0]}",
+        SelectorOperator.LessThan => $"{Key}<{Values[0]}",
         _ => $"!{Key}",
     };
 }

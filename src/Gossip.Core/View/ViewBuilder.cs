@@ -93,6 +93,10 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             pods.Note(held.Slots.Select(slot => slot.Id)); // a Pending pod is as old as the number of replicas
     }
 
+    /// <summary>A custom resource need not have a spec. Its controller skips changes that leave the generation as it is.</summary>
+    static bool IsDesiredState(ObjectName name, string field) => field.StartsWith("spec.", StringComparison.Ordinal)
+        || name.Kind.Contains('.') && !ObjectRules.IsReserved(field) && field.Split('.')[0] is not ("metadata" or "managed" or "status");
+
     /// <summary>An object as readers see it: without the cells that are Gossip's own.</summary>
     /// <param name="slots">Null to leave out a Job's counts.</param>
     public static ObjectView View(CatalogObject held, SlotTable? slots = null)
@@ -102,7 +106,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         var generation = 0UL;
         foreach (var cell in held.Row)
         {
-            if (cell.Field.StartsWith("spec.", StringComparison.Ordinal)) generation += cell.Generation;
+            if (IsDesiredState(held.Name, cell.Field)) generation += cell.Generation;
             if (!ObjectRules.IsReserved(cell.Field) && held.ValueOf(cell) is { IsEmpty: false } json)
                 fields.Add(new ObjectField(cell.Field, json));
         }

@@ -71,6 +71,8 @@ sealed class Writer(ClusterAccess node)
             if (unclaimed.Because != RefusedBecause.Unavailable) return Statuses.AlreadyExists(kind, name.Name);
             submission = submission with { Warnings = [.. submission.Warnings, NameClaims.Unclaimed] };
         }
+        foreach (var old in kind.Expired(cluster, node.Clock.GetUtcNow()))
+            await node.AskAsync(new DeleteObject(old.Name, null) { Only = old.Uid }, ct);
         var reply = await node.AskAsync(request, ct);
         // By its copy this node knows that the name is a register's, and where the client's next request belongs.
         if (!kind.IsStrong && isStrong && reply is ObjectStored or Refused { Because: RefusedBecause.AlreadyExists })
@@ -167,17 +169,22 @@ sealed class Writer(ClusterAccess node)
     }
 
     /// <summary>
-    /// Host apps write objects with defaults spelled out. A field that means what it meant keeps its bytes: other bytes would be another
-    /// template, and replace its pods. Null when no field is so.
+    /// A field of the spec that means what it meant keeps its bytes, because other bytes would be another template and replace its pods.
+    /// Clients write back what was shown, which is spelled as Kubernetes would. Null when no field is so.
     /// </summary>
     static ImmutableArray<ObjectField>? Respelled(ObjectView held, ServedKind kind, ImmutableArray<ObjectField> fields)
     {
-        if (kind is not WorkloadKind) return null;
-        var meant = ManifestMapper.ToFields(ManifestMapper.ToJson(held), kind).ToDictionary(field => field.Path, StringComparer.Ordinal);
-        ImmutableArray<ObjectField> kept = [.. fields.Select(field =>
-            meant.TryGetValue(field.Path, out var old) && ManifestMapper.Same([old], [field]) && held[field.Path] is { } bytes
-                ? new ObjectField(field.Path, bytes)
-                : field)];
+        const string Spec = "spec.";
+        var stored = ManifestMapper.ToJson(held);
+        if (kind.PodOf(stored) is null) return null;
+        var (before, after) = (kind.AsShown(stored), kind.AsShown(ManifestMapper.ToJson(held.Name, held.ApiVersion, fields)));
+        bool IsUnchanged(ObjectField field) => field.Path.StartsWith(Spec, StringComparison.Ordinal)
+            && JsonNode.DeepEquals(before.Below("spec", field.Path[Spec.Length..]), after.Below("spec", field.Path[Spec.Length..]));
+        ImmutableArray<ObjectField> kept =
+        [
+            .. fields.Where(field => !IsUnchanged(field)).Concat(held.Fields.Where(field => !field.Json.IsEmpty && IsUnchanged(field)))
+                .OrderBy(field => field.Path, StringComparer.Ordinal),
+        ];
         return ManifestMapper.Same(kept, fields) ? null : kept;
     }
 

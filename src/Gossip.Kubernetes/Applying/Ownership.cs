@@ -21,7 +21,7 @@ static class Ownership
     {
         var all = ManagedFields.AllOf(before);
         if (all.Count == 0) return [];
-        var (changed, gone) = OwnedFields.Compare(UsersOf(before, by.Subresource), UsersOf(after, by.Subresource), new Shape(kind.Model));
+        var (changed, gone) = OwnedFields.Compare(UsersOf(before, by.Subresource), UsersOf(after, by.Subresource), Shape.Of(kind));
         if (changed.IsEmpty && gone.IsEmpty) return ManagedFields.ToJson(all);
         var lost = changed.Or(gone);
         var mine = all.FirstOrDefault(one => one.Manager == by)?.Fields ?? new FieldSet();
@@ -37,7 +37,7 @@ static class Ownership
     public static (JsonObject? Applied, IReadOnlyList<FieldConflict> Conflicts) Apply(
         JsonObject? live, JsonObject config, FieldManager by, bool force, ServedKind kind, DateTimeOffset now)
     {
-        var shape = new Shape(kind.Model);
+        var shape = Shape.Of(kind);
         var wanted = OwnedFields.Of(UsersOf(config, by.Subresource), shape);
         var all = live is null ? [] : EntriesOf(live, by, kind, now);
         var merged = live is null ? (JsonObject)config.DeepClone() : (JsonObject)OwnedFields.Merge(live, config, shape);
@@ -90,7 +90,7 @@ static class Ownership
     static IReadOnlyList<ManagedFields> EntriesOf(JsonObject live, FieldManager by, ServedKind kind, DateTimeOffset now)
     {
         if (ManagedFields.AllOf(live) is { Count: > 0 } all) return all;
-        var (shape, time) = (new Shape(kind.Model), TimeOf(now));
+        var (shape, time) = (Shape.Of(kind), TimeOf(now));
         var own = by.Name == Kubectl && LastAppliedOf(live) is { } config ? OwnedFields.Of(UsersOf(config, ""), shape) : new FieldSet();
         var others = OwnedFields.Of(UsersOf(live, ""), shape).Without(own);
         return [

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.CustomKinds;
+using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
 using k8s.Models;
@@ -54,8 +56,15 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
 
     static readonly HashSet<(Type, string)> WholeFields = [(typeof(V1PodSpec), "nodeSelector"), (typeof(V1ServiceSpec), "selector")];
 
+    /// <summary>A custom kind's schema of the value, or of a list's items.</summary>
+    JsonObject? Schema { get; init; }
+
+    public static Shape Of(ServedKind kind) => new(kind.Model) { Schema = kind.Schema };
+
     public Shape Of(string field)
     {
+        if (Schema is not null && !(Model is not null && field == "metadata"))
+            return Of((Schema.Below("properties", field) ?? Schema["additionalProperties"]) as JsonObject);
         var model = FieldTypesRule.ModelOf(Model, field);
         if (Model is null) return default;
         var isWhole = (model is not null && Whole.Contains(model)) || WholeFields.Contains((Model, field));
@@ -65,8 +74,20 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
             : new Shape(model, IsWhole: isWhole);
     }
 
+    static Shape Of(JsonObject? schema)
+    {
+        var value = schema?["items"] as JsonObject ?? schema;
+        ImmutableArray<string>? keys = schema.Below("x-kubernetes-list-type").AsText() switch
+        {
+            "set" => [],
+            "map" => [.. StructuralSchema.MapKeys(schema!)],
+            _ => null,
+        };
+        return new Shape(null, keys, value.Below("x-kubernetes-map-type").AsText() == "atomic") { Schema = value };
+    }
+
     /// <summary>Of one item of the list.</summary>
-    public Shape Item => new(Model);
+    public Shape Item => new(Model, IsWhole: IsWhole) { Schema = Schema };
 
     /// <summary>The step that leads to an item of the list.</summary>
     public string StepTo(JsonNode? item)
@@ -74,8 +95,10 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
         if (Keys is not { IsEmpty: false } keys) return $"v:{item?.ToJsonString() ?? "null"}";
         var named = new JsonObject();
         foreach (var key in keys)
-            if ((item.Below(key)?.DeepClone() ?? Defaults.GetValueOrDefault(key)) is { } value)
-                named[key] = value;
+        {
+            var usual = Schema is null ? Defaults.GetValueOrDefault(key) : Schema.Below("properties", key, "default");
+            if ((item.Below(key) ?? usual) is { } value) named[key] = value.DeepClone();
+        }
         return $"k:{named.ToJsonString()}";
     }
 }

@@ -37,6 +37,7 @@ sealed class CustomKind : ServedKind
         Namespaced = spec.Below("scope").AsText() != "Cluster";
         Model = typeof(CustomObject);
         shortNames = [.. (names.Below("shortNames") as JsonArray ?? []).Select(name => name.AsText())];
+        ListKind = names.Below("listKind").AsText() is { Length: > 0 } list ? list : $"{Kind}List";
         Categories = [.. (names.Below("categories") as JsonArray ?? []).Select(name => name.AsText())];
         Deprecation = $"{version["deprecated"]}" != "true" ? ""
             : version["deprecationWarning"]?.ToString() ?? $"{ApiVersion} {Kind} is deprecated";
@@ -64,6 +65,8 @@ sealed class CustomKind : ServedKind
     public override IReadOnlyList<string> ShortNames => shortNames;
 
     public override IReadOnlyList<string> Categories { get; }
+
+    public override string ListKind { get; }
 
     public override string Deprecation { get; }
 

@@ -20,6 +20,14 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
 
     public override StatusRole StatusIs => StatusRole.Computed;
 
+    public override IReadOnlyList<string> ShortNames => [ShortName, "crds"];
+
+    /// <summary>Stored objects are named by these.</summary>
+    public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted) =>
+        from field in (string[])["spec.scope", "spec.names.kind"]
+        where !JsonNode.DeepEquals(present.Below(field.Split('.')), wanted.Below(field.Split('.')))
+        select new ForbiddenChange(field, FaultReason.Invalid, "field is immutable");
+
     public override bool IsAppliedFirst => true;
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new DefinitionRule()];
@@ -51,7 +59,9 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
         var versions = (root.Below("spec", "versions") as JsonArray ?? []).Where(one => one.Below("storage")?.ToJsonString() == "true");
         root["status"] = new JsonObject
         {
-            ["acceptedNames"] = root.Below("spec", "names")?.DeepClone(),
+            ["acceptedNames"] = root.Below("spec", "names") is JsonObject names
+                ? Defaults.FillIn((JsonObject)names.DeepClone(), typeof(V1CustomResourceDefinitionNames))
+                : null,
             ["storedVersions"] = new JsonArray([.. versions.Select(one => one.Below("name")?.DeepClone())]),
             ["conditions"] = new JsonArray(Condition("NamesAccepted", "NoConflicts", held),
                 Condition("Established", "InitialNamesAccepted", held)),

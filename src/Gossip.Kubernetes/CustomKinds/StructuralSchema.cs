@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.CustomKinds;
@@ -15,33 +14,38 @@ static class StructuralSchema
     const string Preserve = "x-kubernetes-preserve-unknown-fields", IntOrString = "x-kubernetes-int-or-string",
         Embedded = "x-kubernetes-embedded-resource";
 
-    /// <summary>A pattern may be anybody's: it gets no longer than this for one value.</summary>
-    static readonly TimeSpan PatternMost = TimeSpan.FromMilliseconds(100);
+    /// <summary>The fields that identify an item of a list of type map, in the order that managed fields have them.</summary>
+    public static IEnumerable<string> MapKeys(JsonObject list) =>
+        (list["x-kubernetes-list-map-keys"] as JsonArray ?? []).Select(key => key.AsText()).Order(StringComparer.Ordinal);
 
-    /// <summary>Fills in defaults where a field is absent; a default's own fields too.</summary>
+    /// <summary>Fills in defaults where a field is absent; a default's own fields too. A null is absent, unless it is nullable.</summary>
     public static void Complete(JsonNode? value, JsonObject schema)
     {
         if (value is JsonArray items && schema["items"] is JsonObject of)
             foreach (var item in items) Complete(item, of);
         if (value is not JsonObject fields) return;
+        foreach (var (name, _) in fields.Where(field => field.Value is null).ToArray())
+            if (Of(schema, name) is { } inner && !IsTrue(inner["nullable"])) fields.Remove(name);
         foreach (var (name, property) in schema["properties"] as JsonObject ?? [])
-            if (fields[name] is null && property.Below("default") is { } filled) fields[name] = filled.DeepClone();
+            if (!fields.ContainsKey(name) && property.Below("default") is { } filled) fields[name] = filled.DeepClone();
         foreach (var (name, field) in fields)
             if (Of(schema, name) is { } inner) Complete(field, inner);
     }
 
     /// <summary>Takes out what the schema does not know, and tells where it was.</summary>
-    public static IEnumerable<string> Prune(JsonNode? value, JsonObject schema, string path = "")
+    /// <param name="keeps">It is an item of a list that preserves unknown fields.</param>
+    public static IEnumerable<string> Prune(JsonNode? value, JsonObject schema, string path = "", bool keeps = false)
     {
         if (value is JsonArray items && schema["items"] is JsonObject of)
-            return [.. items.SelectMany((item, at) => Prune(item, of, $"{path}[{at}]"))];
+            return [.. items.SelectMany((item, at) => Prune(item, of, $"{path}[{at}]", keeps || IsTrue(schema[Preserve])))];
         if (value is not JsonObject fields) return [];
         var pruned = new List<string>();
         foreach (var (name, field) in fields.ToArray())
         {
+            if (IsTrue(schema[Embedded]) && name is "apiVersion" or "kind" or "metadata") continue;
             var place = Findings.Key(path, name);
             if (Of(schema, name) is { } inner) pruned.AddRange(Prune(field, inner, place));
-            else if (!IsTrue(schema[Preserve]) && !(IsTrue(schema[Embedded]) && name is "apiVersion" or "kind" or "metadata"))
+            else if (!keeps && !IsTrue(schema[Preserve]))
             {
                 fields.Remove(name);
                 pruned.Add(place);
@@ -55,7 +59,7 @@ static class StructuralSchema
     {
         if (value is null)
         {
-            if (!IsTrue(schema["nullable"]) && path.Length > 0) yield return (path, "must not be null");
+            if (!IsTrue(schema["nullable"]) && schema["type"] is not null && path.Length > 0) yield return (path, "must not be null");
             yield break;
         }
         if (!IsOfType(value, schema))
@@ -73,12 +77,23 @@ static class StructuralSchema
     static IEnumerable<(string Field, string Message)> CheckParts(JsonNode value, JsonObject schema, string path)
     {
         if (value is JsonArray items && schema["items"] is JsonObject of)
-            return items.SelectMany((item, at) => Check(item, of, $"{path}[{at}]"));
+            return items.SelectMany((item, at) => Check(item, of, $"{path}[{at}]")).Concat(Duplicates(items, schema, path));
         if (value is not JsonObject fields) return [];
         var missing = (schema["required"] as JsonArray ?? []).Select(name => name.AsText()).Where(name => !fields.ContainsKey(name));
         return missing.Select(name => (Findings.Key(path, name), "is missing"))
             .Concat(fields.Where(field => Of(schema, field.Key) is not null)
                 .SelectMany(field => Check(field.Value, Of(schema, field.Key)!, Findings.Key(path, field.Key))));
+    }
+
+    static IEnumerable<(string Field, string Message)> Duplicates(JsonArray items, JsonObject schema, string path)
+    {
+        if (schema["x-kubernetes-list-type"].AsText() is not ("set" or "map")) yield break;
+        var (keys, seen) = (MapKeys(schema).ToArray(), new HashSet<string>(StringComparer.Ordinal));
+        foreach (var (at, item) in items.Index())
+        {
+            var key = keys.Length == 0 ? item : new JsonObject(keys.Select(key => KeyValuePair.Create(key, item.Below(key)?.DeepClone())));
+            if (key is not null && !seen.Add(key.ToJsonString())) yield return ($"{path}[{at}]", $"Duplicate value: {Short(key)}");
+        }
     }
 
     static IEnumerable<string> CheckBounds(JsonNode value, JsonObject schema)
@@ -101,8 +116,10 @@ static class StructuralSchema
         if (schema[$"min{what}"].AsInteger() is { } few && count < few) yield return $"has {count}, at least {few} are needed";
         if (schema[$"max{what}"].AsInteger() is { } many && count > many) yield return $"has {count}, at most {many} are allowed";
         if (value.GetValueKind() == JsonValueKind.String && schema["pattern"].AsText() is { Length: > 0 } pattern
-            && !Matches(value.AsText(), pattern))
+            && !StringFormats.Matches(value.AsText(), pattern))
             yield return $"{Short(value)} does not match '{pattern}'";
+        if (value.GetValueKind() == JsonValueKind.String && !StringFormats.Is(schema["format"].AsText(), value.AsText()))
+            yield return $"must be of type {schema["format"]}: {Short(value)}";
     }
 
     static IEnumerable<string> CheckChoices(JsonNode value, JsonObject schema)
@@ -138,18 +155,6 @@ static class StructuralSchema
         ?? (schema["additionalProperties"] is { } others
             ? others as JsonObject ?? (IsTrue(others) ? new JsonObject { [Preserve] = true } : null)
             : null);
-
-    static bool Matches(string text, string pattern)
-    {
-        try
-        {
-            return Regex.IsMatch(text, pattern, RegexOptions.CultureInvariant, PatternMost);
-        }
-        catch (Exception bad) when (bad is RegexMatchTimeoutException or ArgumentException)
-        {
-            return false;
-        }
-    }
 
     static double? Number(JsonNode? node) =>
         node is JsonValue value && double.TryParse(value.ToJsonString(), CultureInfo.InvariantCulture, out var number) ? number : null;

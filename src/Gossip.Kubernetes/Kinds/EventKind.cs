@@ -21,6 +21,13 @@ sealed class EventKind : ServedKind
         Model = typeof(Corev1Event),
     };
 
+    /// <summary>Events are named after their objects, and a role's name may have colons.</summary>
+    public override string? NameProblem(string name) => RoleKind.Instance.NameProblem(name);
+
+    /// <summary>Kubernetes keeps an event for an hour. Two go for each that comes, so that a backlog shrinks.</summary>
+    public override IEnumerable<ObjectView> Expired(ClusterIndex cluster, DateTimeOffset now) => cluster.ObjectsOf(Kind)
+        .Where(held => !held.Deleting && held.CreatedAt.UnixMilliseconds < now.AddHours(-1).ToUnixTimeMilliseconds()).Take(2);
+
     public override IReadOnlyList<SelectableField> SelectableFields { get; } =
     [
         "involvedObject.kind", "involvedObject.namespace", "involvedObject.name", "involvedObject.uid", "involvedObject.apiVersion",
@@ -106,7 +113,7 @@ sealed class EventKind : ServedKind
             : seen.AboutUid;
 
     static string Since(JsonObject shown, string field, DateTimeOffset now) =>
-        Ages.Since(shown[field] ?? shown.Below("metadata", "creationTimestamp"), now);
+        Ages.Since(shown[field] ?? shown["eventTime"] ?? shown.Below("metadata", "creationTimestamp"), now);
 
     static string About(JsonObject shown, string field) => shown.Below("involvedObject", field).AsText();
 }

@@ -35,6 +35,11 @@ sealed class InertKind(Type model, string consequence, string shortName = "", bo
 
     bool HasApproval { get; init; }
 
+    public override string? NameProblem(string name) =>
+        HasApproval ? RoleKind.Instance.NameProblem(name) : base.NameProblem(name.ToLowerInvariant());
+
+    public override IReadOnlyList<SelectableField> SelectableFields => HasApproval ? ["spec.signerName"] : [];
+
     public override string Caveat => consequence.Length == 0 ? "" : $"this {Kind} is only stored: {consequence}";
 
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) =>

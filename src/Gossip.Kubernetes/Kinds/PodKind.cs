@@ -49,7 +49,8 @@ sealed class PodKind : ServedKind
 
     public override IReadOnlyList<SelectableField> SelectableFields { get; } =
     [
-        "spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName", "spec.hostNetwork",
+        "spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName",
+        new("spec.hostNetwork", Default: "false"),
         "status.phase", "status.podIP", "status.nominatedNodeName",
     ];
 

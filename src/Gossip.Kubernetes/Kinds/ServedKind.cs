@@ -60,6 +60,8 @@ abstract class ServedKind
     /// <summary>Whether <c>kubectl get all</c> asks for it.</summary>
     public virtual bool IsInAll => false;
 
+    public virtual string ListKind => $"{Kind}List";
+
     public virtual IReadOnlyList<string> Categories => IsInAll ? ["all"] : [];
 
     /// <summary>A warning for every request in this version; mostly empty.</summary>
@@ -181,6 +183,9 @@ abstract class ServedKind
     protected virtual JsonObject Show(ObjectView held, ClusterIndex cluster) => OriginalTemplate.Restore(this, ShownObject.Of(held));
 
     // How it is written.
+
+    /// <summary>Objects that have outlived their use. They are deleted when another is created, so an idle cluster does nothing.</summary>
+    public virtual IEnumerable<ObjectView> Expired(ClusterIndex cluster, DateTimeOffset now) => [];
 
     /// <summary>Its client takes the creation for a lock: of two at two nodes one must fail. See <see cref="NameClaims"/>.</summary>
     public virtual bool IsMadeOnce(JsonObject root) => false;

@@ -48,6 +48,7 @@ static class ServedKinds
         WebhookConfigurationKind.Mutating,
         WebhookConfigurationKind.Validating,
         ApiServiceKind.Instance,
+        EventsApiKind.Instance,
         .. InertKind.All,
     ];
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Manifests.Rules;
+using Gossip.Kubernetes.Models;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Manifests;
@@ -12,6 +13,7 @@ namespace Gossip.Kubernetes.Manifests;
 static class Defaults
 {
     const int FileMode = 420; // 0644
+    const string Rbac = "rbac.authorization.k8s.io";
 
     /// <param name="Of">Its value, by the object that holds it; null where it has none.</param>
     readonly record struct Default(string Field, Func<JsonObject, JsonNode?> Of)
@@ -115,6 +117,33 @@ static class Defaults
                 """[{"type":"Resource","resource":{"name":"cpu","target":{"type":"Utilization","averageUtilization":80}}}]""")),
         ],
         [typeof(V1HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
+        [typeof(V1ResourceFieldSelector)] = [new("divisor", "0")],
+        [typeof(V1HostPathVolumeSource)] = [new("type", "")],
+        [typeof(V1GRPCAction)] = [new("service", "")],
+        [typeof(V1ServiceAccountTokenProjection)] = [new("expirationSeconds", 3600)],
+        [typeof(V1PriorityClass)] = [new("preemptionPolicy", "PreemptLowerPriority")],
+        [typeof(V1RoleRef)] = [new("apiGroup", Rbac)],
+        [typeof(Rbacv1Subject)] = [new("apiGroup", subject => subject["kind"].AsText() is "User" or "Group" ? Rbac : null)],
+        [typeof(V1NetworkPolicy)] = [Empty("spec")],
+        [typeof(V1NetworkPolicySpec)] =
+        [
+            Empty("podSelector"),
+            new("policyTypes", spec => spec["egress"] is JsonArray { Count: > 0 } ? new JsonArray("Ingress", "Egress") : ["Ingress"]),
+        ],
+        [typeof(V1CustomResourceDefinitionSpec)] = [Empty("conversion")],
+        [typeof(V1CustomResourceConversion)] = [new("strategy", "None")],
+        [typeof(V1CustomResourceDefinitionNames)] =
+        [
+            new("singular", names => names["kind"].AsText().ToLowerInvariant()), new("listKind", names => $"{names["kind"].AsText()}List"),
+        ],
+        [typeof(V1CertificateSigningRequest)] = [Empty("status")],
+        [typeof(V1VolumeAttachment)] = [new("status", new JsonObject { ["attached"] = false })],
+        [typeof(V1CSIDriverSpec)] =
+        [
+            new("attachRequired", true), new("podInfoOnMount", false), new("storageCapacity", false), new("requiresRepublish", false),
+            new("seLinuxMount", false), new("fsGroupPolicy", "ReadWriteOnceWithFSType"),
+            new("volumeLifecycleModes", new JsonArray("Persistent")),
+        ],
         [typeof(V1ValidatingWebhook)] = Webhook,
         [typeof(V1MutatingWebhook)] = [.. Webhook, new("reinvocationPolicy", "Never")],
         [typeof(V1RuleWithOperations)] = [new("scope", "*")],
@@ -130,10 +159,49 @@ static class Defaults
     /// <summary>Writes into a document what it leaves out, and returns it.</summary>
     public static JsonObject FillIn(JsonObject document, Type model)
     {
+        Spelling.Rewrite(document, model);
+        if (document["metadata"] is JsonObject metadata) Spelling.Rewrite(metadata, typeof(V1ObjectMeta));
         foreach (var (field, of) in ByModel.GetValueOrDefault(model, []))
             if (document[field] is null && of(document) is { } value) document[field] = value;
+        if (model == typeof(V1Pod) && document["spec"] is JsonObject pod) FillInPod(pod);
         foreach (var (part, itsModel) in PartsOf(document, model)) FillIn(part, itsModel);
         return document;
+    }
+
+    /// <summary>What a pod gets and a template does not.</summary>
+    static void FillInPod(JsonObject spec)
+    {
+        Spelling.Rewrite(spec, typeof(V1PodSpec));
+        spec["serviceAccountName"] ??= spec["serviceAccount"]?.DeepClone() ?? "default";
+        spec["serviceAccount"] = spec["serviceAccountName"]!.DeepClone();
+        spec["enableServiceLinks"] ??= true;
+        foreach (var list in (ReadOnlySpan<string>)["containers", "initContainers"])
+            foreach (var container in spec[list] as JsonArray ?? [])
+                if (container.Below("resources") is JsonObject resources && resources["limits"] is JsonObject { Count: > 0 } limits
+                    && (resources["requests"] ??= new JsonObject()) is JsonObject requests)
+                    foreach (var (name, limit) in limits) requests[name] ??= limit?.DeepClone();
+    }
+
+    /// <summary>
+    /// Takes out, in place, what Kubernetes reads as unset: nulls, and the zero value of a field with a default. Charts render empty
+    /// values, and Go clients send <c>targetPort: 0</c>. A null in a map of strings is an empty string.
+    /// </summary>
+    public static void DropUnset(JsonObject document, Type model)
+    {
+        var (known, defaults) = (ModelFields.Of(model), ByModel.GetValueOrDefault(model, []));
+        foreach (var (field, value) in document.ToArray())
+        {
+            if (!known.TryGetValue(field, out var property)) continue;
+            if (value is null || value is JsonValue && defaults.Any(one => one.Field == field) && IsZero(model, value))
+                document.Remove(field);
+            else if (value is JsonObject pairs && property.PropertyType == typeof(IDictionary<string, string>))
+                foreach (var (key, _) in pairs.Where(pair => pair.Value is null).ToArray()) pairs[key] = "";
+        }
+        foreach (var (part, itsModel) in ModelFields.PartsOf(document, model)) DropUnset(part, itsModel);
+
+        // Other numbers with a default are pointers in Go, and their 0 is meant.
+        static bool IsZero(Type model, JsonNode value) => value.ToJsonString() is var json
+            && (json == "\"\"" || json == "0" && (model == typeof(V1Probe) || model == typeof(V1ServicePort)));
     }
 
     /// <summary>A copy of a document without what <see cref="FillIn"/> would write.</summary>
@@ -149,6 +217,7 @@ static class Defaults
 
     static IEnumerable<(JsonObject Part, Type Model)> PartsOf(JsonObject document, Type model)
     {
+        if (model == typeof(V1CustomResourceValidation)) yield break; // A schema has no defaults, and may be long.
         if (model == typeof(V1JobTemplateSpec))
         {
             // As in Kubernetes, a Job's own defaults are not in its template. Those of its pods are.

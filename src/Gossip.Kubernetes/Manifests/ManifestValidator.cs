@@ -31,6 +31,7 @@ static class ManifestValidator
             var manifest = read;
             if ((only ?? FindKind(read, findings)) is { } kind)
             {
+                Defaults.DropUnset(read.Root, kind.Model);
                 // Mapped once and read once: the rules look at both, and what is written are they.
                 var fields = ManifestMapper.ToFields(read.Root, kind);
                 manifest = read with { Fields = fields, Template = WorkloadSpec.ReadTemplate(kind.TableKind, fields) };

@@ -4,12 +4,14 @@ using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Gossip.Kubernetes.Models;
 
-/// <summary>The part of <see cref="ModelTypes"/>' list for webhooks, APIServices and the kinds that are only stored.</summary>
+/// <summary>The part of <see cref="ModelTypes"/>' list for webhooks, APIServices, events.k8s.io and the kinds that are only stored.</summary>
 static class ExtensionModelTypes
 {
     [DynamicDependency(PublicProperties, typeof(Admissionregistrationv1ServiceReference))]
     [DynamicDependency(PublicProperties, typeof(Admissionregistrationv1WebhookClientConfig))]
     [DynamicDependency(PublicProperties, typeof(Apiregistrationv1ServiceReference))]
+    [DynamicDependency(PublicProperties, typeof(Eventsv1Event))]
+    [DynamicDependency(PublicProperties, typeof(Eventsv1EventSeries))]
     [DynamicDependency(PublicProperties, typeof(Flowcontrolv1Subject))]
     [DynamicDependency(PublicProperties, typeof(Storagev1TokenRequest))]
     [DynamicDependency(PublicProperties, typeof(V1APIService))]

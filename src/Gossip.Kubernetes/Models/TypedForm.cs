@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Kubernetes.Manifests;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Models;
@@ -19,10 +18,6 @@ static class TypedForm
         JsonValue value => OfValue(value, Nullable.GetUnderlyingType(type) ?? type),
         _ => node?.DeepClone(),
     };
-
-    /// <summary>Whether two values differ only in spelling: in defaults, empty fields, or <c>0.5</c> for <c>500m</c>.</summary>
-    public static bool MeanTheSame(JsonObject one, JsonObject other, Type model) =>
-        JsonNode.DeepEquals(Defaults.FillIn((JsonObject)one.DeepClone(), model), Defaults.FillIn((JsonObject)other.DeepClone(), model));
 
     static JsonObject OfModel(JsonObject fields, Type model)
     {

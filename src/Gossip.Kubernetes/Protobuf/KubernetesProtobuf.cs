@@ -41,16 +41,15 @@ static class KubernetesProtobuf
         }
     }
 
-    /// <summary>Versions of a kind share their messages as far as both have a field: an older one will do.</summary>
-    static MessageDescriptor? Find(string apiVersion, string kind)
+    /// <summary>Versions of a kind share their messages as far as both have a field, so another will do for one that was removed.</summary>
+    public static MessageDescriptor? Find(string apiVersion, string kind)
     {
         var slash = apiVersion.IndexOf('/', StringComparison.Ordinal);
         var group = slash < 0 ? "core" : apiVersion[..slash].Split('.')[0];
-        var all = Messages.Value;
-        return all.GetValueOrDefault($"k8s.io.api.{group}.{apiVersion[(slash + 1)..]}.{kind}")
-            ?? all.GetValueOrDefault($"{Meta}.{kind}")
-            ?? all.Values.LastOrDefault(message => message.Name == kind
-                && message.File.Package.StartsWith($"k8s.io.api.{group}.", StringComparison.Ordinal));
+        var versions = Messages.Value.Values.Where(message => message.Name == kind && message.File.Package.Split('.')[^2] == group);
+        return versions.FirstOrDefault(message => message.File.Package.Split('.')[^1] == apiVersion[(slash + 1)..])
+            ?? Messages.Value.GetValueOrDefault($"{Meta}.{kind}")
+            ?? versions.LastOrDefault();
     }
 }
 

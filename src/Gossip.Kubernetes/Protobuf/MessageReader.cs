@@ -34,12 +34,12 @@ static class MessageReader
             }
             if (WireFormat.GetTagWireType(tag) != WireTypeOf(field))
                 throw new BadProtobuf($"{type.Name}.{field.Name} has the wrong wire type");
-            if (field.IsMap) ReadPair(into[field.Name] as JsonObject ?? Put(into, field.Name, new JsonObject()), input.ReadBytes(),
+            if (field.IsMap) ReadPair(into[field.JsonName] as JsonObject ?? Put(into, field.JsonName, new JsonObject()), input.ReadBytes(),
                 field.MessageType, depth);
             else if (field.JsonName == Embedded) ReadInto(into, input.ReadBytes(), field.MessageType, depth + 1);
-            else if (field.IsRepeated) (into[field.Name] as JsonArray
-                ?? Put(into, field.Name, new JsonArray())).Add(ReadValue(input, field, depth));
-            else if (ReadValue(input, field, depth) is var value && !(field.IsRequired && IsZero(value))) into[field.Name] = value;
+            else if (field.IsRepeated) (into[field.JsonName] as JsonArray
+                ?? Put(into, field.JsonName, new JsonArray())).Add(ReadValue(input, field, depth));
+            else if (ReadValue(input, field, depth) is var value && !(field.IsRequired && IsZero(value))) into[field.JsonName] = value;
         }
     }
 
@@ -54,8 +54,8 @@ static class MessageReader
         };
         if (!isEmpty)
             throw new BadProtobuf(
-                $"field {WireFormat.GetTagFieldNumber(tag)} of {type.Name} is too new to be read as protobuf: "
-                + "write the object into a file, and use kubectl create -f");
+                $"field {WireFormat.GetTagFieldNumber(tag)} of {type.Name} is newer than Kubernetes 1.32, "
+                + "and cannot be read as protobuf: send JSON");
     }
 
     static void ReadPair(JsonObject into, ByteString bytes, MessageDescriptor entry, int depth)
@@ -94,7 +94,11 @@ static class MessageReader
                 return read["string"].AsText();
             case "IntOrString":
                 return read["type"].AsInteger() == 1 ? read["strVal"].AsText() : (int)(read["intVal"].AsInteger() ?? 0);
-            case "RawExtension" or "FieldsV1":
+            case "JSONSchemaPropsOrArray" or "JSONSchemaPropsOrStringArray":
+                return read.FirstOrDefault().Value?.DeepClone();
+            case "JSONSchemaPropsOrBool":
+                return (read["schema"] ?? read["allows"])?.DeepClone() ?? false;
+            case "RawExtension" or "FieldsV1" or "JSON":
                 var json = Convert.FromBase64String((read["raw"] ?? read["Raw"]).AsText());
                 return json.Length == 0 ? null : JsonNode.Parse(json);
             case "ExtraValue" or "Verbs":

@@ -23,7 +23,7 @@ sealed record ShownForm(ServedKind Kind, AnswerForm Form, string Include)
         {
             AnswerForm.Table => ("Table", Meta),
             AnswerForm.PartialMetadata => ("PartialObjectMetadataList", Meta),
-            _ => ($"{Kind.Kind}List", Kind.ApiVersion),
+            _ => (Kind.ListKind, Kind.ApiVersion),
         };
         var head = new JsonObject { ["kind"] = kind, ["apiVersion"] = version, ["metadata"] = metadata };
         if (Form == AnswerForm.Table) head["columnDefinitions"] = Columns();

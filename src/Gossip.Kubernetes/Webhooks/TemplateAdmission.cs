@@ -5,7 +5,6 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Kubernetes.Models;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Webhooks;
@@ -33,7 +32,7 @@ static class TemplateAdmission
         kind.TakeOutShown(root, cluster);
         var place = kind.PodOf(root)!.Value.Template;
         var written = OriginalTemplate.Without(place);
-        var template = stored is not null && TypedForm.MeanTheSame(written, original ?? stored, typeof(V1PodTemplateSpec))
+        var template = stored is not null && JsonNode.DeepEquals(AsShown(written), AsShown(original ?? stored))
             ? original is null ? written : (JsonObject)stored.DeepClone()
             : await ReviewAsync(pod with { Object = PodOf(written, submission, held), DryRun = submission.DryRun }, written, node, ct);
         if (template == written && !OriginalTemplate.IsIn(sent)) return submission;
@@ -51,6 +50,8 @@ static class TemplateAdmission
         return OriginalTemplate.Add(new JsonObject { ["metadata"] = metadata, ["spec"] = pod["spec"]?.DeepClone() }, written);
     }
 
+    static JsonObject AsShown(JsonObject template) => Defaults.FillIn((JsonObject)template.DeepClone(), typeof(V1PodTemplateSpec));
+
     /// <summary>As a controller would create it: without a name, and with its owner.</summary>
     static JsonObject PodOf(JsonObject template, Submission workload, ObjectView? held)
     {
@@ -61,8 +62,6 @@ static class TemplateAdmission
         (metadata["generateName"], metadata["namespace"]) = ($"{workload.Name.Name}-", workload.Name.Namespace);
         metadata["ownerReferences"] = new JsonArray(ShownObject.OwnerReference(
             workload.Kind.ApiVersion, workload.Kind.Kind, workload.Name.Name, held?.Uid.ToString() ?? Guid.Empty.ToString()));
-        var spec = pod["spec"]!;
-        spec["serviceAccountName"] ??= spec["serviceAccount"]?.DeepClone() ?? "default";
         return PodKind.Instance.AsShown(pod);
     }
 }

@@ -20,7 +20,7 @@ static class DocumentFields
     /// <summary>Metadata that the server says and no user does; the name is in the object's birth.</summary>
     public static readonly string[] ServerSet =
     [
-        "name", "namespace", "generateName", "uid", "resourceVersion", "generation", "creationTimestamp",
+        "name", "namespace", "uid", "resourceVersion", "generation", "creationTimestamp",
         "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink",
     ];
 

@@ -176,7 +176,8 @@ public class ApiTests
     public async Task A_form_that_is_not_served_is_not_acceptable_unless_another_will_do()
     {
         await using var served = await ServedCluster.StartAsync();
-        Assert.Equal(HttpStatusCode.NotAcceptable, (await served.GetAsync(Pods, "application/vnd.kubernetes.protobuf")).Code);
+        Assert.Equal(HttpStatusCode.NotAcceptable, (await served.GetAsync(Pods, "text/html")).Code);
+        Assert.Equal("PodList", (string)(await served.GetAsync(Pods, "application/vnd.kubernetes.protobuf")).Body["kind"]!);
         Assert.Equal(
             "PodList", (string)(await served.GetAsync(Pods, "application/vnd.kubernetes.protobuf, application/json")).Body["kind"]!);
         Assert.Equal(

@@ -65,6 +65,14 @@ sealed class RealCluster : IAsyncDisposable
 
     public Task<(HttpStatusCode Code, JsonNode Body)> PostAsync(string path, string body) => SendAsync(0, HttpMethod.Post, path, body);
 
+    public async Task StopLastAsync()
+    {
+        var (node, server) = members[^1];
+        members.RemoveAt(members.Count - 1);
+        await server.DisposeAsync();
+        await node.DisposeAsync();
+    }
+
     /// <summary>Until every pod is ready or done, and all nodes show the same: what one was told, the next can be asked.</summary>
     public Task UntilSettledAsync() => UntilAsync("all nodes show the same", views =>
         views[0].Pods.All(pod => !pod.Deleting && (pod.Ready || pod.HasEnded)) && views.Select(Summary).Distinct().Count() == 1);

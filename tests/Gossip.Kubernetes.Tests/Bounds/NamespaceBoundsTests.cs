@@ -94,7 +94,7 @@ public class NamespaceBoundsTests
     {
         await using var served = await RealCluster.StartAsync(1);
         var (_, made) = await served.PostAsync($"{Core}/pods", Pod("bare", """{"limits":{"memory":"0.5Gi"}}"""));
-        Assert.Equal("0.5Gi", (string?)made["spec"]!["containers"]![0]!["resources"]!["requests"]!["memory"]);
+        Assert.Equal("512Mi", (string?)made["spec"]!["containers"]![0]!["resources"]!["requests"]!["memory"]);
         var (_, back) = await served.SendAsync(0, HttpMethod.Put, $"{Core}/pods/bare", made.ToJsonString());
         Assert.Equal((string?)made["metadata"]!["uid"], (string?)back["metadata"]!["uid"]);
     }

@@ -38,7 +38,7 @@ public class ServedKindsTests
     [Fact]
     public void Names_are_each_kinds_own()
     {
-        Assert.Distinct(ServedKinds.All.Select(kind => (kind.Kind, kind.Version)));
+        Assert.Distinct(ServedKinds.All.Select(kind => (kind.Kind, kind.ApiVersion)));
         Assert.Distinct(ServedKinds.All.Select(kind => (kind.Resource, kind.Version)));
         // Endpoints are called the same one by one and together.
         var names = ServedKinds.All.DistinctBy(kind => kind.Kind).SelectMany(kind =>

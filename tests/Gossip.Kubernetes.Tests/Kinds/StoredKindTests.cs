@@ -20,7 +20,7 @@ public class StoredKindTests
             var (code, made) = await served.PostAsync(collection, """{"metadata":{"name":"x"}}""");
             Assert.True(code == HttpStatusCode.Created, $"{kind.Kind}: {made}");
             var (_, table) = await served.GetAsync(collection, "application/json;as=Table;v=v1;g=meta.k8s.io");
-            Assert.Equal("x", (string)table["rows"]![0]!["cells"]![0]!);
+            Assert.Equal("x", (string)table["rows"]![0]!["cells"]![kind.Columns.ToList().FindIndex(column => column.Name == "Name")]!);
             Assert.Equal(HttpStatusCode.OK, (await served.SendAsync(HttpMethod.Delete, $"{collection}/x")).Code);
         }
     }

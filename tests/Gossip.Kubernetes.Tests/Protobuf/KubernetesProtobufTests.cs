@@ -1,8 +1,11 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using FsCheck.Xunit;
+using Google.Protobuf.Reflection;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Manifests.Rules;
+using Gossip.Kubernetes.Models;
 using Gossip.Kubernetes.Protobuf;
 using Gossip.Kubernetes.Tests.Api;
 
@@ -42,6 +45,45 @@ public class KubernetesProtobufTests
             var model = ServedKinds.Of(held.Name.Kind)!.Model;
             Assert.Equal(Plain(Defaults.Without((JsonObject)file, model)), Plain(ManifestMapper.ToJson(held)));
         }
+    }
+
+    /// <summary>Whatever a Go client of that version can send has a message, and comes out under the name that its JSON has.</summary>
+    [Fact]
+    public void Every_served_kind_has_a_descriptor_whose_fields_its_model_knows()
+    {
+        var (seen, unknown) = (new HashSet<(MessageDescriptor, Type)>(), new List<string>());
+        foreach (var kind in ServedKinds.All) Walk(KubernetesProtobuf.Find(kind.ApiVersion, kind.Kind)!, kind.Model);
+        Assert.Empty(unknown);
+        Assert.NotNull(KubernetesProtobuf.Find("v1", "ServiceSpec")!.FindFieldByName("trafficDistribution")); // of 1.30
+
+        void Walk(MessageDescriptor message, Type model)
+        {
+            if (!seen.Add((message, model))) return;
+            foreach (var field in message.Fields.InDeclarationOrder())
+                if (field.JsonName == "-") Walk(field.MessageType, model);
+                else if (!ModelFields.Of(model).ContainsKey(field.JsonName)) unknown.Add($"{message.Name}.{field.JsonName}");
+                else if (!field.IsMap && FieldTypesRule.ModelOf(model, field.JsonName) is { } inner) Walk(field.MessageType, inner);
+        }
+    }
+
+    [Fact]
+    public void A_definition_keeps_its_schemas_extensions_and_its_required_zeros()
+    {
+        byte[] integer = [.. Field(5, [.. "integer"u8]), .. Field(8, Field(1, [.. "0"u8]))];
+        byte[] schema = [.. Field(24, Field(1, integer)), .. Field(42, [.. "set"u8]), .. Field(30, [8, 1])];
+        byte[] version = [.. Field(1, [.. "v1"u8]), 16, 1, 24, 0, .. Field(4, Field(1, schema))];
+        byte[] type = [.. Field(1, [.. "apiextensions.k8s.io/v1"u8]), .. Field(2, [.. "CustomResourceDefinition"u8])];
+
+        var read = KubernetesProtobuf.Read((byte[])[.. "k8s\0"u8, .. Field(1, type), .. Field(2, Field(2, Field(7, version)))]);
+
+        Assert.Equal(
+            "{name:v1,served:true,storage:false,schema:{openAPIV3Schema:"
+            + "{items:{type:integer,default:0},x-kubernetes-list-type:set,additionalProperties:true}}}",
+            read["spec"]!["versions"]![0]!.ToJsonString().Replace("\"", "", StringComparison.Ordinal));
+
+        static byte[] Field(int number, byte[] value) => number < 16
+            ? [(byte)(number << 3 | 2), (byte)value.Length, .. value]
+            : [(byte)(number << 3 | 2 | 128), (byte)(number >> 4), (byte)value.Length, .. value];
     }
 
     [Theory]

@@ -27,7 +27,8 @@ static class Accepts
             }
             if (special == AnswerForm.GroupDiscovery && wanted == "APIGroupDiscoveryList" && Parameter(parts, "v") == "v2") return special;
         }
-        return AnswerForm.None;
+        // Go's client decodes by the response's type, so one that asks for protobuf alone can still read JSON.
+        return header is MediaTypes.Protobuf or $"{MediaTypes.Protobuf};stream=watch" ? AnswerForm.Json : AnswerForm.None;
     }
 
     static string Parameter(string[] parts, string name) =>

@@ -29,8 +29,18 @@ static class Body
             request.BodyReader.AdvanceTo(read.Buffer.End);
             if (read.IsCompleted) break;
         }
-        return MediaTypes.Of(request.ContentType) == MediaTypes.Protobuf ? ToJson(bytes.WrittenMemory) : (bytes.WrittenMemory, null);
+        return MediaTypes.Of(request.ContentType) switch
+        {
+            MediaTypes.Protobuf => ToJson(bytes.WrittenMemory),
+            MediaTypes.Yaml or MediaTypes.ApplyPatch when IsFlowYaml(bytes.WrittenSpan) =>
+                ((byte[])[.. "--- "u8, .. bytes.WrittenSpan], null),
+            _ => (bytes.WrittenMemory, null),
+        };
     }
+
+    /// <summary>Such as <c>{kind: Pod}</c>, which the reader takes for JSON unless it has a document marker.</summary>
+    static bool IsFlowYaml(ReadOnlySpan<byte> text) =>
+        text is [(byte)'{', .. var rest] && rest.TrimStart(" \t\r\n"u8) is not [(byte)'"', ..];
 
     /// <summary>Everything behind this reads text.</summary>
     static (ReadOnlyMemory<byte> Bytes, ApiAnswer? Refused) ToJson(ReadOnlyMemory<byte> protobuf)
@@ -50,9 +60,10 @@ static class Body
     /// </summary>
     static ApiAnswer? RefuseType(string type, bool isPatch) => MediaTypes.Of(type) switch
     {
-        "" or MediaTypes.Json or MediaTypes.Yaml or MediaTypes.Protobuf when !isPatch => null,
+        "" when type.Length == 0 && !isPatch => null,
+        MediaTypes.Json or MediaTypes.Yaml or MediaTypes.Protobuf when !isPatch => null,
         MediaTypes.JsonPatch or MediaTypes.MergePatch or MediaTypes.StrategicMergePatch or MediaTypes.ApplyPatch when isPatch => null,
-        var other => MediaTypes.Refuse(other, isPatch),
+        var other => MediaTypes.Refuse(other.Length > 0 ? other : "unknown", isPatch),
     };
 
     static ApiAnswer TooLarge() => Statuses.TooLarge($"the body is larger than {Max} bytes: an object may have {Limits.ObjectBytes}");

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -7,7 +8,7 @@ using Gossip.Kubernetes.Manifests;
 namespace Gossip.Kubernetes.Api.Http;
 
 /// <summary><c>metadata.name=a,status.phase!=Running</c>, over the fields that Kubernetes selects by.</summary>
-sealed class FieldSelector
+sealed partial class FieldSelector
 {
     static readonly SelectableField[] OfEvery = ["metadata.name", "metadata.namespace"];
 
@@ -40,7 +41,7 @@ sealed class FieldSelector
     {
         problem = "";
         var terms = new List<Term>();
-        foreach (var part in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        foreach (var part in Terms().Matches(text).Select(match => match.Value.Trim()).Where(part => part.Length > 0))
         {
             var at = part.IndexOfAny(['=', '!']);
             var sign = at < 0 ? "" : part[at..] is ['!', '=', ..] ? "!=" : part[at..] is ['=', '=', ..] ? "==" : part[at] == '=' ? "=" : "";
@@ -58,7 +59,7 @@ sealed class FieldSelector
                 problem = $"field label not supported: {name}";
                 return null;
             }
-            terms.Add(new Term(place, name, part[(at + sign.Length)..], sign != "!="));
+            terms.Add(new Term(place, name, Escaped().Replace(part[(at + sign.Length)..], "$1"), sign != "!="));
         }
         return new FieldSelector(terms);
     }
@@ -81,4 +82,11 @@ sealed class FieldSelector
             if (string.Equals(values[term.At], term.Value, StringComparison.Ordinal) != term.Equal) return false;
         return true;
     }
+
+    /// <summary>A backslash makes a comma, an equals sign or itself part of a value.</summary>
+    [GeneratedRegex(@"(\\.|[^,])+")]
+    private static partial Regex Terms();
+
+    [GeneratedRegex(@"\\([\\,=])")]
+    private static partial Regex Escaped();
 }

@@ -38,15 +38,24 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
     {
         if (MediaTypes.IsKnown(MediaTypes.Of(request.ContentType))) return null;
         var (isPatch, type) = (HttpMethods.IsPatch(request.Method), request.ContentType ?? "");
-        if (type.Length > 0) return MediaTypes.Refuse(Short(type), isPatch);
-        return IsOldKubectl(request) ? null : Statuses.UnsupportedMediaType($"Content-Type is missing: send {MediaTypes.Advice(isPatch)}");
+        // Only a proxied request can use such a body: Body refuses it for all others.
+        if (type.Length > 0) return HasToken(request) || IsProgram(request) ? null : MediaTypes.Refuse(Short(type), isPatch);
+        return IsReadAsJson(request) ? null : Statuses.UnsupportedMediaType($"Content-Type is missing: send {MediaTypes.Advice(isPatch)}");
     }
 
     /// <summary>
-    /// <c>kubectl create configmap</c> and its like send JSON without a type in version 1.20. A page can send a body without a type too,
-    /// but it cannot name itself kubectl: a browser asks the server before it sends a User-Agent of the page's choice.
+    /// Kubernetes reads a body without a type as JSON, and Patroni and kubectl 1.20 send such. A page can send one too, but a browser asks
+    /// the server before it sends a token or a User-Agent of the page's choice. It may show a client certificate unasked.
     /// </summary>
-    static bool IsOldKubectl(HttpRequest request) => request.Headers.UserAgent.ToString().StartsWith("kubectl", StringComparison.Ordinal);
+    static bool IsReadAsJson(HttpRequest request) =>
+        HasToken(request) || request.Headers.UserAgent.ToString().StartsWith("kubectl", StringComparison.Ordinal)
+        || (request.HttpContext.Connection.ClientCertificate is not null && IsProgram(request));
+
+    static bool HasToken(HttpRequest request) =>
+        request.Headers.Authorization.ToString().StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
+
+    static bool IsProgram(HttpRequest request) =>
+        request.Headers.UserAgent.ToString() is { Length: > 0 } agent && !agent.StartsWith("Mozilla/", StringComparison.Ordinal);
 
     bool IsOwn(HostString host, HttpContext context)
     {

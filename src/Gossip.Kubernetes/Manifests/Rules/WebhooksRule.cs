@@ -19,10 +19,6 @@ sealed class WebhooksRule : ManifestRule
             if (!names.Add(name)) findings.Fault($"{field}.name", hook, FaultReason.Duplicate, $"'{name}' names another webhook already");
             CheckPolicies(hook, field, findings);
             CheckClient(hook, "admissionReviewVersions", field, findings);
-            if (hook["matchConditions"] is JsonArray { Count: > 0 } conditions)
-                findings.Warn(
-                    $"{field}.matchConditions", conditions, FaultReason.Unsupported,
-                    "are not evaluated: the webhook is called for every request that its rules and selectors match");
             foreach (var (rule, at) in Items(hook, "rules", $"{field}.")) CheckRule(rule, at, findings);
             foreach (var selector in (ReadOnlySpan<string>)["namespaceSelector", "objectSelector"])
                 if (hook[selector] is { } given && Selector.TryRead(JsonBytes.Of(given), out var problem) is null)

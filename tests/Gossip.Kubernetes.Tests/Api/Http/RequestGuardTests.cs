@@ -211,6 +211,23 @@ public sealed class RequestGuardTests : IAsyncLifetime
         Assert.Equal(code, (int)answer.StatusCode);
     }
 
+    /// <summary>A page cannot send a token without a preflight request.</summary>
+    [Theory]
+    [InlineData(null, null, 201)]
+    [InlineData("text/plain", null, 415)]
+    [InlineData("no type", null, 415)]
+    [InlineData(null, "http://elsewhere.example", 403)]
+    public async Task With_a_token_a_body_without_a_type_is_JSON(string? type, string? origin, int code)
+    {
+        using var answer = await SendAsync(HttpMethod.Post, Pods, request =>
+        {
+            request.Headers.Authorization = new("Bearer", "any");
+            if (origin is not null) request.Headers.Add("Origin", origin);
+            request.Content = Content(Pod, type);
+        });
+        Assert.Equal(code, (int)answer.StatusCode);
+    }
+
     /// <summary>HTTP/1.0 needs no Host.</summary>
     [Fact]
     public async Task A_request_without_a_host_is_refused()

@@ -28,6 +28,8 @@ public class ManifestRulesTests
         ("ObjectName", "{apiVersion: v1, kind: Service, metadata: {name: 1a}, spec: {ports: [{port: 1}]}}", "metadata.name"),
         ("Namespace", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x, namespace: a.b}}", "metadata.namespace"),
         ("Webhooks", Webhook("clientConfig: {url: 'http://a.example'}"), "webhooks[0].clientConfig.url"),
+        ("ApiService", "{apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: x}, spec: {version: v1}}",
+            "metadata.name"),
         ("Webhooks", Webhook("clientConfig: {}"), "webhooks[0].clientConfig"),
         ("Webhooks", Webhook("clientConfig: {url: 'https://a.example'}, timeoutSeconds: 31"), "webhooks[0].timeoutSeconds"),
         ("Labels", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x, labels: {a/b/c: d}}}", "metadata.labels[a/b/c]"),

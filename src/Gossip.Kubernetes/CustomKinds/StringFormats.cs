@@ -1,0 +1,53 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Kubernetes.CustomKinds;
+
+/// <summary>A schema's <c>format</c> and <c>pattern</c>.</summary>
+static partial class StringFormats
+{
+    /// <summary>A pattern may be anybody's, and may backtrack.</summary>
+    static readonly TimeSpan PatternTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Patterns are in Go's syntax. These parts of it are spelled differently in .NET.</summary>
+    static readonly (string Go, string Net)[] Spellings =
+    [
+        ("(?P<", "(?<"), ("[:alnum:]", "0-9A-Za-z"), ("[:alpha:]", "A-Za-z"), ("[:ascii:]", @"\x00-\x7F"), ("[:blank:]", @"\t "),
+        ("[:digit:]", "0-9"), ("[:graph:]", "!-~"), ("[:lower:]", "a-z"), ("[:print:]", " -~"), ("[:punct:]", @"!-/:-@\[-`{-~"),
+        ("[:space:]", @"\t-\r "), ("[:upper:]", "A-Z"), ("[:word:]", "0-9A-Za-z_"), ("[:xdigit:]", "0-9A-Fa-f"), (@"\pL", @"\p{L}"),
+        (@"\pN", @"\p{N}"), (@"\_", "_"),
+    ];
+
+    /// <summary>Checks the formats that a Go controller could not decode, or that name addresses. Any other is accepted.</summary>
+    public static bool Is(string format, string text) => format switch
+    {
+        "date-time" or "datetime" => DateTime().IsMatch(text) && Is("date", text[..10]),
+        "date" => DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _),
+        "byte" => Base64.TryRead(text) is not null,
+        "uuid" => Guid.TryParseExact(text, "D", out _) || Guid.TryParseExact(text, "N", out _),
+        "ipv4" => text.Count(c => c == '.') == 3 && IPAddress.TryParse(text, out _),
+        "ipv6" => IPAddress.TryParse(text, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6,
+        "cidr" => text.Split('/') is [var ip, var bits] && byte.TryParse(bits, NumberStyles.None, null, out var length)
+            && (Is("ipv6", ip) ? length <= 128 : Is("ipv4", ip) && length <= 32),
+        _ => true,
+    };
+
+    public static bool Matches(string text, string pattern)
+    {
+        try
+        {
+            pattern = Spellings.Aggregate(pattern, (written, part) => written.Replace(part.Go, part.Net, StringComparison.Ordinal));
+            return Regex.IsMatch(text, pattern, RegexOptions.CultureInvariant, PatternTimeout);
+        }
+        catch (Exception bad) when (bad is RegexMatchTimeoutException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    [GeneratedRegex(@"^[0-9-]{10}[Tt]([01][0-9]|2[0-3])(:[0-5][0-9]){2}(\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})\z")]
+    private static partial Regex DateTime();
+}
