@@ -87,7 +87,7 @@ sealed class NodeMachine
         var workloads = new WorkloadReader();
         slots = new SlotTable(replicator, swim, config.Timings, shared, workloads);
         Placed = new PlacedPods(self.Id, slots.ById);
-        Budgets = new BudgetBook(swim, slots.ById);
+        Budgets = new BudgetBook(swim, slots.ById, slots.Objects);
         Gangs = new Gangs();
         Voters = new VoterBook(slots.Objects, slots.ById);
         var services = new ServiceBook(Ranges = new RangeBook(self.Name));
@@ -116,7 +116,7 @@ sealed class NodeMachine
         voting = new VoterParts(config, HasMetOthers(config), Voters, Registers, strong, slots, swim, replicator, outbox, contents);
         Library = new LibraryParts(config, HasMetOthers(config), voting.Voter, Voters, strong, slots, swim, replicator, outbox);
         parts = new NodeParts([
-            swim, replicator, slots, new ScaleDownWatch(slots), new QuotaBook(slots, swim), views, bidder,
+            swim, replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper, Auctioneer, leases, .. voting.All, .. LossParts(config, claims),
             budgetKeeper, evictor, Rebalancer, Spreader,

@@ -1,5 +1,8 @@
 using System.Text;
+using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
+using Gossip.Core.Tables;
 using Gossip.Simulation.Time;
 using static Gossip.Simulation.Tests.Workloads;
 
@@ -76,6 +79,54 @@ public class ScalingTests
             .Apply(Web, Spec("\"replicas\":4", pod: """ "nodeSelector":{"no":"node"}, """)).For(5.Seconds());
         var pods = cluster.Apply(Web, """{"replicas":8}""").For(10.Seconds()).View().Pods;
         Assert.Equal((7, 2), (pods.Count(pod => pod.Ready), pods.Count(pod => !pod.Ready)));
+    }
+
+    [Fact]
+    public void A_budget_does_not_count_the_surge_as_replicas()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply(Web, Spec("\"replicas\":2")).For(5.Seconds())
+            .Apply("PodDisruptionBudget/b", """{"selector":{},"maxUnavailable":1}""")
+            .Apply(Web, Spec("\"replicas\":2", pod: """ "nodeSelector":{"no":"node"}, """)).For(5.Seconds());
+        Assert.Equal(3, cluster.View().Pods.Length);
+        Assert.Equal(new BudgetStatus(CurrentHealthy: 2, DesiredHealthy: 1, ExpectedPods: 2), cluster.View().Budgets.Single().Status);
+    }
+
+    [Fact]
+    public void A_pause_does_not_count_towards_the_progress_deadline()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply(Web, Spec("\"progressDeadlineSeconds\":10")).For(5.Seconds())
+            .Apply(Web, Spec("\"paused\":true", pod: "\"hostname\":\"new\",")).For(20.Seconds()).Apply(Web, """{"paused":null}""");
+        Assert.DoesNotContain(cluster.ExpectRolledOut().View().Events, seen => seen.Reason == "ProgressDeadlineExceeded");
+    }
+
+    [Fact]
+    public void A_stuck_stateful_set_keeps_the_old_template_of_a_pod_that_restarts()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply("StatefulSet/db", Spec("\"replicas\":2")).For(5.Seconds())
+            .Apply("StatefulSet/db", Spec("\"replicas\":2", pod: """ "nodeSelector":{"no":"node"}, """)).For(5.Seconds());
+        for (var node = 0; node < 2; node++) cluster.SlowToStop(node, 1.Seconds());
+        cluster.World.Nodes[0].Ask(new DeleteObject(NameOf("Pod/db-0"), null), _ => { });
+        Assert.Equal(["db-0"], cluster.For(10.Seconds()).RunningNow);
+    }
+
+    [Fact]
+    public void A_stateful_pod_starts_when_the_one_below_has_been_ready_for_long_enough()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply("StatefulSet/db", Spec("\"replicas\":2,\"minReadySeconds\":10"));
+        Assert.Equal(["db-0"], cluster.For(9.Seconds()).RunningNow);
+        Assert.Equal(2, cluster.For(6.Seconds()).RunningNow.Count());
+    }
+
+    [Fact]
+    public void A_taint_that_forbids_scheduling_leaves_a_daemon_running_until_it_is_deleted()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply("DaemonSet/agent", Spec("\"minReadySeconds\":0")).For(5.Seconds());
+        var taints = """[{"key":"a","effect":"NoSchedule"}]"""u8.ToArray();
+        cluster.World.Nodes[0].Ask(new CreateObject(new ObjectName("Node", "", "n01"), "v1", [new("spec.taints", taints)]), _ => { });
+        Assert.Equal(2, cluster.For(3.Seconds()).Stop(1).Restart(1).RunsWithin(10.Seconds()));
+        Assert.Equal(2, cluster.RunningNow.Count());
+        cluster.World.Nodes[0].Ask(new DeleteObject(NameOf($"Pod/{cluster.Launches().Last().Name}"), null), _ => { });
+        Assert.Equal("n00", Assert.Single(cluster.For(5.Seconds()).View().Pods).NodeName);
     }
 
     [Theory]

@@ -49,7 +49,8 @@ sealed class Diagnoses(ClusterView view)
 
     (Found Found, Board Board)? Find(PodView pod)
     {
-        if (pod.Standing is not null || pod.Phase != PodPhase.Pending || !pod.Template.SchedulingGates.IsEmpty || LacksClass(pod.Template))
+        if (pod.Standing is not null || pod.Phase != PodPhase.Pending || !pod.Template.SchedulingGates.IsEmpty || LacksClass(pod.Template)
+            || pod.IsForbidden)
             return null;
         lock (gate)
         {

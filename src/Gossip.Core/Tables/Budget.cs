@@ -18,11 +18,30 @@ sealed class Budget
     internal int Expected { get; set; }
     internal int Healthy { get; set; }
 
+    /// <summary>How many of the expected pods each workload has.</summary>
+    readonly Dictionary<CatalogObject, int> byWorkload = []; // only summed
+
     /// <summary>A budget that selects nothing asks for nothing; one without a number forbids everything, as in Kubernetes.</summary>
-    public BudgetStatus Status =>
-        new(Healthy,
-            Says.Problem.Length > 0 || Says is { MinAvailable: null, MaxUnavailable: null } ? Expected : Says.DesiredHealthy(Expected),
-            Expected);
+    public BudgetStatus Status
+    {
+        get
+        {
+            if (Says.Problem.Length > 0 || Says is { MinAvailable: null, MaxUnavailable: null }) return new(Healthy, Expected, Expected);
+            // A share is one of the workloads' replicas, without the surge of a rollout.
+            var expected = Expected;
+            foreach (var (workload, pods) in byWorkload)
+                if (Says.MinAvailable is not { IsPercent: false }) expected -= Math.Max(0, pods - (workload.Spec?.Keys.Count ?? pods));
+            return new(Healthy, Says.DesiredHealthy(expected), expected);
+        }
+    }
+
+    /// <param name="workload">Null if it is not known.</param>
+    internal void Expect(CatalogObject? workload, int pods)
+    {
+        Expected += pods;
+        if (workload is not null && (byWorkload[workload] = byWorkload.GetValueOrDefault(workload) + pods) == 0)
+            byWorkload.Remove(workload);
+    }
 
     internal bool Selects(string @namespace, Labels labels) =>
         string.Equals(@namespace, Name.Namespace, StringComparison.Ordinal) && Says.Selector is { } selector && selector.Matches(labels);

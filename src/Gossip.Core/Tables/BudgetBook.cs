@@ -14,12 +14,15 @@ sealed class BudgetBook : ITableObserver
 {
     readonly IMemberList members;
     readonly SlotSet<PodId> slots;
+    readonly Catalog? objects;
     readonly SortedDictionary<Uid, Budget> budgets = [];
 
-    internal BudgetBook(IMemberList members, SlotSet<PodId> slots)
+    /// <param name="objects">Null to count the surge of a rollout as expected pods.</param>
+    internal BudgetBook(IMemberList members, SlotSet<PodId> slots, Catalog? objects = null)
     {
         this.members = members;
         this.slots = slots;
+        this.objects = objects;
     }
 
     /// <summary>In order of uid.</summary>
@@ -100,6 +103,7 @@ sealed class BudgetBook : ITableObserver
         var isExpected = slot.IsDesired && !slot.Succeeded;
         slot.Budgets = now with
         {
+            Workload = now.By.IsEmpty ? null : objects?.Find(slot.Id.Workload),
             IsExpected = isExpected, IsHealthy =
                 isExpected && !now.By.IsEmpty && PodJudge.First(slot, members) is { Status: { Ready: true } },
         };
@@ -110,7 +114,7 @@ sealed class BudgetBook : ITableObserver
     {
         foreach (var budget in share.By)
         {
-            if (share.IsExpected) budget.Expected += sign;
+            if (share.IsExpected) budget.Expect(share.Workload, sign);
             if (share.IsHealthy) budget.Healthy += sign;
         }
     }
@@ -130,4 +134,6 @@ sealed class BudgetBook : ITableObserver
 readonly record struct BudgetShare(Labels? Labels, ImmutableArray<Budget> By, bool IsExpected, bool IsHealthy)
 {
     public static readonly BudgetShare None = new(null, [], false, false);
+
+    public CatalogObject? Workload { get; init; }
 }

@@ -65,18 +65,24 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
     /// The nodes that a daemon's pod is for, rising: by selector, affinity, tolerations and runtime. Also those whose process is away: what
     /// runs there is not to stop for that.
     /// </summary>
-    public List<SlotKey> AdmittedBy(PodTemplate daemon)
+    public List<SlotKey> AdmittedBy(Uid workload, PodTemplate daemon, FactsBook facts)
     {
         var admitted = new List<SlotKey>();
         foreach (var member in members.All)
-            if (Admits(member, SettingsOf(member.Id), daemon)) admitted.Add(SlotKey.Of(member.Id));
+        {
+            var (key, settings) = (SlotKey.Of(member.Id), SettingsOf(member.Id));
+            var isThere = !settings.Taints.IsEmpty && facts.Find(new PodId(workload, key, daemon.Hash)) is { HasCurrentRun: true };
+            if (Admits(member, settings, daemon, isThere)) admitted.Add(key);
+        }
         return admitted;
     }
 
-    public static bool Admits(Member member, NodeSettings settings, PodTemplate daemon)
+    /// <param name="isThere">The node has the pod already, which a NoSchedule taint does not remove.</param>
+    public static bool Admits(Member member, NodeSettings settings, PodTemplate daemon, bool isThere = false)
     {
         foreach (var taint in settings.Taints)
-            if (taint.Effect != TaintEffect.PreferNoSchedule && !daemon.Tolerates(taint)) return false;
+            if ((taint.Effect == TaintEffect.NoExecute || taint.Effect == TaintEffect.NoSchedule && !isThere) && !daemon.Tolerates(taint))
+                return false;
         return member.HasPods && (daemon.NodeName.Length == 0 || daemon.NodeName == member.Name)
             && Runs(member.Card.Runtimes, daemon.RuntimeClass)
             && (daemon.RuntimeClass != RuntimeNames.InProcess || HostedWorkloads.Has(member.Card.Runtimes, daemon.Containers[0].Image))

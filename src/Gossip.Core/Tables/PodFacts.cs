@@ -87,6 +87,10 @@ sealed class PodFacts
         .Where(cell => cell.Field.StartsWith(Fields.FailedPrefix, StringComparison.Ordinal) && cell.Value.Span.SequenceEqual(Yes))
         .DistinctBy(cell => cell.Field).Count();
 
+    /// <summary>A node has a run of it that is not draining, and that nobody has deleted or evicted.</summary>
+    public bool HasCurrentRun =>
+        Admissions.Any(run => !run.Status.Draining && run.Run.Epoch.Value >= (Greatest(Fields.LeastEpoch)?.Generation ?? 0));
+
     /// <summary>A run of it ended for good, and its node still tells how.</summary>
     public bool HasEnded
     {

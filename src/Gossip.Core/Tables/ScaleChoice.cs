@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -7,9 +8,9 @@ using Gossip.Core.Templates;
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// Which ordinals a workload leaves out when it is scaled. Down: pending pods go first, then unready ones, then those
-/// of the fullest node and zone, then the youngest; those below the greatest kept ordinal go into the skip cell. Up: what was
-/// skipped is taken back first, smallest first. The kept pods keep their ordinals either way.
+/// Which ordinals a workload leaves out when it is scaled. Down: pending pods go first, then unready ones, then those of the
+/// lowest deletion cost, then those of the fullest node and zone, then the youngest; those below the greatest kept ordinal go into the
+/// skip cell. Up: what was skipped is taken back first, smallest first. The kept pods keep their ordinals either way.
 /// </summary>
 static class ScaleChoice
 {
@@ -29,7 +30,9 @@ static class ScaleChoice
         if (replicas > spec.Keys.Count) return OrdinalRanges.Of(skip.Ordinals().Skip(replicas - spec.Keys.Count));
 
         var pods = spec.Keys.Select(key => (key, StandingOf(new PodId(workload.Uid, key, template.Hash), slots, now)));
-        var kept = KeptFirst(pods, template, node => slots.SettingsOf(node).Labels).Take(replicas).Select(key => key.Ordinal).ToHashSet();
+        var kept = KeptFirst(
+            pods, template, node => slots.SettingsOf(node).Labels, key => CostOf(slots.Find(new PodId(workload.Uid, key, template.Hash))))
+            .Take(replicas).Select(key => key.Ordinal).ToHashSet();
         if (kept.Count == 0) return OrdinalRanges.None;
         var greatest = kept.Max();
         return OrdinalRanges.Of(Enumerable.Range(0, greatest).Where(ordinal => !kept.Contains(ordinal)));
@@ -40,7 +43,8 @@ static class ScaleChoice
     /// that is made anew has those. So does a host app's code, which may divide its work by ordinal and count.
     /// </summary>
     public static IEnumerable<SlotKey> KeptFirst(
-        IEnumerable<(SlotKey Key, Admission? Standing)> pods, PodTemplate template, Func<NodeId, Labels> labelsOf)
+        IEnumerable<(SlotKey Key, Admission? Standing)> pods, PodTemplate template, Func<NodeId, Labels> labelsOf,
+        Func<SlotKey, int>? costOf = null)
     {
         if (template.IsSingleton || template.RuntimeClass == RuntimeNames.InProcess)
             return pods.Select(pod => pod.Key).OrderBy(key => key.Value);
@@ -56,8 +60,14 @@ static class ScaleChoice
         placed = [.. InTurns(placed, pod => pod.Node).SelectMany(ByZone())];
         foreach (var constraint in template.TopologySpread.Reverse())
             placed = [.. InTurns(placed, pod => pod.Labels[constraint.TopologyKey] ?? "").SelectMany(turn => turn)];
+        if (costOf is not null) placed = [.. placed.OrderByDescending(pod => (pod.IsReady, costOf(pod.Key)))];
         return placed.Select(pod => pod.Key).Concat(all.Where(pod => pod.Standing is null).Select(pod => pod.Key).OrderBy(key => key));
     }
+
+    /// <summary>What somebody has said that deleting the pod would cost; 0 by default.</summary>
+    static int CostOf(Slot? slot) => int.TryParse(
+        slot?.Edits?.GetValueOrDefault(slot.LatestEpoch)?.Annotations["controller.kubernetes.io/pod-deletion-cost"],
+        NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var cost) ? cost : 0;
 
     sealed record Placed(SlotKey Key, bool IsReady, NodeId Node, Labels Labels);
 

@@ -61,7 +61,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             foreach (var row in tables.Rows(kind))
                 Apply(new RowChange(row.Uid, kind, null, row), default);
         foreach (var job in catalog.OfRole(KindRole.Workload))
-            if (ObjectKinds.WorkloadOf(job.Name) is { RunsToEnd: true }) Derive(job, gone: false, default);
+            if (ObjectKinds.WorkloadOf(job.Name) is { RunsToEnd: true } or { IsOnEveryNode: true }) Derive(job, gone: false, default);
         loading = false;
         return this;
     }
@@ -297,8 +297,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Makes an object's slots what its spec says: only those that come or go are touched.</summary>
     internal void Derive(CatalogObject workload, bool gone, Now now)
     {
-        var onEveryNode = ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true };
-        if (onEveryNode && workload.Spec is { Template: { } daemon } spec) workload.Spec = spec with { Keys = nodes.AdmittedBy(daemon) };
+        if (ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } && workload.Spec is { Template: { } daemon } spec)
+            workload.Spec = spec with { Keys = nodes.AdmittedBy(workload.Uid, daemon, facts) };
         var cohorts = gone || workload.IsDeleting || workload.NameConflict ? [] : Cohorts.Of(workload, facts);
         var waiting = gone ? null : OrderedScaleDown.Waiting(workload, members);
         foreach (var slot in workload.Slots.ToArray())

@@ -36,6 +36,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         if (!watches.TryGetValue(uid, out var watch)) watches.Add(uid, watch = new RolloutWatch(now));
         if (watch.IsWriting) return null; // what is written changes slots, or the object: then there is another look
         var rules = RolloutRules.Of(workload);
+        watch.Note(rules.IsPaused, now);
         var seen = RolloutSight.Of(workload, wish.Hash, rules.MinReady, watch, keepership, members, now);
         if (workload.Rollout is null && workload.Revisions.IsEmpty && seen.IsWhole && rules.MinReady == TimeSpan.Zero)
         {

@@ -46,10 +46,11 @@ static class RolloutPlan
         var (most, least) = rules.BoundsOf(places.Count);
         if (most > places.Count && !rules.IsOnDelete) return Surge(wish, places, pods, most - places.Count);
         var available = pods.Count(pod => pod.IsAvailable);
+        var isStuck = rules.IsCareful && pods.Count(pod => pod.Template == wish && !pod.IsAvailable) >= places.Count - least;
         var stay = new List<RolledPod>();
         foreach (var pod in Old(wish, pods))
         {
-            var mayGo = rules.IsOnDelete ? pod.IsVacant : pod.IsDown || available - (pod.IsAvailable ? 1 : 0) >= least;
+            var mayGo = rules.IsOnDelete ? pod.IsVacant : pod.IsDown && !isStuck || available - (pod.IsAvailable ? 1 : 0) >= least;
             if (!mayGo || pod.Key.Value < (ulong)rules.Partition) stay.Add(pod);
             else if (pod.IsAvailable) available--;
         }

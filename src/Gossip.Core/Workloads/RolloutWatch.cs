@@ -11,6 +11,7 @@ sealed class RolloutWatch(Instant now)
     readonly Dictionary<PodId, (Epoch Epoch, Instant At)> ready = []; // looked up only
     readonly Dictionary<PodRun, Instant> unwanted = []; // when each was last seen so; looked up only
     (int Fresh, int FreshAvailable, int Old) last;
+    bool wasPaused;
 
     /// <summary>When the numbers of pods last moved.</summary>
     public Instant GotOnAt { get; private set; } = now;
@@ -37,6 +38,13 @@ sealed class RolloutWatch(Instant now)
 
     /// <summary>It is not ready: when it is again, it begins anew.</summary>
     public void Unready(PodId pod) => ready.Remove(pod);
+
+    /// <summary>The time for which a rollout was paused does not count towards its deadline.</summary>
+    public void Note(bool isPaused, Instant now)
+    {
+        if (isPaused || wasPaused) GotOnAt = now;
+        wasPaused = isPaused;
+    }
 
     /// <summary>Takes the present numbers: other ones than the last time mean that the rollout gets on.</summary>
     public void Note(int fresh, int freshAvailable, int old, Instant now)

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -44,13 +45,16 @@ sealed class DaemonSetKind : WorkloadKind
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         // Nodes are counted. During a surge the old pod of a node speaks for it.
-        pods = [.. pods.OrderBy(pod => pod.Id.Template == cluster.TemplateHash(held.Uid)).DistinctBy(pod => pod.Id.Key)];
+        var misscheduled = pods.Where(pod => pod.Standing is { } placed && cluster.Node(placed.Node) is { } node
+            && node.Taints.Any(taint => taint.Effect == TaintEffect.NoSchedule && !pod.Template.Tolerates(taint))).ToArray();
+        pods = [.. pods.Except(misscheduled).OrderBy(pod => pod.Id.Template == cluster.TemplateHash(held.Uid))
+            .DistinctBy(pod => pod.Id.Key)];
         var available = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At));
         foreach (var field in (string[])["replicas", "readyReplicas", "availableReplicas"]) status.Remove(field);
-        var desired = cluster.PodsOf(held.Uid).Where(pod => !pod.Deleting).DistinctBy(pod => pod.Id.Key).Count();
+        var desired = cluster.PodsOf(held.Uid).Where(pod => !pod.Deleting).Except(misscheduled).DistinctBy(pod => pod.Id.Key).Count();
         status["desiredNumberScheduled"] = desired;
         status["currentNumberScheduled"] = pods.Count(pod => pod.Standing is not null);
-        status["numberMisscheduled"] = 0;
+        status["numberMisscheduled"] = misscheduled.Length;
         status["numberReady"] = pods.Count(pod => pod.Ready);
         status["updatedNumberScheduled"] = pods.Count(pod => pod.Id.Template == cluster.TemplateHash(held.Uid));
         status["numberAvailable"] = available;

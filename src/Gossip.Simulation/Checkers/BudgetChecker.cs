@@ -30,7 +30,7 @@ internal sealed class BudgetChecker(World world) : CalmChecker(world, "D1")
         foreach (var (other, _) in disrupted)
             if (seen.Find(other) is { IsDesired: true } counted && BudgetBook.Of(counted).Contains(budget)) together++;
         if (together > 1) World.Sometimes.Count("two disruptions of one budget at once");
-        var most = budget.Status.ExpectedPods - budget.Status.DesiredHealthy;
+        var most = budget.Expected - budget.Status.DesiredHealthy;
         if (together > most && IsCalm)
             Violated(node, $"evicts {slot.Name}, the {together}th pod at once of {budget.Name.Name}, which may miss {most}");
     }

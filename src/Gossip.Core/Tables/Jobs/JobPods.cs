@@ -32,12 +32,9 @@ static class JobPods
     }
 
     /// <summary>A pod that has ended stays until somebody deletes it. A failed one also needs its node, which knows how it ended.</summary>
-    static bool IsStillShown(PodFacts pod)
-    {
-        var deletion = pod.Greatest(Fields.LeastEpoch);
-        if (pod.Greatest(Fields.Succeeded) is { IsNull: false } success) return !(deletion?.Stamp.CompareTo(success.Stamp) > 0);
-        return pod.Admissions.Any(run => !run.Status.Draining && run.Run.Epoch.Value >= (deletion?.Generation ?? 0));
-    }
+    static bool IsStillShown(PodFacts pod) => pod.Greatest(Fields.Succeeded) is { IsNull: false } success
+        ? !(pod.Greatest(Fields.LeastEpoch)?.Stamp.CompareTo(success.Stamp) > 0)
+        : pod.HasCurrentRun;
 
     /// <summary>When its deadline began to count: at its creation, or when it was last resumed. Null while it is suspended.</summary>
     public static Stamp? StartOf(CatalogObject job) => job.Json(JobTerms.SuspendField).Span.SequenceEqual("true"u8)

@@ -20,6 +20,12 @@ sealed record RolloutRules(
     /// <summary>Each pod has its place: see <see cref="WorkloadKind.HasPlaces"/>.</summary>
     public bool HasPlaces { get; init; }
 
+    /// <summary>Of a StatefulSet: while new pods are down, no old one is replaced, not even one that is down too.</summary>
+    public bool IsCareful { get; init; }
+
+    /// <summary>Of a DaemonSet: a percentage of unavailable pods is rounded up.</summary>
+    public bool RoundsUp { get; init; }
+
     /// <summary>A new pod comes only where the user deletes the old one.</summary>
     public bool IsOnDelete { get; init; }
 
@@ -35,7 +41,12 @@ sealed record RolloutRules(
     /// <summary>Those of a workload. A pod that cannot start beside its predecessor is replaced in its place.</summary>
     public static RolloutRules Of(CatalogObject workload)
     {
-        var rules = Read(workload.Json, ObjectKinds.WorkloadOf(workload.Name) is { HasPlaces: true });
+        var kind = ObjectKinds.WorkloadOf(workload.Name);
+        var rules = Read(workload.Json, kind is { HasPlaces: true }) with
+        {
+            IsCareful = kind is { HasPlaces: true, IsOnEveryNode: false },
+            RoundsUp = kind is { IsOnEveryNode: true },
+        };
         return workload.Spec?.Template is { IsSingleton: true } or { StopsFirst: true } && !rules.IsRecreate
             ? rules with { HasPlaces = true, Surge = new Share(0, false) }
             : rules;
@@ -78,7 +89,7 @@ sealed record RolloutRules(
     /// <summary>Pods that there may be at most, and that must be available at least, while so many are wanted.</summary>
     public (int Most, int Available) BoundsOf(int wanted)
     {
-        var (surge, unavailable) = (Surge.Of(wanted), Unavailable.FloorOf(wanted));
+        var (surge, unavailable) = (Surge.Of(wanted), RoundsUp ? Unavailable.Of(wanted) : Unavailable.FloorOf(wanted));
         if (surge == 0 && unavailable == 0) unavailable = 1; // else nothing could ever move
         return (wanted + surge, Math.Max(0, wanted - unavailable));
     }
