@@ -1,16 +1,15 @@
 using System.Net;
 using System.Net.Security;
+using System.Text;
 using Gossip.Core.View;
 using Gossip.Ingress.Acme;
 using Gossip.Ingress.Proxying;
 using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Api;
-using Gossip.Kubernetes.Ingresses;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Extensions;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -23,42 +22,57 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Gossip.Ingress;
 
 /// <summary>
-/// Answers for the cluster's Ingresses on this machine: finds the site of each request and has YARP pass it on to one of its pods, with
-/// WebSockets and gRPC. It follows the node's tables, so a pod that is gone gets no new request.
+/// Answers for the cluster's Ingresses on this machine: it listens, and hands each request to the <see cref="RequestHandler"/>.
+/// It follows the node's tables, so a pod that is gone gets no new request.
 /// </summary>
 sealed class IngressServer : IAsyncDisposable
 {
     const int ConnectionsMax = 8192;
+
+    /// <summary>Of a request's headers. Kerberos tickets and session cookies reach tens of kilobytes.</summary>
+    const int MaxHeadBytes = 128 << 10;
 
     /// <summary>Between two looks at what changed.</summary>
     static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
 
     readonly KestrelServer kestrel;
     readonly ServiceProvider services;
-    readonly IHttpForwarder forwarder;
-    readonly HttpMessageInvoker client = new(new SocketsHttpHandler
-    {
-        UseProxy = false, AllowAutoRedirect = false, UseCookies = false, AutomaticDecompression = DecompressionMethods.None,
-        EnableMultipleHttp2Connections = true, ConnectTimeout = TimeSpan.FromSeconds(2),
-    });
+    readonly RequestHandler handler;
     readonly SiteCertificates certificates = new();
     readonly CancellationTokenSource stop = new();
     Task following = Task.CompletedTask, ordering = Task.CompletedTask;
-    volatile Known known = new(SiteTable.Empty, null);
-
-    /// <param name="View">What the sites follow from; null until there is one.</param>
-    sealed record Known(SiteTable Sites, ClusterView? View);
+    volatile Snapshot? known; // null until the first view
 
     IngressServer(IPEndPoint? http, IPEndPoint? https)
     {
         services = KestrelServices.Create(more => more.AddHttpForwarder());
-        forwarder = services.GetRequiredService<IHttpForwarder>();
-        var options = new KestrelServerOptions { AddServerHeader = false, ApplicationServices = services };
-        options.Limits.MaxConcurrentConnections = ConnectionsMax;
-        options.Limits.MaxRequestBodySize = null; // nothing of a body is kept
+        handler = new RequestHandler(services.GetRequiredService<IHttpForwarder>());
+        var options = new KestrelServerOptions
+        {
+            AddServerHeader = false,
+            ApplicationServices = services,
+            RequestHeaderEncodingSelector = _ => Encoding.Latin1,
+            ResponseHeaderEncodingSelector = _ => Encoding.Latin1,
+            Limits =
+            {
+                MaxConcurrentConnections = ConnectionsMax,
+                MaxRequestLineSize = MaxHeadBytes / 2,
+                MaxRequestHeadersTotalSize = MaxHeadBytes,
+                MaxRequestHeaderCount = 1000,
+                Http2 = { MaxRequestHeaderFieldSize = MaxHeadBytes },
+                // Nothing of a body is kept, and a stream may pause in either direction.
+                MaxRequestBodySize = null,
+                MinRequestBodyDataRate = null,
+                MinResponseDataRate = null,
+            },
+        };
         if (http is not null) options.Listen(http, listen => listen.Protocols = HttpProtocols.Http1);
         if (https is not null) options.Listen(https, listen => listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = Show }));
-        var transport = new SocketTransportFactory(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
+        var sockets = new SocketTransportOptions
+        {
+            CreateBoundListenSocket = at => BackendClient.WithKeepAlive(SocketTransportOptions.CreateDefaultBoundListenSocket(at)),
+        };
+        var transport = new SocketTransportFactory(Options.Create(sockets), NullLoggerFactory.Instance);
         kestrel = new KestrelServer(Options.Create(options), transport, NullLoggerFactory.Instance);
     }
 
@@ -85,9 +99,11 @@ sealed class IngressServer : IAsyncDisposable
             throw;
         }
         server.Urls = [.. server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(address => new Uri(address))];
+        if (https is not null) server.handler.TlsPort = server.Urls[^1].Port;
         server.following = server.FollowAsync(changes);
         if (orders is not null)
-            server.ordering = orders.RunAsync(() => (server.known.Sites, server.known.View), server.certificates, server.stop.Token);
+            server.ordering = orders.RunAsync(
+                () => server.known is { } now ? (now.Sites, now.View) : (SiteTable.Empty, null), server.certificates, server.stop.Token);
         return server;
     }
 
@@ -97,8 +113,9 @@ sealed class IngressServer : IAsyncDisposable
         {
             while (true)
             {
-                var view = await changes(known.View?.Version ?? 0, stop.Token);
-                known = new Known(SiteTable.Of(view), view);
+                var view = await changes(known?.View.Version ?? 0, stop.Token);
+                var sites = known is { } before && !SiteTable.Differs(before.View, view) ? before.Sites : SiteTable.Of(view);
+                known = new Snapshot(sites, new Backends(view), view);
                 await Task.Delay(Pace, stop.Token);
             }
         }
@@ -110,8 +127,7 @@ sealed class IngressServer : IAsyncDisposable
 
     ValueTask<SslServerAuthenticationOptions> Show(TlsHandshakeCallbackContext hello)
     {
-        var (sites, view) = known;
-        var certificate = view is null ? null : certificates.Find(hello.ClientHelloInfo.ServerName, sites, view);
+        var certificate = known is { } now ? certificates.Find(hello.ClientHelloInfo.ServerName, now.Sites, now.View) : null;
         return ValueTask.FromResult(new SslServerAuthenticationOptions
         {
             ServerCertificateContext = certificate,
@@ -119,64 +135,9 @@ sealed class IngressServer : IAsyncDisposable
         });
     }
 
-    async Task HandleAsync(HttpContext context)
-    {
-        var request = context.Request;
-        if (CertificateOrders.Answer(request.Host.Host, request.Path.Value ?? "/", known.Sites, known.View) is { } proof)
-        {
-            await SayAsync(context, StatusCodes.Status200OK, proof);
-            return;
-        }
-        if (known.Sites.Find(request.Host.Host, request.Path.Value ?? "/") is not { } site)
-        {
-            await SayAsync(context, StatusCodes.Status404NotFound, "no Ingress rule matches this host and path");
-            return;
-        }
-        if (await TryDenyAsync(context, site.Access)) return;
-        var first = Random.Shared.Next(Math.Max(1, site.Pods.Length));
-        var config = site.IsHttp2
-            ? new ForwarderRequestConfig { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact }
-            : ForwarderRequestConfig.Empty;
-        for (var attempt = 0; attempt < site.Pods.Length; attempt++)
-        {
-            var pod = site.Pods[(first + attempt) % site.Pods.Length];
-            if (await forwarder.SendAsync(context, $"http://{pod}", client, config, CallerHeaders.Instance) == ForwarderError.None) return;
-            // Nothing of the request has left this machine when there was no connection: the next pod gets it whole.
-            if (context.Response.HasStarted || context.GetForwarderErrorFeature()?.Exception is not HttpRequestException
-                {
-                    HttpRequestError: HttpRequestError.ConnectionError,
-                }) return;
-            context.Response.Clear();
-        }
-        await SayAsync(context, StatusCodes.Status503ServiceUnavailable, $"no pod behind the service {site.Service} is ready");
-    }
-
-    /// <returns>Whether the request was answered here.</returns>
-    async ValueTask<bool> TryDenyAsync(HttpContext context, AccessRules access)
-    {
-        var request = context.Request;
-        if (access.Problem is { } problem)
-            await SayAsync(context, StatusCodes.Status503ServiceUnavailable, $"this Ingress is not served, because {problem}");
-        else if (!access.Allows(CallerHeaders.AddressOf(context)))
-            await SayAsync(context, StatusCodes.Status403Forbidden, "this Ingress does not allow your address");
-        else if (!request.IsHttps && access.RequiresTls(known.Sites.SecretOf(request.Host.Host) is not null))
-        {
-            var port = Urls.FirstOrDefault(url => url.Scheme == Uri.UriSchemeHttps)?.Port ?? 443;
-            // A caller that names no port came through port 80, and 443 is forwarded in the same way.
-            var host = request.Host.Port is null || port == 443 ? new HostString(request.Host.Host) : new(request.Host.Host, port);
-            var secure = UriHelper.BuildAbsolute("https", host, path: request.Path, query: request.QueryString);
-            context.Response.Redirect(secure, permanent: true, preserveMethod: true);
-        }
-        else return false;
-        return true;
-    }
-
-    static Task SayAsync(HttpContext context, int code, string words)
-    {
-        context.Response.StatusCode = code;
-        context.Response.ContentType = "text/plain; charset=utf-8";
-        return context.Response.WriteAsync(words + "\n", context.RequestAborted);
-    }
+    Task HandleAsync(HttpContext context) => known is { } now
+        ? handler.HandleAsync(new Call(context, now))
+        : new LocalReply(StatusCodes.Status503ServiceUnavailable, "the node is starting").WriteAsync(context.Response);
 
     /// <summary>Lets running requests end for a moment, then closes.</summary>
     public async ValueTask DisposeAsync()
@@ -187,7 +148,7 @@ sealed class IngressServer : IAsyncDisposable
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         await kestrel.StopAsync(patience.Token);
         kestrel.Dispose();
-        client.Dispose();
+        handler.Dispose();
         await services.DisposeAsync();
         stop.Dispose();
     }

@@ -1,16 +1,11 @@
 using System.Collections.Frozen;
-using System.Globalization;
-using System.Net;
-using Microsoft.AspNetCore.Http;
-using Yarp.ReverseProxy.Forwarder;
+using Gossip.Ingress.Routing;
 
 namespace Gossip.Ingress.Proxying;
 
 /// <summary>Tells the pod who called and by which name. What a caller claims about that itself is not passed on.</summary>
-sealed class CallerHeaders : HttpTransformer
+static class CallerHeaders
 {
-    public static readonly CallerHeaders Instance = new();
-
     /// <summary>Frameworks trust these to come from the proxy. CGI turns <c>Proxy</c> into <c>HTTP_PROXY</c>.</summary>
     static readonly FrozenSet<string> Reserved = FrozenSet.Create(
         StringComparer.OrdinalIgnoreCase,
@@ -18,25 +13,17 @@ sealed class CallerHeaders : HttpTransformer
         "X-Forwarded-Protocol", "X-Forwarded-Scheme", "X-Forwarded-Server", "X-Forwarded-Ssl", "X-Original-Forwarded-For", "X-Real-IP",
         "X-Scheme", "Proxy");
 
-    /// <summary>A socket that listens on both families reports IPv4 callers as mapped addresses.</summary>
-    public static IPAddress? AddressOf(HttpContext context) =>
-        context.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : context.Connection.RemoteIpAddress;
+    /// <summary>CGI and WSGI servers make no difference between X_Real_IP and X-Real-IP.</summary>
+    public static bool IsReserved(string name) => Reserved.Contains(name.Replace('_', '-'));
 
-    public override async ValueTask TransformRequestAsync(
-        HttpContext context, HttpRequestMessage request, string destination, CancellationToken cancel)
+    public static void Add(Call call, HttpRequestMessage request)
     {
-        await base.TransformRequestAsync(context, request, destination, cancel);
-        // CGI and WSGI servers make no difference between X_Real_IP and X-Real-IP.
-        foreach (var (name, _) in context.Request.Headers)
-            if (Reserved.Contains(name.Replace('_', '-'))) request.Headers.Remove(name);
-
-        var (caller, host) = (AddressOf(context)?.ToString(), context.Request.Host);
-        request.Headers.Host = host.Value;
+        var caller = call.Caller?.ToString();
         Add("X-Forwarded-For", caller);
         Add("X-Real-IP", caller);
-        Add("X-Forwarded-Host", host.Value);
-        Add("X-Forwarded-Port", (host.Port ?? (context.Request.IsHttps ? 443 : 80)).ToString(CultureInfo.InvariantCulture));
-        Add("X-Forwarded-Proto", context.Request.Scheme);
+        Add("X-Forwarded-Host", call.Authority);
+        Add("X-Forwarded-Port", call.Port);
+        Add("X-Forwarded-Proto", call.Request.Scheme);
 
         void Add(string name, string? value)
         {

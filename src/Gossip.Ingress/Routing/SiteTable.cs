@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using System.Net;
 using System.Text.Json.Nodes;
-using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
@@ -10,16 +7,6 @@ using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Ingress.Routing;
-
-/// <summary>Where a request goes: the ready pods behind a port of a service.</summary>
-/// <param name="Service">As <c>namespace/name:port</c>, for messages.</param>
-/// <param name="IsHttp2">The pods speak HTTP/2 without TLS, as gRPC servers do: <c>appProtocol: kubernetes.io/h2c</c>.</param>
-sealed record Site(string Service, ImmutableArray<IPEndPoint> Pods, bool IsHttp2)
-{
-    public AccessRules Access { get; init; } = AccessRules.Open;
-
-    public string Namespace => Service[..Service.IndexOf('/')];
-}
 
 /// <summary>Which requests the cluster's Ingresses lead where: a pure function of what a node knows.</summary>
 sealed class SiteTable
@@ -30,7 +17,8 @@ sealed class SiteTable
     public static readonly SiteTable Empty = new();
 
     // The host as written: a name, "*.example.org", or "" for every one. Of equals the oldest Ingress counts.
-    readonly Dictionary<string, List<SitePath>> hosts = new(StringComparer.OrdinalIgnoreCase);
+    readonly Dictionary<string, VirtualHost> hosts = new(StringComparer.OrdinalIgnoreCase);
+    readonly Dictionary<string, string> canonicalHosts = new(StringComparer.OrdinalIgnoreCase);
     readonly Dictionary<string, ObjectName> secrets = new(StringComparer.OrdinalIgnoreCase);
     readonly Dictionary<string, string> namespaces = new(StringComparer.OrdinalIgnoreCase); // of the oldest that names the host
     readonly SortedSet<string> ordered = new(StringComparer.OrdinalIgnoreCase);
@@ -39,13 +27,14 @@ sealed class SiteTable
 
     SiteTable() { }
 
-    readonly record struct SitePath(string Path, bool IsExact, Site Site)
+    sealed class VirtualHost
     {
-        /// <summary>Element by element: <c>/api</c> has <c>/api/pods</c> below it and not <c>/apis</c>.</summary>
-        public bool Has(string path) => IsExact
-            ? path == Path
-            : path.StartsWith(Path, Site.Access.ClosesPatterns ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal)
-                && (Path.EndsWith('/') || Site.Access.ClosesPatterns || path.Length == Path.Length || path[Path.Length] == '/');
+        /// <summary>Exact paths first, then the longest.</summary>
+        public List<Site> Paths { get; set; } = [];
+
+        public Site? Fallback { get; set; }
+
+        public string? AppRoot { get; set; }
     }
 
     /// <summary>The hosts that a certificate is to be ordered for, by its Secret.</summary>
@@ -58,46 +47,50 @@ sealed class SiteTable
 
     public static SiteTable Of(ClusterView view)
     {
-        var ingresses = view.ObjectIndex.OfKind(IngressKind.Instance.Kind).Where(held => !held.Deleting && !held.NameConflict);
-        var table = new SiteTable();
         var cluster = new ClusterIndex(view);
-        var sites = new Dictionary<string, Site?>(StringComparer.Ordinal);
-        foreach (var held in ingresses.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
+        var ingresses = (
+            from held in cluster.ObjectsOf(IngressKind.Instance.Kind)
+            orderby held.CreatedAt, held.Name
+            let root = ManifestMapper.ToJson(held)
+            where IngressClasses.IsOurs(root, cluster)
+            let options = new IngressOptions(root, held.Name.Namespace)
+            let fallback = ServiceRef.Of(held.Name.Namespace, root.Below("spec", "defaultBackend"))
+            select (Root: root, Site: new Site($"{held.Name.Namespace}/{held.Name.Name}", options, fallback))).ToArray();
+        var table = new SiteTable();
+        foreach (var (root, site) in ingresses.OrderBy(one => one.Site.Options.Canary is not null))
         {
-            var root = ManifestMapper.ToJson(held);
-            if (!IngressClasses.IsOurs(root, cluster)) continue;
-            var (spec, access) = (root["spec"], AccessRules.Of(root));
-            Site? Lead(JsonNode? backend)
-            {
-                var key = $"{held.Name.Namespace}/{backend?.ToJsonString()}";
-                if (!sites.TryGetValue(key, out var site)) sites[key] = site = Find(held.Name.Namespace, backend, cluster);
-                return site is null ? null : site with { Access = access };
-            }
-            table.fallback ??= Lead(spec.Below("defaultBackend"));
-            foreach (var rule in Items(spec.Below("rules")))
-                foreach (var path in Items(rule.Below("http", "paths")))
-                    if (Lead(path.Below("backend")) is { } site) table.Add(rule.Below("host").AsText(), path, site);
-            table.AddSecrets(root, held.Name.Namespace);
+            table.AddRules(root, site);
+            table.AddSecrets(root, site.Service.Namespace);
         }
-        foreach (var paths in table.hosts.Values)
-            paths.Sort((one, other) => (other.IsExact, other.Path.Length).CompareTo((one.IsExact, one.Path.Length)));
+        foreach (var (root, site) in ingresses) table.AddAliases(root, site.Options);
+        foreach (var host in table.hosts.Values) host.Paths = [.. host.Paths.OrderByDescending(site => (site.IsExact, site.Path.Length))];
+        // An Ingress that has only a default backend is meant for all other hosts.
+        table.fallback = ingresses.Where(one => one.Root.Below("spec", "defaultBackend") is not null && one.Site.Options.Canary is null)
+            .OrderBy(one => Items(one.Root.Below("spec", "rules")).Any()).Select(one => one.Site).FirstOrDefault();
         return table;
     }
 
+    /// <summary>Whether the table of one view may differ from that of another.</summary>
+    public static bool Differs(ClusterView before, ClusterView after) => after.ObjectIndex.Since(before.ObjectIndex).Any(change =>
+        (change.Before ?? change.After)!.Name.Kind is var kind
+        && (kind == IngressKind.Instance.Kind || kind == IngressClassKind.Instance.Kind));
+
     /// <summary>The most specific host counts, then an exact path, then the longest. Null when no Ingress speaks of it.</summary>
     /// <param name="host">Without a port.</param>
-    public Site? Find(string host, string path)
-    {
-        path = Normalize(path);
-        foreach (var candidate in CandidatesFor(host))
-            if (hosts.TryGetValue(candidate, out var paths))
-            {
-                foreach (var known in paths)
-                    if (known.Has(path)) return known.Site;
-                break;
-            }
-        return fallback;
-    }
+    /// <param name="path">In its normal form.</param>
+    public Site? Find(string host, string path) =>
+        HostOf(host) is { } known ? known.Paths.Find(site => site.Has(path)) ?? known.Fallback ?? fallback : fallback;
+
+    /// <summary>The sites with access rules that a pod might take a path to belong to: see <see cref="RequestPath"/>.</summary>
+    public IEnumerable<Site> Guarding(string host, string rawPath) =>
+        HostOf(host) is { } known && known.Paths.Append(known.Fallback ?? fallback).Any(site => site?.Options.Restricts == true)
+            ? RequestPath.Readings(rawPath).Select(path => Find(host, path)).OfType<Site>().Where(site => site.Options.Restricts)
+            : [];
+
+    public string? AppRootOf(string host) => HostOf(host)?.AppRoot;
+
+    /// <summary>The name with or without <c>www.</c> that a host redirects to; null for none.</summary>
+    public string? CanonicalHostOf(string host) => canonicalHosts.GetValueOrDefault(host);
 
     /// <summary>The Secret with the certificate of a host; null when no Ingress names one.</summary>
     public ObjectName? SecretOf(string host)
@@ -107,19 +100,7 @@ sealed class SiteTable
         return null;
     }
 
-    /// <summary>As nginx does before it matches. A pod may read <c>//admin</c> as <c>/admin</c>, so the same rules must apply.</summary>
-    static string Normalize(string path)
-    {
-        if (!path.Contains("//", StringComparison.Ordinal) && !path.Contains("%2F", StringComparison.OrdinalIgnoreCase)) return path;
-        var parts = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase).Split('/');
-        List<string> kept = [];
-        foreach (var part in parts)
-        {
-            if (part is not ("" or "." or "..")) kept.Add(part);
-            else if (part == ".." && kept.Count > 0) kept.RemoveAt(kept.Count - 1);
-        }
-        return $"/{string.Join('/', kept)}{(kept.Count > 0 && parts[^1] is "" or "." or ".." ? "/" : "")}";
-    }
+    VirtualHost? HostOf(string host) => CandidatesFor(host).Select(hosts.GetValueOrDefault).FirstOrDefault(known => known is not null);
 
     /// <summary>A wildcard stands for one label.</summary>
     static IEnumerable<string> CandidatesFor(string host) =>
@@ -141,36 +122,46 @@ sealed class SiteTable
             }
     }
 
-    void Add(string host, JsonNode? path, Site site)
+    /// <param name="ingress">Its site is that of its default backend.</param>
+    void AddRules(JsonObject root, Site ingress)
     {
-        if (!hosts.TryGetValue(host, out var paths)) hosts[host] = paths = [];
-        var text = path.Below("path").AsText() is { Length: > 0 } written ? written : "/";
-        var isExact = path.Below("pathType").AsText() == "Exact";
-        if (site.Access.ClosesPatterns) (text, isExact) = (AccessRules.LiteralStart(text), false);
-        else if (!isExact && text.Length > 1) text = text.TrimEnd('/');
-        var same = paths.FindIndex(known => known.Path == text && known.IsExact == isExact);
-        if (same < 0) paths.Add(new SitePath(text, isExact, site));
-        else if (site.Access.ClosesPatterns && paths[same].Site.Namespace == site.Namespace) paths[same] = new(text, isExact, site);
+        foreach (var rule in Items(root.Below("spec", "rules")))
+        {
+            var name = rule.Below("host").AsText();
+            var sites = Items(rule.Below("http", "paths"))
+                .Select(path => ingress.At(path) with { Service = ServiceRef.Of(ingress.Service.Namespace, path.Below("backend")) });
+            if (ingress.Options.Canary is not null)
+            {
+                foreach (var canary in sites) AddCanary(hosts.GetValueOrDefault(name)?.Paths ?? [], canary);
+                continue;
+            }
+            if (!hosts.TryGetValue(name, out var host)) hosts[name] = host = new VirtualHost();
+            if (root.Below("spec", "defaultBackend") is not null) host.Fallback ??= ingress;
+            host.AppRoot ??= ingress.Options.AppRoot;
+            foreach (var site in sites)
+                if (!host.Paths.Exists(known => known.HasPathOf(site) && known.Pattern is null == site.Pattern is null))
+                    host.Paths.Add(site);
+        }
     }
 
-    static Site? Find(string @namespace, JsonNode? backend, ClusterIndex cluster)
+    /// <summary>Only in its own namespace, or anyone could take a share of another's requests.</summary>
+    static void AddCanary(List<Site> paths, Site canary)
     {
-        var name = ServiceKind.Instance.Name(@namespace, backend.Below("service", "name").AsText());
-        var asked = backend.Below("service", "port");
-        if (name.Name.Length == 0) return null;
-        var called = $"{name.Namespace}/{name.Name}:{asked.Below("name").AsText()}{asked.Below("number")}";
-        var ports = cluster.Find(name) is { } service ? ManifestMapper.ToJson(service).Below("spec", "ports") as JsonArray : null;
-        var port = Items(ports).FirstOrDefault(port => asked.Below("number").AsInteger() is { } number
-            ? port.Below("port").AsInteger() == number
-            : port.Below("name").AsText() == asked.Below("name").AsText());
-        if (port is null) return new Site(called, [], IsHttp2: false);
-        var spec = ServiceSpec.Of(cluster.Find(name)!);
-        var wanted = spec.Ports.First(one => one.Name == port.Below("name").AsText());
-        var endpoints = ServiceEndpoint.Of(name, spec, cluster.View, new GivenEndpoints().Read(cluster.View).GetValueOrDefault(name, []));
-        var pods = ServiceEndpoint.Usable(endpoints.Where(one => one.On(wanted) != 0));
-        return new Site(
-            called, [.. pods.Select(one => new IPEndPoint(IPAddress.Parse(one.Ip), one.On(wanted)))],
-            port.Below("appProtocol").AsText() == "kubernetes.io/h2c");
+        var main = paths.FindIndex(site => site.HasPathOf(canary) && site.Service.Namespace == canary.Service.Namespace);
+        if (main >= 0 && paths[main].Canary is null) paths[main] = paths[main] with { Canary = canary };
+    }
+
+    /// <summary>A host that has rules of its own keeps them.</summary>
+    void AddAliases(JsonObject root, IngressOptions options)
+    {
+        foreach (var name in Items(root.Below("spec", "rules")).Select(rule => rule.Below("host").AsText()))
+        {
+            if (name.Length == 0 || !hosts.TryGetValue(name, out var host)) continue;
+            foreach (var alias in options.Aliases)
+                if (hosts.TryAdd(alias, host) && SecretOf(name) is { } secret) secrets.TryAdd(alias, secret);
+            var other = name.StartsWith("www.", StringComparison.OrdinalIgnoreCase) ? name[4..] : $"www.{name}";
+            if (options.RedirectsWww && !name.StartsWith('*') && !hosts.ContainsKey(other)) canonicalHosts.TryAdd(other, name);
+        }
     }
 
     static IEnumerable<JsonNode?> Items(JsonNode? list) => list as JsonArray ?? [];

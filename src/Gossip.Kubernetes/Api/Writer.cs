@@ -50,9 +50,10 @@ sealed class Writer(ClusterAccess node)
         var present = isStrong && !submission.DryRun ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know
         if (present is not null && !(kind.TakesSettings && cluster.Find(name) is null))
             return Statuses.AlreadyExists(kind, name.Name, isBeingDeleted: cluster.Find(name) is { Deleting: true });
+        var isCompleted = kind.CompleteNew(submission.Root, cluster);
         if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
-        var isCompleted = NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
+        isCompleted |= NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
         submission = await TemplateAdmission.AdmitAsync(submission, null, node, cluster, ct);
         (submission, var refused) = Bound(submission, submission.Root, null, cluster);
         if (refused is not null) return refused;

@@ -1,129 +1,93 @@
 using System.Net;
-using System.Text.Json.Nodes;
-using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Ingresses;
 
-/// <summary>
-/// What an Ingress's ingress-nginx annotations say about who may call it. A restriction that cannot be enforced closes the Ingress,
-/// because serving it without would expose what its author meant to protect.
-/// </summary>
+/// <summary>Basic authentication against a Secret of the Ingress's namespace.</summary>
+/// <param name="IsMap">The Secret has a key for each user. Otherwise it has an htpasswd file in the key <c>auth</c>.</param>
+sealed record BasicAuthRule(string Secret, bool IsMap, string Realm);
+
+/// <summary>Authentication by a request to another service.</summary>
+/// <param name="SignIn">Where a caller goes after a 401; null for nowhere.</param>
+/// <param name="Headers">Those of the service's response that the pod gets.</param>
+sealed record ExternalAuthRule(
+    NginxText Url, string Method, NginxText? SignIn, string ReturnParameter, string[] Headers, NginxText? Redirect, bool AlwaysSetsCookie);
+
+/// <summary>Limits for each client address. 0 means none.</summary>
+sealed record LimitRule(int PerSecond, int PerMinute, int Burst, int Connections, IPNetwork[] Exempt);
+
+/// <summary>What an Ingress's annotations say about who may call it.</summary>
 sealed class AccessRules
 {
-    static readonly string[] Prefixes = ["nginx.ingress.kubernetes.io/", "ingress.kubernetes.io/"];
+    readonly IPNetwork[][] allowLists;
+    readonly IPNetwork[] denied;
+    readonly bool forcesTls, prefersTls;
 
-    /// <summary>Snippets can hold any nginx directive, and a redirect or a canary keeps callers away from the backend.</summary>
-    static readonly string[] Unenforceable =
-    [
-        "auth-type", "auth-secret", "auth-url", "auth-snippet", "auth-tls-secret", "auth-tls-verify-client", "auth-tls-match-cn",
-        "configuration-snippet", "server-snippet", "stream-snippet", "enable-modsecurity", "enable-owasp-core-rules", "modsecurity-snippet",
-        "limit-connections", "limit-rps", "limit-rpm", "global-rate-limit", "ssl-passthrough", "ssl-ciphers", "permanent-redirect",
-        "temporal-redirect", "canary",
-    ];
-
-    readonly List<IPNetwork[]> allowLists = [];
-    readonly List<IPNetwork> denied = [];
-    readonly List<string> ignored = [];
-    bool forcesTls, prefersTls, usesRegex;
-
-    AccessRules() { }
-
-    public static AccessRules Open { get; } = new();
-
-    /// <summary>Why no request is served; null if requests are.</summary>
-    public string? Problem { get; private set; }
-
-    /// <summary>Annotations without effect that do not restrict access.</summary>
-    public IReadOnlyList<string> Ignored => ignored;
-
-    /// <summary>It restricts paths that are regular expressions, so everything that they might match must be closed.</summary>
-    public bool ClosesPatterns { get; private set; }
-
-    public static AccessRules Of(JsonNode? ingress)
+    public AccessRules(AnnotationReader read, string @namespace)
     {
-        var rules = new AccessRules();
-        foreach (var (key, value) in ingress.Below("metadata", "annotations") as JsonObject ?? [])
-            if (Array.Find(Prefixes, prefix => key.StartsWith(prefix, StringComparison.Ordinal)) is { } prefix)
-                rules.Read(key, key[prefix.Length..], value.AsText().Trim());
-        var isRestricted = rules.Problem is not null || rules.allowLists.Count + rules.denied.Count > 0;
-        rules.ClosesPatterns = isRestricted && rules.usesRegex && PathsOf(ingress).Any(path => LiteralStart(path) != path);
-        if (rules.ClosesPatterns) rules.Problem ??= "its paths are regular expressions, which Gossip cannot match: use Prefix paths";
-        return rules;
+        allowLists = [.. new[] { read.Ranges("allowlist-source-range"), read.Ranges("whitelist-source-range") }.OfType<IPNetwork[]>()];
+        denied = read.Ranges("denylist-source-range") ?? [];
+        (forcesTls, prefersTls) = (read.Flag("force-ssl-redirect"), read.Flag("ssl-redirect"));
+        Basic = ReadBasic(read, @namespace);
+        External = ReadExternal(read);
+        Limits = ReadLimits(read);
+        IsAnyEnough = read.OneOf("satisfy", "any", "all") == "any";
+        read.Accept("enable-global-auth", _ => true); // there is none
     }
 
-    /// <summary>What every path that a regular expression matches begins with.</summary>
-    public static string LiteralStart(string pattern)
-    {
-        if (pattern.AsSpan().IndexOfAny(@".[(|\^$+?*{") is not (>= 0 and var at)) return pattern;
-        if (HasOuterAlternative(pattern)) return "/";
-        return pattern[..Math.Max(0, pattern[at] is '?' or '*' or '{' ? at - 1 : at)] is { Length: > 0 } start ? start : "/";
-    }
+    public BasicAuthRule? Basic { get; }
+
+    public ExternalAuthRule? External { get; }
+
+    public LimitRule? Limits { get; }
+
+    /// <summary>A caller needs only one of the allowed address, the password and the external service's consent.</summary>
+    public bool IsAnyEnough { get; }
+
+    public bool HasAllowList => allowLists.Length > 0;
+
+    public bool Authenticates => Basic is not null || External is not null;
+
+    public bool Restricts => HasAllowList || denied.Length > 0 || forcesTls || prefersTls || Authenticates || Limits is not null;
+
+    public bool Denies(IPAddress? caller) => denied.Length > 0 && (caller is null || Array.Exists(denied, range => range.Contains(caller)));
 
     public bool Allows(IPAddress? caller) =>
-        allowLists.Count + denied.Count == 0
-        || caller is not null && !denied.Exists(range => range.Contains(caller))
-        && allowLists.TrueForAll(list => Array.Exists(list, range => range.Contains(caller)));
+        Array.TrueForAll(allowLists, list => caller is not null && Array.Exists(list, range => range.Contains(caller)));
 
     /// <param name="hasCertificate">An Ingress names a Secret for the host.</param>
     public bool RequiresTls(bool hasCertificate) => forcesTls || prefersTls && hasCertificate;
 
-    void Read(string key, string name, string value)
+    static BasicAuthRule? ReadBasic(AnnotationReader read, string @namespace)
     {
-        var isOff = value.ToUpperInvariant() is "" or "0" or "F" or "FALSE" or "OFF";
-        switch (name)
-        {
-            case "whitelist-source-range" or "allowlist-source-range":
-                if (value.Length > 0) allowLists.Add(ReadRanges(key, value));
-                break;
-            case "denylist-source-range":
-                denied.AddRange(ReadRanges(key, value));
-                break;
-            case "force-ssl-redirect":
-                forcesTls |= !isOff;
-                break;
-            case "ssl-redirect":
-                prefersTls |= !isOff;
-                break;
-            case var _ when Unenforceable.Contains(name):
-                if (!isOff)
-                    Problem ??= $"Gossip cannot enforce {key}: remove it, or name the class of another controller in spec.ingressClassName";
-                break;
-            default:
-                usesRegex |= name is "use-regex" or "rewrite-target" && !isOff;
-                ignored.Add(key);
-                break;
-        }
+        if (read.Text("auth-type") is not { Length: > 0 } type) return null;
+        if (type != "basic") read.Reject("auth-type", "basic", restricts: true);
+        var secret = read.Text("auth-secret");
+        if (secret.StartsWith($"{@namespace}/", StringComparison.Ordinal)) secret = secret[(@namespace.Length + 1)..];
+        if (secret.Length == 0 || secret.Contains('/')) read.Reject("auth-secret", "a Secret of the Ingress's namespace", restricts: true);
+        return new BasicAuthRule(
+            secret, read.OneOf("auth-secret-type", "auth-file", "auth-map") == "auth-map", read.Header("auth-realm") ?? "");
     }
 
-    IPNetwork[] ReadRanges(string key, string list)
+    static ExternalAuthRule? ReadExternal(AnnotationReader read)
     {
-        List<IPNetwork> ranges = [];
-        foreach (var text in list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-        {
-            var isIPv6 = text.Contains(':');
-            var cidr = text.Contains('/') ? text : $"{text}/{(isIPv6 ? 128 : 32)}";
-            // .NET also reads "10" and "010.0.0.1" as addresses, and not as their author meant.
-            if (IPNetwork.TryParse(cidr, out var range) && (isIPv6 || IsDottedDecimal(cidr.Split('/')[0]))) ranges.Add(range);
-            else Problem ??= $"{key} must list addresses or ranges with commas between them, such as 10.0.0.0/8,192.0.2.7";
-        }
-        return [.. ranges];
+        if (read.Template("auth-url", restricts: true) is not { } url) return null;
+        var filled = url.Expand(name => name.EndsWith("scheme", StringComparison.Ordinal) ? "http" : "1");
+        if (!Uri.TryCreate(filled, UriKind.Absolute, out var sample) || sample.Scheme is not ("http" or "https"))
+            read.Reject("auth-url", "an http or https URL", restricts: true);
+        return new ExternalAuthRule(
+            url, read.OneOf("auth-method", "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS") ?? "GET",
+            read.Template("auth-signin"),
+            read.Header("auth-signin-redirect-param") ?? "rd", read.List("auth-response-headers"), read.Template("auth-request-redirect"),
+            read.Flag("auth-always-set-cookie"));
     }
 
-    static bool IsDottedDecimal(string text) => IPAddress.TryParse(text, out var address) && address.ToString() == text;
-
-    static bool HasOuterAlternative(string pattern)
+    static LimitRule? ReadLimits(AnnotationReader read)
     {
-        var depth = 0;
-        foreach (var letter in pattern)
-        {
-            depth += letter == '(' ? 1 : letter == ')' ? -1 : 0;
-            if (letter == '|' && depth <= 0) return true;
-        }
-        return false;
+        int Limit(string name) => read.Number(name, 0, 1_000_000, restricts: true) ?? 0;
+        var (perSecond, perMinute, connections) = (Limit("limit-rps"), Limit("limit-rpm"), Limit("limit-connections"));
+        if (perSecond + perMinute + connections == 0) return null;
+        return new LimitRule(
+            perSecond, perMinute, read.Number("limit-burst-multiplier", 1, 1000) ?? 5, connections,
+            [.. read.Ranges("limit-allowlist") ?? [], .. read.Ranges("limit-whitelist") ?? []]);
     }
-
-    static IEnumerable<string> PathsOf(JsonNode? ingress) =>
-        from rule in ingress.Below("spec", "rules") as JsonArray ?? []
-        from path in rule.Below("http", "paths") as JsonArray ?? []
-        select path.Below("path").AsText();
 }

@@ -14,13 +14,25 @@ static class IngressClasses
     /// <summary>An IngressClass of any name is ours when it names this controller.</summary>
     public const string Controller = "gossip.dev/ingress";
 
-    public static bool IsOurs(JsonObject ingress, ClusterIndex cluster)
-    {
-        var named = ingress.Below("spec", "ingressClassName").AsText() is { Length: > 0 } field
-            ? field
-            : ingress.Below("metadata", "annotations", "kubernetes.io/ingress.class").AsText();
-        if (named is "" or Name) return true;
-        return cluster.Find(new ObjectName("IngressClass", "", named)) is { } known
-            && ManifestMapper.ToJson(known).Below("spec", "controller").AsText() == Controller;
-    }
+    const string Kind = "IngressClass";
+
+    /// <summary>Empty if it names none.</summary>
+    public static string Of(JsonObject ingress) => ingress.Below("spec", "ingressClassName").AsText() is { Length: > 0 } field
+        ? field
+        : ingress.Below("metadata", "annotations", "kubernetes.io/ingress.class").AsText();
+
+    public static bool IsOurs(JsonObject ingress, ClusterIndex cluster) =>
+        Of(ingress) is var name && (name is "" or Name || ControllerOf(name, cluster) == Controller);
+
+    /// <summary>Null if there is no such class.</summary>
+    public static string? ControllerOf(string name, ClusterIndex cluster) =>
+        cluster.Find(new ObjectName(Kind, "", name)) is { } known
+            ? ManifestMapper.ToJson(known).Below("spec", "controller").AsText()
+            : null;
+
+    /// <summary>The class that a new Ingress gets if it names none: the newest that is marked as the default. Null for none.</summary>
+    public static string? Default(ClusterIndex cluster) => cluster.ObjectsOf(Kind)
+        .Where(one => ManifestMapper.ToJson(one).Below("metadata", "annotations", "ingressclass.kubernetes.io/is-default-class").AsText()
+            == "true")
+        .MaxBy(one => one.CreatedAt)?.Name.Name;
 }

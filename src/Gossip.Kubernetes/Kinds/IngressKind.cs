@@ -3,10 +3,12 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Manifests.Rules;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -20,18 +22,52 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     public override string CaveatIn(ClusterView cluster) =>
         Entrances(cluster).Any() ? "" : "no node serves Ingresses: start one with --ingress 0.0.0.0:80";
 
-    public override string CaveatOf(JsonObject root, ClusterView cluster) =>
-        string.Join("; ", AnnotationWarnings(root, cluster).Append(CaveatIn(cluster)).Where(text => text.Length > 0));
+    public override IReadOnlyList<ManifestRule> Rules { get; } = [new IngressRoutesRule()];
+
+    public override string CaveatOf(JsonObject root, ClusterView cluster)
+    {
+        var index = new ClusterIndex(cluster);
+        var unserved = IngressClasses.IsOurs(root, index) ? CaveatIn(cluster) : "";
+        return string.Join("; ", Warnings(root, index).Append(unserved).Where(text => text.Length > 0));
+    }
 
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) =>
-        AnnotationWarnings(wanted, cluster);
+        Warnings(wanted, new ClusterIndex(cluster));
 
-    static IEnumerable<string> AnnotationWarnings(JsonObject ingress, ClusterView cluster)
+    /// <summary>A new Ingress without a class gets the default one.</summary>
+    public override bool CompleteNew(JsonObject root, ClusterIndex cluster)
     {
-        if (!IngressClasses.IsOurs(ingress, new ClusterIndex(cluster))) yield break;
-        var access = AccessRules.Of(ingress);
-        if (access.Problem is { } problem) yield return $"all requests to this Ingress are rejected, because {problem}";
-        else if (access.Ignored.Count > 0) yield return $"these annotations have no effect: {string.Join(", ", access.Ignored)}";
+        if (IngressClasses.Of(root).Length > 0 || root["spec"] is not JsonObject spec || IngressClasses.Default(cluster) is not { } name)
+            return false;
+        spec["ingressClassName"] = name;
+        return true;
+    }
+
+    static IEnumerable<string> Warnings(JsonObject ingress, ClusterIndex cluster)
+    {
+        if (!IngressClasses.IsOurs(ingress, cluster))
+            return IngressClasses.Of(ingress) is var name && IngressClasses.ControllerOf(name, cluster) is null
+                ? [$"there is no IngressClass {name}, so Gossip leaves this Ingress to another controller: to have Gossip serve it, "
+                    + $"create an IngressClass {name} whose spec.controller is {IngressClasses.Controller}"]
+                : [];
+        var @namespace = ingress.Below("metadata", "namespace").AsText();
+        var options = new IngressOptions(ingress, @namespace);
+        if (options.Problem is { } problem) return [$"all requests to this Ingress are rejected, because {problem}"];
+        return options.Warnings.Concat(BackendsOf(ingress).Select(backend => WhyUnreachable(backend, @namespace, cluster)).OfType<string>())
+            .Distinct();
+    }
+
+    /// <summary>A Service that does not exist may be the next document of the file, so only one that does is judged.</summary>
+    static string? WhyUnreachable(JsonObject backend, string @namespace, ClusterIndex cluster)
+    {
+        var name = backend.Below("service", "name").AsText();
+        if (cluster.Find(ServiceKind.Instance.Name(@namespace, name)) is not { } service) return null;
+        var (spec, port) = (ServiceSpec.Of(service), backend.Below("service", "port"));
+        var number = port.Below("number").AsInteger() ?? 0;
+        return number > 0 && !spec.HasAddress || spec.Ports.Any(one => one.Protocol == PortProtocol.Tcp
+            && (number > 0 ? one.Number == number : one.Name == port.Below("name").AsText()))
+            ? null
+            : $"the service {name} has no TCP port {(number > 0 ? number : port.Below("name").AsText())}: requests for it get 503";
     }
 
     public override IReadOnlyList<Column> Columns { get; } =
@@ -50,11 +86,13 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
         change.MovesNodes || change.Touches(IngressClassKind.Instance.Kind) ? null : change.Names(Kind);
 
-    /// <summary>It is found at every node that answers for Ingresses, unless a controller of the user's own says where.</summary>
+    /// <summary>One of ours is found at every node that serves Ingresses. Any other has the status that its controller wrote.</summary>
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        if (root.Below("status", "loadBalancer", "ingress") is JsonArray { Count: > 0 }) return root;
+        (root["status"] ??= new JsonObject())["loadBalancer"] ??= new JsonObject();
+        // Two controllers may both serve an Ingress without a class. Hiding the other's status would make it write again and again.
+        if (IngressClasses.Of(root).Length == 0 && root.Below("status", "loadBalancer", "ingress") is JsonArray { Count: > 0 }) return root;
         JsonNode[] addresses = [.. Entrances(cluster.View).Select(node => new JsonObject { ["ip"] = node.Member.Card.Address.Host })];
         if (addresses.Length > 0 && IngressClasses.IsOurs(root, cluster))
             root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject { ["ingress"] = new JsonArray(addresses) } };
@@ -85,9 +123,7 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         if (root["spec"] is JsonObject spec && spec.Remove("defaultBackend", out var fallback)) spec["backend"] = fallback;
     }
 
-    static IEnumerable<JsonObject> PathsOf(JsonObject root) =>
-        (root.Below("spec", "rules") as JsonArray ?? []).SelectMany(rule => rule.Below("http", "paths") as JsonArray ?? [])
-            .OfType<JsonObject>();
+    static IEnumerable<JsonObject> PathsOf(JsonObject root) => IngressOptions.PathsOf(root).OfType<JsonObject>();
 
     static IEnumerable<JsonObject> BackendsOf(JsonObject root) =>
         PathsOf(root).Select(path => path["backend"]).Append(root.Below("spec", "defaultBackend")).OfType<JsonObject>();

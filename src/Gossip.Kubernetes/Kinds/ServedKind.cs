@@ -187,6 +187,10 @@ abstract class ServedKind
     /// <summary>Objects that have outlived their use. They are deleted when another is created, so an idle cluster does nothing.</summary>
     public virtual IEnumerable<ObjectView> Expired(ClusterIndex cluster, DateTimeOffset now) => [];
 
+    /// <summary>Adds to a new object the defaults that depend on the cluster, and that it keeps when those change.</summary>
+    /// <returns>Whether it added any.</returns>
+    public virtual bool CompleteNew(JsonObject root, ClusterIndex cluster) => false;
+
     /// <summary>Its client takes the creation for a lock: of two at two nodes one must fail. See <see cref="NameClaims"/>.</summary>
     public virtual bool IsMadeOnce(JsonObject root) => false;
 

@@ -93,7 +93,7 @@ public sealed class IngressTests : IAsyncLifetime
             """);
         await RouteAsync("foreign", $$$"""{"ingressClassName":"nginx","rules":[{"http":{"paths":[{{{To("web", "/")}}}]}}]}""");
         var sites = SiteTable.Of(served.Cluster.View());
-        string Led(string host, string path) => sites.Find(host, path)?.Service ?? "nowhere";
+        string Led(string host, string path) => sites.Find(host, path)?.Service.ToString() ?? "nowhere";
 
         Assert.Equal("default/web:80", Led("shop.test", "/"));
         Assert.Equal("default/web:80", Led("SHOP.test", "/apis"));
@@ -113,7 +113,9 @@ public sealed class IngressTests : IAsyncLifetime
             "/api/v1/namespaces/default/endpoints",
             """{"metadata":{"name":"old"},"subsets":[{"addresses":[{"ip":"192.0.2.9"}],"ports":[{"port":8080}]}]}""");
         await RouteAsync("shop", $$$"""{"rules":[{"http":{"paths":[{{{To("old", "/")}}}]}}]}""");
-        Assert.Equal([IPEndPoint.Parse("192.0.2.9:8080")], SiteTable.Of(served.Cluster.View()).Find("any", "/")!.Pods);
+        var view = served.Cluster.View();
+        var backend = await new Backends(view).OfAsync(SiteTable.Of(view).Find("any", "/")!.Service, default);
+        Assert.Equal(IPEndPoint.Parse("192.0.2.9:8080"), Assert.Single(backend.Servers).At);
     }
 
     [Fact]
@@ -174,12 +176,12 @@ public sealed class IngressTests : IAsyncLifetime
     [InlineData("force-ssl-redirect", "true", 308)]
     [InlineData("ssl-redirect", "true", 200)] // the host has no certificate
     [InlineData("auth-type", "basic", 503)]
-    [InlineData("auth-url", "http://auth.test/", 503)]
+    [InlineData("auth-url", "auth.test", 503)]
     [InlineData("auth-tls-verify-client", "on", 503)]
     [InlineData("auth-tls-verify-client", "off", 200)]
     [InlineData("configuration-snippet", "deny all;", 503)]
-    [InlineData("limit-rps", "5", 503)]
-    [InlineData("proxy-body-size", "8m", 200)]
+    [InlineData("limit-rps", "many", 503)]
+    [InlineData("enable-opentracing", "true", 200)]
     public async Task A_restriction_is_enforced_or_closes_its_paths_however_they_are_spelled(string name, string value, int status)
     {
         await DeployAsync("web", 1, Listen("127.1.0.1"));
@@ -188,22 +190,23 @@ public sealed class IngressTests : IAsyncLifetime
         await using var ingress = await StartAsync();
 
         Assert.Equal(status == 503, warnings.Contains("all requests to this Ingress are rejected", StringComparison.Ordinal));
-        Assert.Equal(name == "proxy-body-size", warnings.Contains("have no effect", StringComparison.Ordinal));
+        Assert.Equal(name == "enable-opentracing", warnings.Contains("have no effect", StringComparison.Ordinal));
         Assert.Equal(200, await StatusAsync(ingress, "/shop"));
         foreach (var path in (string[])["/admin", "//admin/x", "/%61dmin", "/admin%2Fx", "/x/../admin", "/x%2f..%2fadmin"])
             Assert.Equal((path, status), (path, await StatusAsync(ingress, path)));
     }
 
     [Theory]
-    [InlineData("/admin(/|$)(.*)", 200), InlineData("/admins?", 200), InlineData("/(admin|root)", 503), InlineData("/root|/admin", 503)]
-    public async Task A_restricted_regular_expression_closes_all_that_it_might_match(string pattern, int others)
+    [InlineData("/admin(/|$)(.*)", 403), InlineData("/admins?", 403), InlineData("/(admin|root)", 403), InlineData("/root|/admin", 403)]
+    [InlineData("/admin(", 503)]
+    public async Task A_restricted_regular_expression_guards_all_that_it_might_match(string pattern, int status)
     {
         await DeployAsync("web", 1, Listen("127.1.0.1"));
         await RouteAsync("a-shop", $$$"""{"rules":[{"http":{"paths":[{{{To("web", "/")}}}]}}]}""");
         await RestrictAsync(pattern, ("use-regex", "true"), ("allowlist-source-range", "10.0.0.0/8"));
         await using var ingress = await StartAsync();
 
-        Assert.Equal((503, others), (await StatusAsync(ingress, "/Admin/x"), await StatusAsync(ingress, "/shop")));
+        Assert.Equal((status, 200), (await StatusAsync(ingress, "/Admin/x"), await StatusAsync(ingress, "/shop")));
     }
 
     /// <returns>The API's warnings.</returns>

@@ -65,6 +65,8 @@ public class ManifestRulesTests
         ("ServiceType", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {type: ExternalName}}", "spec.externalName"),
         ("ServiceTraffic", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {ports: [{port: 1}], sessionAffinity: clientIP}}",
             "spec.sessionAffinity"),
+        ("IngressRoutes", "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: x}, spec: {rules: [{host: 'a.test:80'}]}}",
+            "spec.rules[0].host"),
         ("ServiceSelector", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {ports: [{port: 1}], selector: {a: b c}}}",
             "spec.selector[a]"),
         ("ServicePorts", "{apiVersion: v1, kind: Service, metadata: {name: x}, spec: {}}", "spec.ports"),

@@ -1,0 +1,52 @@
+using System.Net;
+using Gossip.Core.Network;
+using Gossip.Ingress;
+using Gossip.Ingress.Acme;
+using Gossip.Node;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Lets a host app's node serve the cluster's Ingresses.</summary>
+public static partial class IngressServices
+{
+    /// <summary>
+    /// Serves the cluster's Ingresses from the node that <c>AddGossip</c> added, as <c>gossip run --ingress</c> does. Call it after
+    /// <c>AddGossip</c>. The host does not start if a port is taken.
+    /// </summary>
+    /// <param name="services">The host app's.</param>
+    /// <param name="http">Where to serve plain HTTP; null for nowhere.</param>
+    /// <param name="https">Where to serve HTTPS; null for nowhere.</param>
+    /// <param name="acme">The directory of an ACME authority to order certificates from, which accepts its terms; null for none.</param>
+    /// <exception cref="ArgumentException">Both addresses are null.</exception>
+    public static IServiceCollection AddGossipIngress(
+        this IServiceCollection services, IPEndPoint? http, IPEndPoint? https = null, Uri? acme = null)
+    {
+        if (http is null && https is null) throw new ArgumentException("Give an address for HTTP, for HTTPS, or for both.", nameof(http));
+        services.PostConfigure<GossipOptions>(options => options.Labels.TryAdd(LoadBalancers.IngressLabel, "true"));
+        return services.AddHostedService(provider => new Hosted(() =>
+        {
+            var (node, logger) = (provider.GetRequiredService<GossipNode>(), provider.GetRequiredService<ILogger<IngressServer>>());
+            var orders = acme is null
+                ? null
+                : new CertificateOrders(acme, node.AskAsync, (secret, why) => NoCertificate(logger, $"{secret}", why), TimeProvider.System);
+            return IngressServer.StartAsync(http, https, node.ChangesSinceAsync, orders);
+        }));
+    }
+
+    [LoggerMessage(LogLevel.Warning, "No certificate for {Secret}: {Reason}")]
+    static partial void NoCertificate(ILogger logger, string secret, string reason);
+
+    sealed class Hosted(Func<Task<IngressServer>> start) : IHostedService
+    {
+        IngressServer? server;
+
+        public async Task StartAsync(CancellationToken cancellationToken) => server = await start();
+
+        public async Task StopAsync(CancellationToken cancellationToken)
+        {
+            if (Interlocked.Exchange(ref server, null) is { } running) await running.DisposeAsync();
+        }
+    }
+}

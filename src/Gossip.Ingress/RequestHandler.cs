@@ -1,0 +1,83 @@
+using System.Text.RegularExpressions;
+using Gossip.Ingress.Access;
+using Gossip.Ingress.Acme;
+using Gossip.Ingress.Proxying;
+using Gossip.Ingress.Routing;
+using Microsoft.AspNetCore.Http;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Gossip.Ingress;
+
+/// <summary>Takes a request through the steps of the Ingress: routing, access rules, redirects, and on to a pod. Thread-safe.</summary>
+sealed class RequestHandler : IDisposable
+{
+    readonly HttpMessageInvoker client = BackendClient.Create();
+    readonly Forwarder forwarder;
+    readonly Guard guard;
+
+    public RequestHandler(IHttpForwarder yarp) =>
+        (forwarder, guard) = (new Forwarder(yarp, client), new Guard(client, TimeProvider.System));
+
+    /// <summary>The port at which this node serves HTTPS.</summary>
+    public int TlsPort { get; set; } = 443;
+
+    public async Task HandleAsync(Call call)
+    {
+        LocalReply? reply;
+        try
+        {
+            reply = await RespondAsync(call);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            reply = new LocalReply(StatusCodes.Status503ServiceUnavailable, "a regular expression of this Ingress took too long");
+        }
+        if (reply is not null && !call.Context.RequestAborted.IsCancellationRequested) await reply.WriteAsync(call.Response);
+    }
+
+    public void Dispose()
+    {
+        guard.Dispose();
+        client.Dispose();
+    }
+
+    /// <returns>Null if a pod has responded.</returns>
+    async ValueTask<LocalReply?> RespondAsync(Call call)
+    {
+        var sites = call.Cluster.Sites;
+        if (CertificateOrders.Answer(call.Host, call.Path, sites, call.Cluster.View) is { } proof) return new LocalReply(200, proof);
+        if (sites.CanonicalHostOf(call.Host) is { } canonical)
+            return Moved(call, call.Request.Scheme, call.Request.Host.Port is { } port ? new(canonical, port) : new(canonical));
+        if (sites.Find(call.Host, call.Path) is not { } site)
+            return new LocalReply(StatusCodes.Status404NotFound, "no Ingress rule matches this host and path");
+
+        var (chosen, backend) = await Balancing.ChooseAsync(call, site);
+        Site[] guarding = [.. sites.Guarding(call.Host, call.RawPath).Prepend(chosen).Prepend(site).DistinctBy(one => one.Ingress)];
+        var preflight = site.Options.Cors is { } cors ? Cors.Apply(call, cors) : null;
+        foreach (var one in guarding)
+            if ((guard.CheckCaller(call, one) ?? Redirect(call, one)) is { } stopped) return stopped;
+        if (preflight is not null) return preflight;
+        if (call.Path == "/" && sites.AppRootOf(call.Host) is { } root)
+            return LocalReply.Redirect(StatusCodes.Status302Found, root + call.Query);
+        foreach (var one in guarding)
+            if (await guard.AuthenticateAsync(call, one) is { } denied) return denied;
+
+        return Rewriter.TargetOf(call, site) switch
+        {
+            null => new LocalReply(StatusCodes.Status400BadRequest, "the path leads out of this Ingress's rewrite-target"),
+            ['/', ..] target => await forwarder.SendAsync(call, site with { Service = chosen.Service }, backend, target),
+            var url => LocalReply.Redirect(StatusCodes.Status302Found, url),
+        };
+    }
+
+    LocalReply? Redirect(Call call, Site site)
+    {
+        if (!call.Request.IsHttps && site.Options.Access.RequiresTls(call.Cluster.Sites.SecretOf(call.Host) is not null))
+            // A caller that names no port came through port 80, and 443 is forwarded in the same way.
+            return Moved(call, "https", call.Request.Host.Port is null || TlsPort == 443 ? new(call.Host) : new(call.Host, TlsPort));
+        return site.Options.Redirect is { } rule ? LocalReply.Redirect(rule.Code, call.Expand(rule.To)) : null;
+    }
+
+    static LocalReply Moved(Call call, string scheme, HostString host) =>
+        LocalReply.Redirect(StatusCodes.Status308PermanentRedirect, $"{scheme}://{host.ToUriComponent()}{call.RawPath}{call.Query}");
+}

@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Network;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Ingress.Routing;
+
+/// <summary>A place to send a request to.</summary>
+/// <param name="Key">Identifies it in cookies and hashes, alike on every node. A pod's does not give away its address.</param>
+sealed record Server(IPEndPoint At, ulong Key);
+
+/// <summary>The servers behind a port of a Service.</summary>
+sealed record Backend(ImmutableArray<Server> Servers, string AppProtocol = "")
+{
+    /// <summary>Why it has none.</summary>
+    public string Problem { get; init; } = "";
+
+    /// <summary>Set if the servers are outside the cluster: their DNS name and port.</summary>
+    public DnsEndPoint? External { get; init; }
+
+    public static Backend None(string problem) => new([]) { Problem = problem };
+}
+
+/// <summary>Finds the servers of Services in one view of the cluster, each when it is first needed. Thread-safe.</summary>
+sealed class Backends(ClusterView view)
+{
+    /// <summary>A longer chain of ExternalNames is taken for a loop.</summary>
+    const int MaxAliases = 8;
+
+    readonly ConcurrentDictionary<ServiceRef, Backend> found = [];
+    readonly Lazy<IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>>> given = new(() => new GivenEndpoints().Read(view));
+
+    public ValueTask<Backend> OfAsync(ServiceRef service, CancellationToken cancel) =>
+        ResolveAsync(found.GetOrAdd(service, wanted => Find(wanted, MaxAliases)), cancel);
+
+    /// <summary>For the host of a URL: a Service's DNS name, or a name outside the cluster.</summary>
+    public ValueTask<Backend> OfAsync(string host, int port, CancellationToken cancel) =>
+        ResolveAsync(Named(host, port, MaxAliases), cancel);
+
+    /// <summary>
+    /// The node makes these connections. So, as with endpoints that users write, no name may lead to what only the machine itself can
+    /// reach: its loopback ports and the link-local metadata services.
+    /// </summary>
+    static async ValueTask<Backend> ResolveAsync(Backend backend, CancellationToken cancel)
+    {
+        if (backend.External is not { } name) return backend;
+        try
+        {
+            var addresses = IPAddress.TryParse(name.Host, out var literal) ? [literal] : await Dns.GetHostAddressesAsync(name.Host, cancel);
+            ImmutableArray<Server> servers =
+            [
+                .. addresses.Select(address => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).Where(IsElsewhere)
+                    .Select(address => new Server(new IPEndPoint(address, name.Port), StableHash.Of(address.ToString()))),
+            ];
+            return servers.IsEmpty
+                ? Backend.None($"{name.Host} has only loopback or link-local addresses")
+                : backend with { Servers = servers };
+        }
+        catch (Exception unknown) when (unknown is SocketException or ArgumentException)
+        {
+            return Backend.None($"{name.Host} does not resolve");
+        }
+    }
+
+    static bool IsElsewhere(IPAddress address) => !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal
+        && !address.Equals(IPAddress.IPv6Any) && address.GetAddressBytes() is not ([0, _, _, _] or [169, 254, _, _]);
+
+    Backend Named(string host, int port, int aliases)
+    {
+        var name = host.TrimEnd('.').ToLowerInvariant();
+        if (name.EndsWith($".svc.{AddressPlan.Domain}", StringComparison.Ordinal)) name = name[..^(AddressPlan.Domain.Length + 1)];
+        return name.Split('.') switch
+        {
+            [var service, var @namespace, "svc"] => Find(new ServiceRef(@namespace, service, Port: port), aliases),
+            [var pod, var service, var @namespace, "svc"] => Find(new ServiceRef(@namespace, service, Port: port), aliases, pod),
+            _ => new Backend([]) { External = new DnsEndPoint(name.Length > 0 ? name : ".", port) },
+        };
+    }
+
+    /// <param name="hostname">Of the one pod that is meant; null for all.</param>
+    Backend Find(ServiceRef wanted, int aliases, string? hostname = null)
+    {
+        if (wanted.Name.Length == 0) return Backend.None("its backend is a resource, and Gossip serves only Services");
+        var name = new ObjectName(ServiceKind.Kind, wanted.Namespace, wanted.Name);
+        if (view.ObjectIndex.Find(name) is not { } service) return Backend.None($"the service {wanted} does not exist");
+        var spec = ServiceSpec.Of(service);
+        var port = spec.Ports.FirstOrDefault(one => one.Protocol == PortProtocol.Tcp
+            && (wanted.PortName.Length > 0 ? one.Name == wanted.PortName : wanted.Port == 0 || one.Number == wanted.Port));
+        // These need not list their ports.
+        if (port.Number == 0 && wanted.Port is > 0 and <= ushort.MaxValue && (!spec.HasAddress || hostname is not null))
+            port = new ServicePort("", PortProtocol.Tcp, (ushort)wanted.Port, "", 0);
+        if (port.Number == 0) return Backend.None($"the service {wanted} has no such TCP port");
+        var protocol = AppProtocolOf(service, port);
+        if (spec.Type == ServiceType.ExternalName)
+        {
+            if (aliases == 0) return Backend.None($"the service {wanted} is part of a loop of ExternalNames");
+            var target = ushort.TryParse(port.Target, CultureInfo.InvariantCulture, out var number) && number > 0 ? number : port.Number;
+            var aliased = Named(spec.Alias, target, aliases - 1);
+            return protocol.Length > 0 ? aliased with { AppProtocol = protocol } : aliased;
+        }
+        var usable = ServiceEndpoint.Usable(ServiceEndpoint.Of(name, spec, view, given.Value.GetValueOrDefault(name, []))
+            .Where(one => one.On(port) != 0 && (hostname is null || one.Hostname == hostname)));
+        if (usable.Length == 0) return Backend.None($"no pod behind the service {wanted} is ready");
+        var suspects = view.Nodes.Where(node => node.Member.State == MemberState.Suspect).Select(node => node.Member.Name).ToHashSet();
+        if (Array.FindAll(usable, one => !suspects.Contains(one.NodeName)) is [_, ..] sure) usable = sure;
+        return new Backend(
+            [.. usable.Select(one => new Server(new(IPAddress.Parse(one.Ip), one.On(port)), StableHash.Of(one.PodUid + one.Ip)))],
+            protocol);
+    }
+
+    static string AppProtocolOf(ObjectView service, ServicePort port) =>
+        (service[ServiceSpec.PortsField] is { } json ? JsonNode.Parse(json.Span) as JsonArray ?? [] : [])
+        .FirstOrDefault(one => one.Below("name").AsText() == port.Name).Below("appProtocol").AsText();
+}
