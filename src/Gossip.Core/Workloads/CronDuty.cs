@@ -69,8 +69,8 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
                 CultureInfo.InvariantCulture, $"Missed scheduled time to start a job: {tick:R}"));
         if (terms.Concurrency == CronConcurrency.Forbid && active > 0)
             return new(true, "JobAlreadyActive", "Not starting job because prior execution is running and concurrency policy is Forbid");
-        var used = NamespaceLimits.UsedBy(slots.Objects, job.Kind, job.Namespace);
-        return NamespaceLimits.Of(slots.Objects, job.Namespace).Take(used, job.Kind, _ => default) is { } why
+        return NamespaceLimits.Of(slots.Objects, job.Namespace) is { Quotas.IsEmpty: false } limits
+            && limits.Take(limits.UsedBy(slots.Objects, job.Kind, job.Namespace), job.Kind, _ => default) is { } why
             ? new(true, "FailedCreate", $"Error creating job: jobs.batch \"{job.Name}\" is forbidden: {why}")
             : null;
     }

@@ -68,8 +68,8 @@ static class NamespaceBounds
     static string? JudgeObject(JsonObject root, JsonObject? present, ServedKind kind, NamespaceLimits limits, NamespaceUsage usage)
     {
         var fields = FieldsOf(root, kind);
-        var request = Usage.Of(kind.TableKind, kind.Resource, fields);
-        if (present is not null) request.Add(Usage.Of(kind.TableKind, kind.Resource, FieldsOf(present, kind)), -1);
+        var request = usage.Of(kind.TableKind, kind.Resource, fields);
+        if (present is not null) request.Add(usage.Of(kind.TableKind, kind.Resource, FieldsOf(present, kind)), -1);
         if (request.Values.All(amount => amount <= 0)) return null;
         return limits.WhyOutOfRange(kind.TableKind, fields) ?? limits.WhyExceeded(usage.Objects, request);
     }

@@ -17,9 +17,15 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
     ];
 
     /// <summary>Of objects other than pods. One that is being deleted counts until it is gone.</summary>
-    public ResourceList Objects { get; } = view.ObjectIndex.InNamespace(@namespace)
+    public ResourceList Objects => field ??= view.ObjectIndex.InNamespace(@namespace)
         .Where(held => !held.NameConflict && held.Name.Kind != PodKind.Instance.Kind)
-        .Aggregate(new ResourceList(), (sum, held) => sum.Add(Usage.Of(held.Name.Kind, ResourceOf(held, view), Fields(held))));
+        .Aggregate(new ResourceList(), (sum, held) => sum.Add(Of(held.Name.Kind, ResourceOf(held, view), Fields(held))));
+
+    readonly string? defaultClass = view.ObjectIndex.OfKind(StorageClassKind.Instance.Kind)
+        .Where(held => Core.Kinds.StorageClassKind.IsDefault(Fields(held))).MaxBy(held => held.CreatedAt)?.Name.Name;
+
+    public ResourceList Of(string kind, string resource, Func<string, ReadOnlyMemory<byte>> json) =>
+        Usage.Of(kind, resource, json, defaultClass);
 
     public static Func<string, ReadOnlyMemory<byte>> Fields(ObjectView held) => path => held[path] ?? default;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -26,6 +27,14 @@ sealed class HorizontalPodAutoscalerKind() : StoredKind(typeof(V2HorizontalPodAu
         new("Replicas", (one, _) => Cells.Number(one.Below("status", "currentReplicas")), Type: "integer"),
         Column.OfAge,
     ];
+
+    /// <summary>It may have been created in the older version.</summary>
+    protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
+    {
+        var root = base.Show(held, cluster);
+        root["apiVersion"] = ApiVersion;
+        return root;
+    }
 
     /// <summary>Such as <c>cpu: 20%/50%</c>: what is, and what is to be.</summary>
     static string TargetsOf(JsonObject scaler)

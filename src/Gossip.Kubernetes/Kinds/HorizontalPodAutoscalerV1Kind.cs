@@ -44,8 +44,8 @@ sealed class HorizontalPodAutoscalerV1Kind() : StoredKind(typeof(V1HorizontalPod
     {
         var root = base.Show(held, cluster);
         root["apiVersion"] = ApiVersion;
-        if (root["status"] is JsonObject status && (status["currentMetrics"] as JsonArray)?.FirstOrDefault(IsCpu)
-            .Below("resource", "current", "averageUtilization") is { } current)
+        if (root["status"] is JsonObject status && status.Remove("conditions") | status.Remove("currentMetrics", out var measured)
+            && (measured as JsonArray)?.FirstOrDefault(IsCpu).Below("resource", "current", "averageUtilization") is { } current)
             status["currentCPUUtilizationPercentage"] = current.DeepClone();
         if (root["spec"] is not JsonObject spec || !spec.Remove("metrics", out var metrics)) return root;
         var cpu = (metrics as JsonArray ?? []).FirstOrDefault(IsCpu);

@@ -65,7 +65,7 @@ public class NamespaceBoundsTests
         await using var served = await WithAsync("resourcequotas", $$"""{"hard":{"{{resource}}":"{{hard}}"} }""");
         var spec = plural == "services"
             ? """{"type":"LoadBalancer","ports":[{"name":"a","port":1},{"name":"b","port":2}]}"""
-            : """{"storageClassName":"local","accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"2Gi"}}}""";
+            : """{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"2Gi"}}}""";
         await ForbiddenAsync(served, plural, $$"""{"metadata":{"name":"x"},"spec":{{spec}} }""", $"{requested}, used:");
     }
 

@@ -24,6 +24,22 @@ public class WorkloadWritesTests
     }
 
     [Fact]
+    public async Task An_autoscaler_of_the_first_version_is_shown_in_the_version_that_is_requested()
+    {
+        await using var served = await ServedCluster.StartAsync();
+        await served.PostAsync("/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers", """
+            {"metadata":{"name":"a"},
+             "spec":{"maxReplicas":2,"targetCPUUtilizationPercentage":20,"scaleTargetRef":{"kind":"Deployment","name":"a"}}}
+            """);
+        foreach (var (version, field) in new[] { ("autoscaling/v1", "targetCPUUtilizationPercentage"), ("autoscaling/v2", "metrics") })
+        {
+            var (_, shown) = await served.GetAsync($"/apis/{version}/namespaces/default/horizontalpodautoscalers/a");
+            Assert.Equal(version, (string?)shown["apiVersion"]);
+            Assert.Contains("20", shown["spec"]![field]!.ToJsonString(), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_suspended_job_can_be_told_where_to_run_until_it_has_started()
     {
         await using var served = await RealCluster.StartAsync(1);

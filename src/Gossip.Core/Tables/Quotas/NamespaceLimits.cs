@@ -12,14 +12,20 @@ sealed record NamespaceLimits(ImmutableArray<Quota> Quotas, ImmutableArray<Limit
     /// <summary>See <see cref="ContainerDefaults"/>.</summary>
     public string Defaults { get; } = ContainerDefaults.Of(Ranges);
 
+    /// <summary>The StorageClass that a claim without one counts for.</summary>
+    public string? DefaultClass { get; init; }
+
     public bool IsEmpty => Quotas.IsEmpty && Ranges.IsEmpty;
 
     public static NamespaceLimits Of(Catalog objects, string @namespace) => new(
         [.. objects.OfKind(ResourceQuotaKind.Kind, @namespace).Select(held => Quota.Read(held.Name.Name, held.Json))],
-        [.. objects.OfKind(LimitRangeKind.Kind, @namespace).SelectMany(held => LimitRange.Read(held.Json))]);
+        [.. objects.OfKind(LimitRangeKind.Kind, @namespace).SelectMany(held => LimitRange.Read(held.Json))])
+    {
+        DefaultClass = ClaimBook.DefaultClassIn(objects),
+    };
 
     /// <summary>What the Jobs or the claims of a namespace take: the kinds that controllers create. The API checks the others.</summary>
-    public static ResourceList UsedBy(Catalog objects, string kind, string @namespace) =>
+    public ResourceList UsedBy(Catalog objects, string kind, string @namespace) =>
         objects.OfKind(kind, @namespace).Aggregate(new ResourceList(), (sum, held) => sum.Add(UsageOf(kind, held.Json)));
 
     /// <summary>Adds a new Job or claim to what is used, or returns why it is not allowed.</summary>
@@ -31,8 +37,8 @@ sealed record NamespaceLimits(ImmutableArray<Quota> Quotas, ImmutableArray<Limit
         return why;
     }
 
-    static ResourceList UsageOf(string kind, Func<string, ReadOnlyMemory<byte>> json) =>
-        Usage.Of(kind, kind == JobKind.Kind ? "jobs.batch" : "persistentvolumeclaims", json);
+    ResourceList UsageOf(string kind, Func<string, ReadOnlyMemory<byte>> json) =>
+        Usage.Of(kind, kind == JobKind.Kind ? "jobs.batch" : "persistentvolumeclaims", json, DefaultClass);
 
     /// <summary>Of objects other than pods.</summary>
     public string? WhyExceeded(ResourceList used, ResourceList request) => Quotas.Where(quota => quota.Scopes.IsEmpty)

@@ -49,14 +49,15 @@ static class Usage
     /// <summary>Of an object that is not a pod.</summary>
     /// <param name="resource">Its plural with its group, such as <c>jobs.batch</c>.</param>
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
-    public static ResourceList Of(string kind, string resource, Func<string, ReadOnlyMemory<byte>> json)
+    /// <param name="defaultClass">The StorageClass of a claim that names none; null if the cluster has no default of its own.</param>
+    public static ResourceList Of(string kind, string resource, Func<string, ReadOnlyMemory<byte>> json, string? defaultClass)
     {
         var list = new ResourceList { [$"count/{resource}"] = 1 };
         if (kind == PersistentVolumeClaimKind.Kind)
         {
             var claim = ClaimTerms.Read(json);
             list["requests.storage"] = claim.Storage;
-            if (claim.Class is not { Length: > 0 } name) return list;
+            if ((claim.Class ?? defaultClass ?? StorageClassKind.Local) is not { Length: > 0 } name) return list;
             list[$"{name}.storageclass.storage.k8s.io/requests.storage"] = claim.Storage;
             list[$"{name}.storageclass.storage.k8s.io/persistentvolumeclaims"] = 1;
         }
