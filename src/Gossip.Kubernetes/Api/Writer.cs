@@ -181,9 +181,11 @@ sealed class Writer(ClusterAccess node)
         var (before, after) = (kind.AsShown(stored), kind.AsShown(ManifestMapper.ToJson(held.Name, held.ApiVersion, fields)));
         bool IsUnchanged(ObjectField field) => field.Path.StartsWith(Spec, StringComparison.Ordinal)
             && JsonNode.DeepEquals(before.Below("spec", field.Path[Spec.Length..]), after.Below("spec", field.Path[Spec.Length..]));
+        // A value that was a default must be stored once another field changes that default, as parallelism does to completions.
+        bool IsNeeded(ObjectField field) => !IsUnchanged(field) || held[field.Path] is null && kind is JobKind;
         ImmutableArray<ObjectField> kept =
         [
-            .. fields.Where(field => !IsUnchanged(field)).Concat(held.Fields.Where(field => !field.Json.IsEmpty && IsUnchanged(field)))
+            .. fields.Where(IsNeeded).Concat(held.Fields.Where(field => !field.Json.IsEmpty && IsUnchanged(field)))
                 .OrderBy(field => field.Path, StringComparer.Ordinal),
         ];
         return ManifestMapper.Same(kept, fields) ? null : kept;

@@ -63,8 +63,9 @@ sealed class JobKind : WorkloadKind
         {
             var (before, after) = (present.Below("spec", field), wanted.Below("spec", field));
             if (field == "template" && isQueued) (before, after) = (WithoutScheduling(before), WithoutScheduling(after));
-            // Without completions, the default follows from the parallelism, which may change.
-            if (JsonNode.DeepEquals(before, after) || field == "completions" && (isElastic || before is null || after is null)) continue;
+            // A work queue whose parallelism becomes 1 gets the default of one completion.
+            if (field == "completions" && (isElastic || before is null && after.AsInteger() == 1)) continue;
+            if (JsonNode.DeepEquals(before, after)) continue;
             yield return new ForbiddenChange(
                 $"spec.{field}", FaultReason.Invalid, "field is immutable: delete the Job and create it again");
         }

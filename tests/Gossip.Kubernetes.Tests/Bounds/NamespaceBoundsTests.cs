@@ -5,9 +5,17 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.Kubernetes.Tests.Bounds;
 
 /// <summary>What a namespace's quotas and ranges refuse, and what they fill in.</summary>
-public class NamespaceBoundsTests
+[Collection(nameof(TwoNodes))]
+public class NamespaceBoundsTests(TwoNodes nodes) : IAsyncLifetime
 {
-    const string Core = "/api/v1/namespaces/default", Sets = "/apis/apps/v1/namespaces/default/replicasets";
+    readonly RealCluster served = nodes.Cluster;
+    string core = "", apps = "";
+
+    string Sets => $"{apps}/replicasets";
+
+    public async ValueTask InitializeAsync() => (core, apps) = await nodes.NamespaceAsync();
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     static string Set(int replicas, string resources)
     {
@@ -18,20 +26,15 @@ public class NamespaceBoundsTests
         return set.Replace("REPLICAS", $"{replicas}", StringComparison.Ordinal).Replace("RESOURCES", resources, StringComparison.Ordinal);
     }
 
-    static async Task<RealCluster> WithAsync(string kind, string spec)
-    {
-        var served = await RealCluster.StartAsync(1);
-        var (code, body) = await served.PostAsync($"{Core}/{kind}", $$"""{"metadata":{"name":"bound"},"spec":{{spec}}}""");
-        Assert.True(code == HttpStatusCode.Created, body.ToJsonString());
-        return served;
-    }
+    async Task WithAsync(string kind, string spec) =>
+        await nodes.OkAsync("POST", $"{core}/{kind}", $$"""{"metadata":{"name":"bound"},"spec":{{spec}}}""");
 
     static string Pod(string name, string resources) =>
         $$"""{"metadata":{"name":"{{name}}"},"spec":{"containers":[{"name":"c","image":"i","resources":{{resources}} }]} }""";
 
-    static async Task ForbiddenAsync(RealCluster served, string plural, string body, string message)
+    async Task ForbiddenAsync(string plural, string body, string message)
     {
-        var (code, status) = await served.PostAsync($"{Core}/{plural}", body);
+        var (code, status) = await served.PostAsync($"{core}/{plural}", body);
         Assert.Equal(HttpStatusCode.Forbidden, code);
         Assert.Contains(message, (string)status["message"]!, StringComparison.Ordinal);
     }
@@ -39,21 +42,21 @@ public class NamespaceBoundsTests
     [Fact]
     public async Task A_quota_rejects_pods_beyond_it_and_a_workload_says_which_it_lacks()
     {
-        await using var served = await WithAsync("resourcequotas", """{"hard":{"pods":"3","cpu":"1","secrets":"1"}}""");
+        await WithAsync("resourcequotas", """{"hard":{"pods":"3","cpu":"1","secrets":"1"}}""");
         Assert.Equal(HttpStatusCode.Created, (await served.PostAsync(Sets, Set(5, """{"limits":{"cpu":"400m"}}"""))).Code);
-        var (_, quota) = await served.GetAsync($"{Core}/resourcequotas/bound");
+        var (_, quota) = await served.GetAsync($"{core}/resourcequotas/bound");
         Assert.Equal("""{"pods":"2","cpu":"800m","secrets":"0"}""", quota["status"]!["used"]!.ToJsonString());
-        var pods = (await served.GetAsync($"{Core}/pods")).Body["items"]!.AsArray();
+        var pods = (await served.GetAsync($"{core}/pods")).Body["items"]!.AsArray();
         Assert.Equal(["400m", "400m"], pods.Select(pod => (string?)pod!["spec"]!["containers"]![0]!["resources"]!["requests"]!["cpu"]));
         var status = (await served.GetAsync($"{Sets}/web")).Body["status"]!;
         Assert.Equal((2, "ReplicaFailure"), ((int)status["replicas"]!, (string?)status["conditions"]![0]!["type"]));
 
-        await ForbiddenAsync(served, "pods", Pod("big", """{"requests":{"cpu":"300m"}}"""),
+        await ForbiddenAsync("pods", Pod("big", """{"requests":{"cpu":"300m"}}"""),
             "exceeded quota: bound, requested: cpu=300m, used: cpu=800m, limited: cpu=1");
-        await ForbiddenAsync(served, "pods", Pod("vague", "{}"), "failed quota: bound: must specify cpu for: c");
-        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{Core}/pods", Pod("free", """{"requests":{"cpu":"0"}}"""))).Code);
-        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{Core}/secrets", """{"metadata":{"name":"a"}}""")).Code);
-        await ForbiddenAsync(served, "secrets", """{"metadata":{"name":"b"}}""", "requested: secrets=1, used: secrets=1");
+        await ForbiddenAsync("pods", Pod("vague", "{}"), "failed quota: bound: must specify cpu for: c");
+        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{core}/pods", Pod("free", """{"requests":{"cpu":"0"}}"""))).Code);
+        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{core}/secrets", """{"metadata":{"name":"a"}}""")).Code);
+        await ForbiddenAsync("secrets", """{"metadata":{"name":"b"}}""", "requested: secrets=1, used: secrets=1");
     }
 
     [Theory]
@@ -62,40 +65,39 @@ public class NamespaceBoundsTests
     [InlineData("services.nodeports", "1", "services", "services.nodeports=2"), InlineData("services.loadbalancers", "0", "services", "=1")]
     public async Task A_quota_counts_storage_and_ports(string resource, string hard, string plural, string requested)
     {
-        await using var served = await WithAsync("resourcequotas", $$"""{"hard":{"{{resource}}":"{{hard}}"} }""");
+        await WithAsync("resourcequotas", $$"""{"hard":{"{{resource}}":"{{hard}}"} }""");
         var spec = plural == "services"
             ? """{"type":"LoadBalancer","ports":[{"name":"a","port":1},{"name":"b","port":2}]}"""
             : """{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"2Gi"}}}""";
-        await ForbiddenAsync(served, plural, $$"""{"metadata":{"name":"x"},"spec":{{spec}} }""", $"{requested}, used:");
+        await ForbiddenAsync(plural, $$"""{"metadata":{"name":"x"},"spec":{{spec}} }""", $"{requested}, used:");
     }
 
     [Fact]
     public async Task A_range_gives_defaults_to_pods_and_not_to_templates_and_rejects_what_is_beyond_it()
     {
-        await using var served = await WithAsync("limitranges", """
+        await WithAsync("limitranges", """
             {"limits":[{"type":"Container","defaultRequest":{"cpu":"250m"},"max":{"cpu":"1"},"min":{"cpu":"50m"},
              "maxLimitRequestRatio":{"cpu":"4"}}]}
             """);
         var (_, set) = await served.PostAsync(Sets, Set(1, "{}"));
         Assert.Equal("{}", set["spec"]!["template"]!["spec"]!["containers"]![0]!["resources"]!.ToJsonString());
-        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{Core}/pods", Pod("bare", "{}"))).Code);
-        var pods = (await served.GetAsync($"{Core}/pods")).Body["items"]!.AsArray();
+        Assert.Equal(HttpStatusCode.Created, (await served.PostAsync($"{core}/pods", Pod("bare", "{}"))).Code);
+        var pods = (await served.GetAsync($"{core}/pods")).Body["items"]!.AsArray();
         var filled = JsonNode.Parse("""{"limits":{"cpu":"1"},"requests":{"cpu":"250m"}}""");
         Assert.Equal(2, pods.Count(pod => JsonNode.DeepEquals(filled, pod!["spec"]!["containers"]![0]!["resources"])));
-        await ForbiddenAsync(served, "pods", Pod("a", """{"limits":{"cpu":"2"}}"""), "per Container is 1, but limit is 2");
-        await ForbiddenAsync(served, "pods", Pod("b", """{"requests":{"cpu":"10m"}}"""), "is 50m, but request is 10m");
-        await ForbiddenAsync(served, "pods", Pod("c", """{"requests":{"cpu":"100m"}}"""), "but provided ratio is 10.0");
-        var aboveDefault = await served.PostAsync($"{Core}/pods", Pod("d", """{"requests":{"cpu":"3"}}"""));
+        await ForbiddenAsync("pods", Pod("a", """{"limits":{"cpu":"2"}}"""), "per Container is 1, but limit is 2");
+        await ForbiddenAsync("pods", Pod("b", """{"requests":{"cpu":"10m"}}"""), "is 50m, but request is 10m");
+        await ForbiddenAsync("pods", Pod("c", """{"requests":{"cpu":"100m"}}"""), "but provided ratio is 10.0");
+        var aboveDefault = await served.PostAsync($"{core}/pods", Pod("d", """{"requests":{"cpu":"3"}}"""));
         Assert.Equal(HttpStatusCode.UnprocessableEntity, aboveDefault.Code);
     }
 
     [Fact]
     public async Task A_pod_with_only_limits_that_is_sent_back_stays_the_same_pod()
     {
-        await using var served = await RealCluster.StartAsync(1);
-        var (_, made) = await served.PostAsync($"{Core}/pods", Pod("bare", """{"limits":{"memory":"0.5Gi"}}"""));
+        var (_, made) = await served.PostAsync($"{core}/pods", Pod("bare", """{"limits":{"memory":"0.5Gi"}}"""));
         Assert.Equal("512Mi", (string?)made["spec"]!["containers"]![0]!["resources"]!["requests"]!["memory"]);
-        var (_, back) = await served.SendAsync(0, HttpMethod.Put, $"{Core}/pods/bare", made.ToJsonString());
+        var (_, back) = await served.SendAsync(0, HttpMethod.Put, $"{core}/pods/bare", made.ToJsonString());
         Assert.Equal((string?)made["metadata"]!["uid"], (string?)back["metadata"]!["uid"]);
     }
 }

@@ -1,26 +1,32 @@
 using System.Net;
-using System.Net.Http.Headers;
 using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.Kubernetes.Tests.Kinds;
 
 /// <summary>What may be written to workloads, and that a dry run says the same.</summary>
-public class WorkloadWritesTests
+[Collection(nameof(TwoNodes))]
+public class WorkloadWritesTests(TwoNodes nodes)
 {
-    const string Batch = "/apis/batch/v1/namespaces/default", Classes = "/apis/scheduling.k8s.io/v1/priorityclasses";
     const string Template = """ "template":{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}} """;
 
-    [Theory]
-    [InlineData($"{Batch}/cronjobs",
-        $$"""{"metadata":{"name":"b"},"spec":{"schedule":"soon","jobTemplate":{"spec":{ {{Template}} } } } }""")]
-    [InlineData(Classes, """{"metadata":{"name":"b"},"value":2,"globalDefault":true}""")]
-    public async Task A_dry_run_rejects_what_the_write_would(string path, string body)
+    async Task<string> BatchAsync() => (await nodes.NamespaceAsync()).Apps.Replace("/apps/", "/batch/", StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_dry_run_rejects_what_the_write_would()
     {
-        await using var served = await RealCluster.StartAsync(1);
-        await served.PostAsync(Classes, """{"metadata":{"name":"a"},"value":1,"globalDefault":true}""");
-        var (dry, real) = (await served.PostAsync($"{path}?dryRun=All", body), await served.PostAsync(path, body));
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, dry.Code);
-        Assert.Equal(real.Body.ToJsonString(), dry.Body.ToJsonString());
+        var (core, _) = await nodes.NamespaceAsync();
+        await RejectedAsync($"{await BatchAsync()}/cronjobs",
+            $$"""{"metadata":{"name":"b"},"spec":{"schedule":"soon","jobTemplate":{"spec":{ {{Template}} } } } }""");
+        var taken = await nodes.OkAsync("POST", $"{core}/services", """{"metadata":{"name":"a"},"spec":{"ports":[{"port":1}]}}""");
+        await RejectedAsync($"{core}/services",
+            $$"""{"metadata":{"name":"b"},"spec":{"clusterIP":"{{taken["spec", "clusterIP"]}}","ports":[{"port":1}]} }""");
+
+        async Task RejectedAsync(string path, string body)
+        {
+            var (dry, real) = (await nodes.SendAsync("POST", $"{path}?dryRun=All", body), await nodes.SendAsync("POST", path, body));
+            Assert.Equal(HttpStatusCode.UnprocessableEntity, dry.Code);
+            Assert.Equal(real.Body.ToJsonString(), dry.Body.ToJsonString());
+        }
     }
 
     [Fact]
@@ -42,28 +48,18 @@ public class WorkloadWritesTests
     [Fact]
     public async Task A_suspended_job_can_be_told_where_to_run_until_it_has_started()
     {
-        await using var served = await RealCluster.StartAsync(1);
-        await served.PostAsync($"{Batch}/jobs", $$"""{"metadata":{"name":"j"},"spec":{"suspend":true,"completions":2,{{Template}} } }""");
-        Assert.Equal("Suspended True", await ConditionAsync());
-        Assert.Equal(HttpStatusCode.OK, await PatchAsync("""{"template":{"spec":{"nodeSelector":{"a":"b"}}},"suspend":false}"""));
-        Assert.Equal("Suspended False", await ConditionAsync());
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, await PatchAsync("""{"template":{"spec":{"nodeSelector":{"a":"c"}}}}"""));
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, await PatchAsync("""{"completions":3}"""));
-        Assert.Equal(HttpStatusCode.OK, await PatchAsync("""{"parallelism":3}"""));
+        var jobs = $"{await BatchAsync()}/jobs";
+        var job = await nodes.OkAsync("POST", jobs, $$"""{"metadata":{"name":"j"},"spec":{"suspend":true,{{Template}} } }""");
+        Assert.Equal("Suspended True", ConditionOf(job));
+        job = await PatchAsync("""{"template":{"spec":{"nodeSelector":{"a":"b"}}},"suspend":false}""");
+        Assert.Equal(("Suspended False", ""), (ConditionOf(job), job.Warnings));
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await PatchAsync("""{"template":{"spec":{"nodeSelector":{"a":"c"}}}}""")).Code);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await PatchAsync("""{"completions":3}""")).Code);
+        Assert.Equal("1", (await PatchAsync("""{"parallelism":3}"""))["spec", "completions"]);
 
-        async Task<string> ConditionAsync()
-        {
-            var condition = (await served.GetAsync($"{Batch}/jobs/j")).Body["status"]!["conditions"]![0]!;
-            return $"{condition["type"]} {condition["status"]}";
-        }
+        Task<TwoNodes.Response> PatchAsync(string spec) => nodes.SendAsync("PATCH", $"{jobs}/j", $$"""{"spec":{{spec}} }""");
 
-        async Task<HttpStatusCode> PatchAsync(string spec)
-        {
-            using var patch = new StringContent($$"""{"spec":{{spec}} }""", new MediaTypeHeaderValue("application/merge-patch+json"));
-            using var http = new HttpClient { BaseAddress = served.UrlOf(0) };
-            using var response = await http.PatchAsync($"{Batch}/jobs/j", patch);
-            Assert.False(response.Headers.Contains("Warning"));
-            return response.StatusCode;
-        }
+        static string ConditionOf(TwoNodes.Response job) =>
+            string.Join(' ', job.Body["status"]!["conditions"]!.AsArray().Select(one => $"{one!["type"]} {one["status"]}"));
     }
 }

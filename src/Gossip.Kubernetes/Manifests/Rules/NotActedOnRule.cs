@@ -63,11 +63,11 @@ sealed class NotActedOnRule : ManifestRule
     {
         if (kind.PodOf(manifest.Root) is { } pod)
         {
-            if (pod.Spec["priority"] is { } given)
+            if (pod.Spec["priority"] is { } given && manifest.Metadata?["uid"] is null)
                 findings.Warn(
                     $"{pod.Field}.priority", given, FaultReason.Unsupported,
                     "has no effect: a pod's priority is that of its priorityClassName");
-            // Who sends back a pod that was read sends them too.
+            // Who sends back a pod that was read sends both too.
             if (pod.Spec["ephemeralContainers"] is JsonArray { Count: > 0 } added && manifest.Metadata?["uid"] is null)
                 findings.Warn(
                     $"{pod.Field}.ephemeralContainers", added, FaultReason.Unsupported,
