@@ -128,7 +128,8 @@ sealed class PolicyPlanner
                 if (Ipv4.TryParse(run.Status.Ip) is not { } address || !ranges.Pods.Contains(address)) continue;
                 if (run.Status.Ip == node.Address.Host) continue; // runs in a host app, on a machine inside the pod range
                 var isHere = node.Card.Address.Host == here;
-                if (isHere || node.HasPods) parties.Add(new Party(pod.Namespace, pod.Labels, address, pod.Template, isHere));
+                if (isHere || node.HasPods)
+                    parties.Add(new Party(pod.Namespace, pod.LabelsOf(run.Run.Epoch), address, pod.Template, isHere));
             }
         }
         return parties;

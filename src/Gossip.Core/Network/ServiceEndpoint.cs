@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Globalization;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
@@ -18,10 +18,11 @@ sealed record ServiceEndpoint(string Ip, string Hostname, string NodeName, bool 
     /// <summary>The uid of the pod's run. A terminating run may have a successor already, which is then the pod's own.</summary>
     public string PodUid { get; private init; } = "";
 
-    /// <summary>The name of the pod, or of its terminating run.</summary>
+    /// <summary>The name of the pod, or of its terminating run. In a StatefulSet that run keeps the pod's name.</summary>
     public string PodName => Pod is null ? ""
+        : Pod.Owner.Kind == StatefulSetKind.Kind ? Tables.PodName.Of(Pod.Owner, Pod.Id).ToString()
         : Pod.Uid == PodUid ? Pod.Name
-        : $"{Pod.Name}-run{Pod.Admissions.First(held => held.Run.Uid == PodUid).Run.Epoch.Value.ToString(CultureInfo.InvariantCulture)}";
+        : Tables.PodName.OfEnding(Pod.Name, Pod.Admissions.First(held => held.Run.Uid == PodUid).Run.Epoch);
 
     GivenEndpoint? Given { get; init; }
 

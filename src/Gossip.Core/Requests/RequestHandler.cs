@@ -240,10 +240,12 @@ sealed class RequestHandler(
     /// <summary>An instance that was deleted before, and is listed under a name of its own, can be given less time.</summary>
     Reply? DeleteEnding(RequestId id, DeleteObject delete, Turn turn)
     {
-        if (PodName.SplitEnding(delete.Name.Name) is not var (name, epoch) || slots.Find(delete.Name.Namespace, name) is not { } slot
-            || slot.Admissions.All(held => held.Run.Epoch != epoch))
+        if (PodName.SplitEnding(delete.Name.Name) is not var (name, epoch) || slots.Find(delete.Name.Namespace, name) is not { } next)
             return NotFound(delete.Name);
-        if (epoch < slot.LeastEpoch && !(delete.Grace < (slot.Facts?.GraceOf(epoch) ?? slot.Template.TerminationGrace)))
+        var slot = slots.Objects.Every(next.Workload).SelectMany(workload => workload.Slots)
+            .Where(one => one.Name == name && one.Admissions.Any(held => held.Run.Epoch == epoch)).MinBy(one => one.IsDesired);
+        if (slot is null) return NotFound(delete.Name);
+        if (PodJudge.IsOver(slot, epoch) && !(delete.Grace < (slot.Facts?.GraceOf(epoch) ?? slot.Template.TerminationGrace)))
             return new Deleted(delete.Name);
         RunEnds.Raise(
             slot, Epoch.Max(slot.LeastEpoch, epoch.Next), slot.LeastBecause, tables, writer, turn,

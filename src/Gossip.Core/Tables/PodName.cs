@@ -12,7 +12,8 @@ namespace Gossip.Core.Tables;
 readonly record struct PodName(string Namespace, string Workload, uint? Template, int Ordinal)
 {
     const int HashDigits = 8;
-    const string EndingMark = "-run";
+
+    public const string EndingMark = "-run";
 
     public static PodName Of(Slot slot) => Of(slot.Workload, slot.Id);
 

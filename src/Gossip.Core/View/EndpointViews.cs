@@ -62,13 +62,19 @@ sealed class EndpointViews(IMemberList members)
 
     static bool HasAddress(Admission run) => run.Status is { Ip.Length: > 0, HasEnded: false };
 
+    /// <summary>An instance that is ending keeps the labels that were written to it.</summary>
+    static bool Selects(Selector selector, PodView pod) => pod.Edits is null
+        ? selector.Matches(pod.InitialLabels)
+        : pod.Admissions.Any(run => selector.Matches(pod.LabelsOf(run.Run.Epoch)));
+
     void Move(PodView pod, bool isAdded, HashSet<ObjectName> moved)
     {
         if (!HasAddress(pod)) return;
-        foreach (var (key, value) in pod.Labels.Append(new("", "")))
+        var labels = pod.Edits is null ? pod.InitialLabels : pod.Admissions.SelectMany(run => pod.LabelsOf(run.Run.Epoch)).Distinct();
+        foreach (var (key, value) in labels.Append(new("", "")))
             foreach (var service in byLabel.GetValueOrDefault(new LabelKey(pod.Namespace, key, value)) ?? [])
             {
-                if (!service.Selector.Matches(pod.Labels)) continue;
+                if (!Selects(service.Selector, pod)) continue;
                 var at = service.Pods.BinarySearch(pod, PodOrder);
                 if (isAdded && at < 0) service.Pods.Insert(~at, pod);
                 else if (!isAdded && at >= 0) service.Pods.RemoveAt(at);
@@ -87,7 +93,7 @@ sealed class EndpointViews(IMemberList members)
         // The label that the fewest Services have: all of one chart may share their first.
         var label = selector.Pairs.Select(pair => new LabelKey(name.Namespace, pair.Key, pair.Value))
             .DefaultIfEmpty(new LabelKey(name.Namespace, "", "")).MinBy(key => byLabel.GetValueOrDefault(key)?.Count ?? 0);
-        var selected = pods.PlacedIn(name.Namespace).Where(pod => selector.Matches(pod.Labels) && HasAddress(pod));
+        var selected = pods.PlacedIn(name.Namespace).Where(pod => Selects(selector, pod) && HasAddress(pod));
         var service = services[name] = new Service(name, selector, label, [.. selected]);
         if (!byLabel.TryAdd(label, [service])) byLabel[label].Add(service);
     }
@@ -95,7 +101,7 @@ sealed class EndpointViews(IMemberList members)
     ImmutableArray<EndpointView> Addresses(Service service, bool ready) =>
     [
         .. from pod in service.Pods
-           where pod is { Deleting: false, Standing: not null } && pod.Ready == ready && IsReachable(pod.Standing)
+           where pod is { Deleting: false, Standing: not null } && pod.Ready == ready && Serves(pod, pod.Standing, service)
            select EndpointOf(pod, pod.Standing!, service),
     ];
 
@@ -103,11 +109,12 @@ sealed class EndpointViews(IMemberList members)
     [
         .. from pod in service.Pods
            from run in pod.Admissions
-           where (pod.Deleting || run.Status.Draining || !(run.Run.Epoch >= pod.Standing?.Run.Epoch)) && IsReachable(run)
+           where (pod.Deleting || run.Status.Draining || !(run.Run.Epoch >= pod.Standing?.Run.Epoch)) && Serves(pod, run, service)
            select EndpointOf(pod, run, service),
     ];
 
-    bool IsReachable(Admission run) => HasAddress(run) && members.Find(run.Node) is { HasPods: true };
+    bool Serves(PodView pod, Admission run, Service service) => HasAddress(run) && members.Find(run.Node) is { HasPods: true }
+        && (pod.Edits is null || service.Selector.Matches(pod.LabelsOf(run.Run.Epoch)));
 
     EndpointView EndpointOf(PodView pod, Admission run, Service service) =>
         new(run.Status.Ip, pod.Name, members.NameOf(run.Node), run.Run == pod.Standing?.Run ? pod.Uid : run.Run.Uid)
@@ -123,6 +130,6 @@ sealed class EndpointViews(IMemberList members)
         if (!string.Equals(pod.Template.Subdomain, service, StringComparison.Ordinal)) return "";
         if (JobKind.HostnameOf(pod.Owner, pod.Id, pod.Template) is { } indexed) return indexed;
         if (pod.Template.Hostname.Length > 0) return pod.Template.Hostname;
-        return ObjectKinds.WorkloadOf(pod.Owner) is StatefulSetKind ? pod.Name : "";
+        return ObjectKinds.WorkloadOf(pod.Owner) is StatefulSetKind ? PodName.Of(pod.Owner, pod.Id).ToString() : "";
     }
 }

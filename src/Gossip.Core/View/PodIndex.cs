@@ -52,6 +52,9 @@ sealed class PodIndex
 
     public IEnumerable<PodView> Named(string @namespace, string name) => All.Range((@namespace, name), Compare);
 
+    public IEnumerable<PodView> StartingWith(string @namespace, string prefix) => All.Range((@namespace, prefix), static (pod, key) =>
+        pod.Namespace == key.@namespace && pod.Name.StartsWith(key.prefix, StringComparison.Ordinal) ? 0 : Compare(pod, key));
+
     public IEnumerable<PodView> InNamespace(string @namespace) => All.Range(@namespace, CompareNamespace);
 
     public IEnumerable<PodView> PlacedIn(string @namespace) => Placed.Range(@namespace, CompareNamespace);

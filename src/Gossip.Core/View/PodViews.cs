@@ -9,7 +9,7 @@ namespace Gossip.Core.View;
 sealed class PodViews(SlotTable slots, IMemberList members)
 {
     readonly HashSet<PodId> transient = []; // a grace runs, or an award is on its way: they change without a row of their own
-    readonly HashSet<PodId> unwanted = []; // shown only while no other pod has their name
+    readonly HashSet<PodId> unwanted = []; // their name depends on whether another pod has taken it
     readonly HashSet<PodId> claimants = [];
     readonly Dictionary<Gang, GangState> gangs = []; // of the build under way; looked up only
     PodIndex index = PodIndex.Empty;
@@ -42,7 +42,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
         var due = changed ?? [.. index.All.Select(pod => pod.Id), .. slots.Slots.Select(slot => slot.Id)];
         due.UnionWith(transient);
         if (claimsChanged) due.UnionWith(claimants);
-        due.UnionWith(unwanted.Where(pod => slots.Find(pod) is { } slot && IsShown(slot) != index.Find(pod) is not null));
+        due.UnionWith(unwanted.Where(pod => slots.Find(pod) is { } slot && ShownName(slot) != index.Find(pod)?.Name));
         AddGangs(due);
         (changed, claimsChanged, TurnsAt) = ([], false, null);
         List<PodView> removed = [], added = [];
@@ -80,7 +80,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
     {
         var slot = slots.Find(pod);
         slots.Nodes.ForgetTurn();
-        var view = slot is not null && IsShown(slot) ? View(slot, now) : null;
+        var view = slot is not null && ShownName(slot) is { } name ? View(slot, name, now) : null;
         var turnsAt = slots.Nodes.TurnsAt;
         if (turnsAt is not null && !(TurnsAt < turnsAt)) TurnsAt = turnsAt;
         var isAwarded = view is { Standing: null, Phase: PodPhase.Pending } && slot!.LastRound is { } round
@@ -100,8 +100,15 @@ sealed class PodViews(SlotTable slots, IMemberList members)
         else if (set.Count > 0 && set.Remove(pod) && set.Count == 0) set.TrimExcess();
     }
 
-    /// <summary>Of two pods of one name the wanted one is shown; what only dead nodes ran is not shown at all.</summary>
-    bool IsShown(Slot slot) => slot.IsDesired || slots.Find(slot.Workload.Namespace, slot.Name) == slot && slot.Admissions.Any(HasItsPods);
+    /// <summary>Of two pods of one name the wanted one has it. Null for what only dead nodes ran, which is not shown.</summary>
+    string? ShownName(Slot slot)
+    {
+        if (slot.IsDesired) return slot.Name;
+        if (slot.Admissions.FirstOrDefault(HasItsPods) is not { } ending) return null;
+        return slots.Find(slot.Workload.Namespace, slot.Name) is { } other && other != slot
+            ? PodName.OfEnding(slot.Name, ending.Run.Epoch)
+            : slot.Name;
+    }
 
     /// <summary>
     /// Of one version of a slot: whether its owner, its gang and what it waits for are what they were. Only these can turn without it.
@@ -109,6 +116,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
     static bool IsSame(PodView before, PodView now) =>
         before.Standing?.Uid == now.Standing?.Uid && before.Priority == now.Priority && before.Deleting == now.Deleting
         && before.IsPinned == now.IsPinned
+        && string.Equals(before.Name, now.Name, StringComparison.Ordinal)
         && string.Equals(before.NodeName, now.NodeName, StringComparison.Ordinal)
         && string.Equals(before.Gang, now.Gang, StringComparison.Ordinal)
         && string.Equals(before.PendingBecause, now.PendingBecause, StringComparison.Ordinal);
@@ -117,7 +125,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
 
     string NameOf(NodeId node) => members.NameOf(node);
 
-    PodView View(Slot slot, Instant now)
+    PodView View(Slot slot, string name, Instant now)
     {
         var standing = slots.Standing(slot, now) ?? (slot.IsDesired ? null : slot.Admissions.FirstOrDefault(HasItsPods));
         var epoch = standing?.Run.Epoch ?? slot.NextEpoch;
@@ -128,7 +136,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
         var phase = standing?.Status.Phase
             ?? (error is not null ? PodPhase.Failed : slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
         return new PodView(
-            slot.Id, slot.Name, slot.Workload.Namespace, new PodRun(slot.Id, epoch).Uid, slot.Workload, slot.Id.Workload,
+            slot.Id, name, slot.Workload.Namespace, new PodRun(slot.Id, epoch).Uid, slot.Workload, slot.Id.Workload,
             slot.TemplateOf(epoch), new WallTime(created.UnixMilliseconds), slot.Version, !slot.IsDesired, standing,
             standing is null ? "" : NameOf(standing.Node), phase,
             standing is null && !slot.Succeeded ? Shared(Pending(slot, gang)) : "", slot.Summary, slot.Admissions)

@@ -64,7 +64,12 @@ sealed class Deleter(ClusterAccess node)
             if (await node.AskAsync(new DeleteObject(first, options.Grace), ct) is Refused { Because: not RefusedBecause.NotFound } stays)
                 return Statuses.Unavailable($"{first} could not be deleted: {stays.Message}; try again");
         var seen = options.Uid.Length > 0 || options.Version.Length > 0 ? found.Held?.Version ?? 0 : 0;
-        var reply = await node.AskAsync(new DeleteObject(name, options.Grace) { IfVersion = seen, InForeground = options.IsForeground }, ct);
+        var request = new DeleteObject(kind.DeletedAs(name, cluster), options.Grace)
+        {
+            IfVersion = seen,
+            InForeground = options.IsForeground,
+        };
+        var reply = await node.AskAsync(request, ct);
         if (reply is Refused refused) return Statuses.From(refused, kind, path.Name);
         if (kind.IsMadeOnce(shown)) await NameClaims.ReleaseAsync(node, name, ct);
         if (kind.IsStrong || found.Held is { Count: > 0 }) return Statuses.Success(kind, path.Name, uid);

@@ -5,6 +5,7 @@ using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Webhooks;
 
@@ -35,8 +36,9 @@ static class Evictions
         if (options is null) return refused!;
         await SubresourceAdmission.CreateAsync(call, root, options.DryRun);
         var cluster = await node.LookAsync(ct);
-        if (cluster.View.PodIndex.Named(path.Namespace, path.Name).FirstOrDefault() is not { } pod)
+        if (PodInstances.Find(path.Kind.Name(path.Namespace, path.Name), cluster) is not { } pod)
             return Statuses.NotFound(path.Kind, path.Name);
+        if (pod.Deleting) return Done(); // As in Kubernetes, no budget holds back what is already terminating.
         if (pod.Phase is PodPhase.Succeeded or PodPhase.Failed) return await DeleteAsync(call, options);
         var warnings = options.Grace is null
             ? (string[])[]

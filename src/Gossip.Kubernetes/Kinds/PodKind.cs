@@ -75,33 +75,28 @@ sealed class PodKind : ServedKind
     ];
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        WithEnding(cluster.View.PodIndex.All, cluster).Select(pod => EntryOf(pod, cluster)).Concat(Ended(cluster.ObjectsOf(Kind), cluster));
+        PodInstances.Of(cluster.View.PodIndex.All, cluster).Select(pod => EntryOf(pod, cluster))
+            .Concat(Ended(cluster.ObjectsOf(Kind), cluster));
 
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
-        WithEnding(choice.Namespace.Length == 0 ? cluster.View.PodIndex.All : cluster.View.PodIndex.InNamespace(choice.Namespace), cluster)
+        PodInstances.Of(
+                choice.Namespace.Length == 0 ? cluster.View.PodIndex.All : cluster.View.PodIndex.InNamespace(choice.Namespace), cluster)
             .Where(pod => !choice.HasSelectors || MayMatch(pod, choice, cluster)).Select(pod => EntryOf(pod, cluster))
             .Concat(Ended(cluster.ObjectsOf(Kind), cluster));
 
-    public override Entry? Find(ObjectName name, ClusterIndex cluster) => ViewOf(name, cluster) is { } found
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => PodInstances.Find(name, cluster) is { } found
         ? EntryOf(found, cluster)
         : Ended(cluster.View.ObjectIndex.Named(name), cluster).Cast<Entry?>().FirstOrDefault();
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        PodChanges.Of(change).SelectMany(pod => pod.Admissions.Select(held => RunName(pod, held)).Prepend(pod.Name)
-            .Select(name => Name(pod.Namespace, name))).Concat(change.Names(Kind));
+        PodChanges.Of(change).SelectMany(pod => PodInstances.NamesOf(pod, change.After).Select(name => Name(pod.Namespace, name)))
+            .Concat(change.Names(Kind));
 
     public override ObjectName? StoredApart(ObjectName name, ClusterIndex cluster) =>
-        cluster.Find(name) is null && ViewOf(name, cluster) is { } pod ? PodMetadataKind.NameOf(pod.Namespace, pod.Run) : null;
+        cluster.Find(name) is null && PodInstances.Find(name, cluster) is { } pod ? PodMetadataKind.NameOf(pod.Namespace, pod.Run) : null;
 
     public override ObjectView? StoredOf(ObjectName name, ClusterIndex cluster) =>
-        cluster.Find(name) ?? (ViewOf(name, cluster) is { } pod ? MetadataOf(pod, cluster) : null);
-
-    static PodView? ViewOf(ObjectName name, ClusterIndex cluster)
-    {
-        var pods = cluster.View.PodIndex;
-        return WithEnding(pods.Named(name.Namespace, DerivedName.OwnerOf(name)).Concat(pods.Named(name.Namespace, name.Name)), cluster)
-            .FirstOrDefault(pod => pod.Name == name.Name);
-    }
+        cluster.Find(name) ?? (PodInstances.Find(name, cluster) is { } pod ? MetadataOf(pod, cluster) : null);
 
     static ObjectView? MetadataOf(PodView pod, ClusterIndex cluster) =>
         pod.Edits is null ? null : cluster.Find(PodMetadataKind.NameOf(pod.Namespace, pod.Run));
@@ -119,7 +114,7 @@ sealed class PodKind : ServedKind
     /// <summary>Deleted bare pods of which only the object is left, until its finalizers are removed.</summary>
     static IEnumerable<Entry> Ended(IEnumerable<ObjectView> objects, ClusterIndex cluster) =>
         from held in objects
-        where held.Deleting && held[Fields.Finalizers] is not null && ViewOf(held.Name, cluster) is null
+        where held.Deleting && held[Fields.Finalizers] is not null && PodInstances.Find(held.Name, cluster) is null
         select new Entry(held.Name, () => ShowEnded(held));
 
     /// <summary>Its placement is gone, and with it the number of its instance. Unless it was moved, that was the first.</summary>
@@ -134,20 +129,6 @@ sealed class PodKind : ServedKind
 
     Entry EntryOf(PodView pod, ClusterIndex cluster) => new(Name(pod.Namespace, pod.Name), () => Show(pod, cluster));
 
-    /// <summary>Each name once, without remembering all of them: pods of one name are neighbours.</summary>
-    static IEnumerable<PodView> WithEnding(IEnumerable<PodView> pods, ClusterIndex cluster)
-    {
-        PodView? last = null;
-        foreach (var pod in pods)
-        {
-            if (last?.Name == pod.Name && last.Namespace == pod.Namespace) continue;
-            last = pod;
-            if (!pod.IsForbidden) yield return pod;
-            if (pod.Admissions.IsEmpty) continue;
-            foreach (var ending in EndingOf(pod, cluster).DistinctBy(one => one.Name)) yield return ending;
-        }
-    }
-
     /// <summary>Checks the labels and the most used fields, which takes a hundredth of the time that rendering does.</summary>
     bool MayMatch(PodView pod, Choice choice, ClusterIndex cluster)
     {
@@ -160,31 +141,13 @@ sealed class PodKind : ServedKind
         return choice.Labels.Matches(pod.Labels);
     }
 
-    static string RunName(PodView pod, Admission held) => PodName.OfEnding(pod.Name, held.Run.Epoch);
-
-    /// <summary>
-    /// Runs that somebody ended, and that still have their grace while the next one is there already: a pod keeps its name, so each is
-    /// shown under that name with its own number.
-    /// </summary>
-    static IEnumerable<PodView> EndingOf(PodView pod, ClusterIndex cluster)
-    {
-        if (pod.Deleting) yield break;
-        foreach (var held in pod.Admissions)
-            if (!(held.Run.Epoch >= pod.Standing?.Run.Epoch) && !held.Status.HasEnded
-                && cluster.Node(held.Node) is { Member.IsLive: true } node)
-                yield return pod with
-                {
-                    Name = RunName(pod, held),
-                    Uid = held.Run.Uid,
-                    Standing = held,
-                    NodeName = node.Member.Name,
-                    Phase = held.Status.Phase,
-                    PendingBecause = "",
-                    Deleting = true,
-                };
-    }
-
     public override bool DeletesDerived => true;
+
+    /// <summary>A second deletion means the instance that is shown, and not the one that waits for it.</summary>
+    public override ObjectName DeletedAs(ObjectName name, ClusterIndex cluster) =>
+        PodInstances.Find(name, cluster) is { Deleting: true } shown && cluster.Pod(name) is { Deleting: false }
+            ? name with { Name = PodName.OfEnding(name.Name, shown.Run.Epoch) }
+            : name;
 
     public override string WhyNotWritten(string name, JsonObject shown)
     {

@@ -209,6 +209,9 @@ abstract class ServedKind
     /// <summary>Why one of a name is never deleted, or null.</summary>
     public virtual string? WhyNotDeleted(string name) => null;
 
+    /// <summary>What the core calls the object that is shown under a name.</summary>
+    public virtual ObjectName DeletedAs(ObjectName name, ClusterIndex cluster) => name;
+
     /// <summary>What is deleted before it.</summary>
     public virtual IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) => [];
 

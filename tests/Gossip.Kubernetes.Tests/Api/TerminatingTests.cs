@@ -82,6 +82,31 @@ public sealed class TerminatingTests(TwoNodes nodes)
         await nodes.UntilGoneAsync($"{space}/pods/held");
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_pod_of_a_StatefulSet_keeps_its_name_labels_and_endpoint_until_it_has_ended(bool inRollout)
+    {
+        var space = await nodes.NamespaceAsync();
+        var path = $"{space.Core}/pods/db-0";
+        await nodes.StartSetAsync(space, image: "stubborn");
+        await nodes.OkAsync("POST", $"{space.Core}/services",
+            """{"metadata":{"name":"leader"},"spec":{"selector":{"role":"leader"},"ports":[{"port":80}]}}""");
+        var uid = (await nodes.OkAsync("PATCH", path, """{"metadata":{"labels":{"role":"leader"}}}"""))["metadata", "uid"];
+
+        await (inRollout
+            ? nodes.OkAsync("PATCH", $"{space.Apps}/statefulsets/db", """{"spec":{"template":{"metadata":{"annotations":{"a":"2"}}}}}""")
+            : nodes.OkAsync("DELETE", path));
+
+        var ending = await nodes.UntilAsync(path, pod => pod["metadata", "deletionTimestamp"].Length > 0);
+        Assert.Equal((uid, "leader"), (ending["metadata", "uid"], ending["metadata", "labels", "role"]));
+        Assert.Single((await nodes.OkAsync("GET", $"{space.Core}/pods")).Body["items"]!.AsArray());
+        var slices = await nodes.OkAsync("GET", $"{space.Apps.Replace("apps", "discovery.k8s.io")}/endpointslices");
+        var endpoint = Assert.Single(slices.Body["items"]![0]!["endpoints"]!.AsArray());
+        Assert.Equal((true, "db-0"), ((bool)endpoint.Below("conditions", "terminating")!, endpoint.Below("targetRef", "name").AsText()));
+
+        await nodes.OkAsync("DELETE", $"{path}?gracePeriodSeconds=0");
+        await nodes.UntilAsync(path, pod => pod["metadata", "uid"] != uid && pod["status", "phase"] == "Running");
+    }
+
     [Fact]
     public async Task A_bound_volume_and_a_used_claim_wait()
     {

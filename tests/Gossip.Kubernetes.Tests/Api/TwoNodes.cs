@@ -73,12 +73,13 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
 
     /// <summary>Creates the StatefulSet <c>db</c>, and waits until both nodes show its pods as running.</summary>
     /// <param name="claim">The spec of its claim template, without the size.</param>
-    public async Task<Response> StartSetAsync((string Core, string Apps) space, int replicas = 1, string claim = "")
+    public async Task<Response> StartSetAsync((string Core, string Apps) space, int replicas = 1, string claim = "", string image = "db")
     {
         var created = await OkAsync("POST", $"{space.Apps}/statefulsets", $$$$$"""
             {"metadata":{"name":"db"},"spec":{"replicas":{{{{{replicas}}}}},"serviceName":"db","podManagementPolicy":"Parallel",
             "selector":{"matchLabels":{"app":"db"}},"template":{"metadata":{"labels":{"app":"db"},"annotations":{"a":"1"}},
-            "spec":{"containers":[{"name":"main","image":"db","volumeMounts":[{"name":"data","mountPath":"/data"}]}]}},
+            "spec":{"terminationGracePeriodSeconds":600,"containers":[{"name":"main","image":"{{{{{image}}}}}",
+            "volumeMounts":[{"name":"data","mountPath":"/data"}]}]}},
             "volumeClaimTemplates":[{"metadata":{"name":"data","labels":{"backup":"nightly"},"annotations":{"note":"kept"}},
             "spec":{ {{{{{claim}}}}} "resources":{"requests":{"storage":"1Mi"}}}}]}}
             """);
