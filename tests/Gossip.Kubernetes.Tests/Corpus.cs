@@ -5,7 +5,7 @@ static class Corpus
 {
     public const string Absent = "no folder shared/manifests beside the repository, and GOSSIP_MANIFESTS names none";
 
-    public static string? Folder { get; } = Find();
+    public static string? Folder { get; } = Find("GOSSIP_MANIFESTS", "manifests");
 
     public static IReadOnlyList<string> Files { get; } = Folder is null ? [] :
     [
@@ -13,11 +13,11 @@ static class Corpus
             .Concat(Directory.EnumerateFiles(Folder, "*.json", SearchOption.AllDirectories)).Order(StringComparer.Ordinal),
     ];
 
-    static string? Find()
+    public static string? Find(string variable, string name)
     {
-        if (Environment.GetEnvironmentVariable("GOSSIP_MANIFESTS") is { Length: > 0 } named) return Directory.Exists(named) ? named : null;
+        if (Environment.GetEnvironmentVariable(variable) is { Length: > 0 } named) return Directory.Exists(named) ? named : null;
         for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-            if (Path.Combine(folder.FullName, "shared", "manifests") is var candidate && Directory.Exists(candidate)) return candidate;
+            if (Path.Combine(folder.FullName, "shared", name) is var candidate && Directory.Exists(candidate)) return candidate;
         return null;
     }
 }

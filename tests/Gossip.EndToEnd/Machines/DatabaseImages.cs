@@ -34,7 +34,7 @@ static class DatabaseImages
         exec su -p nobody -c 'exec "$0" "$@"' -- "$@"
         """;
 
-    static readonly string Postgres = Environment.GetEnvironmentVariable("GOSSIP_POSTGRES") ?? "/opt/gossip-tools/postgres";
+    public static readonly string Postgres = Environment.GetEnvironmentVariable("GOSSIP_POSTGRES") ?? "/opt/gossip-tools/postgres";
 
     public static string? Obstacle { get; } =
         Array.Find([Busybox, Perl, Redis, RedisClient, $"{Postgres}/bin/postgres"], program => !File.Exists(program)) is { } missing

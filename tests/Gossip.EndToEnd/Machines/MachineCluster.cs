@@ -12,6 +12,7 @@ public sealed class MachineCluster : IAsyncDisposable
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-machines-");
     readonly List<NodeProcess> everStarted = [];
     readonly NodeProcess[] nodes;
+    string[] asAdmin = [];
 
     MachineCluster(Link link) => (Link, nodes) = (link, new NodeProcess[link.Machines.Count]);
 
@@ -25,15 +26,17 @@ public sealed class MachineCluster : IAsyncDisposable
     /// <param name="more">Further arguments of the node on that machine.</param>
     /// <param name="apart">Names of nodes that cannot meet yet; null for nodes that do.</param>
     /// <param name="earlier">Changes each node's setup, to run an earlier release.</param>
+    /// <param name="hasUsers">The API has TLS and RBAC, and gives pods tokens.</param>
     public static async Task<MachineCluster> StartAsync(
         Link link, Func<int, string[]>? more = null, string network = "kernel", string[]? apart = null,
-        Func<NodeSetup, NodeSetup>? earlier = null)
+        Func<NodeSetup, NodeSetup>? earlier = null, bool hasUsers = false)
     {
         var cluster = new MachineCluster(link);
         try
         {
             var key = Path.Combine(cluster.Folder, "key");
             await GossipProgram.MakeKeyAsync(key);
+            if (hasUsers) await cluster.WriteKubeconfigAsync(key);
             for (var i = 0; i < cluster.nodes.Length; i++)
             {
                 var (name, data) = (apart?[i] ?? $"node-{i + 1}", Path.Combine(cluster.Folder, $"node-{i + 1}"));
@@ -41,7 +44,7 @@ public sealed class MachineCluster : IAsyncDisposable
                 [
                     "run", "--name", name, "--data", data, "--key-file", key, "--cluster", "machines",
                     "--bind", link.Machines[i].Address, "--join", $"{link.Machines[0].Address}:7373", "--cpu", "4", "--memory", "8Gi",
-                    "--network", network, "--insecure-api", .. more?.Invoke(i) ?? ["--docker", "none"],
+                    "--network", network, .. hasUsers ? [] : (string[])["--insecure-api"], .. more?.Invoke(i) ?? ["--docker", "none"],
                 ];
                 var setup = new NodeSetup(name, data, key, 7373, 7373, []) { Words = words };
                 await cluster.StartAsync(i, earlier?.Invoke(setup) ?? setup);
@@ -58,6 +61,14 @@ public sealed class MachineCluster : IAsyncDisposable
             await cluster.DisposeAsync();
             throw;
         }
+    }
+
+    async Task WriteKubeconfigAsync(string key)
+    {
+        var file = Path.Combine(Folder, "kubeconfig");
+        await File.WriteAllTextAsync(file, (await GossipProgram.RunAsync(
+            GossipProgram.With(["kubeconfig", "--key-file", key, "--server", "https://127.0.0.1:8080"]))).Output);
+        asAdmin = ["--kubeconfig", file];
     }
 
     /// <summary>Starts a killed node again, on its own machine and data.</summary>
@@ -84,8 +95,9 @@ public sealed class MachineCluster : IAsyncDisposable
     }
 
     /// <summary>Asks that machine's own API.</summary>
-    public async Task<JsonNode> GetAsync(int machine, string path) =>
-        JsonNode.Parse(await Link.Machines[machine].Browser.GetStringAsync($"http://127.0.0.1:8080/{path}"))!;
+    public async Task<JsonNode> GetAsync(int machine, string path) => JsonNode.Parse(asAdmin.Length > 0
+        ? await KubectlAsync(machine, "get", "--raw", $"/{path}")
+        : await Link.Machines[machine].Browser.GetStringAsync($"http://127.0.0.1:8080/{path}"))!;
 
     /// <summary>The ready pods of the default namespace, in order of node. (An address says only that a pod's network is there.)</summary>
     public async Task<ReadyPod[]> ReadyPodsAsync() =>
@@ -108,7 +120,7 @@ public sealed class MachineCluster : IAsyncDisposable
 
     /// <summary>kubectl, on that machine.</summary>
     public Task<string> KubectlAsync(int machine, params string[] words) =>
-        Link.Machines[machine].RunAsync(["kubectl", "--cache-dir", Path.Combine(Folder, "kubectl"), .. words]);
+        Link.Machines[machine].RunAsync(["kubectl", "--cache-dir", Path.Combine(Folder, "kubectl"), .. asAdmin, .. words]);
 
     public async ValueTask DisposeAsync()
     {
