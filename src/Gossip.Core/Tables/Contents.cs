@@ -6,14 +6,23 @@ namespace Gossip.Core.Tables;
 /// <summary>The objects inside namespaces and custom kinds that are being deleted. Nothing is indexed for the others.</summary>
 sealed class Contents(Catalog catalog)
 {
-    sealed record Container(CatalogObject Object, Predicate<ObjectName> Contains, SortedSet<Uid> Inside);
+    /// <summary>
+    /// As in Kubernetes. <c>kubectl delete -f</c> often deletes a namespace first, and fails for each of its objects that is gone already.
+    /// </summary>
+    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
+
+    sealed record Container(CatalogObject Object, Predicate<ObjectName> Contains, SortedSet<Uid> Inside)
+    {
+        public Instant? SeenAt { get; set; }
+    }
 
     readonly SortedDictionary<Uid, Container> terminating = [];
 
     /// <summary>To be deleted before their container.</summary>
-    public IEnumerable<CatalogObject> Doomed => terminating.Count == 0
-        ? []
-        : terminating.Values.SelectMany(container => Of(container.Object)).Where(held => !held.IsDeleting);
+    public IEnumerable<CatalogObject> Doomed(Instant now) => terminating.Count == 0 ? [] : DoomedAt(now); // mostly allocates nothing
+
+    IEnumerable<CatalogObject> DoomedAt(Instant now) => terminating.Values.Where(container => now >= (container.SeenAt ??= now) + Delay)
+        .SelectMany(container => Of(container.Object)).Where(held => !held.IsDeleting);
 
     /// <summary>A partition may have created a successor with the same name, whose objects are spared.</summary>
     public IEnumerable<CatalogObject> Of(CatalogObject held)

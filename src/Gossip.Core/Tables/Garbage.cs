@@ -54,7 +54,7 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
         foreach (var (child, parent) in parentless)
             if (tables.Covers(parent) && catalog.Find(child) is { } held) yield return held;
         foreach (var orphan in Owners.Orphans(now)) yield return orphan;
-        foreach (var inside in Contents.Doomed) yield return inside;
+        foreach (var inside in Contents.Doomed(now)) yield return inside;
     }
 
     void NoteParent(CatalogObject held, bool gone)

@@ -83,9 +83,6 @@ sealed class NamespaceKind : ServedKind
 
     public override string? WhyNotDeleted(string name) => Initial.Contains(name) ? "this namespace may not be deleted" : null;
 
-    public override IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) =>
-        cluster.View.ObjectIndex.InNamespace(name.Name).Where(held => !held.Deleting).Select(held => held.Name).Distinct();
-
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
     {
         var isChanged = (root["spec"] as JsonObject)?.Remove("finalizers") == true;

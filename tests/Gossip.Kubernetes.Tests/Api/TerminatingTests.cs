@@ -27,6 +27,7 @@ public sealed class TerminatingTests(TwoNodes nodes)
         Assert.StartsWith("object is being deleted", again["message"]);
         await nodes.OkAsync("PATCH", space, """{"metadata":{"labels":{"a":"b"}}}""");
         Assert.Contains("kubernetes", (await nodes.OkAsync("GET", $"{space}/status"))["spec", "finalizers"]);
+        await nodes.OkAsync("DELETE", $"{space}/configmaps/held");
         var more = await nodes.SendAsync("PATCH", $"{space}/configmaps/held", """{"metadata":{"finalizers":["example.com/new"]}}""");
         Assert.Contains("no new finalizers", more["message"]);
 

@@ -22,7 +22,8 @@ public sealed class ChartTests
     {
         Assert.SkipUnless(Kubectl.Has("kubectl-1.32"), "kubectl-1.32 is not on the PATH: .ci/clients fetches it");
         Assert.SkipWhen(Charts is null, "no directory shared/charts beside the repository, and GOSSIP_CHARTS names none");
-        await using var cluster = await RealCluster.StartAsync(2);
+        // A Job with ttlSecondsAfterFinished would be gone before the diff.
+        await using var cluster = await RealCluster.StartAsync(2, runtime => runtime.CompletesJobs = false);
         using var kubectl = new Kubectl(cluster.UrlOf(0), "kubectl-1.32");
         var before = Stored(await cluster[0].LookAsync());
         var charts = Directory.GetDirectories(Charts).Order(StringComparer.Ordinal).ToArray();
@@ -36,12 +37,11 @@ public sealed class ChartTests
             await kubectl.OkAsync($"create namespace {name} --save-config");
             var used = await ApplyAsync(kubectl, chart, way);
 
-            await cluster.UntilAsync($"every pod of {name} is placed", views => views.All(view => view.Pods.Length > 0
-                && view.Pods.All(pod => pod.Standing is not null && (pod.Ready || pod.HasEnded || WaitsForItsFiles(pod)))));
-            Assert.Equal("", await kubectl.OkAsync($"diff {used} -f {chart}"));
+            await cluster.UntilAsync($"every pod of {name} is placed", views =>
+                views.All(view => view.Pods.Length > 0 && view.Pods.All(pod => pod.Standing is not null)));
+            Assert.Equal("", await DiffAsync(cluster, kubectl, $"diff {used} -f {chart}"));
 
-            // A Job with ttlSecondsAfterFinished is gone already.
-            await kubectl.OkAsync($"delete --ignore-not-found --wait=false -f {chart}");
+            await kubectl.OkAsync($"delete --wait=false -f {chart}");
             await cluster.UntilAsync($"nothing of {name} is left", views => views.All(view =>
                 view.Pods.IsEmpty && Stored(view).Except(before).All(left => left == $"Namespace/{name}")));
             await kubectl.OkAsync($"delete namespace {name} --ignore-not-found");
@@ -57,9 +57,18 @@ public sealed class ChartTests
         return way;
     }
 
-    /// <summary>Another of the chart's pods would create the Secret, if its program really ran.</summary>
-    static bool WaitsForItsFiles(PodView pod) => pod.Standing!.Status is var status
-        && status.Containers.Select(container => container.Message).Append(status.Message).Any(text => text.StartsWith("secret \""));
+    /// <summary>A status that changes between kubectl's read and its dry run looks like a difference, so that diff is repeated.</summary>
+    static async Task<string> DiffAsync(RealCluster cluster, Kubectl kubectl, string arguments)
+    {
+        async Task<string> StateAsync() => string.Join(' ', (await cluster[0].LookAsync()).Pods.Select(pod => $"{pod.Phase}{pod.Ready}"));
+        while (true)
+        {
+            var before = await StateAsync();
+            var result = await kubectl.RunAsync(arguments);
+            if (result.Code == 0) return result.Out;
+            if (await StateAsync() == before) return result.Out + result.Error;
+        }
+    }
 
     static string[] Stored(ClusterView view) => [.. view.Objects.Select(held => held.Name.ToString())];
 }
