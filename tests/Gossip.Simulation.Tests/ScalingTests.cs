@@ -9,6 +9,7 @@ using static Gossip.Simulation.Tests.Workloads;
 namespace Gossip.Simulation.Tests;
 
 /// <summary>Workloads are scaled by autoscalers and by users, also in the middle of other changes.</summary>
+[SystemTest]
 public class ScalingTests
 {
     const string Web = "Deployment/web", Scaler = "HorizontalPodAutoscaler/web";
@@ -107,6 +108,15 @@ public class ScalingTests
         for (var node = 0; node < 2; node++) cluster.SlowToStop(node, 1.Seconds());
         cluster.World.Nodes[0].Ask(new DeleteObject(NameOf("Pod/db-0"), null), _ => { });
         Assert.Equal(["db-0"], cluster.For(10.Seconds()).RunningNow);
+    }
+
+    [Fact]
+    public void A_pod_that_is_added_below_the_partition_gets_the_old_template()
+    {
+        var cluster = Cluster.Of(2).For(5.Seconds()).Apply("StatefulSet/db", Spec("\"replicas\":1")).For(2.Seconds())
+            .Apply("StatefulSet/db", Spec(""" "updateStrategy":{"rollingUpdate":{"partition":2}} """, pod: "\"hostname\":\"new\","))
+            .For(2.Seconds()).Apply("StatefulSet/db", """{"replicas":3}""").For(5.Seconds());
+        Assert.Equal(["", "", "new"], cluster.Launches().OrderBy(pod => pod.Name).Select(pod => pod.Template.Hostname));
     }
 
     [Fact]

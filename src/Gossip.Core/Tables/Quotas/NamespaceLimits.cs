@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Gossip.Core.Kinds;
-using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 

@@ -28,7 +28,7 @@ static class Cohorts
         if (workload.Rollout is not { } rollout) return [new Cohort(First(workload.Revisions), spec.Keys)];
         PodTemplate? Find(ulong template) => template == wish.Hash ? wish : Revisions.Find(workload.Revisions, template)?.Template;
         if (rollout.IsWhole) return [new Cohort(Find(rollout.Target) ?? wish, spec.Keys)];
-        if (kind.HasPlaces) return Places(rollout, spec.Keys, Find(rollout.Target) ?? wish, Find);
+        if (kind.HasPlaces) return Places(rollout, spec.Keys, RolloutRules.Of(workload).Partition, Find(rollout.Target) ?? wish, Find);
         var cohorts = ImmutableArray.CreateBuilder<Cohort>(rollout.Steps.Length);
         foreach (var (template, keys) in rollout.Steps)
         {
@@ -41,14 +41,19 @@ static class Cohorts
 
     /// <summary>One pod for each place: of an old template where the rollout says so, else of the one that it leads to.</summary>
     static ImmutableArray<Cohort> Places(
-        Rollout rollout, IReadOnlyList<SlotKey> places, PodTemplate target, Func<ulong, PodTemplate?> find)
+        Rollout rollout, IReadOnlyList<SlotKey> places, int partition, PodTemplate target, Func<ulong, PodTemplate?> find)
     {
         var left = new SortedSet<SlotKey>(places);
+        // Ordinals that a scale-up adds below the partition get the template that the lowest old pod has.
+        var added = places.Where(key => key.Value < (ulong)partition).Except(rollout.Steps.SelectMany(step => step.Keys)).ToArray();
+        var lowest = rollout.Steps.Where(step => step.Template != rollout.Target && !step.Keys.IsEmpty)
+            .OrderBy(step => step.Keys[0]).FirstOrDefault().Template;
         var cohorts = ImmutableArray.CreateBuilder<Cohort>();
         foreach (var (template, keys) in rollout.Steps)
         {
             if (template == rollout.Target || find(template) is not { } old) continue;
             var stay = Common(keys, places);
+            if (template == lowest) stay = [.. stay.Concat(added).OrderBy(key => key)];
             stay.RemoveAll(key => !left.Remove(key));
             cohorts.Add(new Cohort(old, stay));
         }
