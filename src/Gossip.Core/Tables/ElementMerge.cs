@@ -31,7 +31,7 @@ static class ElementMerge
     /// <summary>Null for a field that is merged as a whole.</summary>
     static Shape? ShapeOf(string kind, string field) => (kind, field) switch
     {
-        (_, Fields.Labels or Fields.Annotations) or ("ResourceQuota", "spec.hard") => Shape.Map,
+        (_, Fields.Labels or Fields.Annotations) or (ResourceQuotaKind.Kind, "spec.hard") => Shape.Map,
         (_, Fields.Finalizers) => Shape.Strings,
         (_, Fields.OwnerReferences) => Shape.ByUid,
         ("RoleBinding" or "ClusterRoleBinding", "subjects") => Shape.Subjects,

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
@@ -17,7 +18,7 @@ readonly record struct QuotaScope(string Name, string Operator, ImmutableArray<s
         "NotBestEffort" => !IsBestEffort(pod),
         "CrossNamespacePodAffinity" => TermsOf(pod.PodAffinity).Any(term =>
             term.Pods is { AllNamespaces: true } or { Namespaces.IsEmpty: false } or { NamespaceSelector: not null }),
-        "PriorityClass" => Operator switch
+        PriorityClassKind.Kind => Operator switch
         {
             "In" => Values.Contains(pod.PriorityClassName),
             "NotIn" => !Values.Contains(pod.PriorityClassName),

@@ -65,7 +65,7 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
         undecided.Clear();
     }
 
-    static bool IsLimit(in ObjectName name) => name.Kind is ResourceQuotaKind.Kind or LimitRangeKind.Kind;
+    static bool IsLimit(in ObjectName name) => ObjectKinds.Of(name) is ResourceQuotaKind or LimitRangeKind;
 
     void Read(string @namespace)
     {

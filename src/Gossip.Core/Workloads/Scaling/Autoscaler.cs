@@ -128,7 +128,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
 
     static ScalingTerms Read(CatalogObject autoscaler) => ScalingTerms.Read(autoscaler.Name.Namespace, autoscaler.Json);
 
-    static bool IsAutoscaler(CatalogObject held) => held.Name.Kind == HorizontalPodAutoscalerKind.Kind;
+    static bool IsAutoscaler(CatalogObject held) => ObjectKinds.Of(held.Name) is HorizontalPodAutoscalerKind;
 
     static bool IsSpec(Cell cell) => cell.Field.StartsWith("spec.", StringComparison.Ordinal);
 
