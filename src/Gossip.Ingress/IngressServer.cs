@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Text;
 using Gossip.Core.View;
+using Gossip.Ingress.Access;
 using Gossip.Ingress.Acme;
 using Gossip.Ingress.Proxying;
 using Gossip.Ingress.Routing;
@@ -67,7 +68,7 @@ sealed class IngressServer : IAsyncDisposable
             },
         };
         if (http is not null) options.Listen(http, listen => listen.Protocols = HttpProtocols.Http1);
-        if (https is not null) options.Listen(https, listen => listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = Show }));
+        if (https is not null) options.Listen(https, ServeTls);
         var sockets = new SocketTransportOptions
         {
             CreateBoundListenSocket = at => BackendClient.WithKeepAlive(SocketTransportOptions.CreateDefaultBoundListenSocket(at)),
@@ -125,14 +126,25 @@ sealed class IngressServer : IAsyncDisposable
         }
     }
 
+    void ServeTls(ListenOptions listen)
+    {
+        listen.Use(next => async connection =>
+        {
+            if (known is not { } now || !await TlsPassthrough.TryRelayAsync(connection, now)) await next(connection);
+        });
+        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = Show });
+    }
+
     ValueTask<SslServerAuthenticationOptions> Show(TlsHandshakeCallbackContext hello)
     {
-        var certificate = known is { } now ? certificates.Find(hello.ClientHelloInfo.ServerName, now.Sites, now.View) : null;
-        return ValueTask.FromResult(new SslServerAuthenticationOptions
+        var (now, host) = (known, hello.ClientHelloInfo.ServerName);
+        var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = certificate,
+            ServerCertificateContext = now is null ? null : certificates.Find(host, now.Sites, now.View),
             ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
-        });
+        };
+        if (now?.Sites.WantsClientCertificate(host) == true) ClientCertificates.AskForOne(options);
+        return ValueTask.FromResult(options);
     }
 
     Task HandleAsync(HttpContext context) => known is { } now

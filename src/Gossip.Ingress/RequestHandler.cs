@@ -53,6 +53,7 @@ sealed class RequestHandler : IDisposable
 
         var (chosen, backend) = await Balancing.ChooseAsync(call, site);
         Site[] guarding = [.. sites.Guarding(call.Host, call.RawPath).Prepend(chosen).Prepend(site).DistinctBy(one => one.Ingress)];
+        HeaderChanges.ApplyToResponse(site.Options.Headers, call);
         var preflight = site.Options.Cors is { } cors ? Cors.Apply(call, cors) : null;
         foreach (var one in guarding)
             if ((guard.CheckCaller(call, one) ?? Redirect(call, one)) is { } stopped) return stopped;

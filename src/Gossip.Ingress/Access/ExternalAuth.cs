@@ -79,8 +79,7 @@ sealed class ExternalAuth(HttpMessageInvoker client)
             var (scheme, backend) = await FindAsync(call, rule, url, cancel);
             foreach (var server in backend.Servers.OrderBy(_ => Random.Shared.Next()))
             {
-                using var request = RequestFor(call, rule, new Uri($"{scheme}://{server.At}{target}", BackendClient.Verbatim));
-                request.Headers.TryAddWithoutValidation("Host", url.Authority);
+                using var request = RequestFor(call, rule, new($"{scheme}://{server.At}{target}", BackendClient.Verbatim), url.Authority);
                 try
                 {
                     return await client.SendAsync(request, cancel);
@@ -115,7 +114,7 @@ sealed class ExternalAuth(HttpMessageInvoker client)
         return (Forwarder.SchemeOf(site, backend), backend);
     }
 
-    static HttpRequestMessage RequestFor(Call call, ExternalAuthRule rule, Uri url)
+    static HttpRequestMessage RequestFor(Call call, ExternalAuthRule rule, Uri url, string host)
     {
         var request = new HttpRequestMessage(HttpMethod.Parse(rule.Method), url);
         foreach (var (name, values) in call.Request.Headers)
@@ -127,6 +126,8 @@ sealed class ExternalAuth(HttpMessageInvoker client)
         request.Headers.TryAddWithoutValidation("X-Original-URI", uri);
         request.Headers.TryAddWithoutValidation("X-Original-Method", call.Request.Method);
         request.Headers.TryAddWithoutValidation("X-Auth-Request-Redirect", rule.Redirect is { } own ? call.Expand(own) : uri);
+        request.Headers.TryAddWithoutValidation("Host", host);
+        HeaderChanges.Apply(rule.Changes, call, request);
         return request;
     }
 }

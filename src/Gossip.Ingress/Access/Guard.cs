@@ -20,6 +20,8 @@ sealed class Guard(HttpMessageInvoker client, TimeProvider clock) : IDisposable
         if (site.Options.Problem is { } problem)
             return new LocalReply(StatusCodes.Status503ServiceUnavailable, $"this Ingress is not served, because {problem}");
         if (access.Denies(call.Caller) || !access.Allows(call.Caller) && !(access.IsAnyEnough && access.Authenticates)) return Forbidden;
+        if (access.PassesTlsThrough && call.Request.IsHttps)
+            return new LocalReply(StatusCodes.Status421MisdirectedRequest, "this host has ssl-passthrough: connect with its name");
         if (access.Limits is not { } rule || call.Caller is not { } caller || rule.Exempt.Any(range => range.Contains(caller))) return null;
         if (limits.TryEnter(site.Ingress, caller, rule) is not { } entry)
             return new LocalReply(StatusCodes.Status503ServiceUnavailable, "your address has exceeded this Ingress's rate limit");
@@ -31,6 +33,8 @@ sealed class Guard(HttpMessageInvoker client, TimeProvider clock) : IDisposable
     public async ValueTask<LocalReply?> AuthenticateAsync(Call call, Site site)
     {
         var access = site.Options.Access;
+        if (access.Certificate is { } trusted && ClientCertificates.Check(call, site.Service.Namespace, trusted) is { } untrusted)
+            return untrusted;
         var isAdmitted = access is { IsAnyEnough: true, HasAllowList: true } && access.Allows(call.Caller);
         LocalReply? denied = null;
         if (!isAdmitted && access.Basic is { } users)

@@ -46,15 +46,19 @@ static class BackendClient
     public static bool IsUnsent(Exception? failure) =>
         failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
-    static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel) => await ConnectAsync(
+        new IPEndPoint(IPAddress.Parse(context.DnsEndPoint.Host), context.DnsEndPoint.Port),
+        context.InitialRequestMessage.Options.TryGetValue(ConnectTimeout, out var own) ? own : null, cancel);
+
+    /// <exception cref="SocketException">It was refused, or timed out.</exception>
+    public static async Task<NetworkStream> ConnectAsync(IPEndPoint at, TimeSpan? within, CancellationToken cancel)
     {
-        var address = IPAddress.Parse(context.DnsEndPoint.Host);
-        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        timeout.CancelAfter(context.InitialRequestMessage.Options.TryGetValue(ConnectTimeout, out var own) ? own : DefaultConnectTimeout);
+        timeout.CancelAfter(within ?? DefaultConnectTimeout);
         try
         {
-            await WithKeepAlive(socket).ConnectAsync(address, context.DnsEndPoint.Port, timeout.Token);
+            await WithKeepAlive(socket).ConnectAsync(at, timeout.Token);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch (Exception failed)

@@ -80,6 +80,7 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             if (host.Length > 0) request.Headers.TryAddWithoutValidation("Host", host);
             CallerHeaders.Add(call, request);
             if (rules.ForwardedPrefix is { } prefix) request.Headers.TryAddWithoutValidation("X-Forwarded-Prefix", prefix);
+            HeaderChanges.Apply(site.Options.Headers, call, request);
         }
 
         public override async ValueTask<bool> TransformResponseAsync(

@@ -45,9 +45,7 @@ sealed class Call
     /// <summary>The normal form of <see cref="RawPath"/>.</summary>
     public string Path { get; }
 
-    /// <summary>A socket that listens on both families reports IPv4 callers as mapped addresses.</summary>
-    public IPAddress? Caller =>
-        Context.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : Context.Connection.RemoteIpAddress;
+    public IPAddress? Caller => Unmapped(Context.Connection.RemoteIpAddress);
 
     /// <summary>The Host header as it was sent. <see cref="HttpRequest.Host"/> decodes international names.</summary>
     public string Authority => Request.Headers.Host.ToString();
@@ -55,6 +53,9 @@ sealed class Call
     public string Port => (Request.Host.Port ?? (Request.IsHttps ? 443 : 80)).ToString(CultureInfo.InvariantCulture);
 
     public string Url => $"{Request.Scheme}://{Authority}{RawPath}{Query}";
+
+    /// <summary>A socket that listens on both families reports IPv4 callers as mapped addresses.</summary>
+    public static IPAddress? Unmapped(IPAddress? address) => address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address;
 
     public string Expand(NginxText text) => text.Expand(Variable);
 

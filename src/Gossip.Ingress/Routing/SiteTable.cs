@@ -56,7 +56,7 @@ sealed class SiteTable
             let options = new IngressOptions(root, held.Name.Namespace)
             let fallback = ServiceRef.Of(held.Name.Namespace, root.Below("spec", "defaultBackend"))
             select (Root: root, Site: new Site($"{held.Name.Namespace}/{held.Name.Name}", options, fallback))).ToArray();
-        var table = new SiteTable();
+        var table = new SiteTable { HasPassthrough = ingresses.Any(one => one.Site.Options.Access.PassesTlsThrough) };
         foreach (var (root, site) in ingresses.OrderBy(one => one.Site.Options.Canary is not null))
         {
             table.AddRules(root, site);
@@ -83,9 +83,19 @@ sealed class SiteTable
 
     /// <summary>The sites with access rules that a pod might take a path to belong to: see <see cref="RequestPath"/>.</summary>
     public IEnumerable<Site> Guarding(string host, string rawPath) =>
-        HostOf(host) is { } known && known.Paths.Append(known.Fallback ?? fallback).Any(site => site?.Options.Restricts == true)
+        SitesOf(host).Any(site => site.Options.Restricts)
             ? RequestPath.Readings(rawPath).Select(path => Find(host, path)).OfType<Site>().Where(site => site.Options.Restricts)
             : [];
+
+    public bool HasPassthrough { get; private set; }
+
+    /// <summary>The site that gets a host's TLS connections whole; null if the node terminates them.</summary>
+    public Site? PassthroughOf(string host) => Find(host, "/") is { Options.Access.PassesTlsThrough: true } site
+        && SitesOf(host).All(other => other.Ingress == site.Ingress || !other.Options.Restricts)
+            ? site
+            : null;
+
+    public bool WantsClientCertificate(string host) => SitesOf(host).Any(site => site.Options.Access.Certificate is not null);
 
     public string? AppRootOf(string host) => HostOf(host)?.AppRoot;
 
@@ -99,6 +109,9 @@ sealed class SiteTable
             if (secrets.TryGetValue(candidate, out var secret)) return secret;
         return null;
     }
+
+    IEnumerable<Site> SitesOf(string host) =>
+        (HostOf(host) is { } known ? known.Paths.Append(known.Fallback ?? fallback) : [fallback]).OfType<Site>();
 
     VirtualHost? HostOf(string host) => CandidatesFor(host).Select(hosts.GetValueOrDefault).FirstOrDefault(known => known is not null);
 

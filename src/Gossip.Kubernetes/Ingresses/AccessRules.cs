@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 
 namespace Gossip.Kubernetes.Ingresses;
 
@@ -10,7 +11,16 @@ sealed record BasicAuthRule(string Secret, bool IsMap, string Realm);
 /// <param name="SignIn">Where a caller goes after a 401; null for nowhere.</param>
 /// <param name="Headers">Those of the service's response that the pod gets.</param>
 sealed record ExternalAuthRule(
-    NginxText Url, string Method, NginxText? SignIn, string ReturnParameter, string[] Headers, NginxText? Redirect, bool AlwaysSetsCookie);
+    NginxText Url, string Method, NginxText? SignIn, string ReturnParameter, string[] Headers, NginxText? Redirect, bool AlwaysSetsCookie)
+{
+    /// <summary>Of the request to the service.</summary>
+    public HeaderChange[] Changes { get; init; } = [];
+}
+
+/// <summary>Authentication by a client certificate of the authorities in a Secret of the Ingress's namespace.</summary>
+/// <param name="Depth">How many intermediate authorities its chain may have.</param>
+/// <param name="Subject">What its subject must match; null for any.</param>
+sealed record ClientCertificateRule(string Secret, bool IsOptional, int Depth, Regex? Subject, bool IsPassedOn);
 
 /// <summary>Limits for each client address. 0 means none.</summary>
 sealed record LimitRule(int PerSecond, int PerMinute, int Burst, int Connections, IPNetwork[] Exempt);
@@ -30,6 +40,10 @@ sealed class AccessRules
         Basic = ReadBasic(read, @namespace);
         External = ReadExternal(read);
         Limits = ReadLimits(read);
+        Certificate = ReadCertificate(read, @namespace);
+        PassesTlsThrough = read.Flag("ssl-passthrough");
+        if (PassesTlsThrough && (Authenticates || Certificate is not null || Limits is not null))
+            read.Close("with ssl-passthrough Gossip sees no requests, and so cannot authenticate or limit them");
         IsAnyEnough = read.OneOf("satisfy", "any", "all") == "any";
         read.Accept("enable-global-auth", _ => true); // there is none
     }
@@ -40,6 +54,11 @@ sealed class AccessRules
 
     public LimitRule? Limits { get; }
 
+    public ClientCertificateRule? Certificate { get; }
+
+    /// <summary>The pod terminates TLS, and is reached in no other way.</summary>
+    public bool PassesTlsThrough { get; }
+
     /// <summary>A caller needs only one of the allowed address, the password and the external service's consent.</summary>
     public bool IsAnyEnough { get; }
 
@@ -47,7 +66,8 @@ sealed class AccessRules
 
     public bool Authenticates => Basic is not null || External is not null;
 
-    public bool Restricts => HasAllowList || denied.Length > 0 || forcesTls || prefersTls || Authenticates || Limits is not null;
+    public bool Restricts => HasAllowList || denied.Length > 0 || forcesTls || prefersTls || PassesTlsThrough || Authenticates
+        || Certificate is not null || Limits is not null;
 
     public bool Denies(IPAddress? caller) => denied.Length > 0 && (caller is null || Array.Exists(denied, range => range.Contains(caller)));
 
@@ -55,17 +75,33 @@ sealed class AccessRules
         Array.TrueForAll(allowLists, list => caller is not null && Array.Exists(list, range => range.Contains(caller)));
 
     /// <param name="hasCertificate">An Ingress names a Secret for the host.</param>
-    public bool RequiresTls(bool hasCertificate) => forcesTls || prefersTls && hasCertificate;
+    public bool RequiresTls(bool hasCertificate) => forcesTls || PassesTlsThrough || prefersTls && hasCertificate;
 
     static BasicAuthRule? ReadBasic(AnnotationReader read, string @namespace)
     {
         if (read.Text("auth-type") is not { Length: > 0 } type) return null;
         if (type != "basic") read.Reject("auth-type", "basic", restricts: true);
-        var secret = read.Text("auth-secret");
-        if (secret.StartsWith($"{@namespace}/", StringComparison.Ordinal)) secret = secret[(@namespace.Length + 1)..];
-        if (secret.Length == 0 || secret.Contains('/')) read.Reject("auth-secret", "a Secret of the Ingress's namespace", restricts: true);
         return new BasicAuthRule(
-            secret, read.OneOf("auth-secret-type", "auth-file", "auth-map") == "auth-map", read.Header("auth-realm") ?? "");
+            SecretOf(read, "auth-secret", read.Text("auth-secret"), @namespace),
+            read.OneOf("auth-secret-type", "auth-file", "auth-map") == "auth-map", read.Header("auth-realm") ?? "");
+    }
+
+    static string SecretOf(AnnotationReader read, string annotation, string secret, string @namespace)
+    {
+        if (secret.StartsWith($"{@namespace}/", StringComparison.Ordinal)) secret = secret[(@namespace.Length + 1)..];
+        if (secret.Length == 0 || secret.Contains('/')) read.Reject(annotation, "a Secret of the Ingress's namespace", restricts: true);
+        return secret;
+    }
+
+    static ClientCertificateRule? ReadCertificate(AnnotationReader read, string @namespace)
+    {
+        if (read.Text("auth-tls-secret") is not { Length: > 0 } secret) return null;
+        var mode = read.Text("auth-tls-verify-client");
+        if (mode == "off") return null;
+        if (mode is not ("" or "on" or "optional")) read.Reject("auth-tls-verify-client", "on, optional or off", restricts: true);
+        return new ClientCertificateRule(
+            SecretOf(read, "auth-tls-secret", secret, @namespace), mode == "optional", read.Number("auth-tls-verify-depth", 0, 16) ?? 1,
+            read.Pattern("auth-tls-match-cn", restricts: true), read.Flag("auth-tls-pass-certificate-to-upstream"));
     }
 
     static ExternalAuthRule? ReadExternal(AnnotationReader read)
@@ -76,9 +112,11 @@ sealed class AccessRules
             read.Reject("auth-url", "an http or https URL", restricts: true);
         return new ExternalAuthRule(
             url, read.OneOf("auth-method", "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS") ?? "GET",
-            read.Template("auth-signin"),
-            read.Header("auth-signin-redirect-param") ?? "rd", read.List("auth-response-headers"), read.Template("auth-request-redirect"),
-            read.Flag("auth-always-set-cookie"));
+            read.Template("auth-signin"), read.Header("auth-signin-redirect-param") ?? "rd", read.List("auth-response-headers"),
+            read.Template("auth-request-redirect"), read.Flag("auth-always-set-cookie"))
+        {
+            Changes = HeaderSnippet.Read(read, "auth-snippet"),
+        };
     }
 
     static LimitRule? ReadLimits(AnnotationReader read)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Ingresses;
@@ -29,6 +30,9 @@ sealed class AnnotationReader
         "whitelist-source-range", "allowlist-source-range", "denylist-source-range", "whitelist", "allow-list", "deny-list", "blacklist",
         "basic-auth-secret", "jwt-key", "location-snippets", "server-snippets", "router.middlewares", "plugins", "inbound-cidrs",
     ];
+
+    /// <summary>A match that takes longer fails its request.</summary>
+    static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
     readonly Dictionary<string, string> unread = new(StringComparer.Ordinal);
     readonly Dictionary<string, string> keys = new(StringComparer.Ordinal);
@@ -119,6 +123,21 @@ sealed class AnnotationReader
 
     public NginxText? Template(string name, bool restricts = false) =>
         Read(name, $"printable ASCII, with no variables but {NginxText.Supported}", NginxText.TryParse, restricts);
+
+    public Regex? Pattern(string name, bool restricts = false) => Read(name, "a regular expression", text => TryRegex(text), restricts);
+
+    /// <summary>Null if it is invalid.</summary>
+    public static Regex? TryRegex(string pattern, RegexOptions options = RegexOptions.None)
+    {
+        try
+        {
+            return new Regex(pattern, options | RegexOptions.CultureInvariant | RegexOptions.Singleline, MatchTimeout);
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
 
     /// <param name="parse">Returns null for an invalid value.</param>
     public T? Read<T>(string name, string expected, Func<string, T?> parse, bool restricts = false)

@@ -15,9 +15,6 @@ sealed record RedirectRule(NginxText To, int Code);
 /// <summary>All that an Ingress's annotations ask for. The API warns from it, and the proxy acts on it.</summary>
 sealed class IngressOptions
 {
-    /// <summary>A match that takes longer fails its request.</summary>
-    static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
-
     readonly bool usesRegex;
 
     public IngressOptions(JsonNode? ingress, string @namespace)
@@ -32,6 +29,7 @@ sealed class IngressOptions
         usesRegex = read.Flag("use-regex") || Rewrite is not null;
         AppRoot = read.Read("app-root", "a path", text => text is ['/', not ('/' or '\\'), ..] && text.All(IsPrintable) ? text : null);
         Aliases = [.. read.List("server-alias").SelectMany(names => names.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+        Headers = [.. HeaderSnippet.Read(read, "server-snippet"), .. HeaderSnippet.Read(read, "configuration-snippet")];
         RedirectsWww = read.Flag("from-to-www-redirect");
         List<string> warnings = [];
         foreach (var path in PathsOf(ingress))
@@ -44,6 +42,9 @@ sealed class IngressOptions
             }
             else if (TryCompile(text) is null) read.Close($"its path {text} is not a valid regular expression");
         }
+        // The pod would get every path, and so get those that the Ingress leaves out.
+        if (Access.PassesTlsThrough && PathsOf(ingress).Any(path => path.Below("path").AsText() is not ("" or "/")))
+            read.Close("with ssl-passthrough Gossip sees no paths: use the path /");
         Warnings = [.. read.Finish(), .. warnings];
         Problem = read.Problem;
     }
@@ -73,6 +74,8 @@ sealed class IngressOptions
 
     public bool RedirectsWww { get; }
 
+    public HeaderChange[] Headers { get; }
+
     /// <summary>It keeps some requests from its pods.</summary>
     public bool Restricts => Problem is not null || Access.Restricts || Redirect is not null;
 
@@ -82,22 +85,10 @@ sealed class IngressOptions
 
     /// <summary>As in nginx, a path matches from the start and ignores case. Null if it is invalid.</summary>
     public static Regex? TryCompile(string path) =>
-        TryRegex(path, RegexOptions.None) is null ? null : TryRegex($"^(?:{path})", RegexOptions.IgnoreCase);
+        AnnotationReader.TryRegex(path) is null ? null : AnnotationReader.TryRegex($"^(?:{path})", RegexOptions.IgnoreCase);
 
     public static IEnumerable<JsonNode?> PathsOf(JsonNode? ingress) =>
         (ingress.Below("spec", "rules") as JsonArray ?? []).SelectMany(rule => rule.Below("http", "paths") as JsonArray ?? []);
-
-    static Regex? TryRegex(string pattern, RegexOptions options)
-    {
-        try
-        {
-            return new Regex(pattern, options | RegexOptions.CultureInvariant | RegexOptions.Singleline, MatchTimeout);
-        }
-        catch (ArgumentException)
-        {
-            return null;
-        }
-    }
 
     static bool IsPrintable(char letter) => letter is > ' ' and <= '~';
 
@@ -114,7 +105,7 @@ sealed class IngressOptions
 
     static CanaryRule ReadCanary(AnnotationReader read) => new(
         read.Text("canary-by-header"), read.Text("canary-by-header-value"),
-        read.Read("canary-by-header-pattern", "a regular expression", text => TryRegex(text, RegexOptions.None)),
+        read.Pattern("canary-by-header-pattern"),
         read.Text("canary-by-cookie"), read.Number("canary-weight", 0, int.MaxValue) ?? 0,
         read.Number("canary-weight-total", 1, int.MaxValue) ?? 100);
 }

@@ -3,6 +3,7 @@ using static Gossip.Kubernetes.Tests.Ingresses.IngressRig;
 namespace Gossip.Kubernetes.Tests.Ingresses;
 
 /// <summary>The ingress-nginx annotations that change a request's way.</summary>
+[SystemTest]
 public sealed class AnnotationTests : IAsyncLifetime
 {
     IngressRig rig = null!;
@@ -44,6 +45,27 @@ public sealed class AnnotationTests : IAsyncLifetime
         await rig.RouteAsync("/", "web", "server-alias=store.test", "from-to-www-redirect=true");
         Assert.Contains("\nweb-1\n", await rig.SendAsync("/", host: "store.test"), StringComparison.Ordinal);
         Assert.Contains("Location: http://shop.test/a\n", await rig.SendAsync("/a", host: "www.shop.test"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_snippet_may_set_headers_and_nothing_else()
+    {
+        await rig.ServeAsync("web");
+        await rig.RouteAsync("/", "web", """
+            configuration-snippet=# headers
+            proxy_set_header X-Site "at $host"; proxy_set_header Accept-Encoding ""; proxy_set_header Upgrade $http_upgrade;
+            more_set_headers "X-Frame-Options: DENY"; add_header Content-Security-Policy 'a; b' always;
+            """);
+        string[] others = ["add_header A b; deny all;", "add_header A b", "if ($a) { add_header A b; }", "add_header A $secret;"];
+        foreach (var (i, snippet) in others.Index()) await rig.RouteAsync($"/{i}", "web", $"configuration-snippet={snippet}");
+
+        var response = await rig.SendAsync("/", "Accept-Encoding: gzip\nX-Site: forged\n");
+
+        Assert.All(
+            ["\nX-Site: at shop.test\n", "\nX-Frame-Options: DENY\n", "\nContent-Security-Policy: a; b\n"],
+            header => Assert.Contains(header, response, StringComparison.Ordinal));
+        Assert.DoesNotMatch("gzip|forged", response);
+        foreach (var i in Enumerable.Range(0, others.Length)) Assert.Equal("503", await rig.StatusAsync($"/{i}"));
     }
 
     [Fact]

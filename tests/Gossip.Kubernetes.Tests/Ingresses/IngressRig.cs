@@ -44,7 +44,16 @@ sealed class IngressRig(ServedCluster served) : IAsyncDisposable
     }
 
     /// <summary>Pods that respond with their names and the request's head, unless the test responds itself.</summary>
-    public async Task ServeAsync(string name, Func<string, Stream, Task>? respond = null, int replicas = 1)
+    public Task ServeAsync(string name, Func<string, Stream, Task>? respond = null, int replicas = 1) => ListenAsync(
+        name, replicas, async (pod, stream) =>
+        {
+            var head = await ReadAsync(stream);
+            await (respond?.Invoke(head, stream) ?? RespondAsync(stream, "200 OK", body: $"{pod}\n{head}"));
+        });
+
+    public Task ServeRawAsync(string name, Func<Stream, Task> serve) => ListenAsync(name, 1, (_, stream) => serve(stream));
+
+    async Task ListenAsync(string name, int replicas, Func<string, Stream, Task> serve)
     {
         var port = 0;
         for (var i = 1; i <= replicas; i++)
@@ -53,7 +62,7 @@ sealed class IngressRig(ServedCluster served) : IAsyncDisposable
             listener.Start();
             pods.Add(listener);
             port = ((IPEndPoint)listener.LocalEndpoint).Port;
-            _ = AcceptAsync(listener, respond ?? ((head, stream) => RespondAsync(stream, "200 OK", body: $"{pod}\n{head}")));
+            _ = AcceptAsync(listener, stream => serve(pod, stream));
         }
         await DeployAsync(name, port, replicas);
     }
@@ -121,14 +130,14 @@ sealed class IngressRig(ServedCluster served) : IAsyncDisposable
         return text.ToString();
     }
 
-    static async Task AcceptAsync(TcpListener listener, Func<string, Stream, Task> respond)
+    static async Task AcceptAsync(TcpListener listener, Func<Stream, Task> serve)
     {
         while (true)
         {
             var caller = await listener.AcceptTcpClientAsync();
             _ = Task.Run(async () =>
             {
-                using (caller) await respond(await ReadAsync(caller.GetStream()), caller.GetStream());
+                using (caller) await serve(caller.GetStream());
             });
         }
     }

@@ -94,7 +94,8 @@ public class ComposeMappingTests
     public void Published_ports_are_on_every_node_and_a_loopback_port_is_not_public()
     {
         var converted = Web("ports: ['8080:80', '30001:81', '82', '127.0.0.1:83:83', '53:53/udp', '192.0.2.1:84:84']");
-        Assert.Equal("[{'name':'tcp-8080','port':8080,'targetPort':80}]", converted["Service", "web-published"].At("spec/ports"));
+        Assert.Equal("[{'name':'tcp-8080','port':8080,'targetPort':80},{'name':'udp-53','port':53,'protocol':'UDP'}]",
+            converted["Service", "web-published"].At("spec/ports"));
         Assert.Equal("[{'name':'tcp-30001','port':30001,'targetPort':81,'nodePort':30001},{'name':'tcp-82','port':82}]",
             converted["Service", "web-nodeport"].At("spec/ports"));
         Assert.Single(converted.Objects, root => root.At("spec/externalIPs") == "['192.0.2.1']");
