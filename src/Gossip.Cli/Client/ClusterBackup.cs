@@ -109,7 +109,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         if (metadata["creationTimestamp"] is null) return null; // every cluster has it, as the namespace default
         if (kind == "PriorityClass" && metadata.Text("name").StartsWith("system-", StringComparison.Ordinal)) return null; // likewise
         var service = kind == "Service" ? metadata.Text("name") : metadata.Below("labels", "kubernetes.io/service-name").AsText();
-        if ((metadata.Text("namespace"), service) is ("default", "kubernetes") or ("kube-system", "kube-dns")) return null; // likewise
+        if ((metadata.TextOrNone("namespace"), service) is ("default", "kubernetes") or ("kube-system", "kube-dns")) return null;
         if (metadata.Below("annotations", LocalVolumes.ProvisionedBy).AsText() == StorageClassKind.LocalProvisioner) return null;
         var wanted = shown.DeepClone().AsObject();
         (wanted["apiVersion"], wanted["kind"]) = (apiVersion, kind);

@@ -54,7 +54,7 @@ sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
         cluster.ObjectsOf(ServiceKind.Instance.Kind).Select(service => service.Name).Union([SystemService.Api, SystemService.Dns])
-            .SelectMany(service => SlicesOf(service, cluster)));
+            .SelectMany(service => SlicesOf(service, cluster))).OrderBy(entry => entry.Name);
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"endpointslice {name} is computed from its service: change the service's selector, or its Endpoints if it has none";

@@ -46,7 +46,7 @@ sealed class EndpointsKind : ServedKind
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
         cluster.View.EndpointIndex.All.Select(one => one.Service).Concat([SystemService.Api, SystemService.Dns]).Select(NameOf)
-            .Union(cluster.ObjectsOf(Kind).Select(held => held.Name)).Select(name => Find(name, cluster)).OfType<Entry>();
+            .Union(cluster.ObjectsOf(Kind).Select(held => held.Name)).Order().Select(name => Find(name, cluster)).OfType<Entry>();
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"endpoints {name} are computed from the service {name}: change its selector";

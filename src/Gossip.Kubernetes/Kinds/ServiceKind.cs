@@ -62,7 +62,7 @@ sealed class ServiceKind : ServedKind
         SystemService.Find(name, cluster) is { } system ? EntryOf(system, cluster) : base.Find(name, cluster);
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(SystemService.All(cluster).Select(system => EntryOf(system, cluster)));
+        base.List(cluster).Concat(SystemService.All(cluster).Select(system => EntryOf(system, cluster))).OrderBy(entry => entry.Name);
 
     public override string WhyNotWritten(string name, JsonObject shown) => $"service {name} is served by the nodes, and cannot be changed";
 

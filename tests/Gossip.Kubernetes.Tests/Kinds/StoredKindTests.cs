@@ -31,7 +31,8 @@ public class StoredKindTests
         await using var served = await ServedCluster.StartAsync();
         var (_, made) = await served.PostAsync(
             Ingresses, """{"metadata":{"name":"x"},"spec":{"ingressClassName":"a"},"status":{"mine":1}}""");
-        Assert.Null(made["status"]);
+        const string None = """{"loadBalancer":{}}""";
+        Assert.Equal(None, made["status"]?.ToJsonString());
         const string status = """{"status":{"loadBalancer":{"ingress":[{"ip":"1.2.3.4"}]}},"spec":{"ingressClassName":"b"}}""";
         await served.SendAsync(HttpMethod.Patch, $"{Ingresses}/x/status", status, "application/merge-patch+json");
         await served.SendAsync(
@@ -41,7 +42,7 @@ public class StoredKindTests
             ("c", "1.2.3.4"), ((string)shown["spec"]!["ingressClassName"]!,
                 (string)shown["status"]!["loadBalancer"]!["ingress"]![0]!["ip"]!));
         shown["status"] = new JsonObject();
-        Assert.Equal("{}", (await served.SendAsync(HttpMethod.Put, $"{Ingresses}/x/status", shown.ToJsonString())).Body[
+        Assert.Equal(None, (await served.SendAsync(HttpMethod.Put, $"{Ingresses}/x/status", shown.ToJsonString())).Body[
             "status"]?.ToJsonString());
     }
 

@@ -42,6 +42,8 @@ static class FieldSamples
         ["ContainerPort.name"] = "http",
         ["protocol"] = "TCP",
         ["port"] = "80",
+        ["HTTPIngressPath.path"] = "/a",
+        ["pathType"] = "Prefix",
         ["IngressServiceBackend.port"] = """{"number":80}""",
         ["targetPort"] = "80",
         ["ContainerRestartRule.action"] = "Restart",
