@@ -94,10 +94,14 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     static async Task<IReadOnlyList<(string ApiVersion, string Root)>> RootsAsync(NodeClient node, CancellationToken cancel)
     {
         var groups = (await node.GetAsync("apis", cancel)).Items("groups");
+        // An extension API server keeps its own data, and is not there when a backup is restored.
+        var remote = ((await node.FindAsync("apis/apiregistration.k8s.io/v1/apiservices", cancel)).Below("items") as JsonArray ?? [])
+            .Where(one => one.Below("spec", "service") is not null).Select(one => one.Below("spec", "group").AsText()).ToHashSet();
         return
         [
             ("v1", "api/v1"),
-            .. groups.Select(group => group.Part("preferredVersion").Text("groupVersion")).Select(version => (version, $"apis/{version}")),
+            .. groups.Where(group => !remote.Contains(group.Text("name")))
+                .Select(group => group.Part("preferredVersion").Text("groupVersion")).Select(version => (version, $"apis/{version}")),
         ];
     }
 

@@ -15,7 +15,7 @@ sealed class RestorePlan
     const int MaxProblems = 20;
 
     /// <summary>Written last: they would otherwise change or reject objects that existed before them.</summary>
-    static readonly string[] Limits = ["LimitRange", "ResourceQuota"];
+    static readonly string[] Limits = ["LimitRange", "ResourceQuota", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"];
 
     /// <param name="Namespace">Empty for a kind without namespaces.</param>
     sealed record Step(BackupItem Item, string Root, string Plural, string Namespace)

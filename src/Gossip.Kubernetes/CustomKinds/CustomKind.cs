@@ -100,12 +100,16 @@ sealed class CustomKind : ServedKind
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new CustomSchemaRule()];
 
+    /// <summary>As an apiVersion.</summary>
+    public static string StoredVersionOf(ObjectView held) =>
+        held[$"metadata.{StoredVersion}"] is { IsEmpty: false } json ? JsonNode.Parse(json.Span).AsText() : held.ApiVersion;
+
     /// <summary>With a conversion webhook it is left in its stored version: see <see cref="Webhooks.Conversions"/>.</summary>
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        root["metadata"]!.AsObject().Remove(StoredVersion, out var stored);
-        root["apiVersion"] = HasConversionWebhook ? stored?.ToString() ?? held.ApiVersion : ApiVersion;
+        root["metadata"]!.AsObject().Remove(StoredVersion);
+        root["apiVersion"] = HasConversionWebhook ? StoredVersionOf(held) : ApiVersion;
         // The schema may have got new defaults since the object was written.
         if (root["apiVersion"].AsText() == ApiVersion) StructuralSchema.Complete(root, Schema);
         return root;

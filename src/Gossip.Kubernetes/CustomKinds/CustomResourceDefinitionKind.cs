@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -22,11 +23,43 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
 
     public override IReadOnlyList<string> ShortNames => [ShortName, "crds"];
 
-    /// <summary>Stored objects are named by these.</summary>
-    public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted) =>
-        from field in (string[])["spec.scope", "spec.names.kind"]
-        where !JsonNode.DeepEquals(present.Below(field.Split('.')), wanted.Below(field.Split('.')))
-        select new ForbiddenChange(field, FaultReason.Invalid, "field is immutable");
+    /// <summary>Storage migrators end by writing <c>storedVersions</c>. It is computed here, so the write only has to succeed.</summary>
+    public override IReadOnlyList<Subresource> Subresources => [StatusWrites.Of(this) with { AnswerAsync = Reads.AnswerAsync }];
+
+    public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
+    {
+        foreach (var field in (string[])["spec.scope", "spec.names.kind"])
+            if (!JsonNode.DeepEquals(present.Below(field.Split('.')), wanted.Below(field.Split('.'))))
+                yield return new ForbiddenChange(field, FaultReason.Invalid, "field is immutable");
+        if (present.Below("spec", "conversion", "strategy").AsText() != "Webhook") yield break;
+        var stored = (present.Below("status", "storedVersions") as JsonArray ?? []).Select(version => version.AsText());
+        foreach (var version in stored.Except(Cells.Texts(wanted.Below("spec", "versions"), "name")))
+            yield return new ForbiddenChange(
+                "spec.versions", FaultReason.Invalid,
+                $"must keep {version}, which is in status.storedVersions: first change the storage version and rewrite every object");
+    }
+
+    /// <summary>Its <c>storedVersions</c> follow the objects that come, go or move to another version.</summary>
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+        from held in change.After.ObjectsOf(Kind)
+        where ConvertedKind(held) is { } kind
+            && change.Objects(kind).CountBy(one => (one.Uid, CustomKind.StoredVersionOf(one))).Any(states => states.Value == 1)
+        select held.Name);
+
+    protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => VersionsInUse(held, cluster)
+        .Aggregate(ShownObject.StampOf(held), (stamp, version) => StableHash.Mix(stamp, StableHash.Of(version)));
+
+    /// <summary>What the tables call its objects; null without a conversion webhook, when their stored version does not matter.</summary>
+    static string? ConvertedKind(ObjectView held)
+    {
+        return Spec("conversion").Below("strategy").AsText() == "Webhook" ? $"{Spec("names").Below("kind")}.{Spec("group")}" : null;
+
+        JsonNode? Spec(string field) => held[$"spec.{field}"] is { IsEmpty: false } json ? JsonNode.Parse(json.Span) : null;
+    }
+
+    static IEnumerable<string> VersionsInUse(ObjectView held, ClusterIndex cluster) => ConvertedKind(held) is { } kind
+        ? cluster.ObjectsOf(kind).Select(one => CustomKind.StoredVersionOf(one).Split('/')[^1]).Distinct().Order(StringComparer.Ordinal)
+        : [];
 
     public override bool IsAppliedFirst => true;
 
@@ -62,7 +95,8 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
             ["acceptedNames"] = root.Below("spec", "names") is JsonObject names
                 ? Defaults.FillIn((JsonObject)names.DeepClone(), typeof(V1CustomResourceDefinitionNames))
                 : null,
-            ["storedVersions"] = new JsonArray([.. versions.Select(one => one.Below("name")?.DeepClone())]),
+            ["storedVersions"] = new JsonArray(
+                [.. VersionsInUse(held, cluster).Union(versions.Select(one => one.Below("name").AsText())).Select(one => (JsonNode)one)]),
             ["conditions"] = new JsonArray(Condition("NamesAccepted", "NoConflicts", held),
                 Condition("Established", "InitialNamesAccepted", held)),
         };

@@ -40,9 +40,10 @@ sealed class HorizontalPodAutoscalerV1Kind() : StoredKind(typeof(V1HorizontalPod
         return normal;
     }
 
-    protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
+    protected override JsonObject Show(ObjectView held, ClusterIndex cluster) => Denormalize(base.Show(held, cluster));
+
+    protected override JsonObject Denormalize(JsonObject root)
     {
-        var root = base.Show(held, cluster);
         root["apiVersion"] = ApiVersion;
         if (root["status"] is JsonObject status && status.Remove("conditions") | status.Remove("currentMetrics", out var measured)
             && (measured as JsonArray)?.FirstOrDefault(IsCpu).Below("resource", "current", "averageUtilization") is { } current)

@@ -35,6 +35,9 @@ sealed class JobKind : WorkloadKind
     public override IReadOnlyList<ManifestRule> Rules { get; } =
         [new SpecPresentRule(), new TemplatePresentRule(), .. PodRules.All, new RunsToEndRule(), new JobPoliciesRule()];
 
+    public override IReadOnlyList<SelectableField> SelectableFields { get; } =
+        [new("status.successful", At: "status.succeeded", Default: "0")];
+
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,

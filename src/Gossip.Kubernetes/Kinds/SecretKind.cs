@@ -25,6 +25,8 @@ sealed class SecretKind : ServedKind
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new SecretDataRule(), new SecretTypeRule()];
 
+    public override IReadOnlyList<SelectableField> SelectableFields { get; } = ["type"];
+
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,

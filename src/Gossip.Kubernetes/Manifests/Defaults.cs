@@ -182,6 +182,14 @@ static class Defaults
                     foreach (var (name, limit) in limits) requests[name] ??= limit?.DeepClone();
     }
 
+    /// <summary>A pod that names its account gets a token. It must not get one only because a webhook saw it with its defaults.</summary>
+    public static void KeepAccountUnnamed(JsonNode? mutatedSpec, JsonNode? writtenSpec)
+    {
+        string[] fields = ["serviceAccountName", "serviceAccount"];
+        if (mutatedSpec is JsonObject spec && spec[fields[0]].AsText() == "default" && fields.All(one => writtenSpec.Below(one) is null))
+            foreach (var field in fields) spec.Remove(field);
+    }
+
     /// <summary>
     /// Takes out, in place, what Kubernetes reads as unset: nulls, and the zero value of a field with a default. Charts render empty
     /// values, and Go clients send <c>targetPort: 0</c>. A null in a map of strings is an empty string.

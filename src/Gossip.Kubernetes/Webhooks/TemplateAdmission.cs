@@ -44,6 +44,7 @@ static class TemplateAdmission
     {
         var pod = (await node.Admission.ReviewAsync(request, ct))!;
         if (pod == request.Object) return written;
+        Defaults.KeepAccountUnnamed(pod["spec"], written["spec"]);
         var metadata = new JsonObject();
         foreach (var field in (ReadOnlySpan<string>)["labels", "annotations"])
             if (pod.Below("metadata", field) is JsonObject pairs) metadata[field] = pairs.DeepClone();

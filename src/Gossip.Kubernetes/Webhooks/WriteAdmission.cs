@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
@@ -18,6 +19,7 @@ static class WriteAdmission
         request = WithObjects(request, shown, old);
         var mutated = (await call.Cluster.Admission.MutateAsync(request, call.Gone))!;
         if (mutated == request.Object) return null;
+        if (request.Kind is PodKind) Defaults.KeepAccountUnnamed(mutated["spec"], root["spec"]);
         if (!IsScale(request)) return mutated;
         var (scaled, refused) = Scales.Scaled(root, mutated, request.Kind.Scale!.Replicas, isPatch: true);
         return scaled ?? throw new RequestRejected(refused!);
@@ -39,7 +41,7 @@ static class WriteAdmission
     {
         foreach (var field in (ReadOnlySpan<string>)["uid", "creationTimestamp", "generation", "deletionTimestamp"])
             if (old.Below("metadata", field) is { } value) shown["metadata"]![field] ??= value.DeepClone();
-        if (request is { Subresource: "", Kind.StatusIs: not Kinds.StatusRole.PartOfDocument } && old[ManifestMapper.Status] is { } status)
+        if (request is { Subresource: "", Kind.StatusIs: not StatusRole.PartOfDocument } && old[ManifestMapper.Status] is { } status)
             shown[ManifestMapper.Status] = status.DeepClone();
     }
 

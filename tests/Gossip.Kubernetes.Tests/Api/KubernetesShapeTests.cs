@@ -70,6 +70,16 @@ public sealed class KubernetesShapeTests : ServedTest
         Assert.Equal("events.k8s.io/v1 it is 2", $"{own["apiVersion"]} {own["note"]} {own["deprecatedCount"]}");
     }
 
+    [Theory]
+    [InlineData($"{Core}/secrets", "type=Opaque", "type: Opaque")]
+    [InlineData($"{Core}/pods", "spec.hostNetwork=false,spec.serviceAccountName=default", $"spec: {Pod}")]
+    [InlineData("/apis/certificates.k8s.io/v1/certificatesigningrequests", "spec.signerName=a.io/b", "spec: {signerName: a.io/b}")]
+    public async Task Field_selectors_see_defaults(string path, string selector, string document)
+    {
+        await CreateAsync(path, $"{{metadata: {{name: x}}, {document}}}");
+        Assert.Single((await OkAsync(Served.GetAsync($"{path}?fieldSelector={selector}")))["items"]!.AsArray());
+    }
+
     [Fact]
     public async Task The_deprecated_watch_path_is_a_watch()
     {

@@ -134,6 +134,7 @@ public sealed class AdmissionTests : WebhookTest
         await CreateAsync(Configuration("Mutating", "m", Server.Serve(_ => Allow(Sidecar)), "pods", "CREATE"));
         var created = await CreateAsync(Deployments, Deployment);
         Assert.Equal(("main", "main proxy"), (Containers(created["spec"]!["template"]!), await PodContainersAsync()));
+        Assert.Empty(Served.Cluster.View().Pods[0].Template.Volumes); // no token, although the webhook saw the default account
 
         await OkAsync(SendAsync(HttpMethod.Put, $"{Deployments}/web", created.ToJsonString()));
         await OkAsync(PatchAsync($"{Deployments}/web/scale", "{spec: {replicas: 2}}"));

@@ -37,12 +37,17 @@ public sealed class ConversionTests : WebhookTest
         await OkAsync(SendAsync(HttpMethod.Put, Own, Definition("v2")));
         await OkAsync(PatchAsync($"{V1}/a", "{}"));
 
+        Assert.Equal("""["v1","v2"]""", (await OkAsync(PatchAsync($"{Own}/status", "{}")))["status"]!["storedVersions"]!.ToJsonString());
+        await FailsAsync(422, "must keep v1", PatchAsync(Own, $"{{spec: {{versions: [{Version("v2", "city", "v2")}]}}}}"));
+
         isBroken = true;
         var moved = await OkAsync(Served.GetAsync($"{V2}/a"));
         Assert.Equal("{city:Rome}", Spec(moved));
         Assert.DoesNotContain("storedVersion", moved.ToJsonString(), StringComparison.Ordinal);
         Assert.Equal("{town:Oslo}", Spec(await OkAsync(Served.GetAsync($"{V1}/b"))));
         await FailsAsync(500, "conversion webhook for test.example/v1, Kind=Shop failed: broken", Served.GetAsync(V2));
+        await OkAsync(SendAsync(HttpMethod.Delete, $"{V1}/b"));
+        Assert.Equal("""["v2"]""", (await OkAsync(Served.GetAsync(Own)))["status"]!["storedVersions"]!.ToJsonString());
     }
 
     [Fact]
