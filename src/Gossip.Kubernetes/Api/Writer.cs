@@ -277,7 +277,8 @@ sealed class Writer(ClusterAccess node)
         if (managers.Count > 0) metadata["managedFields"] = managers.DeepClone();
         if (metadata["generation"].AsInteger() is { } generation && !JsonNode.DeepEquals(wanted["spec"], present["spec"]))
             metadata["generation"] = generation + 1;
-        return submission.OfStatus || submission.Kind.StatusIs == StatusRole.PartOfDocument ? wanted : WithStatus(wanted, present["status"]);
+        var writesStatus = submission.OfStatus || submission.Kind.StatusIs == StatusRole.PartOfDocument;
+        return writesStatus ? wanted : WithStatus(wanted, present["status"]);
     }
 
     static JsonObject WithStatus(JsonObject document, JsonNode? status)

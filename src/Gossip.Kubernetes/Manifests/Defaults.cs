@@ -67,7 +67,12 @@ static class Defaults
         [typeof(V1DaemonSetSpec)] = [History, Empty("updateStrategy")],
         [typeof(V1DaemonSetUpdateStrategy)] = Strategy,
         [typeof(V1RollingUpdateDaemonSet)] = [new("maxSurge", 0), new("maxUnavailable", 1)],
-        [typeof(V1StatefulSetSpec)] = [OneReplica, History, new("podManagementPolicy", "OrderedReady"), Empty("updateStrategy")],
+        [typeof(V1StatefulSetSpec)] =
+        [
+            OneReplica, History, new("podManagementPolicy", "OrderedReady"), Empty("updateStrategy"), new("serviceName", ""),
+            Empty("persistentVolumeClaimRetentionPolicy"),
+        ],
+        [typeof(V1StatefulSetPersistentVolumeClaimRetentionPolicy)] = [new("whenDeleted", "Retain"), new("whenScaled", "Retain")],
         [typeof(V1StatefulSetUpdateStrategy)] = Strategy,
         [typeof(V1RollingUpdateStatefulSetStrategy)] = [new("partition", 0)],
         [typeof(V1JobSpec)] =
@@ -128,7 +133,8 @@ static class Defaults
         [typeof(V1NetworkPolicySpec)] =
         [
             Empty("podSelector"),
-            new("policyTypes", spec => spec["egress"] is JsonArray { Count: > 0 } ? new JsonArray("Ingress", "Egress") : ["Ingress"]),
+            new("policyTypes", spec =>
+                spec["egress"] is JsonArray { Count: > 0 } ? new JsonArray("Ingress", "Egress") : new JsonArray("Ingress")),
         ],
         [typeof(V1CustomResourceDefinitionSpec)] = [Empty("conversion")],
         [typeof(V1CustomResourceConversion)] = [new("strategy", "None")],

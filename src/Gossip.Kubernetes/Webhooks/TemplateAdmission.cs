@@ -48,7 +48,9 @@ static class TemplateAdmission
         var metadata = new JsonObject();
         foreach (var field in (ReadOnlySpan<string>)["labels", "annotations"])
             if (pod.Below("metadata", field) is JsonObject pairs) metadata[field] = pairs.DeepClone();
-        return OriginalTemplate.Add(new JsonObject { ["metadata"] = metadata, ["spec"] = pod["spec"]?.DeepClone() }, written);
+        // In one spelling, so that a rollback comes to the same bytes, and so to the revision that it goes back to.
+        var original = Defaults.Without(AsShown(written), typeof(V1PodTemplateSpec));
+        return OriginalTemplate.Add(new JsonObject { ["metadata"] = metadata, ["spec"] = pod["spec"]?.DeepClone() }, original);
     }
 
     static JsonObject AsShown(JsonObject template) => Defaults.FillIn((JsonObject)template.DeepClone(), typeof(V1PodTemplateSpec));

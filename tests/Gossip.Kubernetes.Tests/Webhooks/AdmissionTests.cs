@@ -134,6 +134,7 @@ public sealed class AdmissionTests : WebhookTest
         await CreateAsync(Configuration("Mutating", "m", Server.Serve(_ => Allow(Sidecar)), "pods", "CREATE"));
         var created = await CreateAsync(Deployments, Deployment);
         Assert.Equal(("main", "main proxy"), (Containers(created["spec"]!["template"]!), await PodContainersAsync()));
+        var first = Served.Cluster.View().Pods[0].Template.Hash;
         Assert.Empty(Served.Cluster.View().Pods[0].Template.Volumes); // no token, although the webhook saw the default account
 
         await OkAsync(SendAsync(HttpMethod.Put, $"{Deployments}/web", created.ToJsonString()));
@@ -144,6 +145,10 @@ public sealed class AdmissionTests : WebhookTest
         Assert.Equal((2, "main proxy"), (Server.Reviewed.Count, await PodContainersAsync()));
         var sets = (await OkAsync(Served.GetAsync("/apis/apps/v1/namespaces/default/replicasets")))["items"]!.AsArray();
         Assert.Equal(["main"], sets.Select(set => Containers(set!["spec"]!["template"]!)).Distinct());
+
+        var undone = new JsonObject { ["spec"] = created["spec"]!.DeepClone() };
+        await OkAsync(SendAsync(HttpMethod.Put, $"{Deployments}/web", undone.ToJsonString()));
+        Assert.Equal(first, Served.Cluster.View().Pods[0].Template.Hash);
 
         async Task<string> PodContainersAsync() => Containers((await OkAsync(Served.GetAsync(Pods)))["items"]![0]!);
         static string Containers(JsonNode pod) => string.Join(' ', pod["spec"]!["containers"]!.AsArray().Select(one => one!["name"]));

@@ -1,5 +1,8 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
@@ -35,7 +38,9 @@ static class OriginalTemplate
 
     public static JsonObject Add(JsonObject mutated, JsonObject original)
     {
-        (mutated["metadata"]!["annotations"] ??= new JsonObject())[Annotation] = original.ToJsonString(JsonBytes.PlainOptions);
+        var sorted = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(sorted)) CanonicalJson.Write(JsonElement.Parse(JsonBytes.Of(original)), writer);
+        (mutated["metadata"]!["annotations"] ??= new JsonObject())[Annotation] = Encoding.UTF8.GetString(sorted.WrittenSpan);
         return mutated;
     }
 
