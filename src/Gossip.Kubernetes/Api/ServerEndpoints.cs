@@ -36,7 +36,7 @@ sealed class ServerEndpoints(ClusterAccess cluster, Aggregator aggregator)
             await aggregator.DiscoverAsync(withResources: false, context.RequestAborted)) ?? Statuses.NotFoundPath(context.Request.Path));
         foreach (var root in (string[])["/api/{version}", "/apis/{group}/{version}"])
             Tell(root, (context, kinds) => Discovery.Resources(context.Routed("group"), context.Routed("version"), kinds));
-        Tell("/openapi/v2", (_, kinds) => OpenApiDocuments.Version2(kinds));
+        Tell("/openapi/v2", (context, kinds) => OpenApiDocuments.Version2(kinds, context.Request.Headers.Accept.ToString()));
         Tell("/openapi/v3/{*root}", (context, kinds) => OpenApiDocuments.Version3(context.Routed("root"), kinds));
 
         void Tell(string pattern, Func<HttpContext, IReadOnlyList<ServedKind>, ApiAnswer?> answer) => routes.Get(pattern, async context =>

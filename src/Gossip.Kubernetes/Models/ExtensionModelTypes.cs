@@ -4,7 +4,7 @@ using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Gossip.Kubernetes.Models;
 
-/// <summary>The part of <see cref="ModelTypes"/>' list for webhooks, APIServices, events.k8s.io and the kinds that are only stored.</summary>
+/// <summary>The part of <see cref="ModelTypes"/>' list for webhooks, APIServices, events.k8s.io and kinds that are only stored.</summary>
 static class ExtensionModelTypes
 {
     [DynamicDependency(PublicProperties, typeof(Admissionregistrationv1ServiceReference))]

@@ -16,8 +16,10 @@ static class OpenApiDocuments
     /// <summary>The whole of version 2, by the list of kinds.</summary>
     static readonly ConditionalWeakTable<IReadOnlyList<ServedKind>, byte[]> All = [];
 
-    public static ApiAnswer Version2(IReadOnlyList<ServedKind> all) =>
-        new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) };
+    /// <param name="accept">Go clients ask for protobuf. Others read JSON.</param>
+    public static ApiAnswer Version2(IReadOnlyList<ServedKind> all, string accept) => accept.Contains("protobuf", StringComparison.Ordinal)
+        ? new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) }
+        : new(200, OpenApiV2.ToJson(Documents(all)));
 
     /// <summary>Null for a group and version that is not served.</summary>
     /// <param name="root">Such as <c>apis/apps/v1</c>; empty for the list of all.</param>
@@ -34,8 +36,10 @@ static class OpenApiDocuments
         return new JsonObject { ["paths"] = paths };
     }
 
-    static byte[] WriteV2(IReadOnlyList<ServedKind> all) =>
-        OpenApiV2.Write(all.GroupBy(kind => kind.Root).Select(group => Document([.. group])));
+    static byte[] WriteV2(IReadOnlyList<ServedKind> all) => OpenApiV2.Write(Documents(all));
+
+    static IEnumerable<JsonObject> Documents(IReadOnlyList<ServedKind> all) =>
+        all.GroupBy(kind => kind.Root).Select(group => Document([.. group]));
 
     static byte[]? Find(string root, IReadOnlyList<ServedKind> all)
     {

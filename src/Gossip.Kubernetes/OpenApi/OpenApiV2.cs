@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Protobuf;
 
 namespace Gossip.Kubernetes.OpenApi;
@@ -32,6 +33,36 @@ static class OpenApiV2
             ["definitions"] = All(definitions),
         };
         return MessageWriter.Write(root, Descriptors.Load("openapi-v2.protoset")["openapi.v2.Document"]).ToByteArray();
+    }
+
+    /// <param name="documents">Of every group and version. They are taken apart.</param>
+    public static JsonObject ToJson(IEnumerable<JsonObject> documents)
+    {
+        var (paths, definitions) = (new JsonObject(), new JsonObject());
+        foreach (var document in documents)
+        {
+            Downgrade(document);
+            foreach (var (path, operations) in (JsonObject)document["paths"]!) paths[path] = operations!.DeepClone();
+            foreach (var (name, schema) in (JsonObject)document["components"]!["schemas"]!) definitions[name] = schema!.DeepClone();
+        }
+        return new JsonObject
+        {
+            ["swagger"] = "2.0",
+            ["info"] = new JsonObject { ["title"] = "Gossip", ["version"] = Api.Discovery.Version },
+            ["paths"] = paths,
+            ["definitions"] = definitions,
+        };
+    }
+
+    /// <summary>Version 2 spells references and a parameter's type differently.</summary>
+    static void Downgrade(JsonNode? node)
+    {
+        foreach (var item in node as JsonArray ?? []) Downgrade(item);
+        if (node is not JsonObject fields) return;
+        if (fields["allOf"] is JsonArray and [var only] && only.Below("$ref").AsText() is { Length: > 0 } target && fields.Remove("allOf"))
+            fields["$ref"] = $"#/definitions/{target[(target.LastIndexOf('/') + 1)..]}";
+        if (fields["in"].AsText() == "query" && fields.Remove("schema")) fields["type"] = "string";
+        foreach (var (_, value) in fields) Downgrade(value);
     }
 
     static JsonObject PathOf(JsonObject operations) => new(operations.Select(one => KeyValuePair.Create(one.Key, (JsonNode?)new JsonObject

@@ -49,7 +49,7 @@ static class JsonPatch
                 return root;
             case "replace":
                 if (path.Length == 0) return Value(operation);
-                Take(root, path); // in a list the same place is taken again
+                if (!IsAbsentField(root, path)) Take(root, path); // in a list the same place is taken again
                 return Put(root, path, Value(operation));
             case "move":
                 var from = Pointer(operation, "from");
@@ -65,12 +65,16 @@ static class JsonPatch
                     throw new BadPatch($"the copies of one patch may have {Limits.ObjectBytes} bytes together", isMalformed: false);
                 return Put(root, path, copy);
             case "test":
-                if (!JsonNode.DeepEquals(JsonPointer.Find(root, path), Value(operation)))
+                if (!JsonNode.DeepEquals(IsAbsentField(root, path) ? null : JsonPointer.Find(root, path), Value(operation)))
                     throw new BadPatch("the value differs", isMalformed: false);
                 return root;
             default: throw new BadPatch("op must be add, remove, replace, move, copy or test", isMalformed: true);
         }
     }
+
+    /// <summary>Unlike in the RFC, in Kubernetes such a field can be replaced, and equals null. Webhooks rely on it.</summary>
+    static bool IsAbsentField(JsonNode? root, string[] path) =>
+        path is [.. var parent, var last] && JsonPointer.Find(root, parent) is JsonObject fields && !fields.ContainsKey(last);
 
     /// <summary>Before anything recurses into it: a request must not be able to exhaust a thread's stack.</summary>
     static void RefuseDeep(JsonNode? root)

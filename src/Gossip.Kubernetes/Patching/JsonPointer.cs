@@ -54,6 +54,9 @@ static class JsonPointer
 
     static int Index(JsonArray items, string step, int most)
     {
+        // Kubernetes counts a negative index from the end.
+        if (step is ['-', >= '1' and <= '9', ..] && int.TryParse(step, CultureInfo.InvariantCulture, out var back) && most + back >= -1)
+            return most + 1 + back;
         var isNumber = int.TryParse(step, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
             && (step.Length == 1 || step[0] != '0');
         if (!isNumber || index > most)

@@ -5,7 +5,7 @@ using Gossip.Node;
 
 namespace Gossip.Kubernetes.Proxying;
 
-/// <summary>A TCP connection to a pod, made by the pod's own node as for a port-forward. It needs no route from here, and no root.</summary>
+/// <summary>A TCP connection to a pod, made by the pod's own node as for a port-forward. It needs no route and no root.</summary>
 sealed class PodPortStream : Stream
 {
     readonly CancellationTokenSource closed = new();

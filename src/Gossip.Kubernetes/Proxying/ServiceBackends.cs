@@ -62,7 +62,8 @@ static class ServiceBackends
         return cluster.Pod(name)?.Ip == ip ? name : null;
     }
 
-    static IEnumerable<JsonObject> TcpPorts(JsonNode owner) => Items(owner, "ports").Where(port => port["protocol"].AsText() is "" or "TCP");
+    static IEnumerable<JsonObject> TcpPorts(JsonNode owner) =>
+        Items(owner, "ports").Where(port => port["protocol"].AsText() is "" or "TCP");
 
     static IEnumerable<JsonObject> Items(JsonNode? owner, string list) => (owner.Below(list) as JsonArray ?? []).OfType<JsonObject>();
 }

@@ -11,7 +11,7 @@ namespace Gossip.Kubernetes.Proxying;
 /// <param name="CaBundle">PEM in base64; empty for the system's authorities.</param>
 sealed record UpstreamTls(string ServerName, string CaBundle = "", bool SkipsVerification = false)
 {
-    /// <summary>A node turns off .NET's own store of public authorities, which is slow to load. So they are read here when needed.</summary>
+    /// <summary>A node turns off .NET's own store of public authorities, which is slow to load. So they are read here, once.</summary>
     static readonly Lazy<X509Certificate2Collection> SystemRoots = new(() =>
     {
         string?[] files =

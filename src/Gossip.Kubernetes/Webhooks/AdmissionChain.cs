@@ -134,7 +134,7 @@ sealed class AdmissionChain(ClusterAccess node)
         }
     }
 
-    /// <summary>Null if the patch changes nothing. As in Kubernetes, the failure policy does not cover one that cannot be applied.</summary>
+    /// <summary>Null if the patch changes nothing. As in Kubernetes, failurePolicy does not cover one that cannot be applied.</summary>
     static JsonObject? Apply(JsonArray patch, JsonObject? root, AdmissionWebhook hook)
     {
         if (patch.Count == 0) return null;

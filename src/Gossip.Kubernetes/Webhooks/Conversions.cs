@@ -22,7 +22,7 @@ sealed class Conversions(ClusterAccess node)
 {
     const int TimeoutSeconds = 30, BatchSize = 100;
 
-    /// <summary>Each state of an object is converted once for all of its readers. Each version has its own history, so its own keys.</summary>
+    /// <summary>Each state of an object is converted once for all of its readers. Each version has its own keys.</summary>
     readonly ConditionalWeakTable<Shown, Shown> converted = [];
 
     public async ValueTask<Shown> ShowAsync(ServedKind kind, Shown stored, CancellationToken ct) =>

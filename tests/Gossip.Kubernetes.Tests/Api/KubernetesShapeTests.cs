@@ -81,6 +81,14 @@ public sealed class KubernetesShapeTests : ServedTest
     }
 
     [Fact]
+    public async Task OpenAPI_v2_is_JSON_unless_protobuf_is_asked_for()
+    {
+        var definitions = (await OkAsync(Served.GetAsync("/openapi/v2")))["definitions"]!;
+        var target = $"{definitions["io.k8s.v1.Pod"]!["properties"]!["spec"]!["$ref"]}";
+        Assert.NotNull(definitions[target["#/definitions/".Length..]]!["properties"]!["containers"]);
+    }
+
+    [Fact]
     public async Task The_deprecated_watch_path_is_a_watch()
     {
         using var watch = await OpenWatch.StartAsync(Served, "/api/v1/watch/namespaces/default/secrets");

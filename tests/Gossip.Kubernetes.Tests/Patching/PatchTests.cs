@@ -21,6 +21,8 @@ public class PatchTests
         """{"a":{"b/c":3}}""")]
     [InlineData("""{"a":[1,2,3]}""", """[{"op":"replace","path":"/a/1","value":null}]""", """{"a":[1,null,3]}""")]
     [InlineData("""{"a":1}""", """[{"op":"move","from":"/a","path":"/b"},{"op":"copy","from":"/b","path":"/c"}]""", """{"b":1,"c":1}""")]
+    [InlineData("{}", """[{"op":"test","path":"/a","value":null},{"op":"replace","path":"/a","value":1}]""", """{"a":1}""")]
+    [InlineData("""{"a":[1,2,3]}""", """[{"op":"remove","path":"/a/-1"}]""", """{"a":[1,2]}""")]
     [InlineData("""{"a":1.50}""", """[{"op":"test","path":"/a","value":1.5}]""", """{"a":1.50}""")]
     [InlineData("""{"a":1}""", """[{"op":"replace","path":"","value":{"b":2}}]""", """{"b":2}""")]
     public void A_json_patch_does_what_its_operations_say(string target, string patch, string expected) =>
@@ -28,7 +30,7 @@ public class PatchTests
 
     [Theory]
     [InlineData("""[{"op":"remove","path":"/none"}]""", false)]
-    [InlineData("""[{"op":"replace","path":"/none","value":1}]""", false)]
+    [InlineData("""[{"op":"replace","path":"/none/b","value":1}]""", false)]
     [InlineData("""[{"op":"test","path":"/a","value":2}]""", false)]
     [InlineData("""[{"op":"add","path":"/l/9","value":1}]""", false)]
     [InlineData("""[{"op":"add","path":"/l/01","value":1}]""", false)]

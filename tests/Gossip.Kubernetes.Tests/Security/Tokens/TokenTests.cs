@@ -48,6 +48,19 @@ public sealed class TokenTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_review_accepts_a_token_for_any_of_its_audiences_and_names_the_accounts_uid()
+    {
+        var token = (await PostAsync($"{Accounts}/robot/token", """{"spec": {"audiences": ["vault"]}}"""))["status"]!["token"];
+        async Task<JsonNode> ReviewAsync(string audiences) => (await PostAsync("/apis/authentication.k8s.io/v1/tokenreviews",
+            $$"""{"spec": {"token": "{{token}}", "audiences": [{{audiences}}]} }"""))["status"]!;
+
+        var status = await ReviewAsync("\"other\", \"vault\"");
+        Assert.Equal((true, """["vault"]"""), ((bool)status["authenticated"]!, status["audiences"]!.ToJsonString()));
+        Assert.NotEmpty((string)status["user"]!["uid"]!);
+        Assert.False((bool)(await ReviewAsync(""))["authenticated"]!);
+    }
+
+    [Fact]
     public async Task A_token_Secret_is_filled_when_it_is_read_and_its_token_ends_with_it()
     {
         const string Secrets = "/api/v1/namespaces/default/secrets";
