@@ -178,16 +178,18 @@ sealed class Writer(ClusterAccess node)
         const string Spec = "spec.";
         var stored = ManifestMapper.ToJson(held);
         if (kind.PodOf(stored) is null) return null;
-        var (before, after) = (kind.AsShown(stored), kind.AsShown(ManifestMapper.ToJson(held.Name, held.ApiVersion, fields)));
-        bool IsUnchanged(ObjectField field) => field.Path.StartsWith(Spec, StringComparison.Ordinal)
-            && JsonNode.DeepEquals(before.Below("spec", field.Path[Spec.Length..]), after.Below("spec", field.Path[Spec.Length..]));
-        // A value that was a default must be stored once another field changes that default, as parallelism does to completions.
-        bool IsNeeded(ObjectField field) => !IsUnchanged(field) || held[field.Path] is null && kind is JobKind;
+        var wanted = Show(fields);
+        bool IsSameIn(JsonObject shown, ObjectField field) => field.Path.StartsWith(Spec, StringComparison.Ordinal)
+            && JsonNode.DeepEquals(shown.Below("spec", field.Path[Spec.Length..]), wanted.Below("spec", field.Path[Spec.Length..]));
+        JsonObject Show(ImmutableArray<ObjectField> some) => kind.AsShown(ManifestMapper.ToJson(held.Name, held.ApiVersion, some));
+
+        var before = kind.AsShown(stored);
         ImmutableArray<ObjectField> kept =
-        [
-            .. fields.Where(IsNeeded).Concat(held.Fields.Where(field => !field.Json.IsEmpty && IsUnchanged(field)))
-                .OrderBy(field => field.Path, StringComparer.Ordinal),
-        ];
+            [.. fields.Where(one => !IsSameIn(before, one)), .. held.Fields.Where(one => !one.Json.IsEmpty && IsSameIn(before, one))];
+        // A value that was a default must be stored once another field changes that default, as parallelism does to completions.
+        var after = Show(kept);
+        kept = [.. kept.Concat(fields.Where(one => !IsSameIn(after, one))).DistinctBy(one => one.Path)
+            .OrderBy(one => one.Path, StringComparer.Ordinal)];
         return ManifestMapper.Same(kept, fields) ? null : kept;
     }
 

@@ -166,7 +166,9 @@ static class Defaults
     public static JsonObject FillIn(JsonObject document, Type model)
     {
         Spelling.Rewrite(document, model);
-        if (document["metadata"] is JsonObject metadata) Spelling.Rewrite(metadata, typeof(V1ObjectMeta));
+        // Only a template's. kubectl reports a change for ever if an object's own empty annotations are not shown.
+        if ((model == typeof(V1PodTemplateSpec) || document.Parent is JsonArray) && document["metadata"] is JsonObject metadata)
+            Spelling.Rewrite(metadata, typeof(V1ObjectMeta));
         foreach (var (field, of) in ByModel.GetValueOrDefault(model, []))
             if (document[field] is null && of(document) is { } value) document[field] = value;
         if (model == typeof(V1Pod) && document["spec"] is JsonObject pod) FillInPod(pod);

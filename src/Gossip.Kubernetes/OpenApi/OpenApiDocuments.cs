@@ -16,10 +16,11 @@ static class OpenApiDocuments
     /// <summary>The whole of version 2, by the list of kinds.</summary>
     static readonly ConditionalWeakTable<IReadOnlyList<ServedKind>, byte[]> All = [];
 
-    /// <param name="accept">Go clients ask for protobuf. Others read JSON.</param>
-    public static ApiAnswer Version2(IReadOnlyList<ServedKind> all, string accept) => accept.Contains("protobuf", StringComparison.Ordinal)
-        ? new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) }
-        : new(200, OpenApiV2.ToJson(Documents(all)));
+    /// <param name="accept">Protobuf is served unless it asks for JSON.</param>
+    public static ApiAnswer Version2(IReadOnlyList<ServedKind> all, string accept) =>
+        accept.StartsWith(MediaTypes.Json, StringComparison.Ordinal)
+            ? new(200, OpenApiV2.ToJson(Documents(all)))
+            : new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) };
 
     /// <summary>Null for a group and version that is not served.</summary>
     /// <param name="root">Such as <c>apis/apps/v1</c>; empty for the list of all.</param>

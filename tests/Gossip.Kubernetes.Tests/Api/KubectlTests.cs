@@ -119,7 +119,7 @@ public class KubectlTests
     {
         await using var served = await StartAsync();
         await served.Kubectl!.OkAsync("create -f -", Web);
-        var list = await served.Kubectl.OkAsync("get deploy,svc -o yaml");
+        var list = await served.Kubectl.OkAsync("get deploy,svc web -o yaml");
         await served.Kubectl.OkAsync("delete deploy,svc web");
         Assert.Contains("service/web created", await served.Kubectl.OkAsync("create -f -", list), StringComparison.Ordinal);
     }

@@ -81,9 +81,9 @@ public sealed class KubernetesShapeTests : ServedTest
     }
 
     [Fact]
-    public async Task OpenAPI_v2_is_JSON_unless_protobuf_is_asked_for()
+    public async Task OpenAPI_v2_is_served_as_JSON_too()
     {
-        var definitions = (await OkAsync(Served.GetAsync("/openapi/v2")))["definitions"]!;
+        var definitions = (await OkAsync(Served.GetAsync("/openapi/v2", "application/json")))["definitions"]!;
         var target = $"{definitions["io.k8s.v1.Pod"]!["properties"]!["spec"]!["$ref"]}";
         Assert.NotNull(definitions[target["#/definitions/".Length..]]!["properties"]!["containers"]);
     }
