@@ -6,7 +6,7 @@ using Gossip.Kubernetes.Tests.Fakes;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>
-/// What each version of kubectl does with the API. The outcome is docs/conformance.md: when it changes, run this test with
+/// What each version of kubectl does with the API. The outcome ends docs/conformance.md: when it changes, run this test with
 /// GOSSIP_WRITE_DOCS=1 and look at what became of it.
 /// </summary>
 [SystemTest]
@@ -20,15 +20,9 @@ public class ConformanceTests
         foreach (var version in Versions)
             Assert.SkipUnless(Kubectl.Has($"kubectl-{version}"), $"kubectl-{version} is not on the PATH: .ci/clients fetches it");
         var outcomes = await Task.WhenAll(Versions.Select(TryAsync));
-        var table = new StringBuilder("""
-            # kubectl conformance
-
-            `ConformanceTests` generates this page. It runs each row with each real kubectl version against three nodes, switching
-            nodes between rows. Run it with `GOSSIP_WRITE_DOCS=1` to update the page. [api.md](api.md) lists the API's differences.
-
-            Y: works as in Kubernetes. N: does not. A dash: that kubectl version has no such command.
-
-            """);
+        var path = Path.Combine(Root(), "docs", "conformance.md");
+        var page = await File.ReadAllTextAsync(path);
+        var table = new StringBuilder(page[..page.IndexOf("\n| kubectl |", StringComparison.Ordinal)]);
         table.Append($"\n| kubectl | {string.Join(" | ", Versions)} | Note |\n|---|{string.Concat(Versions.Select(_ => "---|"))}---|\n");
         Behaviour[] all = [.. Objects.Behaviours, .. Pods.Behaviours];
         for (var i = 0; i < all.Length; i++)
@@ -36,7 +30,6 @@ public class ConformanceTests
             var marks = outcomes.Select(outcome => outcome[i] is not { } wrong ? "-" : wrong.Length == 0 ? "Y" : "N");
             table.Append($"| {all[i].Does} | {string.Join(" | ", marks)} | {all[i].Note} |\n");
         }
-        var path = Path.Combine(Root(), "docs", "conformance.md");
         if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") await File.WriteAllTextAsync(path, table.ToString());
         var failed = string.Join('\n', outcomes.SelectMany(outcome => outcome).Where(one => one is { Length: > 0 }));
         TestContext.Current.TestOutputHelper?.WriteLine(failed);
