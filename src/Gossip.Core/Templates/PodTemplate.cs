@@ -72,6 +72,9 @@ public sealed record PodTemplate(
     /// <summary>The service account that it is at the API.</summary>
     public string ServiceAccount { get; init; } = "default";
 
+    /// <summary>It gets a token even if its account has <c>automountServiceAccountToken: false</c>.</summary>
+    internal bool InsistsOnToken { get; init; }
+
     /// <summary>The volumes that its containers mount.</summary>
     public ImmutableArray<Volume> Volumes { get; init; } = [];
 

@@ -110,6 +110,7 @@ public sealed class PodTemplateReader
             gossips.ReadLossGrace())
         {
             ServiceAccount = ApiAccess.AccountOf(spec) is { Length: > 0 } account ? account : "default",
+            InsistsOnToken = JsonTexts.IsTrue(spec, "automountServiceAccountToken"),
             InitContainers = init,
             Volumes = volumes,
             Device = device,

@@ -176,8 +176,9 @@ public class ClerkTests
         cluster.Admit(cluster.Wanted[0], "n1");
         cluster.Do(new DeleteObject(Deployment("hello"), null));
         cluster.Create("hello", 1);
-        var pod = Assert.Single(cluster.View.Pods);
+        var (pod, old) = (cluster.View.Pods[0], cluster.View.Pods[^1]);
         Assert.Equal((false, true), (pod.Deleting, pod.Standing is null));
+        Assert.Equal(($"{pod.Name}-run1", true), (old.Name, old.Deleting));
     }
 
     [Theory]

@@ -48,7 +48,7 @@ sealed class NotActedOnRule : ManifestRule
         [typeof(V1LocalVolumeSource)] = Of("fsType"),
         [typeof(V2MetricSpec)] = Of("external", "object", "pods"),
         [typeof(V2MetricTarget)] = Of("value"),
-        [typeof(V1ServiceAccount)] = Of("automountServiceAccountToken=true", "secrets"),
+        [typeof(V1ServiceAccount)] = Of("secrets"),
         [typeof(V1StorageClass)] = Of("allowVolumeExpansion=true", "allowedTopologies", "mountOptions", "parameters"),
         [typeof(V1RuntimeClass)] = Of("handler", "overhead", "scheduling"),
         [typeof(V1LeaseSpec)] = Of("preferredHolder", "strategy"),
