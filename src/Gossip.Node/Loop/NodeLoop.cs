@@ -3,7 +3,6 @@ using System.Threading.Channels;
 using Gossip.Core;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Scheduling;
 using Gossip.Core.Turns;
 using Gossip.Core.View;
 using Gossip.Core.Wire;

@@ -41,7 +41,7 @@ internal static class SchedulingMutants
         new("two callers of one pod both get bids", "Scheduling/Objections.To", "held is null || held.Auctioneer == auctioneer", "true"),
         new("a gang is awarded in part", "Scheduling/GangAuction.GoOn", "held >= lacks", "held > 0"),
         new("a budget is not looked at", "Disruption/BudgetKeeper.Decide", "!judged.IsAllowed", "false"),
-        new("whoever is asked decides about a budget", "Tables/Keepership.Keeps", "KeeperOf(row) != members.Self", "false"),
+        new("whoever is asked decides about a budget", "Tables/Keepership.Keeps", "KeeperOf(row) == members.Self", "true"),
         new("a voter forgets its silence after a restart", "Leases/Voter.Judge", "now < SilentUntil", "false"),
         new("a new template gets a lease of its own", "Leases/Voter.Judge",
             "places.GetValueOrDefault(ask.Place, ask.Run.Pod)", "ask.Run.Pod", "PlaceTests"),

@@ -8,7 +8,6 @@ using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Bounds;
-using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
 
