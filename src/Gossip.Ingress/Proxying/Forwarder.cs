@@ -75,6 +75,14 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             foreach (var name in ToPod)
                 if (sent.ContainsKey(name) && !request.Headers.NonValidated.Contains(name))
                     request.Headers.TryAddWithoutValidation(name, sent[name].ToString());
+            // YARP knows only WebSocket and SPDY. After h2c or HTTP/2.0, a caller could send requests that no rule has seen.
+            if (context.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true } && request.Version == HttpVersion.Version11
+                && !request.Headers.NonValidated.Contains("Upgrade") && sent.Upgrade is [{ } protocol]
+                && !protocol.Contains("h2", StringComparison.OrdinalIgnoreCase) && !protocol.Contains('/'))
+            {
+                request.Headers.TryAddWithoutValidation("Connection", "Upgrade");
+                request.Headers.TryAddWithoutValidation("Upgrade", protocol);
+            }
             request.Headers.Remove("Host");
             var host = rules.Host is { } own ? call.Expand(own) : call.Authority;
             if (host.Length > 0) request.Headers.TryAddWithoutValidation("Host", host);

@@ -1,15 +1,11 @@
 using System.Net.Sockets;
 using System.Text;
-using Gossip.Runtimes.Processes;
 
 namespace Gossip.EndToEnd.Machines;
 
-/// <summary>
-/// Traefik and CoreDNS from conda-forge, unmodified, as pods that read the API with their service accounts. The second machine has no
-/// node, and is the client.
-/// </summary>
+/// <summary>Traefik and CoreDNS from conda-forge, unmodified, as pods that read the API with their service accounts.</summary>
 [SystemTest]
-public sealed class NetworkProgramsTests : IDisposable
+public sealed class NetworkProgramsTests
 {
     static readonly string Tools = Environment.GetEnvironmentVariable("GOSSIP_NETWORK_TOOLS") ?? "/opt/gossip-tools/network";
 
@@ -69,10 +65,6 @@ public sealed class NetworkProgramsTests : IDisposable
                 lifecycle: {preStop: {sleep: {seconds: 590} } }
         """;
 
-    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("gossip-programs-");
-
-    string Kubeconfig => Path.Combine(directory.FullName, "kubeconfig");
-
     /// <summary>A program with its account and role, behind a LoadBalancer.</summary>
     static string Program(string name, string port, string protocol, string rules, string arguments) => $$"""
         apiVersion: v1
@@ -115,71 +107,43 @@ public sealed class NetworkProgramsTests : IDisposable
     {
         var obstacle = WebPods.Obstacle ?? (File.Exists($"{Tools}/bin/traefik") ? null : "run scripts/install-test-tools");
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
-        await using var link = await Link.CreateAsync(2);
-        var (machine, client) = (link.Machines[0], link.Machines[1]);
-        try
-        {
-            await using var node = await StartAsync(machine);
-            Task<string> KubectlAsync(params string[] words) =>
-                machine.RunAsync(["kubectl", "--kubeconfig", Kubeconfig, "--cache-dir", directory.FullName, .. words]);
-            Task UntilShownAsync(string what, string path, string expected) => LocalCluster.UntilAsync(
-                $"{what} has {path} = {expected}", async () => await KubectlAsync("get", what, "-o", $"jsonpath={{{path}}}") == expected);
-            Task UntilResolvedAsync(string name, string ip) => LocalCluster.UntilAsync($"CoreDNS has {ip} for {name}", async () =>
-                (await client.RunAsync("busybox", "nslookup", "-type=a", $"{name}.default.svc.cluster.local", machine.Address))
-                .Contains($"Address: {ip}\n", StringComparison.Ordinal));
-            await File.WriteAllTextAsync(Path.Combine(directory.FullName, "all.yaml"), Manifest);
-            await KubectlAsync("create", "--validate=false", "-f", Path.Combine(directory.FullName, "all.yaml"));
+        await using var link = await Link.CreateAsync(1);
+        await using var cluster = await MachineCluster.StartAsync(
+            link, _ => ["--docker", "none", "--service-range", "10.201.0.0/20"], hasUsers: true);
+        var machine = link.Machines[0];
+        Task<string> KubectlAsync(params string[] words) => cluster.KubectlAsync(0, words);
+        Task UntilShownAsync(string what, string path, string expected) => LocalCluster.UntilAsync(
+            $"{what} has {path} = {expected}", async () => await KubectlAsync("get", what, "-o", $"jsonpath={{{path}}}") == expected);
+        Task UntilResolvedAsync(string name, string ip) => LocalCluster.UntilAsync($"CoreDNS has {ip} for {name}", async () =>
+            (await machine.RunAsync("busybox", "nslookup", "-type=a", $"{name}.default.svc.cluster.local", machine.Address))
+            .Contains($"Address: {ip}\n", StringComparison.Ordinal));
+        await cluster.CreateAsync(Manifest);
 
-            await LocalCluster.UntilAsync("Traefik routes to the pod", async () =>
-                await client.Browser.GetStringAsync($"http://{machine.Address}:8000/") == "web-0\n");
-            await UntilShownAsync("ingress/web", ".status.loadBalancer.ingress[*].ip", machine.Address);
-            await UntilResolvedAsync("web", await KubectlAsync("get", "service/web", "-o", "jsonpath={.spec.clusterIP}"));
-            await UntilResolvedAsync("web-0.peers", await KubectlAsync("get", "pod/web-0", "-o", "jsonpath={.status.podIP}"));
-            await UntilResolvedAsync("kubernetes", "10.201.0.1");
+        await LocalCluster.UntilAsync("Traefik routes to the pod", async () =>
+            await machine.Browser.GetStringAsync($"http://{machine.Address}:8000/") == "web-0\n");
+        await UntilShownAsync("ingress/web", ".status.loadBalancer.ingress[*].ip", machine.Address);
+        await UntilResolvedAsync("web", await KubectlAsync("get", "service/web", "-o", "jsonpath={.spec.clusterIP}"));
+        await UntilResolvedAsync("web-0.peers", await KubectlAsync("get", "pod/web-0", "-o", "jsonpath={.status.podIP}"));
+        await UntilResolvedAsync("kubernetes", "10.201.0.1");
 
-            // The cluster's own DNS keeps its port 53, and the Service kubernetes works by name and by address.
-            Assert.Equal("200 200 ", await KubectlAsync("exec", "coredns", "--", "sh", "-c", """
-                cd /var/run/secrets/kubernetes.io/serviceaccount
-                for host in kubernetes.default.svc 10.201.0.1; do
-                  curl -sS --noproxy '*' --cacert ca.crt -H "Authorization: Bearer $(cat token)" -o /dev/null -w '%{http_code} ' \
-                    https://$host/api/v1/services
-                done
-                """));
+        // The cluster's own DNS keeps its port 53, and the Service kubernetes works by name and by address.
+        Assert.Equal("200 200 ", await KubectlAsync("exec", "coredns", "--", "sh", "-c", """
+            cd /var/run/secrets/kubernetes.io/serviceaccount
+            for host in kubernetes.default.svc 10.201.0.1; do
+              curl -sS --noproxy '*' --cacert ca.crt -H "Authorization: Bearer $(cat token)" -o /dev/null -w '%{http_code} ' \
+                https://$host/api/v1/services
+            done
+            """));
 
-            // A pod in its preStop keeps its connections, and gets new ones while it is the only one.
-            using var open = new NetworkStream(await client.ConnectAsync(machine.Address, 30080), ownsSocket: true);
-            await KubectlAsync("delete", "pod/web-0", "--wait=false");
-            await LocalCluster.UntilAsync("the endpoint is serving and terminating", async () => "true true" == await KubectlAsync(
-                "get", "endpointslices", "-l", "kubernetes.io/service-name=web", "-o", "jsonpath={..serving} {..terminating}"));
-            await LocalCluster.UntilAsync("it has left DNS", async () => !await machine.ResolvesAsync("peers", "10.201.0.10"));
-            Assert.Equal("web-0\n", await client.Browser.GetStringAsync($"http://{machine.Address}:30080/"));
-            await open.WriteAsync(Encoding.ASCII.GetBytes("GET / HTTP/1.0\r\n\r\n"));
-            using var response = new StreamReader(open);
-            Assert.EndsWith("web-0\n", await response.ReadToEndAsync(), StringComparison.Ordinal);
-        }
-        finally
-        {
-            await ProcessRuntime.EndAllAsync(directory.FullName);
-        }
+        // A pod in its preStop keeps its connections, and gets new ones while it is the only one.
+        using var open = new NetworkStream(await machine.ConnectAsync(machine.Address, 30080), ownsSocket: true);
+        await KubectlAsync("delete", "pod/web-0", "--wait=false");
+        await LocalCluster.UntilAsync("the endpoint is serving and terminating", async () => "true true" == await KubectlAsync(
+            "get", "endpointslices", "-l", "kubernetes.io/service-name=web", "-o", "jsonpath={..serving} {..terminating}"));
+        await LocalCluster.UntilAsync("it has left DNS", async () => !await machine.ResolvesAsync("peers", "10.201.0.10"));
+        Assert.Equal("web-0\n", await machine.Browser.GetStringAsync($"http://{machine.Address}:30080/"));
+        await open.WriteAsync(Encoding.ASCII.GetBytes("GET / HTTP/1.0\r\n\r\n"));
+        using var response = new StreamReader(open);
+        Assert.EndsWith("web-0\n", await response.ReadToEndAsync(), StringComparison.Ordinal);
     }
-
-    /// <summary>With the API as it is by default: TLS and RBAC, on loopback.</summary>
-    async Task<NodeProcess> StartAsync(NetworkNamespace machine)
-    {
-        var (key, data) = (Path.Combine(directory.FullName, "key"), Path.Combine(directory.FullName, "node"));
-        await GossipProgram.MakeKeyAsync(key);
-        string[] words =
-        [
-            "run", "--name", "node", "--data", data, "--key-file", key, "--bind", machine.Address, "--network", "kernel",
-            "--docker", "none", "--service-range", "10.201.0.0/20",
-        ];
-        var node = NodeProcess.Launch(new NodeSetup("node", data, key, 7373, 7373, []) { Words = words }, machine.Around);
-        await node.UntilReadyAsync();
-        var written = await GossipProgram.RunAsync(
-            machine.Around(GossipProgram.With("kubeconfig", "--server", "https://127.0.0.1:8080", "--key-file", key)));
-        await File.WriteAllTextAsync(Kubeconfig, written.Output);
-        return node;
-    }
-
-    public void Dispose() => directory.Delete(recursive: true);
 }

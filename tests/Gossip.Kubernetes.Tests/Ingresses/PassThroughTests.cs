@@ -32,6 +32,7 @@ public sealed class PassThroughTests : IAsyncLifetime
         foreach (var target in targets)
             Assert.Contains($"\nGET {target} HTTP/1.1\n", await rig.SendAsync(target), StringComparison.Ordinal);
         Assert.Contains("\nGET /a%2Fb?c HTTP/1.1\n", await rig.SendAsync("http://shop.test/a%2Fb?c"), StringComparison.Ordinal);
+        Assert.DoesNotContain("h2c", await rig.SendAsync("/", "Connection: Upgrade\nUpgrade: h2c\n"), StringComparison.Ordinal);
         string[] headers =
         [
             "Cookie: name=gr\u00c3\u00bcn", "X-Latin: \u00fc", "Upgrade-Insecure-Requests: 1", "traceparent: mine", "X_Under: score",
@@ -60,12 +61,14 @@ public sealed class PassThroughTests : IAsyncLifetime
 
     [Theory]
     [InlineData("Connection: Upgrade\nUpgrade: websocket\n", "101 Switching Protocols\nConnection: Upgrade\nUpgrade: websocket")]
+    [InlineData("Connection: Upgrade\nUpgrade: own-protocol\n", "101 Switching Protocols\nConnection: Upgrade\nUpgrade: own-protocol")]
     [InlineData("", "200 OK\nContent-Type: text/event-stream\nConnection: close")]
     public async Task A_stream_is_not_buffered(string asked, string granted)
     {
         var heard = new TaskCompletionSource();
-        await rig.ServeAsync("web", async (_, stream) =>
+        await rig.ServeAsync("web", async (head, stream) =>
         {
+            Assert.All(asked.Split('\n'), header => Assert.Contains(header, head, StringComparison.OrdinalIgnoreCase));
             await WriteAsync(stream, $"HTTP/1.1 {granted}\n\nfirst");
             await heard.Task;
             await WriteAsync(stream, asked.Length > 0 ? await ReadAsync(stream, "second") : "second");

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.View;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
 
