@@ -46,6 +46,24 @@ public class WorkloadWritesTests(TwoNodes nodes)
     }
 
     [Fact]
+    public async Task A_scale_down_keeps_the_pod_that_costs_most_to_delete()
+    {
+        var (core, apps) = await nodes.NamespaceAsync();
+        await nodes.OkAsync("POST", $"{apps}/replicasets", """
+            {"metadata":{"name":"web"},"spec":{"replicas":3,"selector":{"matchLabels":{"a":"b"}},
+             "template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"c","image":"i"}]}}}}
+            """);
+        await nodes.UntilAsync($"{apps}/replicasets/web", set => set["status", "readyReplicas"] == "3");
+        var dear = NamesOf(await nodes.OkAsync("GET", $"{core}/pods"))[^1];
+        await nodes.OkAsync(
+            "PATCH", $"{core}/pods/{dear}", """{"metadata":{"annotations":{"controller.kubernetes.io/pod-deletion-cost":"5"}}}""");
+        await nodes.OkAsync("PATCH", $"{apps}/replicasets/web", """{"spec":{"replicas":1}}""");
+        Assert.Equal([dear], NamesOf(await nodes.UntilAsync($"{core}/pods", pods => NamesOf(pods).Length == 1)));
+
+        static string[] NamesOf(TwoNodes.Response pods) => [.. pods.Body["items"]!.AsArray().Select(pod => $"{pod!["metadata"]!["name"]}")];
+    }
+
+    [Fact]
     public async Task A_suspended_job_can_be_told_where_to_run_until_it_has_started()
     {
         var jobs = $"{await BatchAsync()}/jobs";
