@@ -11,6 +11,9 @@ sealed class PodPortStream : Stream
     readonly CancellationTokenSource closed = new();
     readonly Stream input, output;
 
+    /// <summary>Thrown after the last byte. Completing the pipe with it would drop a response that came before a reset.</summary>
+    volatile IOException? broken;
+
     public PodPortStream(PodAccess pods, ObjectName pod, int port)
     {
         var (toPod, fromPod) = (new Pipe(), new Pipe());
@@ -19,7 +22,6 @@ sealed class PodPortStream : Stream
 
         async Task RelayAsync()
         {
-            IOException? broken = null;
             try
             {
                 await pods.ForwardAsync(pod.Namespace, pod.Name, port, toPod.Reader.AsStream(), fromPod.Writer.AsStream(), closed.Token);
@@ -28,8 +30,8 @@ sealed class PodPortStream : Stream
             {
                 broken = new IOException(error is PodAccessException ? error.Message : $"the connection to pod {pod.Name} broke");
             }
-            await fromPod.Writer.CompleteAsync(broken);
-            await toPod.Reader.CompleteAsync(broken);
+            await fromPod.Writer.CompleteAsync();
+            await toPod.Reader.CompleteAsync();
         }
     }
 
@@ -39,14 +41,18 @@ sealed class PodPortStream : Stream
     public override long Length => throw new NotSupportedException();
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken ct = default) => input.ReadAsync(buffer, ct);
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken ct = default) =>
+        Checked(await input.ReadAsync(buffer, ct), buffer.Length);
+
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken ct = default) => output.WriteAsync(buffer, ct);
-    public override int Read(byte[] buffer, int offset, int count) => input.Read(buffer, offset, count);
+    public override int Read(byte[] buffer, int offset, int count) => Checked(input.Read(buffer, offset, count), count);
     public override void Write(byte[] buffer, int offset, int count) => output.Write(buffer, offset, count);
     public override Task FlushAsync(CancellationToken ct) => Task.CompletedTask; // Each write is flushed.
     public override void Flush() { }
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
     public override void SetLength(long value) => throw new NotSupportedException();
+
+    int Checked(int read, int wanted) => read == 0 && wanted > 0 && broken is { } error ? throw error : read;
 
     protected override void Dispose(bool disposing)
     {

@@ -82,7 +82,9 @@ public sealed class ExtensionPodTests : IAsyncLifetime
             Assert.Equal($"{Core}/{proxy}/proxy/next", $"{response.Headers.Location}");
         }
         Assert.Equal("GET / [] ", await http.GetStringAsync($"{Core}/services/https:hook:tls/proxy"));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await cluster.SendAsync(0, HttpMethod.Get, $"{Core}/pods/hook:1/proxy/")).Code);
+        var (code, refused) = await cluster.GetAsync($"{Core}/pods/hook:1/proxy/");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, code);
+        Assert.Contains("cannot connect to the pod", $"{refused["message"]}", StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.SendAsync(0, HttpMethod.Get, $"{Core}/pods/hook/log/more")).Code);
     }
 
