@@ -218,9 +218,10 @@ sealed class RequestHandler(
             if (--left == 0) finished.Add(new Finished(id, delete.Name, Uid.None));
         }
         foreach (var found in concerned)
-            ObjectEnd.Begin(
-                found, delete.Grace, writer, turn, Then,
-                found.IsDeleting ? null : finalizers.AtDeletion(found, delete.InForeground, turn.Monotonic));
+        {
+            var waitsFor = found.IsDeleting ? found.Finalizers : finalizers.AtDeletion(found, delete.InForeground, turn.Monotonic);
+            ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor);
+        }
         return null;
     }
 

@@ -8,7 +8,7 @@ namespace Gossip.Core.Tables;
 /// <summary>Gives each slot the labels that its kind adds to the template's, and the metadata that users wrote to its pods.</summary>
 sealed class PodLabels(SlotSet<PodId> slots) : ITableObserver
 {
-    readonly Dictionary<PodId, ImmutableDictionary<Epoch, PodMetadata>> edits = []; // looked up only; may arrive before their slot
+    readonly Dictionary<PodId, ImmutableSortedDictionary<Epoch, PodMetadata>> edits = []; // looked up only; may arrive before their slot
     (PodId Pod, Labels OfTemplate, Labels Shared)? last; // slots of one template come in a row, and keep one instance
 
     public void OnSlot(Slot? before, Slot? after)
@@ -24,7 +24,7 @@ sealed class PodLabels(SlotSet<PodId> slots) : ITableObserver
     public void OnObject(in ObjectChange change)
     {
         if (change.Role != KindRole.PodMetadata || PodMetadataKind.RunOf(change.Object.Name) is not { } run) return;
-        var ofPod = edits.GetValueOrDefault(run.Pod, ImmutableDictionary<Epoch, PodMetadata>.Empty).Remove(run.Epoch);
+        var ofPod = edits.GetValueOrDefault(run.Pod, ImmutableSortedDictionary<Epoch, PodMetadata>.Empty).Remove(run.Epoch);
         if (change.Counting is { } held) ofPod = ofPod.Add(run.Epoch, new(Read(held, Fields.Labels), Read(held, Fields.Annotations)));
         if (ofPod.IsEmpty) edits.Remove(run.Pod);
         else edits[run.Pod] = ofPod;

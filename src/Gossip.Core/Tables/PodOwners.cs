@@ -72,7 +72,8 @@ sealed class PodOwners(SlotSet<PodId> slots, SlotSet<PodName> byName, NodeBook n
     static void See(Owner owner, Slot slot)
     {
         owner.Pod = slot.Id;
-        owner.WasSeen |= IsCurrent(owner, slot) || owner.Epoch < slot.LeastEpoch || slot.Admissions.Any(held => held.Run.Epoch == owner.Epoch);
+        owner.WasSeen |= IsCurrent(owner, slot) || owner.Epoch < slot.LeastEpoch
+            || slot.Admissions.Any(held => held.Run.Epoch == owner.Epoch);
     }
 
     Owner? Find(Uid uid) => byHash.GetValueOrDefault(uid.Birth.Writer.Value)?.Find(owner => owner.Uid == uid);

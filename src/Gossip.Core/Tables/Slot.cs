@@ -24,7 +24,7 @@ sealed class Slot
     internal Labels InitialLabels { get => field ?? Template.Labels; set; }
 
     /// <summary>What users wrote to its instances; null for nothing. Written by <see cref="PodLabels"/>.</summary>
-    internal ImmutableDictionary<Epoch, PodMetadata>? Edits { get; set; }
+    internal ImmutableSortedDictionary<Epoch, PodMetadata>? Edits { get; set; }
 
     /// <summary>Of its latest instance. Services and budgets select by them.</summary>
     public Labels Labels => Edits is null ? InitialLabels : LabelsOf(LatestEpoch);

@@ -183,7 +183,7 @@ public sealed record PodView(
     internal Labels InitialLabels { get => field ?? Template.Labels; init; }
 
     /// <inheritdoc cref="Slot.Edits"/>
-    internal ImmutableDictionary<Epoch, PodMetadata>? Edits { get; init; }
+    internal ImmutableSortedDictionary<Epoch, PodMetadata>? Edits { get; init; }
 
     /// <summary>Services and network policies select by them.</summary>
     internal Labels Labels => LabelsOf(Run.Epoch);

@@ -127,7 +127,9 @@ sealed class ClusterAccess
     ClusterIndex IndexOf(ClusterView view)
     {
         var known = latest;
-        return known is not null && ReferenceEquals(known.View, view) ? known : latest = new ClusterIndex(view) { Credentials = Credentials?.Invoke() };
+        return known is not null && ReferenceEquals(known.View, view)
+            ? known
+            : latest = new ClusterIndex(view) { Credentials = Credentials?.Invoke() };
     }
 
     /// <summary>The objects of a view, as they are shown now.</summary>

@@ -84,7 +84,8 @@ sealed class Deleter(ClusterAccess node)
     /// <summary>The core collects what rows and pods own. The uid of a node or of a strong object is neither's.</summary>
     static IEnumerable<ObjectName> UncollectedDependents(Found owner, string uid) =>
         owner.Held is { Count: > 0 } || owner.Shown.Name.Kind == NodeKind.Instance.Kind
-            ? owner.Cluster.DependentsOf(uid).Where(held => ClusterIndex.OwnersOf(held).All(other => other == uid)).Select(held => held.Name)
+            ? owner.Cluster.DependentsOf(uid).Where(held => ClusterIndex.OwnersOf(held).All(other => other == uid))
+                .Select(held => held.Name)
             : [];
 
     /// <summary>Takes the object out of the owners that others name; the answer says who could not be written.</summary>

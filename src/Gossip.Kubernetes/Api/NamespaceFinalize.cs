@@ -26,14 +26,16 @@ static class NamespaceFinalize
         if (submission is null) return refused;
         if (await call.Cluster.FindAsync(kind, "", name, call.Gone) is not { } found) return Statuses.NotFound(kind, name);
         var shown = found.Shown.Parse();
-        if (submission.Root.Below("spec", "finalizers") is JsonArray kept && kept.Any(one => one.AsText() == NamespaceKind.ContentsFinalizer))
+        if (submission.Root.Below("spec", "finalizers") is JsonArray kept
+            && kept.Any(one => one.AsText() == NamespaceKind.ContentsFinalizer))
             return new ApiAnswer(200, shown);
         if (found.Held is not { Deleting: true } held)
             return Statuses.Conflict(kind, name, "its finalizer can be removed only while it is terminating: delete it first");
         shown["spec"] = new JsonObject();
         if (submission.DryRun) return new ApiAnswer(200, shown);
         var fields = held.Fields.RemoveAll(field => field.Path == Fields.Finalizers);
-        if (shown.Below("metadata", "finalizers") is { } others) fields = fields.Add(new ObjectField(Fields.Finalizers, JsonBytes.Of(others)));
+        if (shown.Below("metadata", "finalizers") is { } others)
+            fields = fields.Add(new ObjectField(Fields.Finalizers, JsonBytes.Of(others)));
         return await call.Cluster.AskAsync(new ReplaceObject(held.Name, held.Version, fields), call.Gone) is Refused failed
             ? Statuses.From(failed, kind, name)
             : new ApiAnswer(200, shown);

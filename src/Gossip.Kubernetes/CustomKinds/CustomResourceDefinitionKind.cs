@@ -100,7 +100,8 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
             ["conditions"] = new JsonArray(Condition("NamesAccepted", "NoConflicts", held),
                 Condition("Established", "InitialNamesAccepted", held)),
         };
-        if (held.Deleting) ((JsonArray)root["status"]!["conditions"]!).Add((JsonNode)Condition("Terminating", "InstanceDeletionInProgress", held));
+        if (held.Deleting)
+            ((JsonArray)root["status"]!["conditions"]!).Add((JsonNode)Condition("Terminating", "InstanceDeletionInProgress", held));
         return root;
     }
 

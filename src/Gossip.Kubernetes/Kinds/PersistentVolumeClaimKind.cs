@@ -75,7 +75,8 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var volume = spec["volumeName"].AsText();
         var isLocal = volume.StartsWith(LocalVolumes.Prefix, StringComparison.Ordinal) && NodeOf(root).Length > 0
             && cluster.Find(PersistentVolumeKind.Instance.Name("", volume)) is null;
-        var isDefault = held is not null && held["spec.storageClassName"] is null && spec["storageClassName"].AsText() == ClassOf(held, cluster);
+        var isDefault = held is not null && held["spec.storageClassName"] is null
+            && spec["storageClassName"].AsText() == ClassOf(held, cluster);
         return (isLocal && spec.Remove("volumeName")) | (isDefault && spec.Remove("storageClassName"));
     }
 

@@ -31,7 +31,8 @@ sealed class ClusterCredentials : IClusterCredentials
     public ReadOnlyMemory<byte> Authority => pem.Value;
 
     public string SignForSecret(ObjectName secret, Uid secretUid, string account, string accountUid) => Seal.Sign(
-        new AccountToken(secret.Namespace, account, accountUid, "", "", [AccountToken.OfSecret], DateTimeOffset.UnixEpoch, AccountToken.Never)
+        new AccountToken(
+            secret.Namespace, account, accountUid, "", "", [AccountToken.OfSecret], DateTimeOffset.UnixEpoch, AccountToken.Never)
         {
             Secret = secret.Name,
             SecretUid = secretUid.ToString(),

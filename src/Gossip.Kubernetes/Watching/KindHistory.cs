@@ -245,7 +245,8 @@ sealed class KindHistory(ServedKind kind)
         (first, lastForgotten, forgottenUntil) = (++number + 1, "", seenAt.UnixMilliseconds);
         var previous = earlier is { } known ? VersionOf(known, before) : 0;
         if (later is not { } entry) return null;
-        var isSame = earlier?.Stamp is { } stamp && entry.Stamp == stamp && ObjectVersions.IsOf(previous, name, kind.StoredOf(name, cluster));
+        var isSame = earlier?.Stamp is { } stamp && entry.Stamp == stamp
+            && ObjectVersions.IsOf(previous, name, kind.StoredOf(name, cluster));
         return isSame ? null : ObjectVersions.Next(kind, entry, cluster, previous, seenAt);
     }
 

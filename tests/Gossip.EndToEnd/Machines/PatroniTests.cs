@@ -119,7 +119,8 @@ public sealed class PatroniTests
         await QueryAsync(link.Machines[alive], primary, "INSERT INTO orders VALUES ('since')");
         Assert.Equal("before\nsince", await QueryAsync(link.Machines[alive], primary, "SELECT name FROM orders ORDER BY name"));
         await LocalCluster.UntilAsync("only the new primary has the label", async () =>
-            await PrimariesAsync(cluster, alive) is [var only] && (string?)only["metadata"]!["name"] != (string?)first["metadata"]!["name"]);
+            await PrimariesAsync(cluster, alive) is [var only]
+                && (string?)only["metadata"]!["name"] != (string?)first["metadata"]!["name"]);
     }
 
     static async Task<string> AddressOfAsync(MachineCluster cluster, string service) =>

@@ -40,7 +40,8 @@ public sealed class DerivedPodTests(TwoNodes nodes)
         await UntilServedByAsync(space.Core, "all", "db-0", "db-1");
         await UntilServedByAsync(space.Core, "leader");
         await nodes.Cluster.UntilAsync("the labels are collected", views => views.All(view =>
-            !view.Objects.Any(held => held.Name.Kind == Core.Kinds.PodMetadataKind.Kind && space.Core.EndsWith($"/{held.Name.Namespace}"))));
+            !view.Objects.Any(held => held.Name.Kind == Core.Kinds.PodMetadataKind.Kind
+                && space.Core.EndsWith($"/{held.Name.Namespace}"))));
     }
 
     [Fact]

@@ -58,7 +58,7 @@ public sealed class StandardObjectsTests(TwoNodes nodes)
         var claim = await nodes.OkAsync("GET", path);
         var volume = await nodes.OkAsync("GET", $"/api/v1/persistentvolumes/{claim["spec", "volumeName"]}");
 
-        Assert.Equal("app=db backup=nightly", string.Join(' ', claim.Body.Below("metadata", "labels").AsTexts().Select(l => $"{l.Key}={l.Value}")));
+        Assert.Equal("""{"app":"db","backup":"nightly"}""", claim.Body.Below("metadata", "labels")!.ToJsonString());
         Assert.Equal(("kept", "local"), (claim["metadata", "annotations", "note"], claim["spec", "storageClassName"]));
         Assert.Equal((claim["metadata", "uid"], "1Mi"), (volume["spec", "claimRef", "uid"], volume["spec", "capacity", "storage"]));
         Assert.Contains((await nodes.OkAsync("GET", $"{space.Core}/pods/db-0"))["spec", "nodeName"], volume["spec", "nodeAffinity"]);
@@ -98,7 +98,8 @@ public sealed class StandardObjectsTests(TwoNodes nodes)
             "provisioner":"kubernetes.io/no-provisioner"}
             """);
         var claim = await nodes.OkAsync(
-            "POST", $"{space}/persistentvolumeclaims", """{"metadata":{"name":"plain"},"spec":{"resources":{"requests":{"storage":"1Mi"}}}}""");
+            "POST", $"{space}/persistentvolumeclaims",
+            """{"metadata":{"name":"plain"},"spec":{"resources":{"requests":{"storage":"1Mi"}}}}""");
         Assert.Equal("disks", claim["spec", "storageClassName"]);
 
         await nodes.OkAsync("POST", "/api/v1/persistentvolumes", """

@@ -58,7 +58,8 @@ static class LocalVolumes
 
     static JsonObject OnlyOn(string node)
     {
-        var expression = new JsonObject { ["key"] = NodeBook.HostnameLabel, ["operator"] = "In", ["values"] = new JsonArray((JsonNode)node) };
+        var values = new JsonArray((JsonNode)node);
+        var expression = new JsonObject { ["key"] = NodeBook.HostnameLabel, ["operator"] = "In", ["values"] = values };
         var term = new JsonObject { ["matchExpressions"] = new JsonArray(expression) };
         return new JsonObject { ["required"] = new JsonObject { ["nodeSelectorTerms"] = new JsonArray(term) } };
     }

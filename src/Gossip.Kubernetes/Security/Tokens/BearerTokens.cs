@@ -60,8 +60,8 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         var account = cluster.Find(ServiceAccountKind.Instance.Name(token.Namespace, token.Account));
         if (token.AccountUid.Length > 0 && account?.Uid.ToString() != token.AccountUid)
             return $"the service account {token.Namespace}/{token.Account} was deleted and recreated";
-        if (token.Secret.Length > 0 && (cluster.Find(SecretKind.Instance.Name(token.Namespace, token.Secret)) is not { Deleting: false } secret
-            || secret.Uid.ToString() != token.SecretUid))
+        var secret = token.Secret.Length > 0 ? cluster.Find(SecretKind.Instance.Name(token.Namespace, token.Secret)) : null;
+        if (token.Secret.Length > 0 && (secret is not { Deleting: false } || secret.Uid.ToString() != token.SecretUid))
             return $"its Secret {token.Secret} was deleted";
         if (token.Pod.Length == 0) return null;
         foreach (var pod in cluster.View.PodIndex.Named(token.Namespace, token.Pod))
