@@ -79,6 +79,7 @@ public sealed class AdmissionTests : WebhookTest
         Assert.Equal(3, Server.Reviewed.Count);
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_webhook_that_fails_is_ignored_or_blocks_writes_and_can_always_be_removed()
     {
@@ -104,6 +105,7 @@ public sealed class AdmissionTests : WebhookTest
         }
     }
 
+    [SystemTest]
     [Fact]
     public async Task A_webhook_that_hangs_fails_after_its_timeout()
     {

@@ -27,7 +27,7 @@ sealed class ExtensionServer : IAsyncDisposable
     public ConcurrentQueue<JsonNode> Reviewed { get; } = new();
 
     /// <summary>For paths without a webhook.</summary>
-    public RequestDelegate Otherwise { get; set; } = context => Task.FromResult(context.Response.StatusCode = 404);
+    public RequestDelegate Otherwise { get; set; } = context => context.Response.WriteAsync("no such webhook");
 
     public static async Task<ExtensionServer> StartAsync(string address = "127.0.0.1")
     {
