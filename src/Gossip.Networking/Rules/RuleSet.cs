@@ -189,18 +189,7 @@ sealed class RuleSet
           set dnsservers { type ipv4_addr; }
           map ingress { type ipv4_addr : verdict; }
           map egress { type ipv4_addr : verdict; }
-          chain refuse {
-            ip daddr . meta l4proto . th dport @unserved goto refused
-            ip daddr @dnsservers th dport 53 return
-            ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport @unservedports goto refused
-          }
-          chain refused { meta l4proto tcp reject with tcp reset; reject; }
-          chain refuse-others {
-            type filter hook prerouting priority -110; policy accept;
-            iifname != "lo" ip daddr {{ranges.Resolver}} ip saddr != {{ranges.Pods}} drop
-            jump refuse
-          }
-          chain refuse-own { type filter hook output priority -110; policy accept; jump refuse; }
+        {{Refusals(ranges)}}
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
             ip daddr @dnsservers th dport 53 return
@@ -243,6 +232,22 @@ sealed class RuleSet
         {{FirewallMarks(ranges)}}
         }
 
+        """;
+
+    /// <summary>Rejects connections to a Service without endpoints, and keeps other machines from the DNS server.</summary>
+    static string Refusals(ClusterRanges ranges) => $$"""
+          chain refuse {
+            ip daddr . meta l4proto . th dport @unserved goto refused
+            ip daddr @dnsservers th dport 53 return
+            ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport @unservedports goto refused
+          }
+          chain refused { meta l4proto tcp reject with tcp reset; reject; }
+          chain refuse-others {
+            type filter hook prerouting priority -110; policy accept;
+            iifname != "lo" ip daddr {{ranges.Resolver}} ip saddr != {{ranges.Pods}} drop
+            jump refuse
+          }
+          chain refuse-own { type filter hook output priority -110; policy accept; jump refuse; }
         """;
 
     /// <summary>

@@ -44,7 +44,8 @@ public sealed class ServiceDiscoveryTests
     /// <summary>What targets of a role are called; those that derive from an object begin with its name.</summary>
     static string Names(IEnumerable<JsonObject> targets, string role) => string.Join(' ', targets
         .Where(target => (string)target["job"]! == role)
-        .Select(target => ((string)target[$"__meta_kubernetes_{role}_name"]!).Split('-')[0]).Distinct().Order(StringComparer.Ordinal));
+        .Select(target => (string)target[$"__meta_kubernetes_{role}_name"]!).Except(["kubernetes", "kube-dns"]) // every cluster has them
+        .Select(name => name.Split('-')[0]).Distinct().Order(StringComparer.Ordinal));
 
     static async Task<SecuredApi> StartAsync(Keyring keyring, IPEndPoint? at, string node, string name)
     {
