@@ -58,7 +58,9 @@ sealed class ServiceAccountKind : ServedKind
     JsonObject OfNamespace(ObjectName name)
     {
         var root = ShownObject.Of(this, name, StableHash.GuidText(StableHash.Of(name.Namespace), StableHash.Of(Default)), 1);
-        root["metadata"]!["creationTimestamp"] = ShownTime.Of(0);
+        // Like their namespaces, those of the system have no creation time, and so stay out of backups.
+        if (name.Namespace == NamespaceKind.Default || !NamespaceKind.Initial.Contains(name.Namespace))
+            root["metadata"]!["creationTimestamp"] = ShownTime.Of(0);
         return root;
     }
 }
