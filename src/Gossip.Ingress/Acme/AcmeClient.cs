@@ -169,7 +169,10 @@ sealed class AcmeClient(HttpClient http, Uri directory, ECDsa account)
         var point = key.ExportParameters(includePrivateParameters: false).Q;
         return new()
         {
-            ["crv"] = "P-256", ["kty"] = "EC", ["x"] = Base64Url.EncodeToString(point.X), ["y"] = Base64Url.EncodeToString(point.Y),
+            ["crv"] = "P-256",
+            ["kty"] = "EC",
+            ["x"] = Base64Url.EncodeToString(point.X),
+            ["y"] = Base64Url.EncodeToString(point.Y),
         };
     }
 

@@ -27,8 +27,13 @@ sealed class UpstreamClient
 
     public UpstreamClient(ClusterAccess node) => (this.node, Invoker) = (node, new HttpMessageInvoker(new SocketsHttpHandler
     {
-        UseProxy = false, AllowAutoRedirect = false, UseCookies = false, ActivityHeadersPropagator = null, ConnectCallback = ConnectAsync,
-        ConnectTimeout = TimeSpan.FromSeconds(30), PooledConnectionIdleTimeout = TimeSpan.FromSeconds(10),
+        UseProxy = false,
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        ActivityHeadersPropagator = null,
+        ConnectCallback = ConnectAsync,
+        ConnectTimeout = TimeSpan.FromSeconds(30),
+        PooledConnectionIdleTimeout = TimeSpan.FromSeconds(10),
         RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
     }));
 

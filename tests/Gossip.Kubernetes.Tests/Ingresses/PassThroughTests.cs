@@ -113,7 +113,8 @@ public sealed class PassThroughTests : IAsyncLifetime
         using var client = new HttpClient(new SocketsHttpHandler
         {
             SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => shown?.Subject == "CN=shop.test" },
-        }) { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        })
+        { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
         using var body =
             new ByteArrayContent(RandomNumberGenerator.GetBytes(40_000)) { Headers = { ContentType = new("application/grpc") } };
 

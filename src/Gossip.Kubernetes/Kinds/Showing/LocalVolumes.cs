@@ -38,7 +38,10 @@ static class LocalVolumes
             ["accessModes"] = asked.Below("accessModes")?.DeepClone() ?? new JsonArray((JsonNode)"ReadWriteOnce"),
             ["claimRef"] = new JsonObject
             {
-                ["apiVersion"] = "v1", ["kind"] = claim.Name.Kind, ["namespace"] = claim.Name.Namespace, ["name"] = claim.Name.Name,
+                ["apiVersion"] = "v1",
+                ["kind"] = claim.Name.Kind,
+                ["namespace"] = claim.Name.Namespace,
+                ["name"] = claim.Name.Name,
                 ["uid"] = claim.Uid.ToString(),
             },
             // Not `local`, which needs an absolute path: only its own node knows where the data directory is.

@@ -22,7 +22,11 @@ sealed class ReviewKind : ServedKind
 
     static ReviewKind Of(string group, string kind, bool namespaced = false) => new()
     {
-        Kind = kind, Singular = kind.ToLowerInvariant(), Plural = $"{kind.ToLowerInvariant()}s", Group = group, Namespaced = namespaced,
+        Kind = kind,
+        Singular = kind.ToLowerInvariant(),
+        Plural = $"{kind.ToLowerInvariant()}s",
+        Group = group,
+        Namespaced = namespaced,
         Model = typeof(object),
     };
 }
