@@ -43,9 +43,9 @@ internal static class TableMutants
             "ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor);", "Then(found.Uid, turn);"),
         new("a namespace does not wait for its objects", "Tables/Finalizers.IsInUse",
             "slots.Garbage.Contents.Of(held).Any()", "false", "DeletionTests"),
-        new("a node that is cut off collects what other pods own", "Tables/PodOwners.IsGone",
-            "slot.Template.LossGrace, now)) && HasMajority", "slot.Template.LossGrace, now))", "DeletionTests"),
+        new("a node that is cut off collects what other pods own", "Tables/PodOwners.HasMajority",
+            "!Connectivity.Of(members).IsAlone", "members is not null", "DeletionTests"),
         new("objects that own each other wait for ever", "Tables/OwnerBook.IsBlocked",
-            " && !Owns(dependent, owner, [])", "", "DeletionTests"),
+            "!Owns(dependent, owner, [])", "true", "DeletionTests"),
     ];
 }
