@@ -11,6 +11,7 @@ public sealed class LeaderElectionTests
     const string Lease = "apis/coordination.k8s.io/v1/namespaces/default/leases/leader";
 
     [Fact]
+    [SystemTest]
     public async Task Two_electors_at_two_nodes_never_lead_at_once_and_one_follows_when_the_leaders_node_is_killed()
     {
         await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(3);

@@ -14,7 +14,7 @@ public sealed class ReleaseTests(Workshop workshop)
     public static string Runtime => IsArm ? "linux-arm64" : "linux-x64";
 
     [Fact]
-    public Task This_architecture_has_a_native_executable_and_a_package_of_it() => CheckAsync(IsArm);
+    public Task This_architecture_has_an_executable_and_a_package_of_it() => CheckAsync(IsArm);
 
     [Fact]
     [ReleaseTest]
@@ -35,7 +35,9 @@ public sealed class ReleaseTests(Workshop workshop)
     {
         var (runtime, architecture, machine) = isArm ? ("linux-arm64", "arm64", 183) : ("linux-x64", "amd64", 62); // EM_AARCH64, EM_X86_64
         var executable = await File.ReadAllBytesAsync(Executable(runtime));
-        Assert.True(executable.AsSpan().IndexOf("gossip.runtimeconfig.json"u8) < 0, "not native: run scripts/install-test-tools");
+        var isNative = executable.AsSpan().IndexOf("gossip.runtimeconfig.json"u8) < 0;
+        var wantsNative = Environment.GetEnvironmentVariable("GOSSIP_NATIVE") != "0";
+        Assert.True(isNative == wantsNative, wantsNative ? "not native: run scripts/install-test-tools" : "native despite GOSSIP_NATIVE=0");
         Assert.Equal(machine, BinaryPrimitives.ReadUInt16LittleEndian(executable.AsSpan(18))); // e_machine of the ELF header
 
         var tree = Path.Combine(workshop.Root, $"unpacked-{architecture}");

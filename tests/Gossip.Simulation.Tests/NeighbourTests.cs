@@ -10,6 +10,7 @@ public class NeighbourTests
     public void Pods_that_must_be_apart_are(ulong seed) => Cluster.Of(6).Seed(seed).Pods(12).ExpectRest();
 
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL)]
+    [SystemTest]
     public void Pods_that_are_to_be_spread_are(ulong seed) =>
         Cluster.Of(9).Seed(seed).Pods(9).ExpectOneOwnerPerPod().Spread(12).ExpectSpread().For(20.Seconds()).ExpectSpread();
 
@@ -18,6 +19,7 @@ public class NeighbourTests
         Cluster.Of(12).Seed(seed).Pods(12).ExpectOneOwnerPerPod().Partition(0..6).For(40.Seconds()).Heal().ExpectRest();
 
     [Fact]
+    [SystemTest]
     public void Of_pods_that_are_placed_at_once_by_nodes_that_do_not_see_each_others_places_some_make_way()
     {
         var seen = 0L;

@@ -84,6 +84,7 @@ public class RandomScenarioTests
         Assert.Empty(SimulationRun.Run(new SimOptions(nodes, pods, Seeds: 1, FirstSeed: seed)).Violations);
 
     [Fact]
+    [SystemTest]
     public void The_same_seeds_give_the_same_hash_however_many_run_at_once()
     {
         var one = SimulationRun.Run(new SimOptions(Nodes: 5, Pods: 10, Seeds: 4, FirstSeed: 100, Parallelism: 1));

@@ -36,6 +36,7 @@ public class RolloutTests
 
     /// <summary>Beside all that a seed draws: faults, scaling, drains, Jobs and ticks. GOSSIP_SEEDS says how many seeds.</summary>
     [Fact]
+    [SystemTest]
     public void Edits_undos_and_pauses_at_random_break_no_law()
     {
         var seen = new Sometimes();

@@ -63,6 +63,7 @@ public class WriteOrderTests
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, true)]
+    [SystemTest]
     public void No_update_is_lost_silently_while_the_nodes_restart_one_by_one(ulong seed, bool kill)
     {
         var cluster = Formed(4, seed);

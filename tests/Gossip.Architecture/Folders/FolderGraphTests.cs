@@ -21,6 +21,7 @@ public class FolderGraphTests
     }
 
     [Fact]
+    [SystemTest]
     public void A_use_is_found_by_what_an_expression_is_and_not_only_by_what_is_named()
     {
         var uses = Core.Arrows.Values.SelectMany(each => each).ToList();

@@ -140,6 +140,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
 
     [Theory]
     [MemberData(nameof(Cases))]
+    [SystemTest]
     public async Task An_option_arrives(string name)
     {
         var (verb, option, arguments, value) = All.Single(each => each.ToString() == name);

@@ -71,6 +71,7 @@ public class FieldCensusTests
     [InlineData("Volume", "nfs", Support.HasEffect)]
     [InlineData("Container", "imagePullPolicy", Support.HasEffect)] // most values are rejected, but not the field
     [InlineData("PodSpec", "activeDeadlineSeconds", Support.HasEffect)] // rejected only in some kinds
+    [SystemTest]
     public void Rejected_fields_are_told_apart_from_invalid_values(string model, string field, Support expected) =>
         Assert.Equal(expected, Census.Value[model][field]);
 

@@ -67,7 +67,7 @@ sealed record SystemService(ServiceName Service, Labels Labels, IReadOnlyList<Ba
         {
             var json = new JsonObject { ["name"] = port.Name, ["protocol"] = port.Protocol.ToString().ToUpperInvariant() };
             number(port, json);
-            return json;
+            return (JsonNode)json;
         }),
     ];
 

@@ -11,6 +11,7 @@ namespace Gossip.Kubernetes.Tests.Security.Limits;
 public sealed class ConnectionsTests
 {
     [Fact]
+    [SystemTest]
     public async Task Idle_connections_and_half_requests_make_room_for_who_asks()
     {
         await using var api = SecuredApi.Start();
