@@ -37,14 +37,15 @@ static class ConfigMaps
         }
     }
 
-    /// <summary>The names of all there are, without what they hold.</summary>
+    /// <summary>The names of all that were created, without what they hold.</summary>
     public static async Task<HashSet<string>> NamesAsync(NodeProcess node)
     {
         using var asked = new HttpRequestMessage(HttpMethod.Get, Path);
         asked.Headers.Accept.Add(MediaTypeWithQualityHeaderValue.Parse("application/json;as=Table;v=v1;g=meta.k8s.io"));
         using var answer = await node.Api.SendAsync(asked);
         var table = JsonNode.Parse(await answer.EnsureSuccessStatusCode().Content.ReadAsStreamAsync())!;
-        return [.. table["rows"]!.AsArray().Select(row => row!["object"]!["metadata"]!["name"]!.GetValue<string>())];
+        return [.. table["rows"]!.AsArray().Select(row => row!["object"]!["metadata"]!["name"]!.GetValue<string>())
+            .Where(name => name != "kube-root-ca.crt")];
     }
 
     static StringContent Map(string name, int letters)

@@ -58,7 +58,7 @@ public sealed class KubectlTests
 
         await last.OkAsync("delete deploy,svc web");
         await LocalCluster.UntilAsync(
-            "nothing is left", async () => (await first.OkAsync("get pods,deploy,svc -o name")).Trim().Length == 0);
+            "nothing is left", async () => (await first.OkAsync("get pods,deploy,svc -o name")).Trim() == "service/kubernetes");
     }
 
     static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
