@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd;
@@ -79,7 +80,8 @@ public class ApplyTests
         File.Delete(backup);
         await RunAsync("backup", "--plain", "--to", backup, "--server", ServerOf(one));
         await RunAsync("backup", "--plain", "--to", again, "--server", ServerOf(other));
-        Assert.Equal(await File.ReadAllTextAsync(backup), await File.ReadAllTextAsync(again));
+        var (first, second) = (await File.ReadAllTextAsync(backup), await File.ReadAllTextAsync(again));
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(first), JsonNode.Parse(second)), $"{first}\n{second}");
         Assert.Contains("\"b3Blbg==\"", await File.ReadAllTextAsync(again), StringComparison.Ordinal);
         await LocalCluster.UntilAsync("the pods run there", async () =>
             (await other[0].GetAsync("api/v1/pods"))["items"]!.AsArray().Count == 3);

@@ -119,6 +119,7 @@ public sealed class InstallTests
     }
 
     [Fact]
+    [ReleaseTest]
     public async Task Claims_survive_a_leave_and_a_crashed_node_is_removed_only_by_force()
     {
         await using var link = await Link.CreateAsync(2);
