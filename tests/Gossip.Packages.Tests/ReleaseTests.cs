@@ -48,7 +48,7 @@ public sealed class ReleaseTests(Workshop workshop)
             $"Architecture: {architecture}\nVersion: {workshop.Version.Replace('-', '~')}\n",
             await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Architecture", "Version"));
         var depends = await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Depends");
-        Assert.Matches(@"^libc6 \(>= 2\.\d+\), libssl3", depends);
+        Assert.Matches($@"^libc6 \(>= 2\.\d+\), {(isNative ? "" : @"libgcc-s1, libstdc\+\+6, ")}libssl3", depends);
         return Executable(runtime);
     }
 
