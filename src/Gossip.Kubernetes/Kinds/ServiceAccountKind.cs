@@ -46,7 +46,7 @@ sealed class ServiceAccountKind : ServedKind
         from @namespace in NamespaceKind.ActiveNames(cluster)
         let name = Name(@namespace, Default)
         where cluster.Find(name) is null
-        select new Entry(name, () => OfNamespace(name)) { Stamp = StableHash.Of(@namespace) });
+        select new Entry(name, () => OfNamespace(name)) { Stamp = StableHash.Of(@namespace) }).OrderBy(entry => entry.Name);
 
     public override IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) =>
         SecretKind.TokensOf(name, cluster).Select(secret => secret.Name);
