@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using static Gossip.Images.Formats.JsonFields;
 
 namespace Gossip.Images.Formats;
 
@@ -33,7 +34,7 @@ sealed record Manifest(
             using var document = JsonDocument.Parse(bytes, new JsonDocumentOptions { AllowDuplicateProperties = false });
             return Read(document.RootElement, bytes, algorithm);
         }
-        catch (Exception wrong) when (wrong is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
+        catch (Exception wrong) when (IsMalformed(wrong))
         {
             throw new InvalidDataException($"the manifest is malformed: {wrong.Message}", wrong);
         }
@@ -68,14 +69,7 @@ sealed record Manifest(
             Platform = Optional(json, "platform") is { } platform
                 ? new Platform(Text(platform, "os"), Text(platform, "architecture"), Text(platform, "variant"))
                 : null,
-            Urls = [.. Items(json, "urls").Select(url => url.GetString() ?? "")],
+            Urls = [.. Texts(json, "urls")],
         };
     }
-
-    static JsonElement? Optional(JsonElement json, string name) =>
-        json.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
-
-    static string Text(JsonElement json, string name) => Optional(json, name)?.GetString() ?? "";
-
-    static List<JsonElement> Items(JsonElement json, string name) => Optional(json, name) is { } list ? [.. list.EnumerateArray()] : [];
 }

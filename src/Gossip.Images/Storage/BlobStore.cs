@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Gossip.Images.Formats;
 using Gossip.Node.Store;
 
@@ -9,12 +10,21 @@ sealed class BlobStore
 {
     readonly string blobs, incoming;
     readonly Dictionary<Digest, int> holds = [];
+    readonly Dictionary<string, BlobWriter> interrupted = [];
+    readonly TaskCompletionSource used = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public BlobStore(string root)
     {
+        Root = root;
         (blobs, incoming) = (Path.Combine(root, "blobs"), Path.Combine(root, "incoming"));
         if (Directory.Exists(incoming)) Directory.Delete(incoming, recursive: true);
+        if (Directory.Exists(blobs)) used.SetResult();
     }
+
+    public string Root { get; }
+
+    /// <summary>Completes when the first blob is started, or at once if there were any before.</summary>
+    public Task Used => used.Task;
 
     /// <summary>Null if it is not here.</summary>
     public long? SizeOf(Digest digest) => new FileInfo(PathOf(digest)) is { Exists: true } file ? file.Length : null;
@@ -51,7 +61,31 @@ sealed class BlobStore
     public BlobWriter Create(string algorithm = Digest.Sha256)
     {
         OwnerOnly.CreateFolder(incoming);
+        used.TrySetResult();
         return new BlobWriter(Path.Combine(incoming, Guid.NewGuid().ToString("N")), algorithm, Publish);
+    }
+
+    /// <summary>Takes over a download that failed midway, so that the next attempt can <see cref="Resume"/> it.</summary>
+    public void Suspend(string source, BlobWriter writer)
+    {
+        lock (interrupted)
+            if (!interrupted.TryAdd(source, writer)) writer.Dispose();
+    }
+
+    public BlobWriter? Resume(string source)
+    {
+        lock (interrupted) return interrupted.Remove(source, out var writer) ? writer : null;
+    }
+
+    /// <summary>Deletes the suspended downloads that were last written before that time.</summary>
+    public void DropSuspended(DateTimeOffset before)
+    {
+        lock (interrupted)
+            foreach (var (source, writer) in interrupted.Where(pair => pair.Value.LastWritten < before).ToList())
+            {
+                interrupted.Remove(source);
+                writer.Dispose();
+            }
     }
 
     /// <exception cref="InvalidDataException">The bytes do not have that digest.</exception>
@@ -80,18 +114,34 @@ sealed class BlobStore
         select (digest.Value, file);
 
     /// <param name="isWanted">Asked last, while nobody can take a hold.</param>
-    public bool TryDelete(Digest digest, Func<bool> isWanted)
+    public bool TryDelete(Digest digest, Func<bool> isWanted) => UnlessHeld(digest, () =>
     {
-        lock (holds)
-        {
-            if (holds.ContainsKey(digest) || isWanted()) return false;
-            File.Delete(PathOf(digest));
-            return true;
-        }
+        if (isWanted()) return false;
+        Discard(digest);
+        return true;
+    });
+
+    /// <summary>False if the blob is held. Else runs the action while nobody can take a hold, and returns its result.</summary>
+    public bool UnlessHeld(Digest digest, Func<bool> action)
+    {
+        lock (holds) return !holds.ContainsKey(digest) && action();
     }
 
     /// <summary>Deletes a blob that was found damaged, so that it is fetched again.</summary>
     public void Discard(Digest digest) => File.Delete(PathOf(digest));
+
+    /// <summary>Reads a whole blob, and deletes it if it has another digest by now.</summary>
+    public bool DiscardIfDamaged(Digest digest)
+    {
+        using (var file = Open(digest))
+        {
+            if (file is null) return false;
+            var hash = CryptographicOperations.HashData(new HashAlgorithmName(digest.Algorithm.ToUpperInvariant()), file);
+            if (Convert.ToHexStringLower(hash) == digest.Hex) return false;
+        }
+        Discard(digest);
+        return true;
+    }
 
     string PathOf(Digest digest) => Path.Combine(blobs, digest.Algorithm, digest.Hex);
 
@@ -101,8 +151,7 @@ sealed class BlobStore
         if (!Directory.Exists(directory))
         {
             OwnerOnly.CreateFolder(directory);
-            var root = Path.GetDirectoryName(blobs)!;
-            foreach (var above in (string[])[blobs, root, Path.GetDirectoryName(root)!]) Posix.SyncFolder(above);
+            foreach (var above in (string[])[blobs, Root, Path.GetDirectoryName(Path.GetFullPath(Root))!]) Posix.SyncFolder(above);
         }
         Durable.Move(written, PathOf(digest));
     }

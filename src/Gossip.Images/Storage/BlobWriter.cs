@@ -12,9 +12,12 @@ sealed class BlobWriter(string path, string algorithm, Action<string, Digest> pu
 
     readonly FileStream file = OwnerOnly.Open(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None);
     readonly IncrementalHash hash = Digest.CreateHash(algorithm);
+    readonly WritePace pace = new(Path.GetDirectoryName(path)!);
 
     /// <summary>How many bytes it has taken. After an error, a download goes on from here.</summary>
     public long Length { get; private set; }
+
+    public DateTimeOffset LastWritten => File.GetLastWriteTimeUtc(path);
 
     public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
     {
@@ -23,6 +26,7 @@ sealed class BlobWriter(string path, string algorithm, Action<string, Digest> pu
         RandomAccess.Write(file.SafeFileHandle, bytes.Span, Length);
         hash.AppendData(bytes.Span);
         Length += bytes.Length;
+        pace.Wrote(file.SafeFileHandle, bytes.Length);
         return ValueTask.CompletedTask;
     }
 

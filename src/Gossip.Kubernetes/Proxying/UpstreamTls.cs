@@ -11,19 +11,6 @@ namespace Gossip.Kubernetes.Proxying;
 /// <param name="CaBundle">PEM in base64; empty for the system's authorities.</param>
 sealed record UpstreamTls(string ServerName, string CaBundle = "", bool SkipsVerification = false)
 {
-    /// <summary>A node turns off .NET's own store of public authorities, which is slow to load. So they are read here, once.</summary>
-    static readonly Lazy<X509Certificate2Collection> SystemRoots = new(() =>
-    {
-        string?[] files =
-        [
-            Environment.GetEnvironmentVariable("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
-            "/etc/ssl/ca-bundle.pem",
-        ];
-        var roots = new X509Certificate2Collection();
-        if (files.FirstOrDefault(File.Exists) is { } file) roots.ImportFromPemFile(file);
-        return roots;
-    });
-
     public SslStreamCertificateContext? Client { get; init; }
 
     /// <summary>Connections are shared only between equal keys.</summary>
@@ -33,7 +20,7 @@ sealed record UpstreamTls(string ServerName, string CaBundle = "", bool SkipsVer
     public async Task HandshakeAsync(SslStream stream, CancellationToken ct)
     {
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        var roots = SkipsVerification ? [] : CaBundle.Length == 0 ? SystemRoots.Value : ReadBundle();
+        var roots = SkipsVerification ? [] : CaBundle.Length == 0 ? TrustAnchors.Public : ReadBundle();
         if (roots.Count > 0) policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(roots);
         await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
@@ -60,19 +47,12 @@ sealed record UpstreamTls(string ServerName, string CaBundle = "", bool SkipsVer
         return roots.Count > 0 ? roots : throw new AuthenticationException("caBundle holds no PEM certificate");
     }
 
-    /// <summary>As in Go, any certificate of the bundle is a trust anchor. .NET by itself wants a self-signed one.</summary>
     bool Verify(X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection roots)
     {
         if (errors == SslPolicyErrors.None) return true;
         if (errors != SslPolicyErrors.RemoteCertificateChainErrors)
             throw new AuthenticationException($"x509: the certificate is not valid for {ServerName}");
-        foreach (var element in chain!.ChainElements)
-        {
-            foreach (var fault in element.ChainElementStatus)
-                if (fault.Status is not (X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot))
-                    throw new AuthenticationException($"x509: {fault.StatusInformation.Trim()}");
-            if (roots.Any(root => root.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span))) return true;
-        }
-        throw new AuthenticationException("x509: certificate signed by unknown authority: check caBundle");
+        if (TrustAnchors.FindFault(chain!, roots) is not { } fault) return true;
+        throw new AuthenticationException(fault == TrustAnchors.UnknownAuthority ? $"x509: {fault}: check caBundle" : $"x509: {fault}");
     }
 }

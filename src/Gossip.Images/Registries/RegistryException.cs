@@ -1,0 +1,24 @@
+using System.Net;
+
+namespace Gossip.Images.Registries;
+
+/// <summary>A registry did not give what was requested. The message has the cause and the remedy, and never a secret.</summary>
+sealed class RegistryException(string message) : Exception(message)
+{
+    /// <summary>Null if no response came.</summary>
+    public HttpStatusCode? Status { get; init; }
+
+    /// <summary>Whether the same request may succeed in a moment.</summary>
+    public bool IsTransient { get; init; }
+
+    /// <summary>Whether no connection could be made.</summary>
+    public bool IsUnreachable { get; init; }
+
+    /// <summary>Whether the server was reached, but did not speak TLS.</summary>
+    public bool LacksTls { get; init; }
+
+    public TimeSpan? RetryAfter { get; init; }
+
+    public bool IsDenied => Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
+    public bool IsNotFound => Status == HttpStatusCode.NotFound;
+}
