@@ -52,6 +52,9 @@ static class NodeHost
         /// <summary>The container engines that its runtimes use.</summary>
         public IReadOnlyList<Uri> Engines { get; init; } = [];
 
+        /// <summary>Whether it is to run images without an engine.</summary>
+        public bool UsesOci { get; init; }
+
         /// <summary>How much pods may ask for in a namespace that does not say it.</summary>
         public SecurityLevel PodSecurity { get; init; }
 

@@ -3,14 +3,13 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
-using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Logs;
 using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Processes;
 
 /// <summary>Starts and ends the containers of prepared pods, and reports how they ended.</summary>
-sealed class ContainerLives(ProcessContext context)
+sealed class ContainerLives(ProcessContext context, IContainerDriver driver)
 {
     /// <inheritdoc cref="IPodRuntime.StartContainerAsync"/>
     public async Task StartAsync(PodRun run, ContainerStart asked, CancellationToken cancel)
@@ -35,17 +34,10 @@ sealed class ContainerLives(ProcessContext context)
                 context.Reports.Report(new PodFailed(run, "SandboxChanged", $"{Why}; it is replaced"));
                 return;
             }
-            if (spec.Command.IsDefaultOrEmpty)
-            {
-                throw new StartError(StartError.Invalid, $"container '{container}' names an image but no command, and the process runtime "
-                    + "runs programs of the node itself: give it a `command`, or remove `runtimeClassName: process` to use a node with a "
-                    + "container engine");
-            }
-            pod.Put(await StartInTurnAsync(pod, PodVolumes.Expand(spec, asked), asked).ConfigureAwait(false));
-            context.Reports.Report(new ContainerStarted(run, container, attempt, pod.Find(container)!.StartedAt)
-            {
-                Id = pod.Find(container)!.Id,
-            });
+            spec = PodVolumes.Expand(spec, asked);
+            var start = await driver.PrepareAsync(pod, spec, asked, cancel).ConfigureAwait(false);
+            pod.Put(await StartInTurnAsync(pod, spec, attempt, start).ConfigureAwait(false));
+            context.Reports.Report(StartOf(run, pod.Find(container)!));
             Follow(run, pod.Find(container)!);
         }
         catch (StartError error)
@@ -53,19 +45,19 @@ sealed class ContainerLives(ProcessContext context)
             context.Reports.Report(
                 new ContainerExited(run, container, attempt, error.ExitCode, StartError.Reason, error.Message, RuntimeNews.Now()));
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or VolumeError)
+        catch (Exception fault) when (fault is CreateError or IOException or UnauthorizedAccessException or VolumeError)
         {
-            context.Reports.Report( // disk full …
-                new ContainerNotStarted(run, container, attempt, "CreateContainerError", fault.Message, RuntimeNews.Now()));
+            var reason = (fault as CreateError)?.Reason ?? CreateError.Failed; // disk full …
+            context.Reports.Report(new ContainerNotStarted(run, container, attempt, reason, fault.Message, RuntimeNews.Now()));
         }
     }
 
-    async Task<ContainerProcess> StartInTurnAsync(ProcessPod pod, ContainerSpec spec, ContainerStart asked)
+    async Task<ContainerProcess> StartInTurnAsync(ProcessPod pod, ContainerSpec spec, int attempt, Func<Task> begin)
     {
         await context.Turns.WaitAsync().ConfigureAwait(false);
         try
         {
-            return await StartNowAsync(pod, spec, asked).ConfigureAwait(false);
+            return await StartNowAsync(pod, spec, attempt, begin).ConfigureAwait(false);
         }
         finally
         {
@@ -73,7 +65,7 @@ sealed class ContainerLives(ProcessContext context)
         }
     }
 
-    async Task<ContainerProcess> StartNowAsync(ProcessPod pod, ContainerSpec spec, ContainerStart asked)
+    async Task<ContainerProcess> StartNowAsync(ProcessPod pod, ContainerSpec spec, int attempt, Func<Task> begin)
     {
         var folder = ContainerFolder.Of(pod.Folder, spec.Name);
         folder.Begin();
@@ -82,11 +74,13 @@ sealed class ContainerLives(ProcessContext context)
         {
             context.Logs.Add(log);
             var group = context.GroupOf(pod, spec.Name);
-            if (group is null) await PlainContainer.StartAsync(asked, spec, folder, pod).ConfigureAwait(false);
-            else await IsolatedContainer.StartAsync(asked, spec, folder, pod, group, context).ConfigureAwait(false);
+            await begin().ConfigureAwait(false);
             var start = folder.ReadStart();
             Check.That(start?.Process is not null); // the shell said that it wrote it
-            return new ContainerProcess(spec, asked.Attempt, start.At, folder, start.Process, group, log);
+            return new ContainerProcess(spec, attempt, start.At, folder, start.Process, group, log)
+            {
+                Image = driver.ImageOf(pod, spec.Name),
+            };
         }
         catch
         {
@@ -150,7 +144,10 @@ sealed class ContainerLives(ProcessContext context)
     /// <summary>A command that was already obeyed is answered once more.</summary>
     void RepeatNews(PodRun run, ContainerProcess container) => context.Reports.Report(container.Exit is { } exit
         ? ExitOf(run, container, exit)
-        : new ContainerStarted(run, container.Name, container.Attempt, container.StartedAt) { Id = container.Id });
+        : StartOf(run, container));
+
+    static ContainerStarted StartOf(PodRun run, ContainerProcess container) =>
+        new(run, container.Name, container.Attempt, container.StartedAt) { Id = container.Id, ImageId = container.Image?.ImageId ?? "" };
 
     static ContainerExited ExitOf(PodRun run, ContainerProcess container, RecordedExit exit) => new(
         run, container.Name, container.Attempt, exit.Code,

@@ -1,11 +1,10 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 
 namespace Gossip.Runtimes.Processes;
 
 /// <summary>
-/// Stops the pods of an earlier run on a node that now offers no process runtime. Nothing would watch them, and the cluster starts their
+/// Stops the pods of an earlier run on a node that now lacks their runtime. Nothing would watch them, and the cluster starts their
 /// replacements elsewhere.
 /// </summary>
 sealed class LeftoverPods : IPodReports
@@ -13,15 +12,19 @@ sealed class LeftoverPods : IPodReports
     /// <summary>The node's start waits for them.</summary>
     static readonly TimeSpan MaxGrace = TimeSpan.FromSeconds(10);
 
-    public static async Task StopAsync(ProcessRuntimeOptions options)
+    public static void Stop(ProcessRuntimeOptions options, Func<ProcessRuntimeOptions, IPodRuntime> create)
     {
-        if (!Directory.Exists(options.Folder)) return;
-        await using var runtime = new ProcessRuntime(options with { Isolation = ProcessIsolation.None });
+        if (Directory.Exists(options.Folder)) Task.Run(() => StopAsync(options, create)).GetAwaiter().GetResult();
+    }
+
+    static async Task StopAsync(ProcessRuntimeOptions options, Func<ProcessRuntimeOptions, IPodRuntime> create)
+    {
+        await using var runtime = create(options with { Isolation = ProcessIsolation.None });
         var pods = await runtime.AdoptAsync(new LeftoverPods(), CancellationToken.None).ConfigureAwait(false);
         await Task.WhenAll(pods.Select(pod => pod.Launch).Select(launch =>
         {
             options.Note?.Invoke(new NodeNote(
-                NoteLevel.Warning, "PodStopped", launch.Name, $"this node no longer offers the {RuntimeNames.Process} runtime"));
+                NoteLevel.Warning, "PodStopped", launch.Name, $"this node no longer offers the {runtime.Classes[0]} runtime"));
             var grace = launch.Template.TerminationGrace < MaxGrace ? launch.Template.TerminationGrace : MaxGrace;
             return runtime.StopAsync(launch.Pod, grace, CancellationToken.None);
         })).ConfigureAwait(false);

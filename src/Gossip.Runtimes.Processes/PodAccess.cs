@@ -3,7 +3,6 @@ using System.IO.Pipes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Runtimes.Pods;
-using Gossip.Runtimes.Processes.Access;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Kernel;
@@ -13,11 +12,9 @@ namespace Gossip.Runtimes.Processes;
 
 /// <summary>Seeing into a pod, and what it uses.</summary>
 /// <remarks>Errors: <see cref="PodAccessException"/>.</remarks>
-sealed class PodAccess(ProcessContext context)
+sealed class PodAccess(ProcessContext context, IContainerDriver driver)
 {
     const double TicksPerSecond = 100; // USER_HZ, the same on every Linux that .NET runs on
-
-    int execs;
 
     public async Task ReadLogsAsync(PodRun run, string container, LogQuery query, Stream output, CancellationToken cancel)
     {
@@ -36,46 +33,21 @@ sealed class PodAccess(ProcessContext context)
     public Task<int> ExecAsync(PodRun run, string container, ImmutableArray<string> command, PodConsole console, CancellationToken cancel)
     {
         var pod = PodOf(run);
-        var running = Running(pod, container);
+        CheckContainer(pod, container);
+        var running = pod.Running(container);
         if (command.IsDefaultOrEmpty) throw new PodAccessException("no command was given to run");
-        var isIsolated = running.Group is not null;
-        if (isIsolated && running.Group!.First is null) throw DoesNotRun(pod, container); // it ends
-        var hasRunc = isIsolated && !PreRuncContainer.Is(running);
-        var variables = hasRunc ? ContainerConfig.ReadVariables(running.Folder) : ProcessTable.Variables(running.First!.Value.Pid);
-        // Below the container's own mark: it ends with the container, and can be told from it.
-        var mark = $"{running.Folder.Path}/exec-{Interlocked.Increment(ref execs)}";
-        try
-        {
-            var spec = pod.Launch.Template.Find(container)!;
-            var directory = isIsolated ? "/" : PlainContainer.Directory(spec, running.Folder);
-            command = [.. OwnProgram.Resolve(command)];
-            var first = isIsolated ? command[0] : Executable.Find(command[0], variables.GetValueOrDefault("PATH", ""), directory);
-            var clean = CleanStart.Of([first, .. command.Skip(1)], variables);
-            var words = hasRunc ? IsolatedContainer.Exec(context.Runc, clean, spec, running.Folder, pod.Folder, mark, console.IsTerminal)
-                : isIsolated ? PreRuncContainer.Exec(clean, spec, running, pod.Launch.Template.FsGroup)
-                : [.. clean];
-            variables = hasRunc ? ContainerShell.Outside(mark) : variables;
-            variables[PodEnvironment.Mark] = mark;
-            return ExecSession.RunAsync(words, start =>
-            {
-                start.WorkingDirectory = directory;
-                start.Environment.Clear();
-                foreach (var (name, value) in variables) start.Environment[name] = value;
-                if (console.IsTerminal) start.Environment.TryAdd("TERM", "xterm");
-            }, console, () => Family.KillAsync(context.Watcher, session: 0, mark), cancel);
-        }
-        catch (StartError error)
-        {
-            throw new PodAccessException(error.Message);
-        }
+        return driver.ExecAsync(pod, running, command, console, cancel);
     }
 
     public async Task AttachAsync(PodRun run, string container, PodConsole console, CancellationToken cancel)
     {
-        var running = Running(PodOf(run), container);
+        var pod = PodOf(run);
+        CheckContainer(pod, container);
+        var running = pod.Running(container);
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var output = driver.Attach(pod, running, console, done.Token);
         // first, to miss no answer
-        var reading = ReadLogsAsync(run, container, new LogQuery(Follow: true, Tail: 0), console.Output, cancel);
+        var reading = ReadLogsAsync(run, container, new LogQuery(Follow: true, Tail: 0), output, cancel);
         var pipe = running.Folder.InputPath;
         var typing = console.Input is { } input && File.Exists(pipe) ? TypeAsync(input, pipe, done.Token) : Task.CompletedTask;
         try
@@ -125,18 +97,7 @@ sealed class PodAccess(ProcessContext context)
     {
         var pod = PodOf(run);
         CheckContainer(pod, container);
-        var full = Path.GetFullPath(path, ContainerFolder.Of(pod.Folder, container).WorkPath);
-        if (pod.Sandbox is null)
-        {
-            await TarOut.WriteAsync(full, tar, cancel).ConfigureAwait(false);
-            return;
-        }
-        // Only from inside do the container's links lead where it means them to.
-        var error = new MemoryStream();
-        var name = Path.GetFileName(full) is { Length: > 0 } last ? last : ".";
-        string[] command = ["tar", "-cf", "-", "-C", Path.GetDirectoryName(full) ?? "/", "--", name];
-        var code = await ExecAsync(run, container, [.. command], new PodConsole(null, tar, error, null), cancel).ConfigureAwait(false);
-        if (code != 0) throw new PodAccessException($"cannot copy '{path}': {System.Text.Encoding.UTF8.GetString(error.ToArray()).Trim()}");
+        await driver.CopyOutAsync(pod, container, path, tar, cancel).ConfigureAwait(false);
     }
 
     static ContainerUsage UsageOf(string container, Cgroup group)
@@ -180,13 +141,4 @@ sealed class PodAccess(ProcessContext context)
             throw new PodAccessException($"pod '{pod.Launch.Name}' has no container '{container}'; it has {names}");
         }
     }
-
-    static ContainerProcess Running(ProcessPod pod, string container)
-    {
-        CheckContainer(pod, container);
-        return pod.Find(container) is { First: not null } running ? running : throw DoesNotRun(pod, container);
-    }
-
-    static PodAccessException DoesNotRun(ProcessPod pod, string container) =>
-        new($"container '{container}' of pod '{pod.Launch.Name}' is not running");
 }

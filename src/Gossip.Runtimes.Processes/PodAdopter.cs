@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
@@ -12,7 +11,7 @@ using Gossip.Runtimes.Processes.Network;
 namespace Gossip.Runtimes.Processes;
 
 /// <summary>Finds the pods of the node's last life: what runs on, what ended meanwhile, and what nobody can use any more.</summary>
-sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLives containers)
+sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLives containers, IContainerDriver driver)
 {
     /// <inheritdoc cref="IPodRuntime.AdoptAsync"/>
     public async Task<ImmutableArray<SurvivingPod>> AdoptAsync(CancellationToken cancel)
@@ -38,6 +37,7 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
         }
         if (context.Pods.IsEmpty) context.Groups?.RemoveEmpty();
         context.ReportPlainPods();
+        driver.Images?.ReleaseAllBut(context.Pods.Where(pod => !pod.Value.Folder.Rests).Select(pod => pod.Key));
         return survivors.DrainToImmutable();
     }
 
@@ -54,7 +54,10 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
                 && ProcessTable.Find(first.Pid) is { IsAlive: true } now && now.StartTime == first.StartTime;
             var log = runs ? new ContainerLog(container.LogPath, container.TimesPath, context.Options.LogLimit) : null;
             var process = new ContainerProcess(
-                spec, start?.Attempt ?? 0, start?.At ?? default, container, start?.Process, context.GroupOf(pod, spec.Name), log);
+                spec, start?.Attempt ?? 0, start?.At ?? default, container, start?.Process, context.GroupOf(pod, spec.Name), log)
+            {
+                Image = runs ? driver.ImageOf(pod, spec.Name) : null,
+            };
             if (start is null)
             {
                 // The node died between starting it and its record. What makes an isolated one is in no group yet.
@@ -89,6 +92,6 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
             context.Reports.Note(NoteLevel.Warning, "HostPortLost", file.Launch.Name, error.Message); // somebody took it while we were away
         }
         context.Pods[file.Launch.Pod] = pod;
-        return new SurvivingPod(RuntimeNames.Process, file.Launch, file.Ip, survivors.DrainToImmutable());
+        return new SurvivingPod(driver.Classes[0], file.Launch, file.Ip, survivors.DrainToImmutable());
     }
 }

@@ -9,7 +9,7 @@ using Gossip.Runtimes.Volumes;
 namespace Gossip.Runtimes.Processes;
 
 /// <summary>What a pod has before its first container: an address, volumes, and when it is isolated what its containers share.</summary>
-sealed class PodPreparer(ProcessContext context, PodRemover remover)
+sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerDriver driver)
 {
     sealed class PrepareError(string reason, string message) : Exception(message)
     {
@@ -96,7 +96,8 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover)
         group.Create();
         group.LimitProcesses(launch.Template.PidsLimit);
         new PodMemory(folder).Mount();
-        return await PodSandbox.StartAsync(
-            folder, PodHostname.Of(launch), launch.Template.HostNetwork ? null : ip, launch.Template.Sysctls).ConfigureAwait(false);
+        var sysctls = launch.Template.HostNetwork ? launch.Template.Sysctls : driver.NetworkSysctls.AddRange(launch.Template.Sysctls);
+        return await PodSandbox.StartAsync(folder, PodHostname.Of(launch), launch.Template.HostNetwork ? null : ip, sysctls)
+            .ConfigureAwait(false);
     }
 }

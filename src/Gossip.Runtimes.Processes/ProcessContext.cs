@@ -25,7 +25,7 @@ sealed class ProcessContext : IDisposable
         Hidden = [.. options.Hidden.IsDefault ? [] : options.Hidden, Root, .. OperatingSystem.IsLinux() ? Credentials.Paths() : []];
         Groups = IsolationTools.FindGroups(Root);
         Isolates = options.Isolation != ProcessIsolation.None && CheckIsolation();
-        Addresses = new PodAddresses(options.Node, Isolates ? AddressRange.Shared : AddressRange.Loopback);
+        Addresses = Isolates ? options.Addresses ?? new(options.Node, AddressRange.Shared) : new(options.Node, AddressRange.Loopback);
         Watcher = new ProcessWatcher();
         Logs = new LogWatcher((path, fault) => Reports.Note(NoteLevel.Warning, "LogNotWatched", path, fault));
     }

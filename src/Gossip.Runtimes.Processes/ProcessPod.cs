@@ -40,6 +40,12 @@ sealed class ProcessPod(PodLaunch launch, string ip, PodFolder folder, PodSandbo
         lock (containers) return containers.GetValueOrDefault(container);
     }
 
+    /// <exception cref="PodAccessException">It is not running.</exception>
+    public ContainerProcess Running(string container) =>
+        Find(container) is { First: not null } running ? running : throw NotRunning(container);
+
+    public PodAccessException NotRunning(string container) => new($"container '{container}' of pod '{Launch.Name}' is not running");
+
     public void Put(ContainerProcess container)
     {
         lock (containers) containers[container.Name] = container;

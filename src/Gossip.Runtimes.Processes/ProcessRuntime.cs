@@ -7,6 +7,7 @@ using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Kernel;
+using Gossip.Runtimes.Processes.Network;
 using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Processes;
@@ -23,6 +24,7 @@ public sealed class ProcessRuntime : IPodRuntime
     public const string IsolationLabel = "gossip.dev/process-isolation";
 
     readonly ProcessContext context;
+    readonly IContainerDriver driver;
     readonly PodRemover remover;
     readonly PodPreparer preparer;
     readonly ContainerLives containers;
@@ -31,15 +33,19 @@ public sealed class ProcessRuntime : IPodRuntime
 
     /// <summary>Finds out whether the machine can isolate pods.</summary>
     /// <exception cref="PlatformNotSupportedException">This machine cannot; ask <see cref="Obstacle"/> first.</exception>
-    public ProcessRuntime(ProcessRuntimeOptions options)
+    public ProcessRuntime(ProcessRuntimeOptions options) : this(options, context => new ProgramDriver(context)) { }
+
+    /// <summary>The OCI runtime is this one with another driver.</summary>
+    internal ProcessRuntime(ProcessRuntimeOptions options, Func<ProcessContext, IContainerDriver> createDriver)
     {
         if (ContainerShell.Obstacle() is { } obstacle) throw new PlatformNotSupportedException(obstacle);
         context = new ProcessContext(options);
+        driver = createDriver(context);
         remover = new PodRemover(context);
-        preparer = new PodPreparer(context, remover);
-        containers = new ContainerLives(context);
-        adopter = new PodAdopter(context, remover, containers);
-        access = new PodAccess(context);
+        preparer = new PodPreparer(context, remover, driver);
+        containers = new ContainerLives(context, driver);
+        adopter = new PodAdopter(context, remover, containers, driver);
+        access = new PodAccess(context, driver);
     }
 
     /// <summary>
@@ -53,6 +59,7 @@ public sealed class ProcessRuntime : IPodRuntime
             HostAddress = IPAddress.Parse(facts.Address.Host).ToString(),
             Hidden = facts.Hidden,
             SetCondition = facts.SetCondition,
+            Addresses = PodAddresses.Of(facts),
         });
 
     internal static ProcessRuntime? TryCreate(ProcessRuntimeOptions options)
@@ -68,15 +75,18 @@ public sealed class ProcessRuntime : IPodRuntime
             options.Note?.Invoke(new NodeNote(NoteLevel.Warning, "RuntimeMissing", RuntimeNames.Process, why));
             options.SetCondition?.Invoke(
                 new NodeCondition("ProcessIsolation", "False", reason, why) { MissingRuntime = RuntimeNames.Process });
-            if (isSupported) Task.Run(() => LeftoverPods.StopAsync(options)).GetAwaiter().GetResult();
+            if (isSupported) LeftoverPods.Stop(options, plain => new ProcessRuntime(plain));
             return null;
         }
     }
 
     /// <inheritdoc/>
-    public ImmutableArray<string> Classes => [RuntimeNames.Process];
+    public ImmutableArray<string> Classes => driver.Classes;
     /// <inheritdoc/>
-    public Labels NodeLabels => Labels.Of((IsolationLabel, context.Isolates ? "namespaces" : "none"));
+    public Labels NodeLabels =>
+        driver is ProgramDriver ? Labels.Of((IsolationLabel, context.Isolates ? "namespaces" : "none")) : Labels.Empty;
+
+    Task<ImmutableArray<HeldImage>> IPodRuntime.ImagesAsync(CancellationToken cancel) => Task.FromResult(driver.Images?.List() ?? []);
 
     /// <summary>Why process pods cannot run on this machine, and what to do about it; null when they can.</summary>
     public static string? Obstacle(ProcessIsolation isolation = ProcessIsolation.Auto) =>
@@ -138,6 +148,7 @@ public sealed class ProcessRuntime : IPodRuntime
     {
         if (!context.Pods.TryGetValue(run, out var pod)) return;
         await remover.RestAsync(pod.Folder, pod.Ip).ConfigureAwait(false);
+        driver.Images?.Release(run);
         if (pod.Sandbox is null) context.ReportPlainPods();
     }
 
@@ -150,6 +161,7 @@ public sealed class ProcessRuntime : IPodRuntime
             pod.HostPorts?.Dispose();
             await remover.FreeAsync(pod.Folder, pod.Ip).ConfigureAwait(false);
             context.Pods.TryRemove(run, out _);
+            driver.Images?.Release(run);
             if (pod.Sandbox is null) context.ReportPlainPods();
             if (context.Pods.IsEmpty) context.Groups?.RemoveEmpty();
         }

@@ -3,6 +3,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Logs;
+using Gossip.Runtimes.Processes.Network;
 
 namespace Gossip.Runtimes.Processes;
 
@@ -41,4 +42,7 @@ public sealed record ProcessRuntimeOptions(
     internal string? Runc { get; init; } = IsolationTools.Runc;
 
     internal Action<NodeCondition>? SetCondition { get; init; }
+
+    /// <summary>For isolated pods, if another runtime of the node uses the same range.</summary>
+    internal PodAddresses? Addresses { get; init; }
 }

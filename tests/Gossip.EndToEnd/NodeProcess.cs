@@ -36,6 +36,7 @@ public sealed record NodeSetup(string Name, string Data, string KeyFile, int Por
         "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", "127.0.0.1:0", .. HasUsers ? [] : (string[])["--insecure-api"],
         "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Join}"),
         "--cpu", "4", "--memory", "8Gi", .. More.Contains("--docker") ? [] : (string[])["--docker", "none"],
+        .. More.Contains("--oci") || Release is not null ? [] : (string[])["--oci", "off"], // or a public image would be pulled
         .. More.Contains("--network") ? [] : (string[])["--network", "none"], .. More,
     ];
 }

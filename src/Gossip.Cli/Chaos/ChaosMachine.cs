@@ -67,7 +67,7 @@ sealed class ChaosMachine(int index, ChaosSwitch network, string folder, string 
             "run", "--name", Name, "--data", Path.Combine(folder, Name), "--key-file", keyFile, "--cluster", "chaos", "--profile", "local",
             "--bind", AddressOf(index), "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", Api, "--insecure-api",
             "--join", $"{AddressOf(0)}:{Port}", "--join", $"{AddressOf(1)}:{Port}",
-            "--cpu", "4", "--memory", "8Gi", "--process-isolation", "none", "--docker", "none");
+            "--cpu", "4", "--memory", "8Gi", "--process-isolation", "none", "--docker", "none", "--oci", "off");
         node = Start("nsenter", redirectInput: false,
         [
             "--target", first.ToString(CultureInfo.InvariantCulture), "--net", "--pid", "--mount", "--",

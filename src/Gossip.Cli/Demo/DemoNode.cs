@@ -40,7 +40,7 @@ sealed class DemoNode : IAsyncDisposable
             "run", "--name", name, "--data", data, "--key-file", keyFile, "--cluster", "demo", "--profile", "local",
             "--port", gossipPort.ToString(CultureInfo.InvariantCulture), "--api", "127.0.0.1:0",
             "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{seedPort}"),
-            "--cpu", "4", "--memory", "8Gi", "--until-input-ends", "--network", "none", .. more,
+            "--cpu", "4", "--memory", "8Gi", "--until-input-ends", "--network", "none", "--oci", "off", .. more,
         ];
         var process = new Process { StartInfo = SelfProcess.With(args), EnableRaisingEvents = true };
         process.StartInfo.RedirectStandardInput = true; // ours as long as this process lives, however it ends

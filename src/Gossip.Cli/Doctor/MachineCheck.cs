@@ -15,8 +15,11 @@ static class MachineCheck
         Task<IReadOnlyList<Finding>>[] checks =
         [
             RuntimeCheck.EnginesAsync(node.Engines, cancel),
+            node.UsesOci
+                ? Task.Run(() => RuntimeCheck.Oci(flags["--data"] ?? NodePaths.Current.DefaultData, flags["--oci"] == "on"), cancel)
+                : Task.FromResult<IReadOnlyList<Finding>>([]),
             flags["--process-isolation"] == "none"
-                ? Task.FromResult<IReadOnlyList<Finding>>([Finding.Ok("runc", "not used: --process-isolation none")])
+                ? Task.FromResult<IReadOnlyList<Finding>>([Finding.Ok("runc", "not used for process pods: --process-isolation none")])
                 : Task.Run(RuntimeCheck.IsolationAsync, cancel),
             hasKernelNetwork ? NetworkAsync(flags, node) : Task.FromResult<IReadOnlyList<Finding>>([]),
         ];
@@ -26,10 +29,10 @@ static class MachineCheck
                 "user", "not root on Linux, so a node has no pod network between machines; kernel and firewall are not checked",
                 "Run this with sudo."),
         ];
-        if (node.Engines.Count == 0)
+        if (node is { Engines.Count: 0, UsesOci: false })
             findings.Add(flags["--docker"] == "none"
                 ? Finding.Ok("engine", "not used: --docker none")
-                : Finding.Warning("engine", "none found, so pods with images cannot run", "Install Docker, or pass --podman ADDRESS."));
+                : Finding.Warning("engine", "none found, so pods with images cannot run", "Remove --oci off, or install Docker."));
         findings.AddRange((await Task.WhenAll(checks)).SelectMany(found => found));
         findings.AddRange(checksPorts ? PortCheck.Run(node) : [Finding.Ok("ports", "in use by this machine's node")]);
         findings.Add(ClockCheck.Run());

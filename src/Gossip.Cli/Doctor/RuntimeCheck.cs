@@ -1,5 +1,6 @@
 using Gossip.Cli.Setup;
 using Gossip.Runtimes.Docker;
+using Gossip.Runtimes.Oci;
 using Gossip.Runtimes.Processes.Isolation;
 
 namespace Gossip.Cli.Doctor;
@@ -19,6 +20,11 @@ static class RuntimeCheck
         }
         return findings;
     }
+
+    /// <param name="isRequired">The user asked for it, so its lack is an error.</param>
+    public static IReadOnlyList<Finding> Oci(string data, bool isRequired) => OciSupport.Check(data, IsolationTools.Runc) is { } problem
+        ? [new("images", isRequired ? Severity.Error : Severity.Warning, $"the OCI runtime cannot run: {problem.Cause}", problem.Fix)]
+        : [Finding.Ok("images", "run on runc and overlayfs, without an engine")];
 
     public static async Task<IReadOnlyList<Finding>> IsolationAsync()
     {

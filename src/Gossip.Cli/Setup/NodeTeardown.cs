@@ -41,7 +41,7 @@ static class NodeTeardown
     {
         if (Directory.EnumerateFiles(node.Data, "pod.json", PodRecords).Any())
         {
-            var options = SetupPlan.Validate(node.Flags.Only("--docker", "--podman", "--process-isolation").Words).Options;
+            var options = SetupPlan.Validate(node.Flags.Only("--docker", "--podman", "--oci", "--process-isolation").Words).Options;
             foreach (var create in options.Runtimes)
             {
                 await using var runtime = create(facts);
@@ -57,7 +57,7 @@ static class NodeTeardown
             }
         }
         // A crash can leave a pod's processes or mounts without its record.
-        if (DataDirectory.Entries(Path.Combine(node.Data, "pods")).OfType<DirectoryInfo>().Any()
+        if (((string[])["pods", "oci"]).Any(root => DataDirectory.Entries(Path.Combine(node.Data, root)).OfType<DirectoryInfo>().Any())
             && !await ProcessRuntime.EndAllAsync(node.Data))
             Output.Note("warning: a pod's process is stuck in the kernel and did not end");
     }

@@ -9,6 +9,7 @@ using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Transport;
 using Gossip.Runtimes.Docker;
+using Gossip.Runtimes.Oci;
 using Gossip.Runtimes.Processes;
 
 namespace Gossip.Cli.Verbs;
@@ -101,6 +102,8 @@ sealed class RunOptions
         "The Docker Engine's address, or none. auto uses /var/run/docker.sock if it exists", "auto");
     readonly Option<string> podman = Text("--podman",
         "The address of Podman's Docker-compatible API, such as unix:///run/podman/podman.sock, or none", "none");
+    readonly Option<string> oci = Text("--oci",
+        "Run images on runc, without an engine: on, off, or auto (on if the node has no engine). Needs root", "auto");
     readonly Option<string> isolation = Text("--process-isolation",
         "How process pods are isolated: namespaces (needs root and runc), none, or auto (namespaces if root has runc, else none)", "auto");
 
@@ -131,6 +134,7 @@ sealed class RunOptions
         podSecurity.AcceptOnlyFromAmong("privileged", "baseline", "restricted");
         network.AcceptOnlyFromAmong("auto", "kernel", "loopback", "none");
         profile.AcceptOnlyFromAmong("lan", "local");
+        oci.AcceptOnlyFromAmong("auto", "on", "off");
         isolation.AcceptOnlyFromAmong("auto", "none", "namespaces");
     }
 
@@ -139,7 +143,7 @@ sealed class RunOptions
         name, cluster, bind, port, advertise, join, discover, transport, expect, api, apiName, insecureApi, tokenFile, podSecurity,
         auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
-        docker, podman, isolation, network, podRange, serviceRange, encrypt, untilInputEnds,
+        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, untilInputEnds,
     ];
 
     /// <summary>Parses the arguments of a <c>gossip run</c> that is to be started later.</summary>
@@ -174,16 +178,19 @@ sealed class RunOptions
             options.Timings = options.Timings with { PartitionGrace = RunTexts.Duration("--partition-grace", grace) };
         ReadScheduling(parsed, options);
         var engines = ReadRuntimes(parsed, options);
+        var usesOci = ReadOci(parsed, options, hasEngine: engines.Length > 0);
+        var hasContainers = engines.Length > 0 || (usesOci && OciRuntime.MayRun);
         var at = ApiAddress(parsed.GetValue(api)!, parsed.GetValue(insecureApi));
         var sites = Listen("--ingress", parsed.GetValue(ingress));
         var securedSites = Listen("--ingress-tls", parsed.GetValue(ingressTls));
         if (sites is not null || securedSites is not null) options.Labels.TryAdd(LoadBalancers.IngressLabel, "true");
-        var forPods = ApiForPods(parsed, at, address, options);
+        var forPods = ApiForPods(parsed, at, address, hasContainers);
         return new NodeHost.Settings(at, options)
         {
             ApiForPods = forPods,
             Engines = engines,
-            Warnings = [.. Warnings(parsed, at, address, options, forPods)],
+            UsesOci = usesOci,
+            Warnings = [.. Warnings(parsed, at, address, options, isApiHidden: hasContainers && forPods is null)],
             Ingress = sites,
             IngressTls = securedSites,
             Acme = parsed.GetValue(acme) is { } directory ? Authority(directory, sites) : null,
@@ -220,19 +227,19 @@ sealed class RunOptions
     /// A container's loopback is its own. The kernel's network has an address that only this machine and its pods reach. Without it, the
     /// node's address serves, unless the user put the API on loopback on purpose.
     /// </summary>
-    IPAddress? ApiForPods(ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options)
+    IPAddress? ApiForPods(ParseResult parsed, IPEndPoint at, IPAddress address, bool hasContainers)
     {
         if (!IPAddress.IsLoopback(at.Address) || parsed.GetValue(insecureApi)) return null;
         if (OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess && parsed.GetValue(network) is "auto" or "kernel")
             return IPAddress.Parse(AddressPlan.Resolver.ToString());
-        if (!HasEngine(options) || parsed.GetResult(api) is { Implicit: false }) return null;
+        if (!hasContainers || parsed.GetResult(api) is { Implicit: false }) return null;
         if (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)) address = MachineFacts.Address(address.AddressFamily);
         return IPAddress.IsLoopback(address) ? null : address;
     }
 
-    IEnumerable<string> Warnings(ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options, IPAddress? forPods)
+    IEnumerable<string> Warnings(ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options, bool isApiHidden)
     {
-        if (forPods is null && HasEngine(options) && IPAddress.IsLoopback(at.Address) && !parsed.GetValue(insecureApi))
+        if (isApiHidden && IPAddress.IsLoopback(at.Address) && !parsed.GetValue(insecureApi))
             yield return "containers cannot reach the API on loopback. If they need it, give --api an address of this machine";
         if (!IPAddress.IsLoopback(address) || options.Advertise is not null) yield break;
         foreach (var text in options.Seeds)
@@ -241,9 +248,6 @@ sealed class RunOptions
                 yield return $"this node listens on loopback, so it cannot join {text}. Start it with --bind "
                     + (Setup.AddressPicker.Toward(new IPEndPoint(ip, seed.Port))?.ToString() ?? "ADDRESS");
     }
-
-    /// <summary>Beside the process runtime, which every node has.</summary>
-    static bool HasEngine(GossipOptions options) => options.Runtimes.Count > 1;
 
     /// <returns>The addresses of the container engines.</returns>
     Uri[] ReadRuntimes(ParseResult parsed, GossipOptions options)
@@ -272,6 +276,14 @@ sealed class RunOptions
         };
         options.Runtimes.Add(ProcessRuntime.OnThisMachine(Enum.Parse<ProcessIsolation>(parsed.GetValue(isolation)!, ignoreCase: true)));
         return [.. new[] { engine, socket }.OfType<Uri>()];
+    }
+
+    /// <returns>Whether the node is to use the OCI runtime. If it cannot, its condition says why.</returns>
+    bool ReadOci(ParseResult parsed, GossipOptions options, bool hasEngine)
+    {
+        var isOn = parsed.GetValue(oci) == "on" || (parsed.GetValue(oci) == "auto" && !hasEngine);
+        options.Runtimes.Add(isOn ? OciRuntime.OnThisMachine : OciRuntime.Off);
+        return isOn;
     }
 
     void ReadScheduling(ParseResult parsed, GossipOptions options)

@@ -5,6 +5,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Explain;
@@ -132,6 +133,7 @@ static class Why
          where node.Member.IsLive && !node.Member.Card.Runtimes.Contains(pod.Template.RuntimeClass)
          from condition in ReportedConditions.Of(node.Member.Name, view)
          where condition.MissingRuntime == pod.Template.RuntimeClass
+            || (condition.MissingRuntime, pod.Template.RuntimeClass) is (RuntimeNames.Oci, RuntimeNames.Containers)
          select (node.Member.Name, condition.Message))
         .DistinctBy(found => found.Message, StringComparer.Ordinal).Take(MaxRuntimeCauses)
         .Select(found => $"{found.Name}: {found.Message}");

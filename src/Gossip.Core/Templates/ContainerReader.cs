@@ -126,7 +126,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
     /// <summary>A name that is no image's is not refused: the runtime tells <c>InvalidImageName</c>, as in Kubernetes.</summary>
     PullPolicy ReadPullPolicy(JsonElement item, string path)
     {
-        var hasEngine = runtime is RuntimeNames.Containers or RuntimeNames.Docker or RuntimeNames.Podman;
+        var hasEngine = RuntimeNames.RunsImages(runtime);
         switch (JsonTexts.Text(item, "imagePullPolicy"))
         {
             case null or "":

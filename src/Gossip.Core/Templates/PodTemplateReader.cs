@@ -160,7 +160,7 @@ public sealed class PodTemplateReader
     ];
 
     static ImmutableArray<ulong> ImagesOf(string runtime, IEnumerable<ContainerSpec> containers) =>
-        runtime is RuntimeNames.Containers or RuntimeNames.Docker or RuntimeNames.Podman
+        RuntimeNames.RunsImages(runtime)
             ? [.. containers.Select(container => NodeImages.IdOf(container.Image))]
             : [];
 

@@ -19,15 +19,17 @@ static class ExecSession
     /// <param name="command">The program with its arguments, as <c>setsid</c> is to run it.</param>
     /// <param name="describe">Makes the rest: variables, directory.</param>
     /// <param name="kill">Ends everything that came of it.</param>
+    /// <param name="watch">For a command whose parent may outlive it: completes with its exit code, if it learns that.</param>
     /// <exception cref="PodAccessException">It could not be started.</exception>
     public static async Task<int> RunAsync(
-        IReadOnlyList<string> command, Action<ProcessStartInfo> describe, PodConsole console, Func<Task> kill, CancellationToken cancel)
+        IReadOnlyList<string> command, Action<ProcessStartInfo> describe, PodConsole console, Func<Task> kill, CancellationToken cancel,
+        Func<CancellationToken, Task<int>>? watch = null)
     {
         using var terminal = console.IsTerminal ? new PseudoTerminal() : null;
         if (terminal is not null && console.Sizes!.TryRead(out var size)) terminal.Resize(size);
         using var process = Start(command, describe, terminal);
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var exited = process.WaitForExitAsync(cancel);
+        var exited = watch is null ? ExitOf(process, cancel) : Task.WhenAny(ExitOf(process, cancel), watch(done.Token)).Unwrap();
         try
         {
             Task[] outputs;
@@ -46,15 +48,22 @@ static class ExecSession
                 if (console.Input is { } typed) _ = Quietly(terminal.TypeAsync(typed, done.Token));
                 _ = Quietly(terminal.FollowSizesAsync(console.Sizes!, done.Token));
             }
-            await exited.ConfigureAwait(false);
+            var code = await exited.ConfigureAwait(false);
             await Task.WhenAll(outputs).ConfigureAwait(false);
-            return process.ExitCode;
+            return code;
         }
         finally
         {
-            if (!process.HasExited) await kill().ConfigureAwait(false);
+            if (exited.IsCompletedSuccessfully) process.Kill();
+            else if (!process.HasExited) await kill().ConfigureAwait(false);
             await done.CancelAsync().ConfigureAwait(false);
         }
+    }
+
+    static async Task<int> ExitOf(Process process, CancellationToken cancel)
+    {
+        await process.WaitForExitAsync(cancel).ConfigureAwait(false);
+        return process.ExitCode;
     }
 
     static ChildProcess Start(IReadOnlyList<string> command, Action<ProcessStartInfo> describe, PseudoTerminal? terminal)

@@ -23,9 +23,12 @@ sealed class ContainerProcess(
 
     public string Name => spec.Name;
     public int Attempt => attempt;
-    public string Id => FormattableString.Invariant($"{RuntimeNames.Process}://{first?.Pid}");
+    public string Id => FormattableString.Invariant($"{(Image is null ? RuntimeNames.Process : RuntimeNames.Oci)}://{first?.Pid}");
     public WallTime StartedAt => startedAt;
     public ContainerFolder Folder => folder;
+
+    /// <summary>Null for a program of the machine.</summary>
+    public ImageProcess? Image { get; init; }
 
     /// <summary>Its first process, while it runs.</summary>
     public ProcessStat? First => Exit is null ? first : null;
@@ -62,9 +65,9 @@ sealed class ContainerProcess(
     {
         while (Exit is null)
         {
-            if (FindCommand() is { } command)
+            if ((Image is null ? FindCommand() : Image.Find()) is { } command)
             {
-                Libc.Signal(command.Pid, Libc.NumberOf(spec.StopSignal));
+                Libc.Signal(command.Pid, Libc.NumberOf(Image?.StopSignal ?? spec.StopSignal));
                 return;
             }
             await Task.Delay(CommandPollInterval, cancel).ConfigureAwait(false);
@@ -85,6 +88,13 @@ sealed class ContainerProcess(
     /// <summary>Waits for the command's end, then for the end of all that it left behind: nothing outlives a container.</summary>
     public async Task<RecordedExit> EndAsync(ProcessWatcher watcher, LogWatcher logs)
     {
+        if (Image?.Find() is { } program)
+        {
+            // runc waits for the end of the output. Without a PID namespace of their own, the program's children would keep that open.
+            var ended = await Task.WhenAny(watcher.EndOf(program), watcher.EndOf(first!.Value)).ConfigureAwait(false);
+            await ended.ConfigureAwait(false);
+            await KillAsync(watcher).ConfigureAwait(false);
+        }
         if (first is { } leader) await watcher.EndOf(leader).ConfigureAwait(false);
         await KillAsync(watcher).ConfigureAwait(false);
         if (log is not null) logs.Remove(log);

@@ -27,6 +27,7 @@ static class ContainerShell
         read -r self </proc/$$/stat
         printf '%s\n%s\n%s\n' "$attempt" "$boot" "$self" >"$folder/pid" || exit 126
         exec <>"$input" 3>>"$folder/log"
+        kill_group() { while read -r member; do kill -KILL "$member"; done <"$folder/members"; } 2>/dev/null
 
         """;
 
@@ -43,6 +44,7 @@ static class ContainerShell
             while leased; do sleep 0.2 || sleep 1; done
             read -r me _ </proc/self/stat
             for round in 1 2 3; do
+                kill_group
                 for process in $(grep -lsF "GOSSIP_CONTAINER=$folder" /proc/[0-9]*/environ); do
                     process=${process#/proc/} process=${process%/environ}
                     [ "$process" = "$me" ] || [ "$process" = "$$" ] || kill -KILL "$process" # the shell writes down the end
@@ -70,6 +72,14 @@ static class ContainerShell
         code=$(umask 022; "$@" 4>&3 3>&1 >&5 5>&- | head -c 3)
         case $code in '' | *[!0-9]*) code=137 ;; esac
         [ -z "$lease" ] || { kill -USR2 0; wait; } # the guard; the container is not in this group
+
+        """;
+
+    // runc stays as the parent of an image's program, which has no shell to wait for it. It copies the output to the log. If runc is
+    // killed, so is the container, before the guard is.
+    const string RunImage = RunPlain + """
+        kill_group
+        [ -z "$lease" ] || { kill -USR2 0; wait; }
 
         """;
 
@@ -115,12 +125,24 @@ static class ContainerShell
     public static Task StartPlainAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,
         Dictionary<string, string> variables, string lease) =>
-        StartAsync(folder, attempt, words, directory, input, variables, lease, isIsolated: false);
+        StartAsync(folder, attempt, words, directory, input, variables, lease, RunPlain);
 
     /// <inheritdoc cref="StartPlainAsync"/>
     /// <param name="words">What makes the container, and passes on two descriptors: 3 for the exit code, 4 for the log.</param>
     public static Task StartIsolatedAsync(ContainerFolder folder, int attempt, IEnumerable<string> words, string input, string lease) =>
-        StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, isIsolated: true);
+        StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, RunIsolated);
+
+    /// <summary>Returns once the container is recorded on disk and runc is about to run.</summary>
+    /// <param name="words">runc, which runs the container in the foreground.</param>
+    /// <param name="members">The file that lists the processes of its cgroup. An image's programs do not carry the mark.</param>
+    public static Task StartImageAsync(
+        ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease)
+    {
+        var link = Path.Combine(folder.Path, "members");
+        File.Delete(link);
+        File.CreateSymbolicLink(link, members);
+        return StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, RunImage);
+    }
 
     /// <summary>
     /// The variables of what runs as the node's user for an isolated container, and outside of it: none of the pod's own, one of which
@@ -131,8 +153,9 @@ static class ContainerShell
 
     static async Task StartAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,
-        Dictionary<string, string> variables, string lease, bool isIsolated)
+        Dictionary<string, string> variables, string lease, string run)
     {
+        var isIsolated = run == RunIsolated;
         var start = new ProcessStartInfo(Setsid!)
         {
             WorkingDirectory = directory,
@@ -142,7 +165,7 @@ static class ContainerShell
             RedirectStandardError = true,
             ArgumentList =
             {
-                ShellPath, "-c", Record + (lease.Length > 0 ? Guard : "") + (isIsolated ? RunIsolated : RunPlain) + Conclude,
+                ShellPath, "-c", Record + (lease.Length > 0 ? Guard : "") + run + Conclude,
                 "gossip-container",
                 folder.Path, attempt.ToString(CultureInfo.InvariantCulture), input, lease,
             },

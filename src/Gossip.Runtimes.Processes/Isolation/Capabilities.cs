@@ -33,7 +33,8 @@ static class Capabilities
     public static IReadOnlySet<string> Of(SecuritySettings security)
     {
         var (added, dropped) = (Names(security.AddCapabilities), Names(security.DropCapabilities));
-        IEnumerable<string> kept = security.Privileged || added.Contains(Every) ? own.Value
+        IEnumerable<string> kept = security.Privileged ? own.Value
+            : added.Contains(Every) ? own.Value.Except(dropped)
             : dropped.Contains(Every) ? added
             : Usual.Where(own.Value.Contains).Except(dropped).Union(added);
         return kept.Select(name => Prefix + name).ToFrozenSet(StringComparer.Ordinal);

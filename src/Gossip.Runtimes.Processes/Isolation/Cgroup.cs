@@ -16,6 +16,9 @@ sealed class Cgroup(CgroupTree tree, string name)
 
     public IEnumerable<string> Folders => tree.Folders(name);
 
+    /// <summary>The file that lists its processes.</summary>
+    public string MembersPath => At(tree.Membership, "cgroup.procs");
+
     public void Create()
     {
         foreach (var folder in Folders)
@@ -83,7 +86,7 @@ sealed class Cgroup(CgroupTree tree, string name)
 
     /// <summary>Those of the group itself, as this machine numbers them; empty when there is no group.</summary>
     public List<int> Processes() =>
-        [.. Read(At(tree.Membership, "cgroup.procs")).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        [.. Read(MembersPath).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => int.Parse(line, CultureInfo.InvariantCulture))];
 
     /// <summary>

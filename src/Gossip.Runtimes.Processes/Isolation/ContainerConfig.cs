@@ -30,6 +30,16 @@ static class ContainerConfig
     /// <param name="group">Its control group below the root of each hierarchy.</param>
     public static void Write(
         ContainerFolder folder, ContainerSpec spec, long? volumes, IEnumerable<string> first, IReadOnlyDictionary<string, string> variables,
+        (string Path, JsonArray Mounts) root, IEnumerable<(string Type, string Path)> shared, string group) =>
+        Write(folder, Build(spec, volumes, first, variables, root, shared, group));
+
+    public static void Write(ContainerFolder folder, JsonObject config) => OwnerOnly.Write(PathIn(folder), config.ToJsonString());
+
+    /// <exception cref="IOException">There is none.</exception>
+    public static JsonNode Read(ContainerFolder folder) => JsonNode.Parse(File.ReadAllText(PathIn(folder)))!;
+
+    public static JsonObject Build(
+        ContainerSpec spec, long? volumes, IEnumerable<string> first, IReadOnlyDictionary<string, string> variables,
         (string Path, JsonArray Mounts) root, IEnumerable<(string Type, string Path)> shared, string group)
     {
         var security = spec.Security;
@@ -51,7 +61,7 @@ static class ContainerConfig
             linux["maskedPaths"] = Texts(Masked);
             if (!security.Unconfined) linux["seccomp"] = SeccompProfile.For(capabilities);
         }
-        OwnerOnly.Write(PathIn(folder), new JsonObject
+        return new JsonObject
         {
             ["ociVersion"] = "1.0.2",
             ["root"] = new JsonObject { ["path"] = root.Path, ["readonly"] = security.ReadOnlyRoot },
@@ -66,7 +76,7 @@ static class ContainerConfig
                 ["noNewPrivileges"] = security.NoNewPrivileges,
             },
             ["linux"] = linux,
-        }.ToJsonString());
+        };
     }
 
     public static JsonObject Mount(string source, string target, string type, string options)
@@ -80,7 +90,7 @@ static class ContainerConfig
     public static Dictionary<string, string> ReadVariables(ContainerFolder folder)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var entry in JsonNode.Parse(File.ReadAllText(PathIn(folder)))!["process"]!["env"]!.AsArray())
+        foreach (var entry in Read(folder)["process"]!["env"]!.AsArray())
             if (entry!.GetValue<string>().Split('=', 2) is [var name, var value]) variables[name] = value;
         return variables;
     }
@@ -113,7 +123,7 @@ static class ContainerConfig
         ["effective"] = Texts(isRoot ? capabilities : []),
     };
 
-    static JsonArray Texts(IEnumerable<string> texts)
+    public static JsonArray Texts(IEnumerable<string> texts)
     {
         var array = new JsonArray();
         foreach (var text in texts) array.Add((JsonNode)text);

@@ -14,7 +14,7 @@ namespace Gossip.Runtimes.Processes.Isolation;
 static class IsolatedContainer
 {
     /// <summary>The container's name within its own state folder.</summary>
-    const string Name = "container";
+    public const string Name = "container";
 
     // The first process of the container: starts the command, waits for it and for orphans. The command is not the first process itself,
     // or it would not hear SIGTERM without having asked for it. Descriptor 3 is for the exit code, 4 is the log. What the shell has built
@@ -107,7 +107,7 @@ static class IsolatedContainer
     }
 
     /// <summary>The namespaces that its pod shares, or the node's own, which are the machine's, where the manifest says so.</summary>
-    static IEnumerable<(string Type, string Path)> Entered(ProcessPod pod, ContainerSpec spec)
+    public static IEnumerable<(string Type, string Path)> Entered(ProcessPod pod, ContainerSpec spec)
     {
         var template = pod.Launch.Template;
         var own = string.Create(CultureInfo.InvariantCulture, $"/proc/{Environment.ProcessId}/ns/");

@@ -37,7 +37,9 @@ sealed class PodMemory(PodFolder folder)
     }
 
     /// <summary>Once runc has made the container, its root stays mounted in its own namespace and need not be on the machine.</summary>
-    public void UnmountRoot(string container) => VolumeCalls.Unmount(LayerPath(container) + "/root");
+    public void UnmountRoot(string container) => VolumeCalls.Unmount(RootOf(container));
+
+    public string RootOf(string container) => LayerPath(container) + "/root";
 
     string LayerPath(string container) => $"{Path}/layers/{container}";
 

@@ -19,6 +19,13 @@ static unsafe partial class Libc
     /// <summary>Of the pages of a file: only whole ones can be given back.</summary>
     public const int HoleAlignment = 4096;
 
+    /// <summary>From number 1 on, the same on x86 and ARM.</summary>
+    static readonly string[] SignalNames =
+    [
+        "HUP", "INT", "QUIT", "ILL", "TRAP", "ABRT", "BUS", "FPE", "KILL", "USR1", "SEGV", "USR2", "PIPE", "ALRM", "TERM", "STKFLT", "CHLD",
+        "CONT", "STOP", "TSTP", "TTIN", "TTOU", "URG", "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO", "PWR", "SYS",
+    ];
+
     [StructLayout(LayoutKind.Sequential)]
     public struct PollEntry
     {
@@ -32,18 +39,18 @@ static unsafe partial class Libc
     public static uint UserId => geteuid();
     public static uint GroupId => getegid();
 
-    /// <summary>Of those that containers are asked to end with; SIGTERM where none is named.</summary>
-    public static int NumberOf(string signal) => signal switch
+    /// <summary>Of a signal such as <c>SIGQUIT</c>, <c>quit</c>, <c>3</c> or <c>SIGRTMIN+3</c>; SIGTERM if it is none.</summary>
+    public static int NumberOf(string signal)
     {
-        "SIGHUP" => 1,
-        "SIGINT" => 2,
-        "SIGQUIT" => 3,
-        "SIGKILL" => Kill,
-        "SIGUSR1" => 10,
-        "SIGUSR2" => 12,
-        "SIGWINCH" => 28,
-        _ => Term,
-    };
+        const int RealTimeMin = 34, RealTimeMax = 64;
+        var name = signal.ToUpperInvariant() is ['S', 'I', 'G', .. var rest] ? rest : signal.ToUpperInvariant();
+        var number = name.StartsWith("RTMIN", StringComparison.Ordinal) ? RealTimeMin + Parse(name[5..])
+            : name.StartsWith("RTMAX", StringComparison.Ordinal) ? RealTimeMax + Parse(name[5..])
+            : Math.Max(Array.IndexOf(SignalNames, name) + 1, Parse(name));
+        return number is > 0 and <= RealTimeMax ? number : Term;
+
+        static int Parse(string text) => int.TryParse(text, System.Globalization.CultureInfo.InvariantCulture, out var value) ? value : 0;
+    }
 
     /// <summary>Sends a signal. False when nobody is there (any more) or the process is not ours.</summary>
     public static bool Signal(int pid, int signal) => kill(pid, signal) == 0;

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Runtimes.Processes.Network;
@@ -34,9 +36,14 @@ sealed class PodAddresses(NodeId node, AddressRange range)
 {
     const int MostBlocks = 16; // more pods than a machine runs
 
+    static readonly ConditionalWeakTable<RuntimeFacts, PodAddresses> OfNodes = [];
+
     readonly int first = (int)(StableHash.Mix(node.Value) % (ulong)range.Blocks);
     readonly HashSet<string> taken = new(StringComparer.Ordinal);
     int next;
+
+    /// <summary>Those of a node's isolated pods. Its runtimes are created from the same facts, so they get the same instance.</summary>
+    public static PodAddresses Of(RuntimeFacts node) => OfNodes.GetValue(node, facts => new PodAddresses(facts.Node, AddressRange.Shared));
 
     /// <summary>An address that no pod of this node has; null when all are taken.</summary>
     /// <param name="own">

@@ -81,6 +81,11 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
     /// <summary>Files are the cluster's to change, not the containers'.</summary>
     public bool IsReadOnly(VolumeMount mount) => mount.ReadOnly || Find(mount.Volume) is FilesVolume or { ReadOnly: true };
 
+    /// <summary>Whether the volume, while it is empty, gets the files that the image has at the mount's path.</summary>
+    public bool IsFilledFromImage(VolumeMount mount) =>
+        mount.SubPath.Length == 0 && Find(mount.Volume) is (ClaimVolume or EmptyDirVolume) and { ReadOnly: false }
+        && (template.Annotations[AnnotationReader.FillVolumes] ?? "").Split(',', StringSplitOptions.TrimEntries).Contains(mount.Volume);
+
     void Create(Volume volume)
     {
         if (volume is HostPathVolume host)

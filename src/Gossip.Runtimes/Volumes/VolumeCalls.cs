@@ -8,6 +8,7 @@ static partial class VolumeCalls
     const string Library = "libc";
     const int Detach = 2; // MNT_DETACH: gone for everybody new, whoever has it open keeps it
     const nuint NoSetUidNoDevices = 2 | 4; // MS_NOSUID | MS_NODEV
+    const nuint RecursiveBind = 0x1000 | 0x4000; // MS_BIND | MS_REC
     const uint Unchanged = uint.MaxValue;
 
     public static void Chmod(string path, int mode) => Throw(ChangeMode(path, (uint)mode), path, "chmod");
@@ -25,6 +26,8 @@ static partial class VolumeCalls
 
     public static void MountOverlay(string path, string options) =>
         Throw(Mount("overlay", path, "overlay", 0, options), path, "mount overlayfs");
+
+    public static void Bind(string source, string path) => Throw(Mount(source, path, "", RecursiveBind, ""), path, "bind mount");
 
     /// <summary>Quietly nothing where nothing is mounted.</summary>
     public static void Unmount(string path) => _ = Umount(path, Detach);

@@ -86,6 +86,7 @@ public sealed class RunOptionsTests : IDisposable
             ["--score-weight"] = (["least-allocated=0"], settings => string.Join(' ', settings.Options.Scheduling.ToRules().Weights)),
             ["--docker"] = (["tcp://engine:1"], Runtimes),
             ["--podman"] = (["unix:///podman"], Runtimes),
+            ["--oci"] = ([Read().UsesOci ? "off" : "on"], settings => settings.UsesOci.ToString()),
             ["--process-isolation"] = (["none"], Runtimes),
             ["--until-input-ends"] = ([], settings => settings.UntilInputEnds.ToString()),
         };
@@ -163,26 +164,37 @@ public sealed class RunOptionsTests : IDisposable
     [Fact]
     public void A_node_runs_processes_and_asks_a_Docker_Engine_only_where_one_is()
     {
-        Assert.Equal("process none", Runtimes(Read("--docker", "none", "--process-isolation", "none")));
+        Assert.Equal("process none", Runtimes(Read("--docker", "none", "--process-isolation", "none", "--oci", "off")));
         Assert.Equal(File.Exists("/var/run/docker.sock"), Runtimes(Read()).StartsWith("docker ", StringComparison.Ordinal));
         var all = Runtimes(Read("--docker", "tcp://a:1", "--podman", "tcp://b:1"));
         Assert.StartsWith("docker , podman , process ", all, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("--docker none", true)]
+    [InlineData("--docker none --oci off", false)]
+    [InlineData("--docker tcp://a:1", false)]
+    [InlineData("--docker none --podman tcp://a:1", false)]
+    [InlineData("--docker tcp://a:1 --oci on", true)]
+    public void A_node_without_an_engine_runs_images_itself(string flags, bool expected) =>
+        Assert.Equal(expected, Read(flags.Split(' ')).UsesOci);
 
     /// <summary>What a node of this machine would get: each runtime's name and how it isolates, then what was noted.</summary>
     static string Runtimes(NodeHost.Settings settings)
     {
         var texts = new List<string>();
         var notes = new List<string>();
+        var data = Directory.CreateTempSubdirectory("gossip-options-");
         foreach (var create in settings.Options.Runtimes)
         {
             var facts = new RuntimeFacts(
-                Path.GetTempPath(), NodeId.Of("a"), NodeAddress.V4(0x7F000001, 1), [], note => notes.Add(note.Event));
+                data.FullName, NodeId.Of("a"), NodeAddress.V4(0x7F000001, 1), [], note => notes.Add(note.Event));
             var runtime = create(facts);
             if (runtime is null) continue;
             texts.Add($"{runtime.Classes[0]} {runtime.NodeLabels[ProcessRuntime.IsolationLabel]}");
             runtime.DisposeAsync().AsTask().GetAwaiter().GetResult();
         }
+        data.Delete(recursive: true);
         return string.Join(", ", [.. texts, .. notes]);
     }
 

@@ -17,7 +17,7 @@ public sealed class DoctorTests
         var healthy = await machine.JsonAsync("gossip doctor --json");
         Assert.True((bool)healthy["healthy"]!, healthy.ToJsonString());
         Assert.Equal(
-            ["engine", "runc", "cgroups", "kernel", "forwarding", "firewall", "ranges", "ports", "clock"],
+            ["images", "runc", "cgroups", "kernel", "forwarding", "firewall", "ranges", "ports", "clock"],
             healthy["checks"]!.AsArray().Select(check => (string)check!["check"]!).Distinct());
         Assert.Equal("", await machine.TracesAsync());
 
@@ -34,7 +34,7 @@ public sealed class DoctorTests
         var fixes = JsonNode.Parse(broken.Output)!["checks"]!.AsArray().ToLookup(check => (string)check!["check"]!, check => check!["fix"]);
         foreach (var (check, fix) in ((string, string)[])[
             ("runc", "--process-isolation none"), ("forwarding", "privileged"), ("firewall", "nft "), ("ranges", "--service-range"),
-            ("ports", "--api")])
+            ("ports", "--api"), ("images", "--privileged")])
             Assert.Contains(fix, string.Join('\n', fixes[check]), StringComparison.Ordinal);
     }
 }

@@ -1,0 +1,7 @@
+using Gossip.Runtimes.Processes.Kernel;
+
+namespace Gossip.Runtimes.Processes.Containers;
+
+/// <summary>The program of a container that runs an image. No shell is beside it in the container.</summary>
+/// <param name="Find">Null before it has started and after it has ended.</param>
+sealed record ImageProcess(string ImageId, string StopSignal, Func<ProcessStat?> Find);

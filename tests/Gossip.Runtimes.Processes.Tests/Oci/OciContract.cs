@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Runtimes.Oci;
+using Gossip.Runtimes.Processes.Isolation;
+using Gossip.Tests.Runtimes;
+
+namespace Gossip.Runtimes.Processes.Tests.Oci;
+
+/// <summary>The runtime contract over images, with a data directory of the test's own.</summary>
+public abstract class OciContract : PodVolumesContract
+{
+    readonly DirectoryInfo data = Directory.CreateTempSubdirectory("gossip-oci-");
+
+    protected OciContract()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists(Runc), $"needs root and {Runc}: run scripts/install-test-tools");
+        Images = new DirectoryImages($"{Data}/layers");
+    }
+
+    protected string Data => data.FullName;
+    protected virtual string? Runc => IsolationTools.Runc;
+    private protected DirectoryImages Images { get; }
+    private protected ConcurrentQueue<NodeCondition> Conditions { get; } = [];
+    protected RuntimeFacts Facts { get; private set; } = null!;
+
+    protected override IPodRuntime Create()
+    {
+        Facts = new RuntimeFacts(Data, NodeId.Of(data.Name), NodeAddress.V4(0x7F000001, 0), [], _ => { })
+        {
+            Images = Images, SetCondition = Conditions.Enqueue,
+        };
+        return OciRuntime.TryCreate(Facts, Runc) ?? throw new InvalidOperationException(Conditions.Last().Message);
+    }
+
+    protected override ContainerSpec Shell(string name, string script) =>
+        Of(DirectoryImages.Busybox, name) with { Command = ["sh", "-c", script.Replace("$", "$$", StringComparison.Ordinal)] };
+
+    protected static ContainerSpec Of(string image, string name = "main") =>
+        new(name, image, [], [], [], "", [], Resources.Zero, Resources.Zero);
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        Assert.Empty(Directory.GetFileSystemEntries($"{Data}/oci"));
+        Assert.DoesNotContain(Data, await File.ReadAllTextAsync("/proc/self/mountinfo"), StringComparison.Ordinal);
+        Assert.Empty(IsolationTools.FindGroups($"{Data}/oci")!.Pods());
+        Assert.Empty(Images.Users);
+        data.Delete(recursive: true);
+        GC.SuppressFinalize(this);
+    }
+}

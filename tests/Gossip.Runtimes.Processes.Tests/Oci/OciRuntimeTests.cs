@@ -1,0 +1,4 @@
+namespace Gossip.Runtimes.Processes.Tests.Oci;
+
+[SystemTest]
+public class OciRuntimeTests : OciContract;
