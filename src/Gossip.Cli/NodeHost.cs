@@ -85,7 +85,7 @@ static class NodeHost
         // System.CommandLine waits at SIGTERM only for an action whose task it has. Without this, all up to the announcement may run
         // before it has it, and a signal right after the announcement would end the process without a stop, with 143.
         await Task.Yield();
-        var options = settings.Options;
+        var options = settings.Options.UseImages();
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;
         if (input is not null) stop = input.Token;
         using var logs = Logs();

@@ -32,6 +32,7 @@ public sealed class DockerRuntime : IPodRuntime
     readonly PodBridges bridges;
     readonly ContainerStopper stopper;
     readonly ImageCollector collector;
+    readonly ClusterImages images;
     readonly SemaphoreSlim importing = new(1); // each concurrent import of the pause image would leave an unnamed one
     bool hasPauseImage;
 
@@ -48,6 +49,7 @@ public sealed class DockerRuntime : IPodRuntime
         watch = new EngineWatch(options, root, engine, labels, pods, reports, ends, bridges, stop.Token);
         stopper = new ContainerStopper(engine, watch, ends, options.KillTimeout);
         collector = new ImageCollector(options, root, engine, pods, reports, stop.Token);
+        images = new ClusterImages(engine, collector, options.Images);
         access = new PodAccess(pods, new ContainerAccess(engine));
         meter = new PodUseMeter(root, engine, labels, pods, access);
     }
@@ -65,6 +67,7 @@ public sealed class DockerRuntime : IPodRuntime
             Path.Combine(facts.Folder, name), facts.Node, endpoint, IPAddress.Parse(facts.Address.Host).ToString(), facts.Note)
         {
             Name = name,
+            Images = facts.Images,
         });
 
     /// <inheritdoc/>
@@ -77,9 +80,9 @@ public sealed class DockerRuntime : IPodRuntime
     {
         try
         {
-            var images = await engine.ImagesAsync(cancel).ConfigureAwait(false);
+            var held = await engine.ImagesAsync(cancel).ConfigureAwait(false);
             return [
-                .. images.SelectMany(
+                .. held.SelectMany(
                     image => (image.RepoTags ?? []).Concat(image.RepoDigests ?? []).Select(name => new HeldImage(name, image.Size)))];
         }
         catch (EngineFault)
@@ -165,7 +168,7 @@ public sealed class DockerRuntime : IPodRuntime
         try
         {
             void Tell(string reason, string message) => reports.Report(new ContainerProgress(run, name, attempt, reason, message));
-            var image = await Images.EnsureAsync(engine, collector, spec, asked.Credentials, Tell, cancel).ConfigureAwait(false);
+            var image = await images.EnsureAsync(new ImageRequest(pod.Launch, spec, asked.Credentials, Tell), cancel).ConfigureAwait(false);
             OwnerOnly.CreateFolder(pod.Folder.ContainerPath(name));
             var files = PodNames.Write(pod.Launch, pod.Ip, pod.Folder.Path)
                 .Add((spec.MessagePath, MessageFile.Make(pod.Folder.ContainerPath(name))));

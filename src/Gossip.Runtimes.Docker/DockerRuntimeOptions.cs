@@ -25,6 +25,9 @@ public sealed record DockerRuntimeOptions(string Folder, NodeId Node, Uri Endpoi
     /// <summary>How long a stop waits after SIGKILL for the engine to report the end, before it removes the container.</summary>
     internal TimeSpan KillTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>The node's image store; null if it has none.</summary>
+    internal IImageSource? Images { get; init; }
+
     /// <summary>Measures the file system that holds the engine's images.</summary>
     internal Func<string, DiskRoom> MeasureDisk { get; init; } = DiskMeter.RoomOf;
 }

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 

@@ -19,7 +19,26 @@ interface IImageSource
 
     /// <summary>The images that are unpacked here, for scheduling.</summary>
     ImmutableArray<HeldImage> List();
+
+    // For container engines, which have stores of their own and pull by themselves.
+
+    /// <summary>Null unless the name is that of an image which is pushed to the cluster.</summary>
+    /// <exception cref="ImageUnavailable">It is such a name, and there is no such image.</exception>
+    Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel);
+
+    /// <summary>The digest that the other pods of the template run; null if this one is free to choose.</summary>
+    Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel);
+
+    /// <summary>Proposes a digest for all pods of the template, and returns the one that counts.</summary>
+    Task<string> PinAsync(ImageRequest request, string digest, CancellationToken cancel);
 }
+
+/// <summary>A pushed image, on its way to a container engine.</summary>
+/// <param name="Name">What the archive calls it: a tag that is made from the digest, so it never moves.</param>
+/// <param name="Load">
+/// Fetches the image, and calls the function with an archive as <c>docker save</c> writes it. Throws <see cref="ImageUnavailable"/>.
+/// </param>
+sealed record ImageExport(string Name, Func<Func<Stream, Task>, CancellationToken, Task> Load);
 
 /// <summary>The image of one container.</summary>
 /// <param name="Progress">Takes the reason (<c>Pulling</c>, <c>Pulled</c>) and the message of an event.</param>

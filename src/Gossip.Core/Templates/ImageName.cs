@@ -9,6 +9,9 @@ namespace Gossip.Core.Templates;
 /// <param name="Digest">Such as <c>sha256:…</c>; empty when none is named.</param>
 readonly record struct ImageName(string Registry, string Repository, string Tag, string Digest)
 {
+    /// <summary>The registry of the images that were pushed to the cluster. No DNS server outside resolves <c>.internal</c>.</summary>
+    public const string ClusterRegistry = "gossip.internal";
+
     const int NameMax = 255;
     const int TagMax = 128;
     const int DigestHexMin = 32, DigestMax = 255;

@@ -190,6 +190,9 @@ public sealed class GossipOptions
     /// <summary>Set by a test cluster.</summary>
     internal ISandbox? Sandbox { get; set; }
 
+    /// <summary>Set by <c>UseImages</c>.</summary>
+    internal Streams.IImageSettings? Images { get; set; }
+
     /// <summary>What pods show to the API; whoever serves one with users sets it.</summary>
     internal IPodCredentials? Credentials { get; set; }
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Gossip.Core;
+using Gossip.Core.Images;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -75,7 +76,8 @@ sealed class RunningNode
             if (workloads.All.Count > 0)
                 inProcess = new InProcessRuntime(
                     new WorkloadHost(workloads, Name, app, meter), Address.ToIPAddress().ToString());
-            var own = Runtimes(options, facts with { SetCondition = conditions.Set }, inProcess);
+            if (app.Sandbox is null && options.Images is { } images) undo.Push(Images = images.Create(facts, Link()));
+            var own = Runtimes(options, facts with { SetCondition = conditions.Set, Images = Images }, inProcess);
             network = options.Network?.Invoke(facts with
             {
                 Relay = (pod, port, caller, cancel) => Pods!.ForwardAsync(pod.Namespace, pod.Name, port, caller, caller, cancel),
@@ -98,7 +100,7 @@ sealed class RunningNode
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network, options.Credentials);
             runtimes = new RuntimeHost(own, Loop, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
-            var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network);
+            var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images);
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
             Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync));
@@ -109,6 +111,10 @@ sealed class RunningNode
             throw;
         }
     }
+
+    ClusterLink Link() => new(
+        Name, app.Time, (request, cancel) => Loop.AskAsync(request, cancel), (version, cancel) => Loop.ChangesSinceAsync(version, cancel),
+        () => Loop.IsSynced, new PodCalls(OpenSessionAsync).OpenImagesAsync);
 
     void CheckData(NodeMachine machine, NodeConfig config)
     {
@@ -128,6 +134,7 @@ sealed class RunningNode
     public NodeLoop Loop { get; }
     public HostFeatures Features { get; }
     public PodAccess Pods { get; }
+    public IImageService? Images { get; }
     public Task Completion { get; private set; } = Task.CompletedTask;
     public NodeAddress Address => Transport.Address;
     public string Folder => folder?.Path ?? InMemory;
@@ -177,6 +184,7 @@ sealed class RunningNode
         if (node.Sockets is { } sockets) node.WatchMachine(sockets, seeds);
         if (node.driver is { } driver)
             node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.TellTroubleAsync(node.Name, stop)));
+        if (node.Images is { } images) node.Begin(images.RunAsync);
         node.Begin(stop => node.conditions.RunAsync(node.Name, node.Loop, stop));
         if (node.inProcess is not null)
             node.Begin(new WorkloadDeclarer(
@@ -229,6 +237,7 @@ sealed class RunningNode
         host.Stop();
         await runtimes.DisposeAsync().ConfigureAwait(false);
         if (network is not null) await network.DisposeAsync().ConfigureAwait(false);
+        Images?.Dispose();
         store.Dispose();
         meter.Dispose();
         folder?.Dispose();
@@ -260,6 +269,7 @@ sealed class RunningNode
         await runtimes.DisposeAsync().ConfigureAwait(false);
         if (network is not null) await network.DisposeAsync().ConfigureAwait(false);
         await Transport.DisposeAsync().ConfigureAwait(false);
+        Images?.Dispose();
         store.Dispose();
         meter.Dispose();
         folder?.Dispose();
@@ -296,7 +306,7 @@ sealed class RunningNode
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(
-            WorkloadCheck.Fit(PlatformLabels.AddTo(card, note), options), seeds, options.Timings,
+            WorkloadCheck.Fit(WithImageLabel(PlatformLabels.AddTo(card, note)), options), seeds, options.Timings,
             app.Sandbox?.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(randomSeed),
             (ulong)app.Time.GetUtcNow().ToUnixTimeSeconds())
         {
@@ -308,6 +318,13 @@ sealed class RunningNode
             Ranges = ranges.Propose(network),
             Credentials = options.Credentials,
         };
+    }
+
+    /// <summary>A node whose own labels fill its card still starts, and does no work for other nodes' images.</summary>
+    NodeCard WithImageLabel(NodeCard card)
+    {
+        var labelled = card with { Labels = Labels.Of((ImageNodes.Label, "true")).With(card.Labels) };
+        return Images is not null && HostedWorkloads.Fit(labelled) is not null ? labelled : card;
     }
 
     static List<IPodRuntime> Runtimes(GossipOptions options, RuntimeFacts facts, InProcessRuntime? inProcess)

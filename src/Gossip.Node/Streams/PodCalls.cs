@@ -41,6 +41,16 @@ sealed class PodCalls(Func<NodeAddress, CancellationToken, Task<SealedConnection
         }
     }
 
+    /// <summary>Begins a session with another node's image store. The caller disposes it.</summary>
+    /// <exception cref="ConnectionLost">Nobody answers there.</exception>
+    public async Task<PodSession> OpenImagesAsync(NodeAddress address, CancellationToken cancel)
+    {
+        var session = new PodSession(await connect(address, cancel).ConfigureAwait(false), asks: true);
+        _ = session.Begin();
+        await TryAskAsync(session, PodQuestionCodec.Write(new ImagesQuestion())).ConfigureAwait(false);
+        return session;
+    }
+
     static async Task TryAskAsync(PodSession session, byte[] question)
     {
         try

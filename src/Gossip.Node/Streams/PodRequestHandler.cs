@@ -13,8 +13,10 @@ namespace Gossip.Node.Streams;
 /// As this node told it to the others: whoever asks has no say in where a connection goes. Throws a <see cref="PodAccessException"/>.
 /// </param>
 /// <param name="network">Null for a node that does nothing for it.</param>
+/// <param name="images">Takes the sessions of other nodes' image stores, and limits them itself. Null on a node without one.</param>
 sealed class PodRequestHandler(
-    Func<string, IPodRuntime?> runtimeOf, Func<PodRun, CancellationToken, Task<string>> addressOf, IPodNetwork? network = null)
+    Func<string, IPodRuntime?> runtimeOf, Func<PodRun, CancellationToken, Task<string>> addressOf, IPodNetwork? network = null,
+    IImageService? images = null)
 {
     /// <summary>Each may hold a window of input and two frames: 64 x 0.5 MB.</summary>
     public const int SessionsMax = 64;
@@ -35,16 +37,10 @@ sealed class PodRequestHandler(
         var receiving = session.Begin();
         try
         {
-            if (Interlocked.Increment(ref sessions) > SessionsMax)
-            {
-                await session.RefuseAsync(
-                    $"the pod's node has reached its limit of {SessionsMax} log and exec sessions: try again later").ConfigureAwait(false);
-                await session.LingerAsync().ConfigureAwait(false);
-                return Reject.None;
-            }
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, session.Gone);
             var question = PodQuestionCodec.Read(await session.Question.WaitAsync(AskWithin, stop).ConfigureAwait(false));
-            await AnswerAsync(question, session, end.Token).ConfigureAwait(false);
+            await (question is ImagesQuestion ? ServeImagesAsync(session, end.Token) : ServePodAsync(question, session, end.Token))
+                .ConfigureAwait(false);
             await session.LingerAsync().ConfigureAwait(false);
         }
         catch (MessagePackSerializationException)
@@ -55,12 +51,29 @@ sealed class PodRequestHandler(
         {
             // It went away, asked nothing, or we stop.
         }
+        session.Close();
+        return await receiving.ConfigureAwait(false);
+    }
+
+    async Task ServeImagesAsync(PodSession session, CancellationToken cancel)
+    {
+        if (images is not null) await images.ServeAsync(session.Input, session.Output, cancel).ConfigureAwait(false);
+        await session.DoneAsync(0).ConfigureAwait(false);
+    }
+
+    async Task ServePodAsync(PodQuestion question, PodSession session, CancellationToken cancel)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref sessions) <= SessionsMax) await AnswerAsync(question, session, cancel).ConfigureAwait(false);
+            else
+                await session.RefuseAsync(
+                    $"the pod's node has reached its limit of {SessionsMax} log and exec sessions: try again later").ConfigureAwait(false);
+        }
         finally
         {
             Interlocked.Decrement(ref sessions);
         }
-        session.Close();
-        return await receiving.ConfigureAwait(false);
     }
 
     /// <summary>Does what is asked on this node's own runtimes.</summary>

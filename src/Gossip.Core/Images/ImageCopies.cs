@@ -1,0 +1,55 @@
+using Gossip.Core.Membership;
+using Gossip.Core.View;
+
+namespace Gossip.Core.Images;
+
+/// <summary>
+/// Which nodes keep a pushed image. Each node decides for itself, from the holders that are listed with the image. A copy on a cordoned
+/// node stays but does not count, so a drain puts the image elsewhere before the node leaves.
+/// </summary>
+/// <param name="repository">Its images go to the same nodes, because they share most layers.</param>
+sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IReadOnlyList<string> holders)
+{
+    public const int Wanted = 2;
+
+    /// <summary>How long each candidate has before the next one steps in: it may be out of space.</summary>
+    public static readonly TimeSpan Turn = TimeSpan.FromSeconds(30);
+
+    IEnumerable<NodeView> Holding => nodes.Where(node => holders.Contains(node.Member.Name));
+
+    /// <summary>Holders that can be asked now, also cordoned ones.</summary>
+    public IEnumerable<NodeView> Live => Holding.Where(node => node.Member.IsLive);
+
+    /// <summary>Nodes that could take a copy, best first. Cordoned ones are the last resort of a push.</summary>
+    public IEnumerable<NodeView> Candidates =>
+        ImageNodes.Ranked(nodes, repository).Where(node => !holders.Contains(node.Member.Name)).OrderBy(node => node.Unschedulable);
+
+    /// <summary>The holders without those that have left or are forgotten. A dead one may return with its disk.</summary>
+    public IEnumerable<string> Remaining => Holding.Where(node => node.Member.State != MemberState.Left).Select(node => node.Member.Name);
+
+    /// <summary>A push needs a second copy unless no other node with a store belongs to the cluster, reachable or not.</summary>
+    public static bool NeedsSecond(IEnumerable<NodeView> nodes, string self) =>
+        nodes.Any(node => node.Member.Name != self && node.Member.State != MemberState.Left && ImageNodes.HasStore(node));
+
+    /// <summary>How long after it first saw the shortage a node takes a copy; null if it does not.</summary>
+    public TimeSpan? TakesAfter(string self)
+    {
+        // A node that only restarts is expected back.
+        var missing = Wanted - Holding.Count(node => node.Member.HasPods && Counts(node));
+        if (missing <= 0) return null;
+        var place = Candidates.Where(Counts).Select(node => node.Member.Name).ToList().IndexOf(self);
+        return place < 0 ? null : Math.Max(0, place - missing + 1) * Turn;
+    }
+
+    /// <summary>
+    /// The holders that make this node's copy a surplus, or none. They must confirm theirs before it is given up. All nodes rank them
+    /// alike, so the best two never give way, whatever each node believes of the others.
+    /// </summary>
+    public IReadOnlyList<NodeView> Replacing(string self)
+    {
+        List<NodeView> ranked = [.. ImageNodes.Ranked(Holding.Where(Counts), repository)];
+        return ranked.FindIndex(node => node.Member.Name == self) >= Wanted ? ranked[..Wanted] : [];
+    }
+
+    static bool Counts(NodeView node) => !node.Unschedulable && ImageNodes.HasStore(node);
+}

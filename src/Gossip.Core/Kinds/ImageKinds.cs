@@ -1,0 +1,15 @@
+namespace Gossip.Core.Kinds;
+
+/// <summary>The objects that describe images. They have a group, like custom kinds, so 0.1.0 stores them without complaint.</summary>
+static class ImageKinds
+{
+    public const string ApiVersion = "gossip.dev/v1";
+
+    /// <summary>A manifest that was pushed to a repository, with the nodes that hold its blobs.</summary>
+    public const string Manifest = "ImageManifest.gossip.dev";
+
+    public const string Tag = "ImageTag.gossip.dev";
+
+    /// <summary>The digest that all pods of one template run for one image name.</summary>
+    public const string Pin = "ImagePin.gossip.dev";
+}

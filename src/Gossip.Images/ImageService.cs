@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using Gossip.Core.Images;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Images.Cache;
+using Gossip.Images.Layers;
+using Gossip.Images.Peers;
+using Gossip.Images.Pulling;
+using Gossip.Images.Pushed;
+using Gossip.Images.Registries;
+using Gossip.Images.Storage;
+using Gossip.Node;
+using Gossip.Node.Streams;
+
+namespace Gossip.Images;
+
+/// <summary>One node's image store, put together. Runtimes, other nodes and the registry's endpoint all come in here.</summary>
+sealed class ImageService : IImageService
+{
+    const string DirectoryName = "images";
+
+    readonly ClusterLink cluster;
+    readonly ImageCache cache;
+    readonly ImageCollector collector;
+    readonly RegistryClient client;
+    readonly ImagePins pins;
+    readonly ImagePuller puller;
+    readonly PeerServer server;
+    readonly ImageUpkeep upkeep;
+
+    public ImageService(ImageOptions options, RuntimeFacts facts, ClusterLink cluster)
+    {
+        (this.cluster, Directory) = (cluster, Path.Combine(facts.Folder, DirectoryName));
+        (Blobs, cache) = (new BlobStore(Directory), new ImageCache(Directory, cluster.Time));
+        var (layers, records) = (new LayerStore(Directory, Blobs, options), new CatalogStore(cluster));
+        collector = new ImageCollector(Blobs, layers, cache, options, () => records.Latest?.Kept, facts.Note, cluster.Time);
+
+        var origins = new BlobOrigins(Blobs, cache);
+        var copier = new BlobCopier(cluster, Blobs, origins.Has, facts.Note);
+        var fetcher = new BlobFetcher(cluster, copier, origins);
+
+        var content = new PushedBlobs(Blobs, records, fetcher, copier, MakeRoomAsync);
+        var second = new SecondCopy(cluster, Blobs, records, content);
+        Pushed = new PushedImages(Blobs, records, content, second, cluster.Time);
+        server = new PeerServer(copier, second);
+
+        (client, pins) = (new RegistryClient(options, cluster.Time), new ImagePins(cluster));
+        puller = new ImagePuller(
+            new DownloadContext(cluster, Blobs, origins, fetcher, copier, content, MakeRoomAsync),
+            new ImageResolver(cluster, cache, client, Pushed, pins), layers, cache, options);
+
+        upkeep = new ImageUpkeep(cluster, records, new CopyRepair(cluster, Blobs, records, content, second, facts.Note), pins);
+        copier.Discarded += upkeep.CheckCopies;
+    }
+
+    public string Directory { get; }
+    public BlobStore Blobs { get; }
+    public PushedImages Pushed { get; }
+
+    /// <summary>Null unless the node runs, and has a store.</summary>
+    public static ImageService? Of(GossipNode? node) => node?.Current?.Images as ImageService;
+
+    public Task RunAsync(CancellationToken stop) => Task.WhenAll(collector.RunAsync(stop), upkeep.RunAsync(stop));
+
+    public Task ServeAsync(Stream input, Stream output, CancellationToken cancel) =>
+        server.ServeAsync(new PeerChannel(input, output), cancel);
+
+    public Task<UnpackedImage> UnpackAsync(ImageRequest request, CancellationToken cancel) => puller.UnpackAsync(request, cancel);
+
+    public void Release(PodRun pod) => cache.Release(pod);
+
+    public void ReleaseAllBut(IEnumerable<PodRun> pods) => cache.ReleaseAllBut(pods);
+
+    public ImmutableArray<HeldImage> List() =>
+    [
+        .. from image in cache.All()
+           from version in image.Tags.Select(tag => $":{tag}").Append($"@{image.Digest}")
+           select new HeldImage($"{image.Registry}/{image.Repository}{version}", image.Bytes),
+    ];
+
+    public async Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel) =>
+        ImageName.TryRead(request.Container.Image, out var name)
+        && ImageReference.IsCluster(name, await cluster.LookAsync(cancel).ConfigureAwait(false))
+            ? await puller.ExportAsync(request, cancel).ConfigureAwait(false)
+            : null;
+
+    public async Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel) =>
+        ImagePins.Find(await cluster.LookAsync(cancel).ConfigureAwait(false), request)?.Digest;
+
+    public async Task<string> PinAsync(ImageRequest request, string digest, CancellationToken cancel) =>
+        (await pins.ProposeAsync(request, new ImagePin(digest, Access: ""), cancel).ConfigureAwait(false)).Digest;
+
+    /// <summary>Removes unused images if so many more bytes would fill the disk.</summary>
+    public Task CollectAsync(long bytesNeeded, CancellationToken cancel) => collector.CollectAsync(bytesNeeded, cancel);
+
+    public void Dispose() => client.Dispose();
+
+    /// <summary>Images must not push the node into disk pressure, where it would evict pods.</summary>
+    async Task MakeRoomAsync(long bytes, CancellationToken cancel)
+    {
+        await collector.CollectAsync(bytes, cancel).ConfigureAwait(false);
+        var disk = collector.MeasureDisk();
+        var reserve = new DiskRoom(new Bytes(disk.Available), new Bytes(disk.Capacity)).Least.Value;
+        if (disk.Capacity > 0 && bytes > disk.Available - reserve)
+            throw new IOException($"node {cluster.Node} has no room for {bytes >> 20} MiB: its disk has {disk.Available >> 20} MiB free, "
+                + $"of which {reserve >> 20} MiB are kept for pods. Free some space");
+    }
+}

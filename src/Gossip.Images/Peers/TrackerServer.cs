@@ -1,0 +1,44 @@
+using System.Threading.Channels;
+using Gossip.Core.Images;
+
+namespace Gossip.Images.Peers;
+
+/// <summary>Drives this node's <see cref="BlobTracker"/>. A transfer lasts as long as its session, so a dead node holds nobody up.</summary>
+sealed class TrackerServer
+{
+    readonly Lock gate = new();
+    readonly Dictionary<BlobTransfer, ChannelWriter<string>> sources = [];
+    readonly BlobTracker tracker;
+
+    public TrackerServer() => tracker = new BlobTracker(transfer => sources[transfer].TryWrite(transfer.Source!));
+
+    public async Task ServeAsync(BlobRequest blob, string node, PeerChannel channel, CancellationToken cancel)
+    {
+        var (transfer, assigned, hasBlob) = (new BlobTransfer(blob.Key, node), Channel.CreateUnbounded<string>(), false);
+        lock (gate)
+        {
+            sources.Add(transfer, assigned.Writer);
+            tracker.Begin(transfer);
+        }
+        try
+        {
+            while (true)
+            {
+                var source = await assigned.Reader.ReadAsync(cancel).ConfigureAwait(false);
+                await channel.SendAsync(new PeerMessage(PeerVerb.Source) { Node = source }, cancel).ConfigureAwait(false);
+                hasBlob = (await channel.ReceiveAsync(cancel).ConfigureAwait(false)).Verb == PeerVerb.Done;
+                if (hasBlob) break;
+                lock (gate) tracker.Retry(transfer);
+            }
+        }
+        finally
+        {
+            lock (gate)
+            {
+                tracker.End(transfer, hasBlob);
+                sources.Remove(transfer);
+            }
+        }
+        await channel.SendAsync(PeerMessage.Done, cancel).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,39 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Core.View;
+
+namespace Gossip.Node.Streams;
+
+/// <summary>A node's image store. The package Gossip.Images implements it, so that apps without images do not carry it.</summary>
+interface IImageService : IImageSource, IDisposable
+{
+    /// <summary>Its background work, from when the event loop runs until the node stops.</summary>
+    Task RunAsync(CancellationToken stop);
+
+    /// <summary>Serves a session that another node began with <see cref="ClusterLink.Connect"/>.</summary>
+    Task ServeAsync(Stream input, Stream output, CancellationToken cancel);
+}
+
+/// <summary>The settings of a node's image store, from which each start of the node makes one.</summary>
+interface IImageSettings
+{
+    IImageService Create(RuntimeFacts facts, ClusterLink cluster);
+}
+
+/// <summary>What the image store uses of its node. Nothing may be called before the event loop runs.</summary>
+/// <param name="Node">The node's name.</param>
+/// <param name="ChangesSince">Waits for a view later than a version.</param>
+/// <param name="IsSynced">Whether the node's tables are as good as its peers'.</param>
+/// <param name="Connect">Begins a session with another node's store. Throws <see cref="ConnectionLost"/>.</param>
+sealed record ClusterLink(
+    string Node, TimeProvider Time, Func<Request, CancellationToken, Task<Reply>> Ask,
+    Func<ulong, CancellationToken, Task<ClusterView>> ChangesSince, Func<bool> IsSynced,
+    Func<NodeAddress, CancellationToken, Task<PodSession>> Connect)
+{
+    /// <exception cref="OperationCanceledException">Also when the node has stopped.</exception>
+    public async Task<ClusterView> LookAsync(CancellationToken cancel) =>
+        await Ask(Look.Around, cancel).ConfigureAwait(false) is Seen seen
+            ? seen.View
+            : throw new OperationCanceledException("the node has stopped");
+}
