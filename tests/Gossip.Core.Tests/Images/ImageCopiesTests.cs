@@ -1,0 +1,74 @@
+using Gossip.Core.Images;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.View;
+
+namespace Gossip.Core.Tests.Images;
+
+public sealed class ImageCopiesTests
+{
+    const string Repository = "shop/web";
+
+    /// <summary>Best first.</summary>
+    static readonly string[] Names = [.. Enumerable.Range(0, 6).Select(n => $"n{n}").OrderBy(n => ImageNodes.Rank(NodeId.Of(n), Repository))];
+
+    static NodeView Node(string name, MemberState state = MemberState.Alive, bool cordoned = false, bool hasStore = true)
+    {
+        var labels = hasStore ? Labels.Of((ImageNodes.Label, "true")) : Labels.Empty;
+        var card = new NodeCard(name, NodeAddress.None, labels, [], Resources.Zero, [], "");
+        return new NodeView(new Member(card, default, state, default, Capacity.Unknown), labels, [], cordoned, null, 1);
+    }
+
+    static ImageCopies Copies(NodeView first, params string[] holders) => new([first, .. Names[1..].Select(n => Node(n))], Repository, holders);
+
+    [Theory]
+    [InlineData(MemberState.Alive, false)]
+    [InlineData(MemberState.Suspect, false)]
+    [InlineData(MemberState.Away, false)]
+    [InlineData(MemberState.Dead, true)]
+    [InlineData(MemberState.Left, true)]
+    public void A_copy_is_replaced_only_when_its_node_is_gone(MemberState state, bool isReplaced) =>
+        Assert.Equal(isReplaced ? TimeSpan.Zero : null, Copies(Node(Names[0], state), Names[0], Names[5]).TakesAfter(Names[1]));
+
+    [Fact]
+    public void Further_candidates_step_in_one_turn_after_another() => Assert.Equal(
+        [0, 1, 2, 3], Names[1..5].Select(name => Copies(Node(Names[0], MemberState.Dead), Names[0], Names[5]).TakesAfter(name) / ImageCopies.Turn));
+
+    [Fact]
+    public void A_cordoned_node_keeps_its_copy_while_another_is_made()
+    {
+        Assert.Equal(TimeSpan.Zero, Copies(Node(Names[0], cordoned: true), Names[0], Names[5]).TakesAfter(Names[1]));
+        Assert.All(Names, name => Assert.Empty(Copies(Node(Names[0], cordoned: true), Names[0], Names[1], Names[5]).Replacing(name)));
+    }
+
+    [Theory]
+    [InlineData(MemberState.Alive, true, true)]
+    [InlineData(MemberState.Dead, true, true)]
+    [InlineData(MemberState.Left, true, false)]
+    [InlineData(MemberState.Alive, false, false)]
+    public void One_copy_is_enough_only_without_another_store(MemberState state, bool hasStore, bool needsSecond) =>
+        Assert.Equal(needsSecond, ImageCopies.NeedsSecond([Node("a"), Node("b", state, hasStore: hasStore)], "a"));
+
+    [Fact]
+    public void Nodes_that_act_on_stale_and_different_beliefs_never_leave_fewer_than_two_copies_and_settle_at_two()
+    {
+        for (var seed = 1UL; seed <= 100; seed++)
+        {
+            var random = new RandomStream(seed);
+            List<string[]> history = [[Names[random.Below(3)], Names[3 + random.Below(3)]]];
+            for (var step = 0; step < 120; step++)
+            {
+                var isCalm = step >= 90;
+                var self = Names[isCalm ? step % Names.Length : random.Below(Names.Length)];
+                var nodes = Names.Select(n => Node(n, n != self && !isCalm && random.Chance(0.3) ? MemberState.Dead : MemberState.Alive));
+                // A node has at least seen its own last write.
+                var own = history.FindLastIndex(holders => holders.Contains(self) != history[^1].Contains(self)) + 1;
+                var copies = new ImageCopies([.. nodes], Repository, history[isCalm ? ^1 : own + random.Below(history.Count - own)]);
+                if (copies.TakesAfter(self) == TimeSpan.Zero) history.Add([.. history[^1], self]);
+                else if (copies.Replacing(self).Count > 0) history.Add([.. history[^1].Except([self])]);
+                Assert.True(history[^1].Length >= ImageCopies.Wanted, $"seed {seed}, step {step}");
+            }
+            Assert.Equal(ImageCopies.Wanted, history[^1].Length);
+        }
+    }
+}
