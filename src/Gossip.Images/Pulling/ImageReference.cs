@@ -1,9 +1,9 @@
 using System.Net;
-using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Images.Formats;
+using Gossip.Images.Registries;
 
 namespace Gossip.Images.Pulling;
 
@@ -23,10 +23,8 @@ sealed record ImageReference(string Registry, string Repository, string Tag, Dig
         var digest = Formats.Digest.TryParse(name.Digest);
         if (digest is null && name.Digest.Length > 0)
             throw new ImageUnavailable(ImageUnavailable.InvalidName, $"'{image}' has a digest that is neither sha256 nor sha512");
-        var registry = IsCluster(name, view) ? ImageName.ClusterRegistry : CredentialReader.HostOf(RegistryKeyring.RegistryOf(name));
-        var isOfficial = registry == CredentialReader.DockerHub && !name.Repository.Contains('/', StringComparison.Ordinal);
-        return new ImageReference(
-            registry, isOfficial ? $"library/{name.Repository}" : name.Repository,
+        name = IsCluster(name, view) ? name with { Registry = ImageName.ClusterRegistry } : RegistryClient.Canonical(name);
+        return new ImageReference(name.Registry, name.Repository,
             digest is not null ? "" : name.Tag.Length > 0 ? name.Tag : "latest", digest);
     }
 

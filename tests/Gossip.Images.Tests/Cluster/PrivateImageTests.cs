@@ -1,0 +1,54 @@
+using Gossip.Tests.Images;
+
+namespace Gossip.Images.Tests.Cluster;
+
+public sealed class PrivateImageTests
+{
+    const string Login = "team:secret";
+
+    static readonly BuiltImage Image = BuiltImage.Of(BuiltLayer.Random(1000));
+
+    [Fact]
+    public async Task A_stored_image_is_given_only_to_pods_whose_credentials_could_pull_it()
+    {
+        await using var registry = await FakeRegistry.StartAsync();
+        await using var cluster = await ImageCluster.StartAsync(2);
+        var (name, id) = (registry.Add("team/web", "1", Image), $"{registry.Host}/team/web@{Image.Digest}");
+        registry.Login = Login;
+        Assert.Equal(id, (await cluster.RunAsync("n1", name, login: Login)).Result);
+
+        foreach (var (node, image, login) in from node in cluster.Nodes.Keys
+                                             from image in new[] { name, id }
+                                             from login in new[] { null, "team:guess" }
+                                             select (node, image, login))
+            Assert.StartsWith("ErrImagePull", (await cluster.RunAsync(node, image, login: login)).Result);
+        Assert.StartsWith("ErrImageNeverPull", (await cluster.RunAsync("n1", name, "Never")).Result);
+
+        registry.Login = "team:rotated";
+        Assert.Equal(id, (await cluster.RunAsync("n2", name, login: registry.Login)).Result);
+        Assert.Equal(0, registry.Downloads(Image.Layers[0].Descriptor.Digest)); // with the new login
+
+        registry.Requests.Clear();
+        Assert.Equal(id, (await cluster.RunAsync("n1", name, login: Login)).Result);
+        Assert.Empty(registry.Requests);
+        Assert.StartsWith("ErrImagePull", (await cluster.RunAsync("n1", name, "Always", Login)).Result);
+    }
+
+    [Fact]
+    public async Task A_manifest_elsewhere_that_names_a_private_layer_does_not_get_it()
+    {
+        await using var registry = await FakeRegistry.StartAsync();
+        await using var other = await FakeRegistry.StartAsync();
+        await using var cluster = await ImageCluster.StartAsync(2);
+        registry.Login = Login;
+        await cluster.RunAsync("n1", registry.Add("team/web", "1", Image), login: Login);
+        var layer = Image.Layers[0].Descriptor.Digest;
+        var withoutLayer = Image with { Blobs = Image.Blobs.Where(blob => blob.Key != layer).ToDictionary() };
+        var name = other.Add("team/web", "1", withoutLayer);
+
+        foreach (var node in cluster.Nodes.Keys) Assert.StartsWith("ErrImagePull", (await cluster.RunAsync(node, name)).Result);
+
+        var error = await Assert.ThrowsAsync<Pushed.PushException>(() => cluster.PushAsync("n1", "web", "1", withoutLayer));
+        Assert.Equal(Pushed.PushError.BlobUnknown, error.Error);
+    }
+}
