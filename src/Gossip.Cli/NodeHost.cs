@@ -14,6 +14,7 @@ using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Store;
 using Gossip.Node.Transport;
+using Gossip.Registry;
 using Gossip.Runtimes.Processes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -103,13 +104,15 @@ static class NodeHost
         };
         var security = settings.HasNoUsers ? null : keys;
         await using var audit = settings.AuditLog is { } noted ? OpenAudit(noted) : null;
+        using var registry = new RegistryApi(() => node, TimeProvider.System);
         var api = new KubernetesApi((request, cancel) => node?.AskAsync(request, cancel)
             ?? Task.FromResult<Reply>(new Refused(RefusedBecause.Unavailable, "the node is starting: try again in a moment")),
             pods: () => node?.Pods,
             hosts: settings.Names,
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
-            security: security, audit: audit, podSecurity: settings.PodSecurity, keys: keys);
+            security: security, audit: audit, podSecurity: settings.PodSecurity, keys: keys)
+        { Modules = [registry] };
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);

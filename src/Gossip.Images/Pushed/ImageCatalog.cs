@@ -31,10 +31,13 @@ sealed class ImageCatalog(ClusterView view)
 
     public IEnumerable<PushedManifest> Manifests(string repository) => All.Where(manifest => manifest.Repository == repository);
 
+    /// <summary>Of all repositories, and also those whose manifest is gone.</summary>
+    public IEnumerable<PushedTag> AllTags =>
+        view.ObjectIndex.OfKind(ImageKinds.Tag).Where(stored => !stored.NameConflict).Select(ImageRecords.ReadTag).OfType<PushedTag>();
+
     /// <summary>In ordinal order.</summary>
     public IEnumerable<(string Tag, Digest Digest)> Tags(string repository) =>
-        view.ObjectIndex.OfKind(ImageKinds.Tag).Where(stored => !stored.NameConflict).Select(ImageRecords.ReadTag).OfType<PushedTag>()
-            .Where(tag => tag.Repository == repository && Find(repository, tag.Digest) is not null)
+        AllTags.Where(tag => tag.Repository == repository && Find(repository, tag.Digest) is not null)
             .OrderBy(tag => tag.Tag, StringComparer.Ordinal).Select(tag => (tag.Tag, tag.Digest));
 
     public PushedManifest? Find(string repository, Digest digest) =>

@@ -47,7 +47,7 @@ static class Discovery
 
     /// <summary>With the kinds that have no stored objects.</summary>
     public static IEnumerable<ServedKind> KindsIn(IReadOnlyList<ServedKind> all) =>
-        [.. all, .. ReviewKind.All, .. PodMetrics.Kinds, .. FormerVersions.All];
+        [.. all, .. ReviewKind.All, .. PodMetrics.Kinds, .. FormerVersions.All, ImageKind.Instance];
 
     static bool Has(string group, string version, IReadOnlyList<ServedKind> all) => KindsOf(group, version, all).Any();
 

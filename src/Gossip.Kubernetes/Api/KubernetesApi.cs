@@ -83,6 +83,9 @@ sealed class KubernetesApi
         sockets = new WebSocketMiddleware(RouteAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
     }
 
+    /// <summary>They are asked first, in order, whether a request is theirs.</summary>
+    public IReadOnlyList<IApiModule> Modules { get; init; } = [];
+
     internal Histories Histories { get; }
 
     /// <summary>Those of the server, which it tells of each.</summary>
@@ -97,11 +100,17 @@ sealed class KubernetesApi
     async Task RouteAsync(HttpContext context)
     {
         ApiAnswer? answer;
+        var module = FindModule(context);
         try
         {
             WatchPaths.Rewrite(context.Request);
             answer = await door.AnswerAsync(context);
-            if (answer is null)
+            if (answer is null && module is not null)
+            {
+                var table = await authorizer.LookAsync(context.RequestAborted);
+                await module.HandleAsync(context, new Permissions(context.Features.GetRequiredFeature<Caller>(), table));
+            }
+            else if (answer is null)
             {
                 admission.Requester = new Requester(context.Features.GetRequiredFeature<Caller>());
                 answer = await aggregator.FindAsync(context.Request) is { } service
@@ -138,7 +147,19 @@ sealed class KubernetesApi
         if (answer is not null && admission.Requester?.Warnings is { IsEmpty: false } warnings)
             answer = answer with { Warnings = [.. answer.Warnings, .. warnings.Distinct()] };
         if (answer is { Note.Length: > 0 }) context.Features.Set(answer); // the audit log reads it
-        if (answer is not null && !context.Response.HasStarted) await AnswerWriter.WriteAsync(context, answer);
+        if (answer is not null && !context.Response.HasStarted)
+            await AnswerWriter.WriteAsync(context, module?.Translate(context, answer) ?? answer);
+    }
+
+    IApiModule? FindModule(HttpContext context)
+    {
+        for (var i = 0; i < Modules.Count; i++)
+        {
+            if (Modules[i].Match(context.Request) is not { } request) continue;
+            context.Features.Set(request);
+            return Modules[i];
+        }
+        return null;
     }
 
     /// <summary>

@@ -32,7 +32,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     public async ValueTask<ApiAnswer?> AnswerAsync(HttpContext context)
     {
         var hasRoom = connections.TryBegin(context);
-        if (guard.Refuse(context) is { } refused) return refused;
+        if (guard.Refuse(context, takesAnyType: context.Features.Get<ModuleRequest>() is not null) is { } refused) return refused;
         var request = context.Request;
         if (IsPublic(request.Path)) return Enter(context, Caller.Anonymous);
         if (!hasRoom) return TooMany(context, "this node has reached its limit of concurrent requests");

@@ -1,4 +1,5 @@
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Tokens;
 using Microsoft.AspNetCore.Http;
 
@@ -18,6 +19,9 @@ sealed class Identities(ApiSecurity security, ClusterAccess cluster)
     {
         if (BearerTokens.Of(context.Request) is { } token)
             return await Tokens.IdentifyAsync(token, AccountToken.Api, context.RequestAborted);
+        if (context.Features.Get<ModuleRequest>() is { } request && LoginTokens.PasswordOf(context.Request) is { } password)
+            return new LoginTokens(security, request.Module).Open(password, cluster.Clock.GetUtcNow())
+                ?? await Tokens.IdentifyAsync(password, AccountToken.Api, context.RequestAborted);
         return (certificates.Identify(context, out var wrong) ?? (wrong.Length > 0 ? null : Caller.Anonymous), wrong);
     }
 }

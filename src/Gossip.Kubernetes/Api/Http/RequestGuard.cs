@@ -20,7 +20,8 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
         ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local"];
 
     /// <summary>Why the request goes no further; null when it may.</summary>
-    public ApiAnswer? Refuse(HttpContext context)
+    /// <param name="takesAnyType">The path reads bodies of types that the API itself does not.</param>
+    public ApiAnswer? Refuse(HttpContext context, bool takesAnyType = false)
     {
         var request = context.Request;
         if (!IsOwn(request.Host, context))
@@ -31,8 +32,13 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
             return Statuses.Forbidden($"Origin: requests from web pages at '{Short(origin.ToString())}' are not allowed");
         if (request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "none" or "same-origin"))
             return Statuses.Forbidden("Sec-Fetch-Site: cross-site requests from web pages are not allowed");
-        return HasBody(context) ? RefuseType(request) : null;
+        return HasBody(context) && !(takesAnyType && NeedsPreflight(request)) ? RefuseType(request) : null;
     }
+
+    /// <summary>A browser would have asked the server first, which allows nothing.</summary>
+    static bool NeedsPreflight(HttpRequest request) =>
+        !HttpMethods.IsPost(request.Method) || IsProgram(request)
+        || MediaTypes.Of(request.ContentType) is not ("" or "text/plain" or "multipart/form-data" or "application/x-www-form-urlencoded");
 
     static ApiAnswer? RefuseType(HttpRequest request)
     {

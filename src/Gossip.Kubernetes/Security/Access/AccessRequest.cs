@@ -31,6 +31,7 @@ readonly ref struct AccessRequest
     /// <summary>What a request asks for. A path that is not understood is one that names no objects, which few may read.</summary>
     public static AccessRequest Of(HttpRequest request)
     {
+        if (request.HttpContext.Features.Get<ModuleRequest>() is { } own) return Of(own.Permission);
         ReadOnlySpan<char> whole = request.Path.Value;
         var rest = whole;
         var first = Take(ref rest);
@@ -61,6 +62,12 @@ readonly ref struct AccessRequest
             Verb = verb, Group = group, Resource = resource, Subresource = below, Namespace = @namespace, Name = name,
         };
     }
+
+    public static AccessRequest Of(Permission asked) => new()
+    {
+        Verb = asked.Verb, Group = asked.Group, Resource = asked.Resource, Namespace = asked.Namespace, Name = asked.Name,
+        Path = asked.Path,
+    };
 
     /// <summary>The paths under <c>/gossip/v1</c>, by the objects that they tell of.</summary>
     static AccessRequest OfOwn(string method, ReadOnlySpan<char> whole, ReadOnlySpan<char> rest)

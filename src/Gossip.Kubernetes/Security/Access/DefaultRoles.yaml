@@ -73,6 +73,9 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+- apiGroups: [gossip.dev]
+  resources: [images]
+  verbs: [create, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -107,6 +110,9 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets, poddisruptionbudgets/status]
   verbs: [get, list, watch]
+- apiGroups: [gossip.dev]
+  resources: [images]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -118,6 +124,9 @@ rules:
 - apiGroups: [authentication.k8s.io]
   resources: [selfsubjectreviews]
   verbs: [create]
+# The registry's version check, login and lists. A list shows only what the user may pull.
+- nonResourceURLs: [/v2/, /v2/_catalog, /v2/_gossip/images, /v2/_gossip/login]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

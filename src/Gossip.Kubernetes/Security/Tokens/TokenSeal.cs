@@ -19,17 +19,22 @@ sealed class TokenSeal(IReadOnlyList<byte[]> secrets)
 
     static readonly string Header = Base64Url.EncodeToString("""{"alg":"HS256","typ":"JWT"}"""u8);
 
-    public static TokenSeal Of(Keyring keyring) => new(keyring.Derive(Purpose, 32));
+    public static TokenSeal Of(Keyring keyring, string purpose = Purpose) => new(keyring.Derive(purpose, 32));
 
     /// <summary>The same for the same token and key.</summary>
-    public string Sign(AccountToken token)
+    public string Sign(AccountToken token) => SignClaims(token.ToJson());
+
+    public string SignClaims(byte[] json)
     {
-        var text = $"{Header}.{Base64Url.EncodeToString(token.ToJson())}";
+        var text = $"{Header}.{Base64Url.EncodeToString(json)}";
         return $"{text}.{Base64Url.EncodeToString(HMACSHA256.HashData(secrets[0], Encoding.ASCII.GetBytes(text)))}";
     }
 
     /// <summary>Null when nobody with the key signed it.</summary>
-    public AccountToken? Open(string token)
+    public AccountToken? Open(string token) => OpenClaims(token) is { } json ? AccountToken.Read(json) : null;
+
+    /// <inheritdoc cref="Open"/>
+    public byte[]? OpenClaims(string token)
     {
         var end = token.LastIndexOf('.');
         if (token.Length > Longest || end <= Header.Length + 1) return null;
@@ -42,7 +47,7 @@ sealed class TokenSeal(IReadOnlyList<byte[]> secrets)
         {
             HMACSHA256.HashData(secret, text, right);
             if (CryptographicOperations.FixedTimeEquals(told[..right.Length], right))
-                return AccountToken.Read(Base64Url.DecodeFromChars(token.AsSpan(Header.Length + 1, end - Header.Length - 1)));
+                return Base64Url.DecodeFromChars(token.AsSpan(Header.Length + 1, end - Header.Length - 1));
         }
         return null;
     }

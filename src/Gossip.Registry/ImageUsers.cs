@@ -1,0 +1,46 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Images;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Gossip.Images.Pulling;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Registry;
+
+/// <summary>Finds the workloads that run an image now, or would start it later.</summary>
+static class ImageUsers
+{
+    static readonly string[] Kinds = ["CronJob", "DaemonSet", "Deployment", "Job", "ReplicaSet", "ReplicationController", "StatefulSet"];
+
+    /// <param name="isImage">Is asked about the names in that repository.</param>
+    public static IEnumerable<ObjectName> Of(ClusterView view, string repository, Func<ImageName, bool> isImage)
+    {
+        var workloads = from kind in Kinds
+                        from workload in view.ObjectIndex.OfKind(kind)
+                        where !workload.Deleting && workload.Job?.EndedAt is null && ImagesOf(workload).Any(image => Matches(image))
+                        select workload.Name;
+        // During a rollout, pods still have a template that their workload has left. They also keep a digest that their tag has left.
+        var pods = from pod in view.PodIndex.All
+                   where !pod.HasEnded && !pod.Deleting && ImagesOf(pod).Any(image => Matches(image, pod))
+                   select pod.Owner;
+        return workloads.Concat(pods).Distinct();
+
+        bool Matches(string text, PodView? pod = null) =>
+            ImageName.TryRead(text, out var name) && name.Repository == repository && ImageReference.IsCluster(name, view)
+            && (isImage(name) || pod is not null && ImagePin.Read(view.ObjectIndex.Find(ImagePin.NameOf(pod.Id, text))) is { } pin
+                && isImage(name with { Digest = pin.Digest }));
+    }
+
+    static IEnumerable<string> ImagesOf(PodView pod) =>
+        pod.Template.InitContainers.Concat(pod.Template.Containers).Select(container => container.Image);
+
+    static IEnumerable<string> ImagesOf(ObjectView workload)
+    {
+        var spec = ManifestMapper.ToJson(workload)["spec"];
+        var pod = (spec.Below("jobTemplate", "spec") ?? spec).Below("template", "spec");
+        return from list in (string[])["initContainers", "containers"]
+               from container in pod.Below(list) as JsonArray ?? []
+               select container.Below("image").AsText();
+    }
+}
