@@ -24,6 +24,7 @@ public sealed class HelpTests
         |---|---|
         | `GOSSIP_KEY` | The cluster key, if `--key-file` is not given. |
         | `GOSSIP_SERVER` | The default of `--server`. |
+        | `GOSSIP_BUILDER` | The command that builds and saves images; default: `docker`, then `podman`. |
         | `KUBECONFIG` | The kubeconfig files, as for kubectl. |
         | `GOSSIP_TRACE` | If set, an internal error prints its stack trace. |
 

@@ -4,6 +4,7 @@ using Gossip.Core.Membership;
 using Gossip.Fixtures;
 using Gossip.Kubernetes.Api;
 using Gossip.Node;
+using Gossip.Registry;
 using Microsoft.Extensions.Options;
 
 namespace Gossip.Cli.Tests;
@@ -33,7 +34,11 @@ sealed class ServedNode : IAsyncDisposable
         configure?.Invoke(options);
         var node = new GossipNode(Options.Create(options));
         await node.StartAsync(default);
-        return new ServedNode(node, await ApiServer.StartAsync(new KubernetesApi(node.AskAsync, changes: node.ChangesSinceAsync)));
+        var api = new KubernetesApi(node.AskAsync, changes: node.ChangesSinceAsync)
+        {
+            Modules = [new RegistryApi(() => node, TimeProvider.System)],
+        };
+        return new ServedNode(node, await ApiServer.StartAsync(api));
     }
 
     public Task<JsonNode> GetAsync(string path) => Client.GetAsync(path, default);

@@ -36,11 +36,12 @@ sealed class Converted
         Of(new MemoryFiles().Add(path, text), [path], options);
 
     /// <summary>The environment is empty unless the options have one.</summary>
-    public static Converted Of(IFileSystem files, string[] paths, ApplicationOptions? options = null, Inventory[]? applied = null)
+    public static Converted Of(
+        IFileSystem files, string[] paths, ApplicationOptions? options = null, Inventory[]? applied = null, ImageBuilds? builds = null)
     {
         options ??= new ApplicationOptions();
         options.Environment ??= new Dictionary<string, string>();
-        return new Converted(Conversion.Of(InputFiles.Read(paths, files), options, applied ?? []));
+        return new Converted(Conversion.Of(InputFiles.Read(paths, files), options, applied ?? [], builds));
     }
 
     public Converted Valid()

@@ -28,7 +28,7 @@ sealed class NodeClient : IDisposable
     {
         this.server = server;
         var address = ReadServer(server);
-        credentials ??= ApiCredentials.Find(address);
+        Credentials = credentials ??= ApiCredentials.Find(address);
         handler = credentials.CreateHandler();
         handler.ConnectCallback ??= connect;
         http = new HttpClient(handler)
@@ -39,6 +39,8 @@ sealed class NodeClient : IDisposable
     }
 
     public string Server => server;
+
+    public ApiCredentials Credentials { get; }
 
     /// <summary>
     /// A URL of a node's API, with a folder or without. Its address is written in full: the platform's reader takes http://10.1 for
@@ -180,6 +182,13 @@ sealed class NodeClient : IDisposable
     {
         using var request = new HttpRequestMessage(method, path);
         if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, type);
+        return await SendAsync(request, cancel, until);
+    }
+
+    /// <summary>Any request. A response with an error code is returned like any other.</summary>
+    public async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request, CancellationToken cancel, HttpCompletionOption until = HttpCompletionOption.ResponseContentRead)
+    {
         try
         {
             return await http.SendAsync(request, until, cancel);
@@ -200,7 +209,7 @@ sealed class NodeClient : IDisposable
         }
     }
 
-    static async Task<JsonNode> ReadAsync(HttpResponseMessage response, CancellationToken cancel)
+    public static async Task<JsonNode> ReadAsync(HttpResponseMessage response, CancellationToken cancel)
     {
         var node = Parse(await response.Content.ReadAsStringAsync(cancel));
         if (!response.IsSuccessStatusCode) throw new CliFailure(Said(response, node));
@@ -220,9 +229,10 @@ sealed class NodeClient : IDisposable
         }
     }
 
-    /// <summary>The message of a Kubernetes Status; of any other answer its code.</summary>
+    /// <summary>The message of a Kubernetes Status or of a registry's error; of any other answer its code.</summary>
     static string Said(HttpResponseMessage response, JsonNode? status) =>
-        status is JsonObject fields && fields["message"] is JsonValue value && value.TryGetValue(out string? said) && said.Length > 0
+        ((status as JsonObject)?["errors"] is JsonArray and [var first, ..] ? first : status) is JsonObject fields
+        && fields["message"] is JsonValue value && value.TryGetValue(out string? said) && said.Length > 0
             ? said
             : $"{(int)response.StatusCode} {response.ReasonPhrase}";
 

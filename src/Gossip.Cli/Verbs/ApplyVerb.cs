@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Pushing;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Verbs;
@@ -23,6 +24,7 @@ static class ApplyVerb
 
             If one file is invalid, nothing is changed. What an application's files no longer
             have is removed, except volumes. Reads UTF-8, UTF-16 and UTF-32.
+            A Compose service with only 'build' is built by Docker or Podman, and pushed.
 
             Examples:
               gossip apply -f examples/manifests/hello.yaml
@@ -35,7 +37,10 @@ static class ApplyVerb
         {
             var (limit, json) = (DrainVerb.ReadTimeout(parsed.GetValue(timeout)!), parsed.GetValue(files.Json));
             using var node = new NodeClient(parsed.GetValue(files.Server)!);
-            var conversion = await files.ReadAsync(parsed, node, needsCluster: !parsed.GetValue(dry), cancel);
+            var conversion = await files.ReadAsync(parsed, node, needsCluster: !parsed.GetValue(dry), cancel, builds =>
+                parsed.GetValue(dry)
+                    ? BuildRunner.FindEarlierAsync(node, builds, cancel)
+                    : BuildRunner.BuildAsync(node, builds, json, cancel));
             var input = new CheckedFiles(conversion, files.Namespace(parsed));
             if (parsed.GetValue(dry)) return await PrintAsync(input, node, files.IsServerNamed(parsed), json, cancel);
             input.ThrowIfInvalid().PrintWarnings();

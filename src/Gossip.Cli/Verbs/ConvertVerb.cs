@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Pushing;
 using Gossip.Formats;
 
 namespace Gossip.Cli.Verbs;
@@ -25,7 +26,8 @@ static class ConvertVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = new NodeClient(parsed.GetValue(files.Server)!);
-            var conversion = await files.ReadAsync(parsed, node, needsCluster: false, cancel);
+            var conversion = await files.ReadAsync(
+                parsed, node, needsCluster: false, cancel, builds => BuildRunner.FindEarlierAsync(node, builds, cancel));
             new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid().PrintWarnings();
             foreach (var secret in conversion.Objects.Where(manifest => manifest.Root.Annotation(ObjectMeta.Generate).Length > 0))
                 Output.Note($"warning: Secret {secret.Name} gets its passwords only from 'gossip apply', not from kubectl");

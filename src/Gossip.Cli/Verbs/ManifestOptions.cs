@@ -47,7 +47,10 @@ sealed class ManifestOptions
 
     /// <summary>Reads and converts the files. Errors are in the result.</summary>
     /// <param name="needsCluster">If not, an unreachable default server means that nothing was applied before.</param>
-    public async Task<Conversion> ReadAsync(ParseResult parsed, NodeClient node, bool needsCluster, CancellationToken cancel)
+    /// <param name="findDigests">Is given the images to build, if there are any and the files are valid. Null leaves their tags.</param>
+    public async Task<Conversion> ReadAsync(
+        ParseResult parsed, NodeClient node, bool needsCluster, CancellationToken cancel,
+        Func<IReadOnlyList<ImageBuild>, Task<Dictionary<string, string>>>? findDigests = null)
     {
         var input = InputFiles.Read(parsed.GetValue(files)!, new DiskFiles(Console.OpenStandardInput()));
         for (var i = 0; i < input.Kubernetes.Count; i++)
@@ -56,19 +59,26 @@ sealed class ManifestOptions
             FormerVersions.Upgrade(input.Kubernetes[i].Root);
         }
         var options = OptionsOf(parsed);
-        if (!input.NeedsInventories) return Conversion.Of(input, options, []);
+        var (builds, unreachable) = (new ImageBuilds(), default(CliFailure));
+        IReadOnlyList<Inventory> applied = [];
         try
         {
-            return Conversion.Of(input, options, await new Applier(new ApiObjectStore(node)).ReadAppliedAsync(options.Namespace, cancel));
+            if (input.NeedsInventories) applied = await new Applier(new ApiObjectStore(node)).ReadAppliedAsync(options.Namespace, cancel);
         }
-        catch (CliFailure unreachable)
+        catch (CliFailure failure)
         {
-            var alone = Conversion.Of(input, options, []);
-            // A mistake in the files is worth telling even when no node answers.
-            if (alone.Diagnostics.Errors.Count == 0 && (needsCluster || IsServerNamed(parsed))) throw;
-            Output.Note($"converted without the cluster's units and components: {unreachable.Message}");
-            return alone;
+            unreachable = failure;
         }
+        var conversion = Conversion.Of(input, options, applied, builds);
+        if (unreachable is not null)
+        {
+            // A mistake in the files is worth telling even when no node answers.
+            if (conversion.Diagnostics.Errors.Count == 0 && (needsCluster || IsServerNamed(parsed))) throw unreachable;
+            Output.Note($"converted without the cluster's units and components: {unreachable.Message}");
+        }
+        return findDigests is not null && builds.All.Count > 0 && new CheckedFiles(conversion, Namespace(parsed)).Offline.IsSound
+            ? Conversion.Of(input, options, applied, new ImageBuilds(await findDigests(builds.All)))
+            : conversion;
     }
 
     ApplicationOptions OptionsOf(ParseResult parsed)

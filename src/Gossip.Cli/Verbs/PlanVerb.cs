@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Pushing;
 using Spectre.Console;
 
 namespace Gossip.Cli.Verbs;
@@ -30,7 +31,8 @@ static class PlanVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = new NodeClient(parsed.GetValue(files.Server)!, Patience);
-            var conversion = await files.ReadAsync(parsed, node, needsCluster: true, cancel);
+            var conversion = await files.ReadAsync(
+                parsed, node, needsCluster: true, cancel, builds => BuildRunner.FindEarlierAsync(node, builds, cancel));
             var input = new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid();
             var wantsJson = parsed.GetValue(files.Json);
             var isLive = !wantsJson && Screen.IsLive;

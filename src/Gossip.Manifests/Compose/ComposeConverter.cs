@@ -10,9 +10,10 @@ static class ComposeConverter
     public static IReadOnlyList<Application> Convert(IReadOnlyList<SourceFile> files, ConvertContext context)
     {
         if (new ProjectLoader(context).Load(files) is not { } project) return [];
-        ReportUnsupported(project.Root, "", context.Diagnostics);
+        ReportUnsupported(project.Root, "", context);
         var target = new Target(project, context);
         var (networks, ports, carried) = (new Networks(target), new PublishedPorts(target), new CarriedFiles(target));
+        var builds = new Builds(target);
         networks.AddPolicies();
         // A pod that waits for a Job must not see the result of the Job that this apply replaces.
         foreach (var service in target.Services.OrderByDescending(service => service.IsJob))
@@ -20,19 +21,20 @@ static class ComposeConverter
             var mounts = new Mounts(service, target, carried);
             var containerPorts = ports.Publish(service, networks.IsInternal(service));
             networks.AddName(service, containerPorts);
-            new Workload(service, target, mounts, containerPorts).Add();
+            new Workload(service, target, mounts, containerPorts, builds).Add();
         }
         // Objects that were made from invalid keys would only repeat those errors in other words.
         return context.Diagnostics.Errors.Count == 0 ? [target.Application] : [];
     }
 
     /// <summary>Runs on the resolved model, so a key that was reset, or whose profile is off, is not reported.</summary>
-    static void ReportUnsupported(Entry section, string path, Diagnostics diagnostics)
+    static void ReportUnsupported(Entry section, string path, ConvertContext context)
     {
+        var diagnostics = context.Diagnostics;
         foreach (var (name, value) in section.Fields.Where(field => field.Value.IsSet))
         {
             var key = ComposeKeys.Find(ComposeKeys.Join(path, name))!;
-            if (key.Path == "services.build" && !section["image"].IsSet) continue; // an error, at the missing image
+            if (key.Path == "services.platform" && Builds.IsBuilt(section, context)) continue; // the builder gets it
             if (key.Support == Support.Warning) diagnostics.Warn(value, $"has no effect: {key.Note}");
             if (key.Support == Support.Rejected && !(key.Shape == Shape.Flag && !value.IsTrue))
                 diagnostics.Error(value, $"is not supported: {key.Note}");
@@ -43,7 +45,7 @@ static class ComposeConverter
                 Shape.Named => value.Fields.Values,
                 _ => [],
             };
-            foreach (var each in below) ReportUnsupported(each, key.Path, diagnostics);
+            foreach (var each in below) ReportUnsupported(each, key.Path, context);
         }
     }
 }

@@ -8,6 +8,9 @@ sealed record ConvertContext(ApplicationOptions Options, IFileSystem Files, IRea
 {
     public string Namespace => Options.Namespace ?? ObjectMeta.DefaultNamespace;
 
+    /// <summary>Null where nothing can be built, as in a host app.</summary>
+    public ImageBuilds? Builds { get; init; }
+
     public IReadOnlyDictionary<string, string> Environment { get; } = Options.Environment
         ?? System.Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
             .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? "", StringComparer.Ordinal);

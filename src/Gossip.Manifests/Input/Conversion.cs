@@ -25,9 +25,9 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
     }
 
     /// <param name="applied">As <see cref="ConvertContext.Applied"/>.</param>
-    public static Conversion Of(InputFiles input, ApplicationOptions options, IReadOnlyList<Inventory> applied)
+    public static Conversion Of(InputFiles input, ApplicationOptions options, IReadOnlyList<Inventory> applied, ImageBuilds? builds = null)
     {
-        var context = new ConvertContext(options, input.Files, applied, input.Diagnostics);
+        var context = new ConvertContext(options, input.Files, applied, input.Diagnostics) { Builds = builds };
         CheckOptions(input, context);
         List<Application> applications = [];
         if (input.Kubernetes.Count > 0)

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Gossip.Formats.Score;
 
 /// <summary>Converts the containers of a workload.</summary>
-sealed class PodContainers(Scope scope, PodMounts mounts)
+sealed class PodContainers(Scope scope, PodMounts mounts, ConvertContext context, string workload)
 {
     /// <summary>For a container that others wait for: an hour, at a probe every two seconds.</summary>
     const int StartupPeriod = 2, StartupAttempts = 1_800;
@@ -29,7 +29,7 @@ sealed class PodContainers(Scope scope, PodMounts mounts)
 
     JsonObject One(Field container)
     {
-        var result = new JsonObject { ["name"] = container.Name, ["image"] = container["image"].Text };
+        var result = new JsonObject { ["name"] = container.Name, ["image"] = Image(container) };
         foreach (var words in new[] { container["command"], container["args"] }.Where(words => words.Children.Any()))
             result[words.Name] = new JsonArray([.. words.Children.Select(word => (JsonNode)SecretText.Escape(Literal(word)))]);
         if (container["variables"].Children.Any())
@@ -43,6 +43,16 @@ sealed class PodContainers(Scope scope, PodMounts mounts)
         AddLifecycle(container, result);
         SecretText.Bind(result);
         return result;
+    }
+
+    string Image(Field container)
+    {
+        var image = container["image"];
+        if (image.Text != ".") return image.Text;
+        if (context.Builds is null) image.Error("is built only by 'gossip apply': use that, or build and push it, and name it here");
+        return context.Builds?.Add(new ImageBuild(
+            workload, ImageBuilds.NameFor(context.Namespace, workload, container.Name),
+            context.Files.FullPath(image.Document.File.Directory), [])) ?? image.Text;
     }
 
     static void AddLifecycle(Field container, JsonObject result)

@@ -50,10 +50,10 @@ static partial class ScoreKeys
     static KeyRule[] Containers() =>
     [
         new(Container, Shape.Map) { Name = Names.Label },
-        new($"{Container}.image", Shape.Text, "An image that the nodes can pull or already have. `.` is rejected")
+        new($"{Container}.image", Shape.Text, "An image that the nodes can pull. `.` builds the Dockerfile beside the file")
         {
             Required = true,
-            Value = image => image is "." or "" ? "names no image, and Gossip builds none: build and push it, and name it here" : null,
+            Value = image => image is "" ? "names no image: name one, or write . to build the Dockerfile beside this file" : null,
         },
         new($"{Container}.command", Shape.Texts, "`$$` is a dollar sign. Placeholders and `$(NAME)` are not expanded"),
         new($"{Container}.args", Shape.Texts, "`$$` is a dollar sign. Placeholders and `$(NAME)` are not expanded"),

@@ -61,7 +61,7 @@ sealed class WorkloadConverter
                 annotation.Warn("has no effect: it is for another implementation of Score");
             else template.WithAnnotation(annotation.Name, annotation.Text);
         }
-        template["spec"] = new PodContainers(scope, mounts).Convert(workload.Root["containers"]);
+        template["spec"] = new PodContainers(scope, mounts, context, workload.Name).Convert(workload.Root["containers"]);
         if (mounts.Joined.Count > 0) template.WithAnnotation(FilesResolver.JoinAnnotation, string.Join(',', mounts.Joined));
         var secrets = instances.SelectMany(instance => instance.Objects).Where(PodTemplates.HasSecretContent);
         PodTemplates.Annotate(template, Record.WaitsFor, mounts.ConfigMap is { } files ? secrets.Append(files) : secrets);

@@ -104,6 +104,10 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
     static readonly (string Verb, string Option, string Test)[] Elsewhere =
     [
         ("apply", "--wait", "ApplicationTests"), ("delete", "--volumes", "ApplicationTests"), ("convert", "--server", "ApplicationTests"),
+        .. from verb in (string[])["image", "image list", "image push", "image remove", "image login"]
+           from option in (string[])["--server", "--json"]
+           select (verb, option, "ImageVerbTests"),
+        ("image remove", "--force", "ImageVerbTests"), ("image login", "--print", "RegistryClientsTests"),
         ("keygen", "--to", "KubeconfigVerbTests.A_key_is_written_for_its_user_alone"),
         .. ((string[])["--key-file", "--cluster", "--server", "--user", "--group", "--for", "--context", "--merge", "--remove"])
             .Select(option => ("kubeconfig", option, "KubeconfigVerbTests")),

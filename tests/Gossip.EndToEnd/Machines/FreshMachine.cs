@@ -61,6 +61,11 @@ public sealed class FreshMachine : IAsyncDisposable
 
     public NetworkNamespace Network { get; }
 
+    /// <summary>The words before a command that run it on this machine.</summary>
+    public string[] Enter => ["nsenter", "-t", Init, "--net", "--mount", "--pid", "--"];
+
+    string Init => File.ReadAllText($"/proc/{first.Id}/task/{first.Id}/children").Trim();
+
     public static async Task<FreshMachine> StartAsync(NetworkNamespace network, bool hasSystemd = false)
     {
         var machine = new FreshMachine(network);
@@ -76,9 +81,8 @@ public sealed class FreshMachine : IAsyncDisposable
     {
         var start = GossipProgram.With();
         start.FileName = "nsenter";
-        var init = File.ReadAllText($"/proc/{first.Id}/task/{first.Id}/children").Trim();
         string[] user = asAnn ? ["setpriv", "--reuid=4242", "--regid=4242", "--clear-groups"] : [];
-        foreach (var word in (string[])["-t", init, "--net", "--mount", "--uts", "--pid", .. user, "sh", "-ec", $"cd; {script}"])
+        foreach (var word in (string[])["-t", Init, "--net", "--mount", "--uts", "--pid", .. user, "sh", "-ec", $"cd; {script}"])
             start.ArgumentList.Add(word);
         foreach (var name in (string[])["SUDO_USER", "KUBECONFIG", "GOSSIP_KEY", "GOSSIP_SERVER", "XDG_CONFIG_HOME", "XDG_DATA_HOME"])
             start.Environment.Remove(name);

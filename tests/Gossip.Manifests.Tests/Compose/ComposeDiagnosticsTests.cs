@@ -59,7 +59,7 @@ public class ComposeDiagnosticsTests
     [InlineData("command: migrate, depends_on: [a]", "is restarted whenever it exits")]
     [InlineData("volumes: ['x:/x', 'y:/y']", "other services may put on several")]
     [InlineData("depends_on: {a: {condition: service_healthy}}", "give that service a healthcheck")]
-    [InlineData("build: .", "build and push it first")]
+    [InlineData("build: .", "nodes pull the image")]
     [InlineData("command: a && b", "no shell runs the command")]
     [InlineData("working_dir: /$NOWHERE", "NOWHERE, which is not set")]
     [InlineData("volumes: ['./compose.yaml:/c']", "becomes a read-only copy")]

@@ -26,16 +26,19 @@ public sealed class DockerComposeTests : IDisposable
         Assert.Equal(39, files.Length);
         string[] reasons =
         [
-            "needs an image that the nodes can pull", "is writable, and the nodes do not have", "which does not exist: check the path",
+            "is writable, and the nodes do not have", "which does not exist: check the path",
             "which is not a file", "would leave its data in", ".runtime: is not supported", ".user: names",
         ];
+        var valid = 0;
         foreach (var file in files)
         {
             await AssertSameAsync([file]);
-            var converted = Converted.Of(new DiskFiles(), [file]);
+            var converted = Converted.Of(new DiskFiles(), [file], builds: new ImageBuilds());
+            if (converted.Errors.Length == 0) valid++;
             Assert.All(converted.Errors, error => Assert.Contains(reasons, error.Contains));
             Assert.Equal(converted.Conversion.Diagnostics.Warnings.Count, converted.Warnings.Length);
         }
+        Assert.Equal(14, valid); // as docs/compose.md says
     }
 
     [Fact]
@@ -50,7 +53,7 @@ public sealed class DockerComposeTests : IDisposable
 
         void Walk(JsonNode node, string at)
         {
-            if (ComposeKeys.Find(at) is { Shape: Shape.Opaque, Support: not Support.Supported }) return;
+            if (ComposeKeys.Find(at) is { Shape: Shape.Opaque, Support: not Support.Supported } or { Path: "services.build" }) return;
             if (node["$ref"]?.ToString().Split('/') is [_, var section, var name]) Walk(schema[section]![name]!, at);
             var unnamed = (node["patternProperties"]?.AsObject().Select(each => each.Value) ?? []).Concat(node["oneOf"]?.AsArray() ?? []);
             foreach (var below in unnamed.Append(node["items"]).OfType<JsonNode>()) Walk(below, at);

@@ -36,16 +36,16 @@ public sealed partial class ScoreCorpusTests
     }
 
     [Fact]
-    public void Every_file_converts_or_lacks_a_component_an_image_or_a_file()
+    public void Every_file_converts_or_lacks_a_component_or_a_file()
     {
         var files = Directory.GetFiles(corpus, "*.yaml", SearchOption.AllDirectories);
-        var results = files.ToDictionary(file => file, file => Converted.Of(new DiskFiles(), [.. Peers(file), file]));
+        var results = files.ToDictionary(file => file, file => Converted.Of(new DiskFiles(), [.. Peers(file), file], builds: new()));
 
         Assert.Equal(62, files.Length);
         Assert.All(results.Values.SelectMany(each => each.Errors), error => Assert.Matches(Lack(), error));
         Assert.All(results.Values.SelectMany(each => each.Warnings),
             warning => Assert.Matches(@":\d+:\d+: (resources|containers|metadata)\.", warning));
-        Assert.Equal(45, results.Values.Count(each => each.Errors.Length == 0));
+        Assert.Equal(47, results.Values.Count(each => each.Errors.Length == 0));
 
         // This one names a port of the workload beside it.
         static string[] Peers(string file) =>
@@ -82,6 +82,6 @@ public sealed partial class ScoreCorpusTests
         Assert.Empty(converted.Warnings);
     }
 
-    [GeneratedRegex(@":\d+:\d+: .*(no component provides '(?<type>[a-z-]+)'|Gossip builds none|\.txt is not a file)")]
+    [GeneratedRegex(@":\d+:\d+: .*(no component provides '(?<type>[a-z-]+)'|\.txt is not a file)")]
     private static partial Regex Lack();
 }

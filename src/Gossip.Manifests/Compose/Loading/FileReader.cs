@@ -167,6 +167,9 @@ sealed class FileReader(
         if (build["context"].Text is { } path && !path.Contains(':', StringComparison.Ordinal)) // else it is a URL
             build = build.With("context", LocalPath(build["context"]));
         if (build["args"].IsSet && Pairs(build["args"], "services.environment") is { } args) build = build.With("args", args);
+        if (build["additional_contexts"].IsSet && Pairs(build["additional_contexts"], "") is { } contexts)
+            build = build.With("additional_contexts", contexts.Select((_, each) =>
+                each.Text is { } text && !text.Contains(':', StringComparison.Ordinal) ? LocalPath(each) : each));
         return service.With("build", build);
     }
 

@@ -113,8 +113,12 @@ sealed class Resolver(Project project, Interpolator interpolator, ConvertContext
             resource ??= use.AsText(null);
             used.Add((name, resource.WithDefault("name", resource["external"].IsTrue ? name : $"{project.Name}_{name}")));
         }
+        // Builds checks these itself, and only for a service that is built.
+        var inBuilds = services.Fields.Values.SelectMany(service => service["build"][kind].Items).Select(use => use["source"].Or(use).Text);
+        used.AddRange(declared.Fields.Where(each => inBuilds.Contains(each.Key) && !used.Exists(other => other.Item1 == each.Key))
+            .Select(each => (each.Key, each.Value.WithDefault("name", $"{project.Name}_{each.Key}"))).ToArray());
         var inAnyProfile = Uses(kind, project.Services).Concat(Uses(kind, services)).Select(use => use.Name);
-        foreach (var unused in declared.Fields.Keys.Except(inAnyProfile))
+        foreach (var unused in declared.Fields.Keys.Except(inAnyProfile.Concat(inBuilds.OfType<string>())))
             diagnostics.Warn(declared[unused], "has no effect: no service uses it");
         return declared.AsMap(used);
     }

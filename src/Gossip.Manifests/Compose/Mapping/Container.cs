@@ -5,7 +5,8 @@ using static Gossip.Formats.Compose.Mapping.Json;
 namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>A service's container: what it runs, its health check and its resources.</summary>
-sealed class Container(Service service, Diagnostics diagnostics)
+/// <param name="built">Its image, if the project builds that.</param>
+sealed class Container(Service service, Diagnostics diagnostics, string? built)
 {
     /// <summary>The most that a probe may have. Docker never kills a container for its health.</summary>
     const int NeverGivesUp = 1_000_000;
@@ -24,7 +25,7 @@ sealed class Container(Service service, Diagnostics diagnostics)
         var interval = WholeSeconds(health["interval"], 30);
         var retries = health["retries"].Number is > 0 and { } count ? (int)Math.Min(count, NeverGivesUp) : 3;
         return Map(
-            ("name", service.Name), ("image", Image()), ("imagePullPolicy", PullPolicy()),
+            ("name", service.Name), ("image", built ?? Image()), ("imagePullPolicy", built is null ? PullPolicy() : "IfNotPresent"),
             ("command", TextList(command.Select(Literal))), ("args", TextList(args.Select(Literal))),
             ("workingDir", service["working_dir"].Text is { Length: > 0 } directory ? directory : null), ("env", List(Variables())),
             ("tty", IfTrue(service["tty"].IsTrue)), ("stdin", IfTrue(service["stdin_open"].IsTrue)),
@@ -45,7 +46,7 @@ sealed class Container(Service service, Diagnostics diagnostics)
     {
         if (service["image"].Text is { Length: > 0 } image) return image;
         diagnostics.Error(service["build"], service["build"].IsSet
-            ? "needs an image that the nodes can pull: add 'image: REGISTRY/NAME', then run 'docker compose build --push'"
+            ? "is built only by 'gossip apply': use that, or push the image and name it in 'image:'"
             : "has no image: add 'image:'");
         return null;
     }

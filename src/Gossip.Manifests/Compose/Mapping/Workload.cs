@@ -7,7 +7,7 @@ using static Gossip.Formats.Compose.Mapping.Json;
 namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>The Deployment, DaemonSet or Job of a service.</summary>
-sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyList<PodPort> ports)
+sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyList<PodPort> ports, Builds builds)
 {
     const int DefaultGraceSeconds = 10;
 
@@ -90,7 +90,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
             if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
             else annotations.Add((key, value.Text));
         var pids = service.Deploy["resources"]["limits"]["pids"].Or(service["pids_limit"]).Number;
-        string?[] versions = [.. mounts.Hashes, .. RestartedWith().Select(other => other.ToString())];
+        string?[] versions = [.. mounts.Hashes, .. RestartedWith().Select(VersionOf)];
         (string, string?)[] own =
         [
             // Other nodes' rules and DNS must know the pod's address before its first connection.
@@ -109,7 +109,8 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     JsonObject PodSpec()
     {
         var security = new Security(service, diagnostics);
-        var container = new Container(service, diagnostics).ToJson().Set("ports", List(ports.Select(port => port.ToContainerPort())))
+        var container = new Container(service, diagnostics, builds.ImageOf(service)).ToJson()
+            .Set("ports", List(ports.Select(port => port.ToContainerPort())))
             .Set("volumeMounts", List(mounts.VolumeMounts)).Set("securityContext", security.OfContainer());
         return Map(
         [
@@ -140,8 +141,14 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         ];
     }
 
-    IEnumerable<Entry> RestartedWith() =>
-        service["depends_on"].Fields.Where(each => each.Value["restart"].IsTrue).Select(each => target.Project.Services[each.Key]);
+    IEnumerable<string> RestartedWith() =>
+        service["depends_on"].Fields.Where(each => each.Value["restart"].IsTrue).Select(each => each.Key);
+
+    /// <summary>A built service has a path of this machine in it, which must not make a difference between two checkouts.</summary>
+    string VersionOf(string key) =>
+        target.Services.FirstOrDefault(each => each.Key == key) is { } other && builds.ImageOf(other) is { } image
+            ? $"{other.Entry.Without("build")}{image}"
+            : target.Project.Services[key].ToString();
 
     static string? Joined(IEnumerable<string> names) => string.Join(',', names) is { Length: > 0 } text ? text : null;
 

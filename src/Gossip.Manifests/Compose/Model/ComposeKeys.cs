@@ -34,7 +34,7 @@ enum Shape : byte
     /// <summary>Such mappings under names that the user chooses.</summary>
     Named,
 
-    /// <summary>Not looked into, because it is warned about or rejected as a whole.</summary>
+    /// <summary>Not looked into, because it is warned about or rejected as a whole, or checked only where it is used.</summary>
     Opaque,
 }
 
@@ -69,14 +69,14 @@ static class ComposeKeys
         .. No("", "run the model's server as a service", ("models", Opaque), ("services.models", Opaque)),
         .. No("services", "run it as a service with an image", ("provider", Opaque)),
         .. Warn("services", "it is for development on one machine", ("develop", Opaque), ("attach", Flag)),
-        .. Warn("services", "nodes pull `image`, so build and push it first", ("build", Opaque)),
+        .. Yes("services", "See [builds](#builds)", ("build", Opaque)),
     ];
 
     static ComposeKey[] Container() =>
     [
         .. Yes("services", "The container's settings", ("image", Text), ("command", Command), ("entrypoint", Command),
             ("working_dir", Text), ("tty", Flag), ("stdin_open", Flag), ("stop_signal", Text), ("stop_grace_period", Duration)),
-        .. Yes("services", "`always`, `never` or `missing`", ("pull_policy", Text)),
+        .. Yes("services", "`always`, `never`, `missing` or `build`", ("pull_policy", Text)),
         .. Yes("services", "Variables in the pod template", ("environment", Pairs), ("env_file", Sections), ("env_file.path", LocalPath),
             ("env_file.required", Flag), ("env_file.format=raw", Text)),
         .. Yes("services", "The pod's labels and annotations", ("labels", Pairs), ("label_file", Texts), ("annotations", Pairs)),
