@@ -23,16 +23,19 @@ sealed class ImageCollector(
 
     public Func<DiskSpace> MeasureDisk { get; init; } = () => DiskSpace.Of(blobs.Root);
 
-    /// <summary>Has no timer until the node has its first blob. Ends without an error when it is stopped.</summary>
+    /// <summary>Has no timer while the store is empty. Ends without an error when it is stopped.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         try
         {
-            await blobs.Used.WaitAsync(stop).ConfigureAwait(false);
+            await AloneAsync(layers.RemoveLeftovers, stop).ConfigureAwait(false);
             while (true)
             {
-                await CollectAsync(0, stop).ConfigureAwait(false);
+                var addition = blobs.NextAddition;
+                if (blobs.IsEmpty && layers.All().Count == 0) await addition.WaitAsync(stop).ConfigureAwait(false);
+                // The wait comes first: after a reboot, pods need a moment to take their images again.
                 await Task.Delay(Period, time, stop).ConfigureAwait(false);
+                await CollectAsync(0, stop).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -41,12 +44,14 @@ sealed class ImageCollector(
     }
 
     /// <summary>Collects as if so many more bytes were on the disk already. An error of the disk is logged, not thrown.</summary>
-    public async Task CollectAsync(long bytesNeeded, CancellationToken cancel)
+    public Task CollectAsync(long bytesNeeded, CancellationToken cancel) => AloneAsync(() => Collect(bytesNeeded, cancel), cancel);
+
+    async Task AloneAsync(Action work, CancellationToken cancel)
     {
         await oneAtATime.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            await Task.Run(() => Collect(bytesNeeded, cancel), cancel).ConfigureAwait(false);
+            await Task.Run(work, cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -101,13 +101,15 @@ sealed class LayerStore
         foreach (var name in names) Remove(name);
     }
 
-    static void Check(IReadOnlyList<Descriptor> image, IReadOnlyList<Digest> diffIds)
+    void Check(IReadOnlyList<Descriptor> image, IReadOnlyList<Digest> diffIds)
     {
         if (!Libc.IsSupported) throw new IOException("images are unpacked only on 64-bit Linux. Use Docker or Podman on this machine");
         if (image.Count != diffIds.Count)
             throw new InvalidDataException($"the manifest has {image.Count} layers, and the configuration {diffIds.Count}. Build it again");
         if (image.Count > MaxLayers)
             throw new InvalidDataException($"the image has {image.Count} layers, and the limit is {MaxLayers}. Merge some");
+        if (image.Sum(layer => (decimal)layer.Size) > options.MaxUnpackedBytes)
+            throw UnpackBudget.Exceeded(options.MaxUnpackedBytes, "bytes");
         if (image.FirstOrDefault(layer => layer.MediaType.EndsWith("+encrypted", StringComparison.Ordinal)) is { } encrypted)
             throw new InvalidDataException($"layer {encrypted.Digest.Short} is encrypted, which is not supported");
     }
@@ -205,9 +207,16 @@ sealed class LayerStore
 
     void Remove(string name)
     {
-        lock (gate) leftovers.Add(name);
-        using (var directory = OpenDirectory.At(Directory)) directory.Remove(name);
-        lock (gate) leftovers.Remove(name);
+        try
+        {
+            using (var directory = OpenDirectory.At(Directory)) directory.Remove(name);
+            lock (gate) leftovers.Remove(name);
+        }
+        catch (IOException)
+        {
+            lock (gate) leftovers.Add(name);
+            throw;
+        }
     }
 
     UnpackedLayer? Get(string id)

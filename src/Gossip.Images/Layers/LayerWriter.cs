@@ -21,6 +21,9 @@ sealed class LayerWriter : IDisposable
     readonly byte[] buffer = new byte[64 * 1024];
     bool hasDefaultAcls;
 
+    /// <summary>Directories that the archive has no entry for, and that were created to hold a whiteout.</summary>
+    readonly HashSet<string> scaffolds = [];
+
     /// <param name="lowers">Highest first.</param>
     public LayerWriter(OpenDirectory target, List<OpenDirectory> lowers, UnpackBudget budget, WritePace pace)
     {
@@ -95,6 +98,7 @@ sealed class LayerWriter : IDisposable
     {
         using var file = directory.CreateFile(name);
         var end = 0L;
+        if (entry.Extents.Count > 1) budget.AddBytes((long)entry.Extents.Count * BlockBytes); // each takes a block, however short it is
         foreach (var (offset, length) in entry.Extents)
             for (var at = offset; at < offset + length; at = end)
             {
@@ -115,6 +119,7 @@ sealed class LayerWriter : IDisposable
         var directory = Materialize(parent);
         if (parent.FindUpper(name) is { Status.IsDirectory: true })
         {
+            scaffolds.Remove($"{parent.Path}{name}/");
             ReplaceAttributes(directory, name, attributes);
             return;
         }
@@ -143,11 +148,12 @@ sealed class LayerWriter : IDisposable
         if (name is "" or "." or "..") throw new InvalidDataException("it is a whiteout without a name");
         // A whiteout over nothing would be listed as a broken file.
         if (parent.FindLower(name) is null) return;
-        switch (parent.FindUpper(name))
+        if (parent.FindUpper(name) is { Status.IsDirectory: true })
         {
-            case null: Materialize(parent).CreateNode(name, FileStatus.CharacterDevice); break;
-            case { Status.IsDirectory: true }: MakeOpaque(parent.Upper!, name); break;
+            MakeOpaque(parent.Upper!, name, $"{parent.Path}{name}/");
+            RemoveScaffold(parent.Upper!, name, $"{parent.Path}{name}/");
         }
+        if (parent.FindUpper(name) is null) Materialize(parent, isScaffold: true).CreateNode(name, FileStatus.CharacterDevice);
     }
 
     void HideAll(StackedDirectory directory)
@@ -159,21 +165,21 @@ sealed class LayerWriter : IDisposable
         }
         else if (directory.Lowers.Count > 0)
         {
-            MakeOpaque(Materialize(directory), OpenDirectory.Self);
+            MakeOpaque(Materialize(directory, isScaffold: true), OpenDirectory.Self, directory.Path);
             directory.HideLowers();
         }
     }
 
-    static void MakeOpaque(OpenDirectory parent, string name)
+    void MakeOpaque(OpenDirectory parent, string name, string path)
     {
         if (parent.HasAttribute(name, StackedDirectory.OpaqueAttribute)) return;
         if (!parent.TrySetAttribute(name, StackedDirectory.OpaqueAttribute, [(byte)'y']))
             throw new IOException("the file system has no extended attributes. Put the data directory on ext4, XFS or btrfs");
-        RemoveWhiteouts(parent, name);
+        RemoveWhiteouts(parent, name, path);
     }
 
     /// <summary>overlayfs lists the whiteouts of a directory that is merged with no other.</summary>
-    static void RemoveWhiteouts(OpenDirectory parent, string name)
+    void RemoveWhiteouts(OpenDirectory parent, string name, string path)
     {
         using var directory = parent.Open(name);
         var modified = directory.Status(OpenDirectory.Self)!.Value.Modified;
@@ -181,34 +187,43 @@ sealed class LayerWriter : IDisposable
             switch (directory.Status(child))
             {
                 case { IsWhiteout: true }: directory.Remove(child); break;
-                case { IsDirectory: true } when !directory.HasAttribute(child, StackedDirectory.OpaqueAttribute):
-                    RemoveWhiteouts(directory, child);
+                case { IsDirectory: true }:
+                    var below = $"{path}{child}/";
+                    if (!directory.HasAttribute(child, StackedDirectory.OpaqueAttribute)) RemoveWhiteouts(directory, child, below);
+                    RemoveScaffold(directory, child, below);
                     break;
             }
         directory.SetTime(OpenDirectory.Self, modified);
     }
 
+    void RemoveScaffold(OpenDirectory parent, string name, string path)
+    {
+        if (scaffolds.Remove(path)) parent.RemoveIfEmpty(name);
+    }
+
     /// <summary>Creates a directory that the archive uses without an entry for it.</summary>
-    OpenDirectory Materialize(StackedDirectory directory)
+    OpenDirectory Materialize(StackedDirectory directory, bool isScaffold = false)
     {
         if (directory.Upper is { } upper) return upper;
-        var above = Materialize(directory.Parent!);
+        var above = Materialize(directory.Parent!, isScaffold);
         if (directory.Parent!.FindUpper(directory.Name) is { Status.IsWhiteout: false })
             throw new InvalidDataException($"{TarEntry.Show(directory.Path[..^1])} is not a directory");
         budget.AddFile();
         CreateDirectory(directory.Parent, directory.Name);
         directory.Upper = above.Open(directory.Name);
         Inherit(directory);
+        if (isScaffold) scaffolds.Add(directory.Path);
         return directory.Upper;
     }
 
     void CreateDirectory(StackedDirectory parent, string name)
     {
-        var replaces = parent.FindUpper(name) is not null;
+        var (replaces, path) = (parent.FindUpper(name) is not null, $"{parent.Path}{name}/");
+        scaffolds.Remove(path);
         if (replaces) parent.Upper!.Remove(name);
         parent.Upper!.CreateDirectory(name);
         // What it replaces had hidden the lower directory, which must not come back.
-        if (replaces && parent.FindLower(name) is { Status.IsDirectory: true }) MakeOpaque(parent.Upper, name);
+        if (replaces && parent.FindLower(name) is { Status.IsDirectory: true }) MakeOpaque(parent.Upper, name, path);
         DiskBytes += BlockBytes;
         pace.Wrote(null, BlockBytes);
     }

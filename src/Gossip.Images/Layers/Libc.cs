@@ -7,7 +7,7 @@ namespace Gossip.Images.Layers;
 /// <summary>The calls of 64-bit Linux that unpacking needs. Names are bytes: see <see cref="Bytes"/>.</summary>
 static partial class Libc
 {
-    public const int NotPermitted = 1, NoEntry = 2, Exists = 17, NotDirectory = 20, IsDirectory = 21, NoData = 61, NotSupported = 95;
+    public const int NotPermitted = 1, NoEntry = 2, IsDirectory = 21, NotEmpty = 39, NoData = 61, NotSupported = 95;
     public const int WorkingDirectory = -100, NoFollow = 0x100, RemoveDirectory = 0x200; // AT_*
     public const int CreateNew = 0x1 | 0x40 | 0x80 | 0x80000; // O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC
 

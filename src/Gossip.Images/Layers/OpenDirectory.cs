@@ -38,12 +38,8 @@ sealed class OpenDirectory : IDisposable
     /// <summary>Entries may be removed meanwhile.</summary>
     public IEnumerable<string> Names()
     {
-        const int LengthAt = 16, NameAt = 19; // struct linux_dirent64
         using var listing = Open(Self);
-        var buffer = new byte[2048];
-        while (Check(getdents64(listing.descriptor, buffer), "list a directory") is > 0 and var length)
-            for (var at = 0; at < length; at += BitConverter.ToUInt16(buffer, at + LengthAt))
-                if (TarHeader.Text(buffer.AsSpan(at + NameAt)) is not ("." or "..") and var name) yield return name;
+        foreach (var name in listing.ListOnce()) yield return name;
     }
 
     public SafeFileHandle CreateFile(string name) =>
@@ -60,7 +56,7 @@ sealed class OpenDirectory : IDisposable
     {
         if (device.Major > 0xFFF || device.Minor > 0xFFFFF) throw new InvalidDataException("its device number is out of range");
         var number = (device.Major << 8) | (device.Minor & 0xFF) | ((device.Minor & ~0xFFu) << 12);
-        Check(mknodat(descriptor, Single(name), type, number), "create the device");
+        Check(mknodat(descriptor, Single(name), type, number), "create a special file in the data directory");
     }
 
     /// <summary>With all that is in it. Nothing if there is none.</summary>
@@ -69,8 +65,13 @@ sealed class OpenDirectory : IDisposable
         if (unlinkat(descriptor, Single(name), 0) == 0 || Error == NoEntry) return;
         if (Error != IsDirectory) throw Failure("remove a file");
         using (var directory = Open(name))
-            foreach (var child in directory.Names()) directory.Remove(child);
+            foreach (var child in directory.ListOnce()) directory.Remove(child);
         Check(unlinkat(descriptor, Single(name), RemoveDirectory), "remove a directory");
+    }
+
+    public void RemoveIfEmpty(string name)
+    {
+        if (unlinkat(descriptor, Single(name), RemoveDirectory) != 0 && Error != NotEmpty) throw Failure("remove a directory");
     }
 
     public void SetOwner(string name, uint user, uint group) =>
@@ -119,6 +120,16 @@ sealed class OpenDirectory : IDisposable
     public void SyncFileSystem() => Check(syncfs(descriptor), "write to the disk");
 
     public void Dispose() => _ = close(descriptor);
+
+    /// <summary>It moves the descriptor's position to the end.</summary>
+    IEnumerable<string> ListOnce()
+    {
+        const int LengthAt = 16, NameAt = 19; // struct linux_dirent64
+        var buffer = new byte[2048];
+        while (Check(getdents64(descriptor, buffer), "list a directory") is > 0 and var length)
+            for (var at = 0; at < length; at += BitConverter.ToUInt16(buffer, at + LengthAt))
+                if (TarHeader.Text(buffer.AsSpan(at + NameAt)) is not ("." or "..") and var name) yield return name;
+    }
 
     /// <summary>The calls for extended attributes take no directory.</summary>
     byte[] PathOf(string path) => Bytes(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{descriptor}/{path}"));

@@ -8,7 +8,7 @@ sealed class UnpackBudget(ImageOptions limits, long bytes, long files, Cancellat
     public long Bytes => bytes;
     public long Files => files;
 
-    public void AddBytes(int count)
+    public void AddBytes(long count)
     {
         cancel.ThrowIfCancellationRequested();
         if ((bytes += count) > limits.MaxUnpackedBytes) throw Exceeded(limits.MaxUnpackedBytes, "bytes");
@@ -20,6 +20,6 @@ sealed class UnpackBudget(ImageOptions limits, long bytes, long files, Cancellat
         if (++files > limits.MaxFiles) throw Exceeded(limits.MaxFiles, "files");
     }
 
-    static InvalidDataException Exceeded(long limit, string unit) =>
+    public static InvalidDataException Exceeded(long limit, string unit) =>
         new(string.Create(CultureInfo.InvariantCulture, $"the image unpacks to more than the limit of {limit:N0} {unit}. Make it smaller"));
 }

@@ -11,11 +11,8 @@ sealed class RegistryException(string message) : Exception(message)
     /// <summary>Whether the same request may succeed in a moment.</summary>
     public bool IsTransient { get; init; }
 
-    /// <summary>Whether no connection could be made.</summary>
+    /// <summary>Whether no connection could be made, or no TLS on it. An untrusted certificate is not this.</summary>
     public bool IsUnreachable { get; init; }
-
-    /// <summary>Whether the server was reached, but did not speak TLS.</summary>
-    public bool LacksTls { get; init; }
 
     public TimeSpan? RetryAfter { get; init; }
 

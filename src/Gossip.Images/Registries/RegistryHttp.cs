@@ -54,6 +54,7 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
     public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         request.Headers.TryAddWithoutValidation("User-Agent", "gossip");
+        request.Headers.TryAddWithoutValidation("Accept-Encoding", "identity");
         using var timeout = new CancellationTokenSource(options.StallTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
         try
@@ -120,6 +121,7 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
         {
             AllowAutoRedirect = false,
             UseCookies = false,
+            ConnectCallback = (context, cancel) => HappyEyeballs.ConnectAsync(context.DnsEndPoint, cancel),
             Proxy = RegistryProxy.OfEnvironment(),
             ActivityHeadersPropagator = null,
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(20),
@@ -166,7 +168,6 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
             $"TLS with {url.Authority} failed: {cause.Message.TrimEnd('.')}. "
             + $"If it serves plain HTTP, start the node with --registry-http {url.Authority}")
         {
-            LacksTls = true,
             IsUnreachable = true,
         },
         (HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError } tunnel, _) => new(

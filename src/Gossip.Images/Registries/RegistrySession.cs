@@ -45,8 +45,7 @@ sealed class RegistrySession(RegistryHttp http, TimeProvider time, Uri server, s
         {
             response = await SendToAsync(origin, path, create, cancel).ConfigureAwait(false);
         }
-        catch (RegistryException error) when (Plain is not null && origin != Plain && (reached is null || reached == Plain)
-            && (error.LacksTls || (error.IsUnreachable && Plain.Port != server.Port)))
+        catch (RegistryException error) when (error.IsUnreachable && Plain is not null && origin != Plain && reached != server)
         {
             response = await SendToAsync(Plain, path, create, cancel).ConfigureAwait(false);
         }

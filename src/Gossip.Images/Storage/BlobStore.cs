@@ -11,20 +11,28 @@ sealed class BlobStore
     readonly string blobs, incoming;
     readonly Dictionary<Digest, int> holds = [];
     readonly Dictionary<string, BlobWriter> interrupted = [];
-    readonly TaskCompletionSource used = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    TaskCompletionSource? added;
 
     public BlobStore(string root)
     {
         Root = root;
         (blobs, incoming) = (Path.Combine(root, "blobs"), Path.Combine(root, "incoming"));
         if (Directory.Exists(incoming)) Directory.Delete(incoming, recursive: true);
-        if (Directory.Exists(blobs)) used.SetResult();
     }
 
     public string Root { get; }
 
-    /// <summary>Completes when the first blob is started, or at once if there were any before.</summary>
-    public Task Used => used.Task;
+    /// <summary>Completes when the next blob is committed or suspended.</summary>
+    public Task NextAddition =>
+        LazyInitializer.EnsureInitialized(ref added, () => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (interrupted) return interrupted.Count == 0 && !List().Any();
+        }
+    }
 
     /// <summary>Null if it is not here.</summary>
     public long? SizeOf(Digest digest) => new FileInfo(PathOf(digest)) is { Exists: true } file ? file.Length : null;
@@ -61,7 +69,6 @@ sealed class BlobStore
     public BlobWriter Create(string algorithm = Digest.Sha256)
     {
         OwnerOnly.CreateFolder(incoming);
-        used.TrySetResult();
         return new BlobWriter(Path.Combine(incoming, Guid.NewGuid().ToString("N")), algorithm, Publish);
     }
 
@@ -70,6 +77,7 @@ sealed class BlobStore
     {
         lock (interrupted)
             if (!interrupted.TryAdd(source, writer)) writer.Dispose();
+        Interlocked.Exchange(ref added, null)?.SetResult();
     }
 
     public BlobWriter? Resume(string source)
@@ -154,6 +162,7 @@ sealed class BlobStore
             foreach (var above in (string[])[blobs, Root, Path.GetDirectoryName(Path.GetFullPath(Root))!]) Posix.SyncFolder(above);
         }
         Durable.Move(written, PathOf(digest));
+        Interlocked.Exchange(ref added, null)?.SetResult();
     }
 
     sealed class Holding(Dictionary<Digest, int> holds, Digest[] held) : IDisposable
