@@ -14,7 +14,8 @@ static class HappyEyeballs
     public static async ValueTask<Stream> ConnectAsync(DnsEndPoint server, CancellationToken cancel)
     {
         var addresses = await Dns.GetHostAddressesAsync(server.Host, cancel).ConfigureAwait(false);
-        var alternating = addresses.GroupBy(address => address.AddressFamily).SelectMany(family => family.Index()).OrderBy(one => one.Index);
+        var alternating = addresses.GroupBy(address => address.AddressFamily).SelectMany(family => family.Index())
+            .OrderBy(one => one.Index);
         return await ConnectAsync(new Queue<IPEndPoint>(alternating.Select(one => new IPEndPoint(one.Item, server.Port))), cancel)
             .ConfigureAwait(false);
     }

@@ -31,7 +31,8 @@ public sealed class ImageCollectorTests : IDisposable
         cache = new ImageCache(store.Root, time);
 
         Assert.Equal(current.Digest, cache.Find("registry.test", "app", "latest")!.Digest);
-        Assert.Equal(["1", "a", "b"], cache.Find("registry.test", "app", $"{old.Digest}") is { } found ? found.Tags.Concat(found.Access) : []);
+        var found = cache.Find("registry.test", "app", $"{old.Digest}")!;
+        Assert.Equal(["1", "a", "b"], found.Tags.Concat(found.Access));
         Assert.Null(cache.Find("registry.test", "other", "latest"));
         Assert.Equal((true, false), (cache.Has("registry.test", old.Blobs[1]), cache.Has("other.test", old.Blobs[1])));
     }
@@ -171,7 +172,8 @@ public sealed class ImageCollectorTests : IDisposable
     async Task<CachedImage> PullAsync(string repository, params int[] layers)
     {
         var built = BuiltImage.Of([.. layers.Select(seed => BuiltLayer.Random(LayerBytes, seed))]);
-        var image = new CachedImage("registry.test", repository, built.Digest, built.Digest, [built.Digest, .. built.Blobs.Keys], 0, ["latest"], []);
+        var image = new CachedImage(
+            "registry.test", repository, built.Digest, built.Digest, [built.Digest, .. built.Blobs.Keys], 0, ["latest"], []);
         await store.UnpackAsync(built);
         cache.Add(image);
         time.Now += TimeSpan.FromSeconds(1);

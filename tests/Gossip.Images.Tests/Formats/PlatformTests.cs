@@ -19,7 +19,8 @@ public sealed class PlatformTests
     [InlineData("linux/arm/v6", "linux/arm linux/arm/v7", null)]
     public void The_closest_entry_of_an_index_is_chosen(string machine, string offered, string? expected)
     {
-        var entries = offered.Split(' ').Select(name => new Descriptor(MediaTypes.OciManifest, Digest.Of([]), 0) { Platform = Parse(name) });
+        var entries = offered.Split(' ')
+            .Select(name => new Descriptor(MediaTypes.OciManifest, Digest.Of([]), 0) { Platform = Parse(name) });
 
         Assert.Equal(expected, Parse(machine)!.Choose(entries) is { } chosen ? $"{chosen.Platform?.ToString() ?? "none"}" : null);
     }
@@ -41,8 +42,10 @@ public sealed class PlatformTests
             """u8.ToArray());
 
         var settings = config.Settings;
-        Assert.Equal(("linux/arm/v6", "1:2", "", "SIGQUIT"), ($"{config.Platform}", settings.User, settings.WorkingDirectory, settings.StopSignal));
-        Assert.Equal(["run", "A=b", "/data"], (string[])[.. settings.Entrypoint, .. settings.Command, .. settings.Environment, .. settings.Volumes]);
+        Assert.Equal("linux/arm/v6", $"{config.Platform}");
+        Assert.Equal(("1:2", "", "SIGQUIT"), (settings.User, settings.WorkingDirectory, settings.StopSignal));
+        Assert.Equal(
+            ["run", "A=b", "/data"], settings.Entrypoint.Concat(settings.Command).Concat(settings.Environment).Concat(settings.Volumes));
     }
 
     [Theory]

@@ -1,4 +1,3 @@
-using Gossip.Images.Formats;
 using Gossip.Images.Layers;
 using Gossip.Tests.Images;
 
@@ -16,10 +15,11 @@ public sealed class LayerStoreTests : IDisposable
         var outside = Directory.CreateDirectory(Path.Combine(store.Scratch, "outside")).FullName;
         await File.WriteAllTextAsync(Path.Combine(outside, "victim"), "intact");
         var before = Outside();
-        var links = new TarBuilder().Symlink("absolute", outside).Symlink("relative", "../../../outside").Symlink("chain", "relative/../outside")
-            .Symlink("file", $"{outside}/victim").Symlink("directory", outside);
-        var attack = (TarBuilder tar) => tar.File("../../../outside/a").File($"{outside}/b").File("absolute/c").File("relative/d").File("chain/e")
-            .File("absolute/.wh.victim").File("relative/.wh..wh..opq").File("file", "overwritten").Directory("directory", "777");
+        var links = new TarBuilder().Symlink("absolute", outside).Symlink("relative", "../../../outside")
+            .Symlink("chain", "relative/../outside").Symlink("file", $"{outside}/victim").Symlink("directory", outside);
+        var attack = (TarBuilder tar) => tar.File("../../../outside/a").File($"{outside}/b").File("absolute/c").File("relative/d")
+            .File("chain/e").File("absolute/.wh.victim").File("relative/.wh..wh..opq")
+            .File("file", "overwritten").Directory("directory", "777");
 
         string[] layers = [await store.UnpackAsync(links, attack(new TarBuilder())), await store.UnpackAsync(attack(links))];
 
@@ -37,6 +37,7 @@ public sealed class LayerStoreTests : IDisposable
         var random = new Random(3);
         var outside = Directory.CreateDirectory(Path.Combine(store.Scratch, "outside")).FullName;
         string[] parts = ["a", "b", "a", "b", "..", ".", "outside", ".wh.a"];
+        var deep = string.Join('/', Enumerable.Repeat("d", 30)); // so that even an escape would stay in the test's directory
         TestStore.RequireLinux();
         for (var round = 0; round < 150; round++)
         {
@@ -50,8 +51,7 @@ public sealed class LayerStoreTests : IDisposable
                     3 => tar.Symlink(Name(), random.Next(2) == 0 ? outside : "../../outside"),
                     _ => tar.Symlink(Name(), parts[random.Next(parts.Length)]),
                 };
-            // So deep that no number of steps up in these archives could leave the test's directory.
-            var layer = Directory.CreateDirectory(Path.Combine(store.Scratch, string.Join('/', Enumerable.Repeat("d", 30)), $"{round}", "layer"));
+            var layer = Directory.CreateDirectory(Path.Combine(store.Scratch, deep, $"{round}", "layer"));
             using var target = OpenDirectory.At(layer.FullName);
             using var writer = new LayerWriter(target, [], new UnpackBudget(store.Options, 0, 0, default), new(layer.FullName));
             Assert.True(Record.Exception(() => writer.Write(new TarReader(new MemoryStream(tar.ToArray()))))
@@ -90,12 +90,25 @@ public sealed class LayerStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task Holes_are_free_but_each_extent_counts_as_a_block()
+    {
+        store.Options.MaxUnpackedBytes = 20_000;
+
+        var layer = await store.UnpackAsync(
+            new TarBuilder().Pax(("GNU.sparse.map", "0,1"), ("GNU.sparse.size", "5000000000")).File("a", "x"));
+
+        Assert.Equal(5_000_000_000, new FileInfo(Path.Combine(layer, "a")).Length);
+        await RejectedAsync("limit of 20,000 bytes", SampleArchives.Sparse(new TarBuilder(), "1.0"));
+    }
+
+    [Fact]
     public async Task A_layer_with_another_diff_id_is_not_kept()
     {
         var (secret, other) = (BuiltLayer.Of(new TarBuilder().File("secret")), BuiltLayer.Of(new TarBuilder().File("other")));
         await store.UnpackAsync(BuiltImage.Of(secret));
 
-        var error = await Assert.ThrowsAsync<InvalidDataException>(() => store.UnpackAsync(BuiltImage.Of(other with { DiffId = secret.DiffId })));
+        var lying = BuiltImage.Of(other with { DiffId = secret.DiffId });
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => store.UnpackAsync(lying));
 
         Assert.Contains($"the image says {secret.DiffId}", error.Message);
         Assert.Single(store.LayerDirectories);
@@ -198,7 +211,7 @@ public sealed class LayerStoreTests : IDisposable
 
         Assert.Equal<string>([name], rebooted.Layers.Find(image.Manifest.Layers, image.DiffIds)!.Value);
         Assert.Equal(50 * 7, TestStore.Shell("cat d/*", Path.Combine(rebooted.Layers.Directory, name)).Length);
-        Assert.All(image.Blobs.Keys, (Digest blob) => Assert.NotNull(rebooted.Blobs.Read(blob)));
+        Assert.All(image.Blobs.Keys, blob => Assert.NotNull(rebooted.Blobs.Read(blob)));
     }
 
     async Task RejectedAsync(string error, params TarBuilder[] layers)

@@ -16,13 +16,15 @@ static class SampleArchives
         var offsets = Enumerable.Range(1, 6).Select(i => i * 4096).ToArray();
         var data = Encoding.ASCII.GetBytes(new string('a', 512 * offsets.Length));
         (string, string)[] named = [("GNU.sparse.name", "sparse"), ("GNU.sparse.size", $"{SparseSize}"), ("GNU.sparse.numblocks", "6")];
+        var lines = $"6\n{string.Concat(offsets.Select(at => $"{at}\n512\n"))}";
         return format switch
         {
-            "0.0" => tar.Pax([.. named, .. offsets.SelectMany(at => new[] { ("GNU.sparse.offset", $"{at}"), ("GNU.sparse.numbytes", "512") })])
+            "0.0" => tar
+                .Pax([.. named, .. offsets.SelectMany(at => new[] { ("GNU.sparse.offset", $"{at}"), ("GNU.sparse.numbytes", "512") })])
                 .File("sparse", data),
             "0.1" => tar.Pax([.. named, ("GNU.sparse.map", string.Join(',', offsets.Select(at => $"{at},512")))]).File("other/name", data),
             "1.0" => tar.Pax(named[0], ("GNU.sparse.major", "1"), ("GNU.sparse.minor", "0"), ("GNU.sparse.realsize", $"{SparseSize}")).File(
-                "other/name", [.. Encoding.ASCII.GetBytes($"6\n{string.Concat(offsets.Select(at => $"{at}\n512\n"))}".PadRight(512, '\0')), .. data]),
+                "other/name", [.. Encoding.ASCII.GetBytes(lines.PadRight(512, '\0')), .. data]),
             _ => tar.Entry('S', "sparse", [.. Map(offsets[4..], 512), .. data], edit: header =>
             {
                 "ustar  \0"u8.CopyTo(header.AsSpan(257));
@@ -49,7 +51,8 @@ static class SampleArchives
         .Directory("./", "751")
         .Directory("bin/").Directory("tmp", "1777").Directory("home", "2750", 1000, 50)
         .File("bin/su", "setuid", "4755").File("/bin/wall", "setgid", "2711", 0, 5).File("./home/none", "", "0", 1000, 1000)
-        .Pax(("SCHILY.xattr.security.capability", Capability), ("SCHILY.xattr.user.bytes", "\0\n\xFF=")).File("bin/ping", "ping", "755", 7, 7)
+        .Pax(("SCHILY.xattr.security.capability", Capability), ("SCHILY.xattr.user.bytes", "\0\n\xFF="))
+        .File("bin/ping", "ping", "755", 7, 7)
         .HardLink("bin/ping6", "bin/ping").Symlink("bin/absolute", "/bin/su").Symlink("bin/dangling", "../../nothing")
         .HardLink("bin/linked-link", "./bin/absolute")
         .Pax(("uid", "3000000"), ("gid", "4000000000"), ("mtime", "1234567890.123456789")).File("tmp/pax", "pax")

@@ -48,7 +48,10 @@ public sealed class TarReaderTests
             .Entry('7', "typed", [], "100644", edit: header => TarBuilder.Number(header.AsSpan(136, 12), -5));
 
         Assert.Equal(
-            [("sized", "", new UnixTime(TarBuilder.Time), 0x1A4u), ("large", "ab", new(-2, 750_000_000), 0x1A4), ("typed", "", new(-5), 0x1A4)],
+            [
+                ("sized", "", new UnixTime(TarBuilder.Time), 0x1A4u), ("large", "ab", new(-2, 750_000_000), 0x1A4),
+                ("typed", "", new(-5), 0x1A4),
+            ],
             Read(tar.ToArray()).Select(read => (read.Entry.Name, read.Data, read.Entry.Attributes.Modified, read.Entry.Attributes.Mode)));
     }
 
@@ -66,13 +69,16 @@ public sealed class TarReaderTests
             ("out of range", new TarBuilder().File("a", group: uint.MaxValue).ToArray()),
             ("zero byte", new TarBuilder().Pax(("path", "a\0b")).File("a").ToArray()),
             ("malformed record", new TarBuilder().Entry('x', "pax", "99 a=b\n"u8.ToArray()).File("a").ToArray()),
-            ("limit of 1 MiB", new TarBuilder().Entry('L', "a", [], edit: header => TarBuilder.Number(header.AsSpan(124, 12), 1L << 40)).ToArray()),
-            ("negative size", new TarBuilder().Entry('0', "a", [], edit: header => TarBuilder.Number(header.AsSpan(124, 12), -512)).ToArray()),
+            ("limit of 1 MiB", Sized('L', 1L << 40)),
+            ("negative size", Sized('0', -512)),
             ("malformed map", new TarBuilder().Pax(("GNU.sparse.map", "0,2,1,2"), ("GNU.sparse.size", "9")).File("a", "abcd").ToArray()),
             ("unknown tar type", new TarBuilder().Entry('M', "a", []).ToArray()),
         ];
 
         Assert.All(cases, bad => Assert.Contains(bad.Error, Assert.Throws<InvalidDataException>(() => Read(bad.Archive)).Message));
+
+        static byte[] Sized(char type, long size) =>
+            new TarBuilder().Entry(type, "a", [], edit: header => TarBuilder.Number(header.AsSpan(124, 12), size)).ToArray();
     }
 
     [Fact]

@@ -13,8 +13,8 @@ public sealed class UmociTests : IDisposable
     static readonly Dictionary<string, TarBuilder[]> Cases = new()
     {
         ["every kind of entry"] = [SampleArchives.EveryKind()],
-        ["sparse files"] = [SampleArchives.Sparse(Base(), "0.0").HardLink("a", "sparse"), SampleArchives.Sparse(new(), "0.1").HardLink("b", "sparse"),
-            SampleArchives.Sparse(new(), "1.0")],
+        ["sparse files"] = [SampleArchives.Sparse(Base(), "0.0").HardLink("a", "sparse"),
+            SampleArchives.Sparse(new(), "0.1").HardLink("b", "sparse"), SampleArchives.Sparse(new(), "1.0")],
         ["parents without entries"] = [Base(), new TarBuilder().File("tmp/x").File("home/app/deep/x"), new TarBuilder().File("home/app/y")],
         ["below a lower symbolic link"] = [Base(), new TarBuilder().File("lib/new").File("absolute/other").File("lib/.wh.libc")],
         ["a directory replaces a link"] = [Base(), new TarBuilder().Directory("lib").File("lib/new")],
@@ -81,7 +81,8 @@ public sealed class UmociTests : IDisposable
                 {
                     var (parent, name) = ($"t{tree}", "ab"[random.Next(2)]);
                     tar.Directory(parent);
-                    for (var depth = random.Next(3); depth > 0; depth--) tar.Directory(parent += $"/{"ab"[random.Next(2)]}", $"7{count}{count}");
+                    for (var depth = random.Next(3); depth > 0; depth--)
+                        tar.Directory(parent += $"/{"ab"[random.Next(2)]}", $"7{count}{count}");
                     _ = random.Next(7) switch
                     {
                         0 or 1 => tar.File($"{parent}/{name}", $"{random.Next()}", user: count),

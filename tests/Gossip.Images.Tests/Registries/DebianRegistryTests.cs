@@ -45,10 +45,12 @@ public sealed class DebianRegistryTests : PullTest
         {
             var (repository, login) = (context.Request.Query["scope"][0]!.Split(':')[1], $"{context.Request.Headers.Authorization}");
             if (login != "" && login != FakeRegistry.Basic(AliceLogin)) return Respond(401)(context);
-            return Respond(200, $$"""{"token":"{{Token(repository, login != "" || repository == "public" ? "\"pull\"" : "")}}"}""")(context);
+            var actions = login != "" || repository == "public" ? "\"pull\"" : "";
+            return Respond(200, $$"""{"token":"{{Token(repository, actions)}}"}""")(context);
         });
+        var realm = $"http://localhost:{service.Url.Port}/token";
         await using var registry = await DebianRegistry.StartAsync(
-            $"auth: {{token: {{realm: \"http://localhost:{service.Url.Port}/token\", service: test, issuer: test, rootcertbundle: {bundle}}}}}");
+            $"auth: {{token: {{realm: \"{realm}\", service: test, issuer: test, rootcertbundle: {bundle}}}}}");
         foreach (var repository in (string[])["team/app", "public"])
         {
             registry.Authorization = new AuthenticationHeaderValue("Bearer", Token(repository, "\"pull\",\"push\""));

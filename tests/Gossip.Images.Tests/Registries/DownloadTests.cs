@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Gossip.Core.Templates;
 using Gossip.Images.Formats;
 using Gossip.Images.Registries;
@@ -180,6 +182,33 @@ public sealed class DownloadTests : PullTest
 
         await pull;
         Assert.Single(mirror.Requests);
+    }
+
+    [Fact]
+    public async Task An_address_that_does_not_answer_is_overtaken()
+    {
+        using var silent = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        silent.Listen(0);
+        using var fillsTheQueue = new TcpClient();
+        await fillsTheQueue.ConnectAsync((IPEndPoint)silent.LocalEndPoint!);
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux is known to ignore connections when its queue is full");
+
+        using var stream = await HappyEyeballs.ConnectAsync(
+            new Queue<IPEndPoint>([(IPEndPoint)silent.LocalEndPoint!, IPEndPoint.Parse(Registry.Host)]), default);
+
+        Assert.Equal(Registry.Host, $"{((NetworkStream)stream).Socket.RemoteEndPoint}");
+    }
+
+    [Fact]
+    public async Task A_registry_that_is_down_fails_at_once()
+    {
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+
+        await FailsAsync($"cannot reach {closed.LocalEndPoint}", PullAsync(Open(host: $"{closed.LocalEndPoint}")));
+
+        Assert.Empty(Time.Waits);
     }
 
     /// <summary>Promises the rest of the layer, and breaks the connection when the client has got a part.</summary>

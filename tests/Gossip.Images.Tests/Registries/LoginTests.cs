@@ -11,7 +11,8 @@ public sealed class LoginTests : PullTest
     string token = "first";
 
     [Theory]
-    [InlineData("""Bearer realm="https://a/t?x=1,2",service="s",scope="repository:a:pull,push" """, "Bearer https://a/t?x=1,2|s|repository:a:pull,push")]
+    [InlineData("""Bearer realm="https://a/t?x=1,2",service="s",scope="repository:a:pull,push" """,
+        "Bearer https://a/t?x=1,2|s|repository:a:pull,push")]
     [InlineData("""Basic realm="a \"b\", c", bearer Realm = https://a/t ,service=s""", "Basic a \"b\", c;bearer https://a/t|s")]
     [InlineData("""Negotiate, Bearer realm="open""", "Negotiate ;Bearer open")]
     [InlineData("=,=\"", "")]
@@ -61,7 +62,8 @@ public sealed class LoginTests : PullTest
     public async Task Errors_of_a_token_service_show_no_secret()
     {
         var service = await DemandTokensAsync(Registry);
-        Always(service, context => Respond(401, $$"""{"errors":[{"message":"{{context.Request.Headers.Authorization}} {{Alice.Password}}"}]}""")(context));
+        Always(service, context =>
+            Respond(401, $$"""{"errors":[{"message":"{{context.Request.Headers.Authorization}} {{Alice.Password}}"}]}""")(context));
         Assert.True((await FailsAsync("(401: Basic *** ***)", PullAsync(Open(Alice)))).IsDenied);
 
         foreach (var body in (string[])["<html>", "{}", """{"token":"a\r\nb: c"}"""])

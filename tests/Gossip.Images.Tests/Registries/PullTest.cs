@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Images.Formats;
@@ -34,7 +35,7 @@ public abstract class PullTest : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    private protected async Task<FakeRegistry> StartAsync(System.Security.Cryptography.X509Certificates.X509Certificate2? certificate = null)
+    private protected async Task<FakeRegistry> StartAsync(X509Certificate2? certificate = null)
     {
         servers.Add(await FakeRegistry.StartAsync(certificate: certificate));
         return servers[^1];
