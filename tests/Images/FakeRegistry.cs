@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gossip.Images.Formats;
@@ -42,6 +43,22 @@ sealed class FakeRegistry : IAsyncDisposable
         await registry.app.StartAsync();
         registry.Url = new Uri(registry.app.Urls.First());
         return registry;
+    }
+
+    /// <summary>A server's certificate from a new authority, whose own is written to the file.</summary>
+    public static X509Certificate2 IssueCertificate(string host, string authorityFile)
+    {
+        using ECDsa authorityKey = ECDsa.Create(ECCurve.NamedCurves.nistP256), key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (from, to) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var request = new CertificateRequest("CN=test authority", authorityKey, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        using var authority = request.CreateSelfSigned(from, to);
+        File.WriteAllText(authorityFile, authority.ExportCertificatePem());
+        var names = new SubjectAlternativeNameBuilder();
+        if (IPAddress.TryParse(host, out var address)) names.AddIpAddress(address);
+        else names.AddDnsName(host);
+        request = new CertificateRequest("CN=registry", key, HashAlgorithmName.SHA256) { CertificateExtensions = { names.Build() } };
+        return request.Create(authority, from, to, [1]).CopyWithPrivateKey(key);
     }
 
     /// <summary>Adds an image, or moves its tag. Returns its full name.</summary>

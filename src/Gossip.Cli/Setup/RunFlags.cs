@@ -10,7 +10,7 @@ sealed record RunFlags(IReadOnlyDictionary<string, string[]> Values)
 {
     public static readonly RunFlags None = new(new Dictionary<string, string[]>());
 
-    static readonly string[] Paths = ["--data", "--key-file", "--token-file", "--audit-log"];
+    static readonly string[] Paths = ["--data", "--key-file", "--token-file", "--audit-log", "--registry-ca"];
 
     /// <summary>The option's value, or null if it is not set.</summary>
     public string? this[string option] => Values.GetValueOrDefault(option)?.LastOrDefault();

@@ -128,6 +128,8 @@ sealed class RunOptions
         Description = "Encrypt pod traffic to other nodes that have this option, with WireGuard",
     };
 
+    readonly RegistryOptions registries = new();
+
     public RunOptions()
     {
         transport.AcceptOnlyFromAmong("sockets", "lidgren");
@@ -143,7 +145,7 @@ sealed class RunOptions
         name, cluster, bind, port, advertise, join, discover, transport, expect, api, apiName, insecureApi, tokenFile, podSecurity,
         auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
-        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, untilInputEnds,
+        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, .. registries.All, untilInputEnds,
     ];
 
     /// <summary>Parses the arguments of a <c>gossip run</c> that is to be started later.</summary>
@@ -177,6 +179,7 @@ sealed class RunOptions
         if (parsed.GetValue(partitionGrace) is { } grace)
             options.Timings = options.Timings with { PartitionGrace = RunTexts.Duration("--partition-grace", grace) };
         ReadScheduling(parsed, options);
+        registries.Read(parsed, options);
         var engines = ReadRuntimes(parsed, options);
         var usesOci = ReadOci(parsed, options, hasEngine: engines.Length > 0);
         var hasContainers = engines.Length > 0 || (usesOci && OciRuntime.MayRun);

@@ -1,9 +1,9 @@
 namespace Gossip.Images.Storage;
 
 /// <summary>The size of a file system in bytes, and how much of it is available.</summary>
+/// <remarks>As in the percentage that <c>df</c> shows, blocks that are reserved for root count as neither.</remarks>
 readonly record struct DiskSpace(long Capacity, long Available)
 {
-    /// <summary>Blocks that only root may use count as used, as they do for the kubelet.</summary>
     public long Used => Capacity - Available;
 
     /// <summary>Of the file system that has the directory, or will have it.</summary>
@@ -13,6 +13,7 @@ readonly record struct DiskSpace(long Capacity, long Available)
         while (!Directory.Exists(path) && Path.GetDirectoryName(path) is { } above) path = above;
         if (OperatingSystem.IsWindows() && path.StartsWith(@"\\", StringComparison.Ordinal)) return default; // a share has no drive
         var drive = new DriveInfo(path);
-        return new DiskSpace(drive.TotalSize, drive.AvailableFreeSpace);
+        var available = drive.AvailableFreeSpace;
+        return new DiskSpace(drive.TotalSize - drive.TotalFreeSpace + available, available);
     }
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Gossip.Cli.Verbs;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -37,6 +39,33 @@ public sealed class RunOptionsTests : IDisposable
         var failure = Assert.Throws<CliFailure>(() => Read(args));
         Assert.Equal(2, failure.ExitCode);
         return failure.Message;
+    }
+
+    static string Images(NodeHost.Settings settings, Func<ImageOptions, IList<string>> list)
+    {
+        var values = "";
+        settings.Options.UseImages(images => values = string.Join(' ', list(images)));
+        return values;
+    }
+
+    string AuthorityFile()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var authority = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+        var file = Path.Combine(folder.FullName, "ca.pem");
+        File.WriteAllText(file, authority.ExportCertificatePem());
+        return file;
+    }
+
+    [Fact]
+    public void An_installed_node_keeps_its_registry_options()
+    {
+        var (options, parsed) = RunOptions.Parse(["--registry-ca", "a.pem", "--registry-ca", "b.pem", "--registry-http", "registry.test"]);
+
+        Assert.Equal(
+            ["--registry-ca", Path.GetFullPath("a.pem"), "--registry-ca", Path.GetFullPath("b.pem"), "--registry-http", "registry.test"],
+            Cli.Setup.RunFlags.Given(parsed, options.All).Words);
     }
 
     [Fact]
@@ -88,6 +117,9 @@ public sealed class RunOptionsTests : IDisposable
             ["--podman"] = (["unix:///podman"], Runtimes),
             ["--oci"] = ([Read().UsesOci ? "off" : "on"], settings => settings.UsesOci.ToString()),
             ["--process-isolation"] = (["none"], Runtimes),
+            ["--registry-mirror"] = (["docker.io=https://mirror.test"], settings => Images(settings, images => images.Mirrors)),
+            ["--registry-ca"] = ([AuthorityFile()], settings => Images(settings, images => images.AuthorityFiles)),
+            ["--registry-http"] = (["registry.test:5000"], settings => Images(settings, images => images.PlainHttpRegistries)),
             ["--until-input-ends"] = ([], settings => settings.UntilInputEnds.ToString()),
         };
         var declared = new RunOptions().All.Select(option => option.Name);
@@ -117,6 +149,10 @@ public sealed class RunOptionsTests : IDisposable
     [InlineData("--join", "::1:7373", "--join '::1:7373' is ambiguous: write [::1]:7373")]
     [InlineData("--partition-grace", "soon", "--partition-grace 'soon' is not a duration such as 30s, 3m or 0")]
     [InlineData("--join", "node:0", "'0' is not a port (1 to 65535)")]
+    [InlineData("--registry-mirror", "https://mirror.test", "--registry-mirror: 'https://mirror.test' is not a mirror. Write REGISTRY=URL")]
+    [InlineData("--registry-mirror", "docker.io=https://a:secret@mirror.test", "cannot have a user or a password")]
+    [InlineData("--registry-http", "http://registry.test", "Write HOST or HOST:PORT")]
+    [InlineData("--registry-ca", "missing.pem", "--registry-ca: Cannot read the certificate authority missing.pem")]
     [InlineData("--bind", "localhost", "--bind 'localhost': 'localhost' is not an IP address")]
     [InlineData("--bind", "1", "--bind '1'")]
     [InlineData("--advertise", "0.0.0.0", "--advertise '0.0.0.0'")]

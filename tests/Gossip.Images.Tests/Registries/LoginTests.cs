@@ -1,6 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Gossip.Images.Registries;
 using Gossip.Tests.Images;
 
@@ -122,11 +120,9 @@ public sealed class LoginTests : PullTest
     [Fact]
     public async Task HTTPS_needs_a_trusted_authority_and_never_leads_to_HTTP()
     {
-        var (authority, certificate) = Certificates();
-        var secure = await StartAsync(certificate);
-        secure.Add("team/app", "1", Image);
         var file = Path.Combine(Store.Scratch, "ca.pem");
-        await File.WriteAllTextAsync(file, authority.ExportCertificatePem());
+        var secure = await StartAsync(FakeRegistry.IssueCertificate("127.0.0.1", file));
+        secure.Add("team/app", "1", Image);
         using (var untrusting = new RegistryClient(new ImageOptions(), Time))
             await FailsAsync("--registry-ca", PullAsync(untrusting.Open(new(secure.Host, "team/app", "", ""), null)));
         Store.Options.AuthorityFiles.Add(file);
@@ -167,17 +163,5 @@ public sealed class LoginTests : PullTest
             return true;
         };
         return service;
-    }
-
-    static (X509Certificate2 Authority, X509Certificate2 Server) Certificates()
-    {
-        using ECDsa authorityKey = ECDsa.Create(ECCurve.NamedCurves.nistP256), key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (from, to) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        var request = new CertificateRequest("CN=test authority", authorityKey, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        var (authority, names) = (request.CreateSelfSigned(from, to), new SubjectAlternativeNameBuilder());
-        names.AddIpAddress(IPAddress.Loopback);
-        request = new CertificateRequest("CN=registry", key, HashAlgorithmName.SHA256) { CertificateExtensions = { names.Build() } };
-        return (authority, request.Create(authority, from, to, [1]).CopyWithPrivateKey(key));
     }
 }

@@ -1,9 +1,9 @@
 using System.Text;
 using Gossip.Images.Formats;
 
-namespace Gossip.Images.Tests.Formats;
+namespace Gossip.Images.Tests;
 
-public sealed class PlatformTests
+public sealed class FormatTests
 {
     [Theory]
     [InlineData("linux/amd64", "unknown/unknown windows/amd64 linux/386 linux/amd64/v3 linux/amd64", "linux/amd64")]
