@@ -4,6 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Images.Cache;
+using Gossip.Images.Formats;
 using Gossip.Images.Layers;
 using Gossip.Images.Peers;
 using Gossip.Images.Pulling;
@@ -88,8 +89,11 @@ sealed class ImageService : IImageService
     public async Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel) =>
         ImagePins.Find(await cluster.LookAsync(cancel).ConfigureAwait(false), request)?.Digest;
 
-    public async Task<string> PinAsync(ImageRequest request, string digest, CancellationToken cancel) =>
-        (await pins.ProposeAsync(request, new ImagePin(digest, Access: ""), cancel).ConfigureAwait(false)).Digest;
+    public async Task<string> PinAsync(ImageRequest request, IReadOnlyList<string> digests, CancellationToken cancel)
+    {
+        var pin = new ImagePin(digests[0], Access: "") { Platform = digests.Count > 1 ? $"{Platform.OfThisMachine}" : "" };
+        return (await pins.ProposeAsync(request, pin, cancel).ConfigureAwait(false)).Digest;
+    }
 
     /// <summary>Removes unused images if so many more bytes would fill the disk.</summary>
     public Task CollectAsync(long bytesNeeded, CancellationToken cancel) => collector.CollectAsync(bytesNeeded, cancel);

@@ -14,8 +14,9 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
     /// <summary>Replicas that start together would each load the same image.</summary>
     readonly SemaphoreSlim loading = new(1);
 
+    /// <returns>The image, and the name by which the engine has it.</returns>
     /// <exception cref="NotStarted">The image is not there, and cannot be had.</exception>
-    public async Task<ImageInspectResponse> EnsureAsync(ImageRequest request, CancellationToken cancel)
+    public async Task<(ImageInspectResponse Image, string Name)> EnsureAsync(ImageRequest request, CancellationToken cancel)
     {
         var isValid = ImageName.TryRead(request.Container.Image, out var name);
         if (source is null && name.Registry == ImageName.ClusterRegistry)
@@ -25,7 +26,7 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
         try
         {
             if (await source.FindPushedAsync(request, cancel).ConfigureAwait(false) is { } pushed)
-                return await LoadAsync(request, pushed, cancel).ConfigureAwait(false);
+                return (await LoadAsync(request, pushed, cancel).ConfigureAwait(false), pushed.Name);
         }
         catch (ImageUnavailable absent)
         {
@@ -36,24 +37,25 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
             : await PullPinnedAsync(source, request, name, cancel).ConfigureAwait(false);
     }
 
-    async Task<ImageInspectResponse> PullPinnedAsync(IImageSource pins, ImageRequest request, ImageName name, CancellationToken cancel)
+    async Task<(ImageInspectResponse, string)> PullPinnedAsync(
+        IImageSource pins, ImageRequest request, ImageName name, CancellationToken cancel)
     {
         var pin = await pins.FindPinAsync(request, cancel).ConfigureAwait(false);
-        var image = pin is not null && request.Container.PullPolicy != PullPolicy.Always
-            ? await engine.FindImageAsync(WithDigest(name, pin), cancel).ConfigureAwait(false)
-            : null;
-        if (image is not null) return await PullAsync(Pinned(pin!), cancel).ConfigureAwait(false);
-        image = await PullAsync(request, cancel).ConfigureAwait(false);
+        if (pin is not null && await engine.FindImageAsync(WithDigest(name, pin), cancel).ConfigureAwait(false) is not null)
+            return await PullByDigestAsync(pin).ConfigureAwait(false);
+        var tagged = await PullAsync(request, cancel).ConfigureAwait(false);
         // An image that was built or loaded on the engine has no digest, and is its owner's choice.
-        if (DigestsOf(image, name) is not [var own, ..] digests) return image;
-        pin ??= await pins.PinAsync(request, own, cancel).ConfigureAwait(false);
-        return digests.Contains(pin) ? image : await PullAsync(Pinned(pin), cancel).ConfigureAwait(false);
+        if (DigestsOf(tagged.Image, name) is not { Count: > 0 } digests) return tagged;
+        pin ??= await pins.PinAsync(request, digests, cancel).ConfigureAwait(false);
+        return digests.Contains(pin) ? (tagged.Image, WithDigest(name, pin)) : await PullByDigestAsync(pin).ConfigureAwait(false);
 
-        ImageRequest Pinned(string digest) => request with { Container = request.Container with { Image = WithDigest(name, digest) } };
+        Task<(ImageInspectResponse, string)> PullByDigestAsync(string digest) =>
+            PullAsync(request with { Container = request.Container with { Image = WithDigest(name, digest) } }, cancel);
     }
 
-    Task<ImageInspectResponse> PullAsync(ImageRequest request, CancellationToken cancel) =>
-        Images.EnsureAsync(engine, collector, request.Container, request.Credentials, request.Progress, cancel);
+    async Task<(ImageInspectResponse Image, string Name)> PullAsync(ImageRequest request, CancellationToken cancel) => (
+        await Images.EnsureAsync(engine, collector, request.Container, request.Credentials, request.Progress, cancel).ConfigureAwait(false),
+        request.Container.Image);
 
     async Task<ImageInspectResponse> LoadAsync(ImageRequest request, ImageExport pushed, CancellationToken cancel)
     {
@@ -90,7 +92,6 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
 
     static string WithDigest(ImageName name, string digest) => $"{Images.PullOf(name).From}@{digest}";
 
-    /// <summary>Podman lists both the index's and the manifest's. Either is fine as a pin, on machines of one architecture.</summary>
     static List<string> DigestsOf(ImageInspectResponse image, ImageName name) =>
     [
         .. from named in image.RepoDigests ?? []

@@ -168,7 +168,8 @@ public sealed class DockerRuntime : IPodRuntime
         try
         {
             void Tell(string reason, string message) => reports.Report(new ContainerProgress(run, name, attempt, reason, message));
-            var image = await images.EnsureAsync(new ImageRequest(pod.Launch, spec, asked.Credentials, Tell), cancel).ConfigureAwait(false);
+            var (image, imageName) =
+                await images.EnsureAsync(new ImageRequest(pod.Launch, spec, asked.Credentials, Tell), cancel).ConfigureAwait(false);
             OwnerOnly.CreateFolder(pod.Folder.ContainerPath(name));
             var files = PodNames.Write(pod.Launch, pod.Ip, pod.Folder.Path)
                 .Add((spec.MessagePath, MessageFile.Make(pod.Folder.ContainerPath(name))));
@@ -176,6 +177,7 @@ public sealed class DockerRuntime : IPodRuntime
             var recipe = Recipe.Container(
                 pod.Launch, PodVolumes.Expand(spec, asked), asked, image, pod.Volumes, files, pod.Pause, pod.Run, labels, options,
                 relabel: pod.IsLabelled.Value, await engine.VersionAsync(cancel).ConfigureAwait(false));
+            recipe.Image = imageName;
             if (!pod.Launch.Template.HostProcesses && pod.Find(spec.Target) is { End: null } target)
                 recipe.HostConfig!.PidMode = $"container:{target.Id}";
             await VolumeFiller.FillAsync(engine, pod.Launch.Template, spec, pod.Volumes, recipe, pod.Folder.ContainerPath(name), cancel)

@@ -25,6 +25,8 @@ public abstract class EngineContract(EngineFixture fixture) : PodVolumesContract
     /// <summary>What the runtime measures of the disk that holds the images.</summary>
     protected DiskRoom Disk { get; set; } = new(new Bytes(1L << 40), new Bytes(1L << 40));
 
+    private protected IImageSource? ImageSource { get; set; }
+
     public override ValueTask InitializeAsync()
     {
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
@@ -45,6 +47,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodVolumesContract
     {
         Name = EngineName,
         MeasureDisk = _ => Disk,
+        Images = ImageSource,
     });
 
     void Log(NodeNote note) => output?.WriteLine(note.ToString());

@@ -10,8 +10,8 @@ sealed class RegistryStub : IDisposable
 {
     readonly StubServer server;
     readonly Dictionary<string, (string Type, byte[] Content)> blobs = new(StringComparer.Ordinal);
-    readonly byte[] manifest;
-    readonly string authorization;
+    readonly string authorization, layer, diffId;
+    byte[] manifest = [];
 
     public RegistryStub(TestMachine machine, string user, string password, Stream tree)
     {
@@ -20,18 +20,26 @@ sealed class RegistryStub : IDisposable
         tree.CopyTo(plain);
         var packed = new MemoryStream();
         using (var gzip = new GZipStream(packed, CompressionLevel.Fastest, leaveOpen: true)) gzip.Write(plain.ToArray());
-        var layer = Add("application/vnd.docker.image.rootfs.diff.tar.gzip", packed.ToArray());
-        var config = Add("application/vnd.docker.container.image.v1+json", Encoding.UTF8.GetBytes(
-            $$$"""{"architecture":"amd64","os":"linux","config":{},"rootfs":{"type":"layers","diff_ids":["{{{Digest(plain.ToArray())}}}"]}}"""));
-        manifest = Encoding.UTF8.GetBytes($$"""
-            {"schemaVersion":2,"mediaType":"{{ManifestType}}","config":{{config}},"layers":[{{layer}}]}
-            """);
+        (layer, diffId) = (Add("application/vnd.docker.image.rootfs.diff.tar.gzip", packed.ToArray()), Digest(plain.ToArray()));
+        Publish("{}");
         server = new StubServer(machine.OpenSocket(), (request, _) => Task.FromResult(Respond(request)), PodmanEngine.RegistryPort);
     }
 
     const string ManifestType = "application/vnd.docker.distribution.manifest.v2+json";
 
     public string Host => server.Host;
+
+    /// <summary>Moves every tag to an image with these settings, and returns its digest. Earlier images stay.</summary>
+    public string Publish(string settings)
+    {
+        var config = Add("application/vnd.docker.container.image.v1+json", Encoding.UTF8.GetBytes(
+            $$$"""{"architecture":"amd64","os":"linux","config":{{{settings}}},"rootfs":{"type":"layers","diff_ids":["{{{diffId}}}"]}}"""));
+        manifest = Encoding.UTF8.GetBytes($$"""
+            {"schemaVersion":2,"mediaType":"{{ManifestType}}","config":{{config}},"layers":[{{layer}}]}
+            """);
+        Add(ManifestType, manifest);
+        return Digest(manifest);
+    }
 
     public void Dispose() => server.Dispose();
 
@@ -48,9 +56,9 @@ sealed class RegistryStub : IDisposable
     {
         if (request.Headers.GetValueOrDefault("Authorization") != authorization)
             return new StubResponse(401, [], "WWW-Authenticate: Basic realm=\"gossip\"\r\n");
-        if (request.Path.Contains("/manifests/", StringComparison.Ordinal)) return Content(ManifestType, manifest);
-        return blobs.TryGetValue(request.Path.Split('/')[^1], out var blob)
-            ? Content("application/octet-stream", blob.Content)
+        if (blobs.TryGetValue(Uri.UnescapeDataString(request.Path.Split('/')[^1]), out var blob)) return Content(blob.Type, blob.Content);
+        return request.Path.Contains("/manifests/", StringComparison.Ordinal)
+            ? Content(ManifestType, manifest)
             : new StubResponse(request.Path == "/v2/" ? 200 : 404, []);
     }
 

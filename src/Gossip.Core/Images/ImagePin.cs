@@ -16,7 +16,10 @@ namespace Gossip.Core.Images;
 /// <param name="Access">Which credential the registry accepted, as the image store writes it; empty if that is not known.</param>
 sealed record ImagePin(string Digest, string Access)
 {
-    const string DigestField = "digest", AccessField = "access", GenerationField = "generation";
+    const string DigestField = "digest", AccessField = "access", PlatformField = "platform", GenerationField = "generation";
+
+    /// <summary>Empty if the digest suits all machines. Else it may be that of one entry of an index, and binds only this platform.</summary>
+    public string Platform { get; init; } = "";
 
     public static ObjectName NameOf(PodId pod, string image) => new(ImageKinds.Pin, "", string.Create(
         CultureInfo.InvariantCulture, $"{pod.Workload}.{pod.Template}.{StableHash.Of(image):x16}"));
@@ -29,8 +32,9 @@ sealed record ImagePin(string Digest, string Access)
     public static bool IsAlone(ClusterView view, PodId pod) =>
         !view.PodIndex.OfOwner(pod.Workload).Any(other => other.Id.IsLike(pod) && other.Id != pod);
 
-    public static ImagePin? Read(ObjectView? stored) =>
-        stored is { Deleting: false } && Text(stored, DigestField) is { Length: > 0 } digest ? new(digest, Text(stored, AccessField)) : null;
+    public static ImagePin? Read(ObjectView? stored) => stored is { Deleting: false } && Text(stored, DigestField) is { Length: > 0 } digest
+        ? new(digest, Text(stored, AccessField)) { Platform = Text(stored, PlatformField) }
+        : null;
 
     /// <summary>
     /// Whether no pod has the template any more. A view that is older than the one which the pin was made from may not have it yet.
@@ -45,7 +49,7 @@ sealed record ImagePin(string Digest, string Access)
 
     public ImmutableArray<ObjectField> ToFields(ObjectView workload) =>
     [
-        Field(DigestField, Digest), Field(AccessField, Access),
+        Field(DigestField, Digest), Field(AccessField, Access), Field(PlatformField, Platform),
         Field(GenerationField, workload.Generation.ToString(CultureInfo.InvariantCulture)),
         new(Fields.OwnerReferences, Encoding.UTF8.GetBytes($$"""[{"uid":"{{workload.Uid}}"}]""")),
     ];

@@ -30,7 +30,8 @@ interface IImageSource
     Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel);
 
     /// <summary>Proposes a digest for all pods of the template, and returns the one that counts.</summary>
-    Task<string> PinAsync(ImageRequest request, string digest, CancellationToken cancel);
+    /// <param name="digests">Those that the engine lists for its image. Of an index and its entry, Podman does not say which is which.</param>
+    Task<string> PinAsync(ImageRequest request, IReadOnlyList<string> digests, CancellationToken cancel);
 }
 
 /// <summary>A pushed image, on its way to a container engine.</summary>

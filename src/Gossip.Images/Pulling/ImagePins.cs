@@ -4,6 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Images.Formats;
 using Gossip.Node.Streams;
 
 namespace Gossip.Images.Pulling;
@@ -14,7 +15,7 @@ sealed class ImagePins(ClusterLink cluster)
     /// <summary>Null if the pod is free to choose.</summary>
     public static ImagePin? Find(ClusterView view, ImageRequest request) =>
         Applies(view, request) && !ImagePin.IsAlone(view, request.Launch.Pod.Pod)
-            ? ImagePin.Read(view.ObjectIndex.Find(ImagePin.NameOf(request.Launch.Pod.Pod, request.Container.Image)))
+            ? ForThisMachine(ImagePin.Read(view.ObjectIndex.Find(ImagePin.NameOf(request.Launch.Pod.Pod, request.Container.Image))))
             : null;
 
     /// <returns>The pin that counts: this one, unless another pod was first.</returns>
@@ -25,11 +26,11 @@ sealed class ImagePins(ClusterLink cluster)
         var pod = request.Launch.Pod.Pod;
         var (name, fields) = (ImagePin.NameOf(pod, request.Container.Image), pin.ToFields(view.ObjectIndex.Find(pod.Workload)!));
         var stored = ImagePin.Read(view.ObjectIndex.Find(name));
-        if (stored is not null && (stored.Digest == pin.Digest || !ImagePin.IsAlone(view, pod))) return stored;
+        if (stored is not null && (stored.Digest == pin.Digest || !ImagePin.IsAlone(view, pod))) return ForThisMachine(stored) ?? pin;
         Request write = stored is null ? new CreateObject(name, ImageKinds.ApiVersion, fields) : new ReplaceObject(name, 0, fields);
         // A node that cannot write still starts the pod.
         return await cluster.Ask(write, cancel).ConfigureAwait(false) is Refused { Because: RefusedBecause.AlreadyExists }
-            ? ImagePin.Read((await cluster.LookAsync(cancel).ConfigureAwait(false)).ObjectIndex.Find(name)) ?? pin
+            ? ForThisMachine(ImagePin.Read((await cluster.LookAsync(cancel).ConfigureAwait(false)).ObjectIndex.Find(name))) ?? pin
             : pin;
     }
 
@@ -41,6 +42,8 @@ sealed class ImagePins(ClusterLink cluster)
                 && ImageNodes.Ranked(view.Nodes, stored.Name.Name).FirstOrDefault()?.Member.Id == view.Self)
                 await cluster.Ask(new DeleteObject(stored.Name, Grace: null) { Only = stored.Uid }, cancel).ConfigureAwait(false);
     }
+
+    static ImagePin? ForThisMachine(ImagePin? pin) => pin?.Platform is "" || pin?.Platform == $"{Platform.OfThisMachine}" ? pin : null;
 
     /// <summary>A pod that may not pull has to take the image that its node has. A debug container belongs to one pod.</summary>
     static bool Applies(ClusterView view, ImageRequest request) =>

@@ -4,7 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
-namespace Gossip.Images.Tests.Cluster;
+namespace Gossip.Tests.Images;
 
 /// <summary>A container counts as started when its image is unpacked.</summary>
 sealed class PullingRuntime(IImageSource images, Action<Pull> record) : IPodRuntime

@@ -9,14 +9,14 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Images;
 using Gossip.Images.Formats;
 using Gossip.Images.Pushed;
 using Gossip.Node;
 using Gossip.Node.Sealing;
-using Gossip.Tests.Images;
 using Microsoft.Extensions.Options;
 
-namespace Gossip.Images.Tests.Cluster;
+namespace Gossip.Tests.Images;
 
 /// <summary>One attempt to get a container's image.</summary>
 /// <param name="Result">The image's id, or the reason and the message of the error.</param>
