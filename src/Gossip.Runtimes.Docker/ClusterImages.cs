@@ -72,7 +72,8 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
                         .ConfigureAwait(false);
                     return complaints.Last is not { } complaint ? true : throw Refused(complaint);
                 }, cancel), cancel).ConfigureAwait(false);
-                return await engine.FindImageAsync(pushed.Name, cancel).ConfigureAwait(false) ?? throw Refused("it does not list the image");
+                return await engine.FindImageAsync(pushed.Name, cancel).ConfigureAwait(false)
+                    ?? throw Refused("it does not list the image");
             }, cancel).ConfigureAwait(false);
         }
         finally

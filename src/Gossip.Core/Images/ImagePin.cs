@@ -18,7 +18,7 @@ sealed record ImagePin(string Digest, string Access)
 {
     const string DigestField = "digest", AccessField = "access", PlatformField = "platform", GenerationField = "generation";
 
-    /// <summary>Empty if the digest suits all machines. Else it may be that of one entry of an index, and binds only this platform.</summary>
+    /// <summary>Set if the digest may be that of one entry of an index. It then binds only nodes of this platform.</summary>
     public string Platform { get; init; } = "";
 
     public static ObjectName NameOf(PodId pod, string image) => new(ImageKinds.Pin, "", string.Create(

@@ -30,7 +30,7 @@ interface IImageSource
     Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel);
 
     /// <summary>Proposes a digest for all pods of the template, and returns the one that counts.</summary>
-    /// <param name="digests">Those that the engine lists for its image. Of an index and its entry, Podman does not say which is which.</param>
+    /// <param name="digests">As the engine lists them. Podman does not say which is an index, and which its entry.</param>
     Task<string> PinAsync(ImageRequest request, IReadOnlyList<string> digests, CancellationToken cancel);
 }
 

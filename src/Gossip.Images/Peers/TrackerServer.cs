@@ -3,7 +3,7 @@ using Gossip.Core.Images;
 
 namespace Gossip.Images.Peers;
 
-/// <summary>Drives this node's <see cref="BlobTracker"/>. A transfer lasts as long as its session, so a dead node holds nobody up.</summary>
+/// <summary>Drives this node's <see cref="BlobTracker"/>. A transfer ends with its session, so a dead node holds nobody up.</summary>
 sealed class TrackerServer
 {
     readonly Lock gate = new();

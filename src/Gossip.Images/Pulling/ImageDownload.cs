@@ -90,7 +90,8 @@ sealed class ImageDownload(DownloadContext node, ImageRequest request, ResolvedI
     }
 
     public CachedImage ToCached(Manifest manifest) => new(
-        Registry, image.Reference.Repository, image.Digest, manifest.Digest, [.. parts.Distinct()], manifest.Layers.Sum(layer => layer.Size),
+        Registry, image.Reference.Repository, image.Digest, manifest.Digest, [.. parts.Distinct()],
+        manifest.Layers.Sum(layer => layer.Size),
         image is { HasTag: true, Reference.Tag: { Length: > 0 } tag } ? [tag] : [], image.Access.Length > 0 ? [image.Access] : []);
 
     public void Dispose()

@@ -50,7 +50,7 @@ sealed class ImageCatalog(ClusterView view)
 
     public int LiveCopies(PushedManifest manifest) => CopiesOf(manifest).Live.Count();
 
-    /// <summary>The nodes to ask for a blob: first those that are listed with an image that has it, then some that may have cached it.</summary>
+    /// <summary>The nodes to ask for a blob: the holders of the images that have it, then some that may have cached it.</summary>
     public IEnumerable<NodeView> SourcesOf(string repository, Digest blob)
     {
         const int MaxUnlisted = 16;

@@ -11,7 +11,7 @@ namespace Gossip.Images.Pushed;
 
 sealed record PushedTag(string Repository, string Tag, Digest Digest);
 
-/// <summary>How pushed manifests and tags are stored as objects. Each holder is a field of its own, so two partitions' lists merge.</summary>
+/// <summary>How pushed manifests and tags are stored as objects. Each holder is a field, so two partitions' lists merge.</summary>
 static class ImageRecords
 {
     const string ContentField = "content", HolderPrefix = "holders.";

@@ -23,9 +23,9 @@ sealed class PushedImages(BlobStore blobs, CatalogStore records, PushedBlobs con
         var digest = Digest.TryParse(tagOrDigest)
             ?? (await records.RefreshAsync(ImageRecords.TagName(repository, tagOrDigest), cancel).ConfigureAwait(false))
                 .FindTag(repository, tagOrDigest)?.Digest;
-        return digest is { } known
-            ? (await records.RefreshAsync(ImageRecords.ManifestName(repository, known), cancel).ConfigureAwait(false)).Find(repository, known)
-            : null;
+        if (digest is not { } known) return null;
+        var catalog = await records.RefreshAsync(ImageRecords.ManifestName(repository, known), cancel).ConfigureAwait(false);
+        return catalog.Find(repository, known);
     }
 
     public async Task<Manifest> ReadManifestAsync(PushedManifest manifest, CancellationToken cancel)

@@ -83,7 +83,8 @@ sealed class SecondCopy(ClusterLink cluster, BlobStore blobs, CatalogStore recor
         try
         {
             // A tag may have moved on already, so any value of it will do once its home nodes have been asked.
-            foreach (var tag in tags) await records.RefreshAsync(ImageRecords.TagName(repository, tag), timeout.Token).ConfigureAwait(false);
+            foreach (var tag in tags)
+                await records.RefreshAsync(ImageRecords.TagName(repository, tag), timeout.Token).ConfigureAwait(false);
             var catalog = await records.RefreshAsync(ImageRecords.ManifestName(repository, manifest.Digest), timeout.Token)
                 .ConfigureAwait(false);
             while (catalog.Find(repository, manifest.Digest) is null || tags.Any(tag => catalog.FindTag(repository, tag) is null))

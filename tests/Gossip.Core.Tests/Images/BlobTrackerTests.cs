@@ -67,7 +67,8 @@ public sealed class BlobTrackerTests
         for (var seed = 1UL; seed <= 200; seed++)
         {
             var random = new RandomStream(seed);
-            var (blob, waiting, bad) = ($"blob{seed}", Enumerable.Range(0, 20).Select(index => $"n{index}").ToList(), new HashSet<string>());
+            var waiting = Enumerable.Range(0, 20).Select(index => $"n{index}").ToList();
+            var (blob, bad) = ($"blob{seed}", new HashSet<string>());
             var (open, tried, good) = (new HashSet<BlobTransfer>(), new HashSet<(string, string)>(), 0);
             while (waiting.Count + active.Count > 0)
             {

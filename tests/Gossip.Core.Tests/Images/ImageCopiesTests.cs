@@ -10,7 +10,8 @@ public sealed class ImageCopiesTests
     const string Repository = "shop/web";
 
     /// <summary>Best first.</summary>
-    static readonly string[] Names = [.. Enumerable.Range(0, 6).Select(n => $"n{n}").OrderBy(n => ImageNodes.Rank(NodeId.Of(n), Repository))];
+    static readonly string[] Names =
+        [.. Enumerable.Range(0, 6).Select(n => $"n{n}").OrderBy(n => ImageNodes.Rank(NodeId.Of(n), Repository))];
 
     static NodeView Node(string name, MemberState state = MemberState.Alive, bool cordoned = false, bool hasStore = true)
     {
@@ -19,7 +20,8 @@ public sealed class ImageCopiesTests
         return new NodeView(new Member(card, default, state, default, Capacity.Unknown), labels, [], cordoned, null, 1);
     }
 
-    static ImageCopies Copies(NodeView first, params string[] holders) => new([first, .. Names[1..].Select(n => Node(n))], Repository, holders);
+    static ImageCopies Copies(NodeView first, params string[] holders) =>
+        new([first, .. Names[1..].Select(n => Node(n))], Repository, holders);
 
     [Theory]
     [InlineData(MemberState.Alive, false)]
@@ -32,7 +34,8 @@ public sealed class ImageCopiesTests
 
     [Fact]
     public void Further_candidates_step_in_one_turn_after_another() => Assert.Equal(
-        [0, 1, 2, 3], Names[1..5].Select(name => Copies(Node(Names[0], MemberState.Dead), Names[0], Names[5]).TakesAfter(name) / ImageCopies.Turn));
+        [0, 1, 2, 3],
+        Names[1..5].Select(name => Copies(Node(Names[0], MemberState.Dead), Names[0], Names[5]).TakesAfter(name) / ImageCopies.Turn));
 
     [Fact]
     public void A_cordoned_node_keeps_its_copy_while_another_is_made()

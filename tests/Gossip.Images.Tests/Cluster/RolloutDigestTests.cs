@@ -7,8 +7,8 @@ public sealed class RolloutDigestTests
 {
     static readonly BuiltImage Old = BuiltImage.Of(BuiltLayer.Random(100, 1)), New = BuiltImage.Of(BuiltLayer.Random(100, 2));
 
-    static Task DeployAsync(ImageCluster cluster, string image, int replicas, int revision = 1) =>
-        cluster.WriteAsync(DeploymentKind.Kind, "web", $$"""{"spec.replicas": {{replicas}}, {{ImageCluster.Template(image, revision)}} }""");
+    static Task DeployAsync(ImageCluster cluster, string image, int replicas, int revision = 1) => cluster.WriteAsync(
+        DeploymentKind.Kind, "web", $$"""{"spec.replicas": {{replicas}}, {{ImageCluster.Template(image, revision)}} }""");
 
     [Fact]
     public async Task Replicas_agree_although_the_tag_moves_with_every_request()
@@ -24,7 +24,8 @@ public sealed class RolloutDigestTests
 
         await DeployAsync(cluster, $"{registry.Host}/web", 8);
 
-        Assert.StartsWith($"{registry.Host}/web@", Assert.Single((await cluster.PullsAsync("web", 8)).Select(pull => pull.Result).Distinct()));
+        var results = (await cluster.PullsAsync("web", 8)).Select(pull => pull.Result);
+        Assert.StartsWith($"{registry.Host}/web@", Assert.Single(results.Distinct()));
     }
 
     [Fact]
