@@ -39,7 +39,8 @@ sealed class ImageDriver(ProcessContext context, IImageSource? images) : IContai
     {
         var started = new ImageContainer(context, pod, container);
         var (imageId, stopSignal, _) = ImageBundle.Read(started.Folder);
-        return new ImageProcess(imageId, stopSignal, started.FindInit);
+        var sharesPids = pod.Launch.Template.HostProcesses || pod.Launch.Template.Find(container)!.Target.Length > 0;
+        return new ImageProcess(imageId, stopSignal, sharesPids, started.FindInit);
     }
 
     public Task<int> ExecAsync(

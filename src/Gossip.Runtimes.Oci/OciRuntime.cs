@@ -63,6 +63,7 @@ static class OciRuntime
             Isolation = ProcessIsolation.Namespaces,
             HostAddress = IPAddress.Parse(facts.Address.Host).ToString(),
             Runc = runc,
+            PublishesEverywhere = true,
             Addresses = PodAddresses.Of(facts),
         };
 }

@@ -85,7 +85,7 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
         if (!folder.Rests) context.Addresses.Keep(file.Ip);
         try
         {
-            pod.HostPorts = HostPorts.Open(file.Launch.Template, file.Ip, context.Options.HostAddress);
+            pod.HostPorts = HostPorts.Open(file.Launch.Template, file.Ip, context.Options.HostAddress, context.Options.PublishesEverywhere);
         }
         catch (HostPortError error)
         {

@@ -37,7 +37,8 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
             try
             {
                 pod.Volumes.Create(files);
-                pod.HostPorts = HostPorts.Open(launch.Template, pod.Ip, launch.HostIp ?? launch.HostIp ?? context.Options.HostAddress);
+                pod.HostPorts = HostPorts.Open(
+                    launch.Template, pod.Ip, launch.HostIp ?? context.Options.HostAddress, context.Options.PublishesEverywhere);
             }
             catch
             {

@@ -43,6 +43,9 @@ public sealed record ProcessRuntimeOptions(
 
     internal Action<NodeCondition>? SetCondition { get; init; }
 
+    /// <summary>Whether TCP host ports are on all addresses, as an engine has them.</summary>
+    internal bool PublishesEverywhere { get; init; }
+
     /// <summary>For isolated pods, if another runtime of the node uses the same range.</summary>
     internal PodAddresses? Addresses { get; init; }
 }

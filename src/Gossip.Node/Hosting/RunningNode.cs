@@ -293,7 +293,8 @@ sealed class RunningNode
 
     NodeConfig Config(ImmutableArray<NodeAddress> seeds, IEnumerable<IPodRuntime> own)
     {
-        var names = own.SelectMany(runtime => runtime.Classes)
+        var oci = own.Where(runtime => runtime.Classes[0] == RuntimeNames.Oci).ToList();
+        var names = own.Except(oci).SelectMany(runtime => runtime.Classes)
             .Concat(options.Workloads.Keys.Select(name => $"{RuntimeNames.InProcess}/{name}"));
         var isolates = Labels.Of((NetworkTerms.PoliciesLabel, network?.Terms.IsolatesPods == true ? "true" : "false"));
         var card = new NodeCard(
@@ -303,10 +304,11 @@ sealed class RunningNode
         {
             TunnelKey = network?.Terms.TunnelKey ?? "",
         };
+        card = OptionalClasses.AddTo(PlatformLabels.AddTo(card, note), oci.SelectMany(runtime => runtime.Classes), note);
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(
-            WorkloadCheck.Fit(WithImageLabel(PlatformLabels.AddTo(card, note)), options), seeds, options.Timings,
+            WorkloadCheck.Fit(WithImageLabel(card), options), seeds, options.Timings,
             app.Sandbox?.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(randomSeed),
             (ulong)app.Time.GetUtcNow().ToUnixTimeSeconds())
         {

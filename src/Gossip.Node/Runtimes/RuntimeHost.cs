@@ -17,6 +17,9 @@ sealed partial class RuntimeHost : IAsyncDisposable
 {
     static readonly TimeSpan ImagesEvery = TimeSpan.FromMinutes(1);
 
+    /// <summary>For pods that the node's start waits for.</summary>
+    static readonly TimeSpan MaxGrace = TimeSpan.FromSeconds(10);
+
     readonly IReadOnlyList<IPodRuntime> runtimes;
     readonly IPodReports reports;
     readonly ILogger logger;
@@ -49,7 +52,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
         foreach (var runtime in runtimes)
             try
             {
-                surviving.AddRange(await runtime.AdoptAsync(new RuntimeReports(adopted.Task, reports, Hear), cancel).ConfigureAwait(false));
+                surviving.AddRange(await AdoptAsync(runtime, cancel).ConfigureAwait(false));
             }
             catch (Exception fault) when (fault is not OperationCanceledException)
             {
@@ -62,6 +65,23 @@ sealed partial class RuntimeHost : IAsyncDisposable
         var engines = runtimes.Where(runtime => runtime.Classes.Contains(RuntimeNames.Containers, StringComparer.Ordinal)).ToArray();
         if (engines.Length > 0) _ = TellImagesAsync(engines);
         foreach (var runtime in runtimes) _ = MeasureAsync(runtime);
+    }
+
+    /// <summary>
+    /// Commands go by class. So a pod whose class another runtime serves now, as after Docker was installed, is stopped and not reported.
+    /// </summary>
+    async Task<IEnumerable<SurvivingPod>> AdoptAsync(IPodRuntime runtime, CancellationToken cancel)
+    {
+        var early = new RuntimeReports(adopted.Task, reports, Hear);
+        var pods = (await runtime.AdoptAsync(early, cancel).ConfigureAwait(false))
+            .ToLookup(pod => RuntimeOf(pod.Launch.Template.RuntimeClass) is { } serving && serving != runtime);
+        await Task.WhenAll(pods[true].Select(pod => pod.Launch).Select(async launch =>
+        {
+            var grace = launch.Template.TerminationGrace;
+            await runtime.StopAsync(launch.Pod, grace < MaxGrace ? grace : MaxGrace, cancel).ConfigureAwait(false);
+            early.Discard(launch.Pod);
+        })).ConfigureAwait(false);
+        return pods[false];
     }
 
     /// <summary>An image that came or went matters little, and a look costs the engine something.</summary>

@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Node.Runtimes;
 
@@ -24,6 +25,12 @@ sealed class RuntimeReports(Task survivorsTold, IPodReports then, Func<PodReport
             if (early.Count > 1) return;
         }
         survivorsTold.ContinueWith(_ => Release(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+    }
+
+    /// <summary>Drops the reports of a pod's end that are held back.</summary>
+    public void Discard(PodRun pod)
+    {
+        lock (gate) early.RemoveAll(report => ((report as ContainerExited)?.Pod ?? (report as PodStopped)?.Pod) == pod);
     }
 
     void Release()

@@ -3,7 +3,7 @@ using Gossip.Runtimes.Oci.Files;
 
 namespace Gossip.Runtimes.Oci.Access;
 
-/// <summary>Archives files of a running container from outside, so the image needs no tar. Sockets, pipes and devices are left out.</summary>
+/// <summary>Archives a running container's files from outside, so the image needs no tar. It skips sockets, pipes and devices.</summary>
 static class ImageTar
 {
     /// <exception cref="IOException">A file cannot be read.</exception>

@@ -25,7 +25,7 @@ static partial class ImageTerminal
         }
     }
 
-    /// <summary>runc leaves it to the terminal that shows the output to return the cursor at each line feed, and a client's does not.</summary>
+    /// <summary>runc expects the terminal that shows the output to return the cursor at each line feed. A client's does not.</summary>
     public static Stream WithCarriageReturns(Stream output) => new LineEnds(output);
 
     static void Resize(ImageContainer container, TerminalSize size)

@@ -19,7 +19,7 @@ static class ImageBundle
     const string OpenOutputToAll = """
         read -r state
         pid=${state#*\"pid\":} pid=${pid%%[!0-9]*}
-        chmod a+w "/proc/$pid/fd/1" "/proc/$pid/fd/2" || :
+        chmod a+rw "/proc/$pid/fd/1" "/proc/$pid/fd/2" || :
         """;
 
     /// <param name="root">Where the image is mounted.</param>
@@ -62,12 +62,14 @@ static class ImageBundle
         {
             var config = ContainerConfig.Read(folder);
             var annotations = config["annotations"];
-            return ((string?)annotations?[ImageId] ?? "", (string?)annotations?[StopSignal] ?? "", (string?)config["process"]?["cwd"] ?? "/");
+            return (Text(annotations?[ImageId]), Text(annotations?[StopSignal]), Text(config["process"]?["cwd"]));
         }
         catch (Exception damaged) when (damaged is IOException or System.Text.Json.JsonException)
         {
-            return ("", "", "/");
+            return ("", "", "");
         }
+
+        static string Text(JsonNode? value) => (string?)value ?? "";
     }
 
     static JsonObject Hook(string script) => new()

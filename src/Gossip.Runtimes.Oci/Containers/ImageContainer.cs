@@ -34,6 +34,7 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
     public string State => memory.StateOf(name);
 
     string PidPath => $"{State}/init.pid";
+    string Staging => $"{memory.RootOf(name)}-mounts";
     Cgroup Group => context.GroupOf(pod, name)!;
 
     /// <summary>Returns when the image's program runs, or has run.</summary>
@@ -41,15 +42,15 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
     public async Task StartAsync(ContainerSpec spec, ContainerStart start, UnpackedImage image)
     {
         // The scratch directory counts as the pod's ephemeral storage. The mounted image must not, so it is elsewhere.
-        var (root, scratch, staging) = (memory.RootOf(name), $"{Folder.Path}/scratch", memory.RootOf(name) + "-mounts");
-        var mounted = Path.GetDirectoryName(root)!;
-        if (Directory.Exists(mounted) && !MemoryMounts.UnmountBelow(mounted)) throw new IOException($"cannot unmount below {mounted}");
-        foreach (var old in (string[])[mounted, scratch, State]) Directories.Delete(old);
+        var (root, scratch) = (memory.RootOf(name), $"{Folder.Path}/scratch");
+        Unmount(); // the node may have died during the last start
+        Directories.Delete(scratch);
+        Directories.Delete(State);
         OwnerOnly.CreateFolder(State);
         try
         {
             Overlay.Mount(root, image.Layers.Select(layer => Path.Combine(image.LayerDirectory, layer)), scratch);
-            ContainerConfig.Write(Folder, ImageBundle.Build(pod, spec, start, image, Group, root, scratch, staging));
+            ContainerConfig.Write(Folder, ImageBundle.Build(pod, spec, start, image, Group, root, scratch, Staging));
             Group.Remove();
             Group.Create();
             Group.Limit(spec.Requests, spec.Limits);
@@ -57,8 +58,7 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
         }
         finally
         {
-            memory.UnmountRoot(name);
-            if (Directory.Exists(staging)) MemoryMounts.UnmountBelow(staging);
+            Unmount();
         }
     }
 
@@ -83,6 +83,17 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
     /// <summary>Of a file that runc's <c>--pid-file</c> names; null until it is written.</summary>
     public static int? ReadPid(string path) =>
         int.TryParse(ProcessTable.ReadText(path), CultureInfo.InvariantCulture, out var pid) ? pid : null;
+
+    /// <summary>A container that has started has these mounts in its own namespace.</summary>
+    void Unmount()
+    {
+        memory.UnmountRoot(name);
+        foreach (var pinned in Directory.Exists(Staging) ? Directory.GetFileSystemEntries(Staging) : [])
+        {
+            VolumeCalls.Unbind(pinned);
+            if (!Libc.RemoveFolder(pinned)) File.Delete(pinned);
+        }
+    }
 
     async Task RunAsync(ContainerSpec spec, int attempt)
     {

@@ -88,11 +88,11 @@ sealed class ContainerProcess(
     /// <summary>Waits for the command's end, then for the end of all that it left behind: nothing outlives a container.</summary>
     public async Task<RecordedExit> EndAsync(ProcessWatcher watcher, LogWatcher logs)
     {
-        if (Image?.Find() is { } program)
+        if (Image is { SharesPids: true })
         {
-            // runc waits for the end of the output. Without a PID namespace of their own, the program's children would keep that open.
-            var ended = await Task.WhenAny(watcher.EndOf(program), watcher.EndOf(first!.Value)).ConfigureAwait(false);
-            await ended.ConfigureAwait(false);
+            // runc waits for the end of the output, which the program's children keep open.
+            if (Image.Find() is { } program)
+                await Task.WhenAny(watcher.EndOf(program), watcher.EndOf(first!.Value)).Unwrap().ConfigureAwait(false);
             await KillAsync(watcher).ConfigureAwait(false);
         }
         if (first is { } leader) await watcher.EndOf(leader).ConfigureAwait(false);

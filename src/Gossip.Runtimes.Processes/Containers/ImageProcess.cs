@@ -4,4 +4,5 @@ namespace Gossip.Runtimes.Processes.Containers;
 
 /// <summary>The program of a container that runs an image. No shell is beside it in the container.</summary>
 /// <param name="Find">Null before it has started and after it has ended.</param>
-sealed record ImageProcess(string ImageId, string StopSignal, Func<ProcessStat?> Find);
+/// <param name="SharesPids">It is in the PID namespace of the machine or of another container, so its children outlive it.</param>
+sealed record ImageProcess(string ImageId, string StopSignal, bool SharesPids, Func<ProcessStat?> Find);

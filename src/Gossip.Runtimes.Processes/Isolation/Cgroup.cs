@@ -129,8 +129,21 @@ sealed class Cgroup(CgroupTree tree, string name)
         return gone;
     }
 
-    IEnumerable<Cgroup> WithThoseBelow() => Folders.Where(Directory.Exists).SelectMany(Directory.EnumerateDirectories)
-        .Select(path => tree.Group($"{name}/{System.IO.Path.GetFileName(path)}")).DistinctBy(group => group.Name).Prepend(this);
+    IEnumerable<Cgroup> WithThoseBelow() => Folders.Where(Directory.Exists).SelectMany(Children)
+        .Select(path => tree.Group($"{name}/{System.IO.Path.GetFileName(path)}")).DistinctBy(group => group.Name)
+        .SelectMany(group => group.WithThoseBelow()).Prepend(this);
+
+    static string[] Children(string folder)
+    {
+        try
+        {
+            return Directory.GetDirectories(folder);
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return []; // a container that manages groups of its own has just removed it
+        }
+    }
 
     string Name => name;
     string At(string controller, string file) => $"{tree.Folder(controller, name)}/{file}";

@@ -11,11 +11,12 @@ namespace Gossip.Runtimes.Processes.Network;
 /// </summary>
 sealed class HostPorts : IDisposable
 {
-    readonly List<TcpListener> listeners = [];
+    readonly List<IDisposable> listeners = [];
     readonly CancellationTokenSource closed = new();
 
+    /// <param name="isEverywhere">A TCP port is on all IPv4 addresses, not only on loopback and <paramref name="machine"/>.</param>
     /// <exception cref="HostPortError">One cannot be had.</exception>
-    public static HostPorts Open(PodTemplate template, string ip, string machine)
+    public static HostPorts Open(PodTemplate template, string ip, string machine, bool isEverywhere)
     {
         var ports = new HostPorts();
         if (template.HostNetwork) return ports;
@@ -25,12 +26,15 @@ sealed class HostPorts : IDisposable
             if (port.HostPort == 0) continue;
             try
             {
-                if (port.Protocol != PortProtocol.Tcp)
+                if (port.Protocol is not (PortProtocol.Tcp or PortProtocol.Udp))
                     throw new HostPortError(
-                        $"hostPort {port.HostPort}: process pods support only TCP host ports; "
-                        + $"for {port.Protocol} set `hostNetwork: true`");
-                foreach (var address in port.HostIp is null ? addresses : [AddressOf(port)])
-                    ports.Open(new IPEndPoint(address, port.HostPort), new IPEndPoint(IPAddress.Parse(ip), port.Number));
+                        $"hostPort {port.HostPort}: this runtime supports TCP and UDP; for {port.Protocol} set `hostNetwork: true`");
+                var there = new IPEndPoint(IPAddress.Parse(ip), port.Number);
+                // A UDP socket for all addresses could respond from another one than the client sent to.
+                foreach (var address in port.HostIp is not null ? [AddressOf(port)]
+                    : isEverywhere && port.Protocol == PortProtocol.Tcp ? [IPAddress.Any] : addresses)
+                    if (port.Protocol == PortProtocol.Tcp) ports.Open(new IPEndPoint(address, port.HostPort), there);
+                    else ports.OpenUdp(new IPEndPoint(address, port.HostPort), there);
             }
             catch (SocketException taken)
             {
@@ -56,6 +60,14 @@ sealed class HostPorts : IDisposable
         listeners.Add(listener);
         listener.Start();
         _ = AcceptAsync(listener, there);
+    }
+
+    void OpenUdp(IPEndPoint here, IPEndPoint there)
+    {
+        var listener = new Socket(here.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        listeners.Add(listener);
+        listener.Bind(here);
+        _ = new UdpRelay(listener, there, closed.Token).RunAsync();
     }
 
     async Task AcceptAsync(TcpListener listener, IPEndPoint there)

@@ -8,7 +8,7 @@ static partial class VolumeCalls
     const string Library = "libc";
     const int Detach = 2; // MNT_DETACH: gone for everybody new, whoever has it open keeps it
     const nuint NoSetUidNoDevices = 2 | 4; // MS_NOSUID | MS_NODEV
-    const nuint RecursiveBind = 0x1000 | 0x4000; // MS_BIND | MS_REC
+    const nuint BindOnly = 0x1000, AllPrivate = 0x4000 | 0x40000; // MS_BIND; MS_REC | MS_PRIVATE
     const uint Unchanged = uint.MaxValue;
 
     public static void Chmod(string path, int mode) => Throw(ChangeMode(path, (uint)mode), path, "chmod");
@@ -27,7 +27,13 @@ static partial class VolumeCalls
     public static void MountOverlay(string path, string options) =>
         Throw(Mount("overlay", path, "overlay", 0, options), path, "mount overlayfs");
 
-    public static void Bind(string source, string path) => Throw(Mount(source, path, "", RecursiveBind, ""), path, "bind mount");
+    public static void Bind(string source, string path) => Throw(Mount(source, path, "", BindOnly, ""), path, "bind mount");
+
+    /// <summary>Undoes <see cref="Bind"/>. What was mounted below it since stays mounted below its source.</summary>
+    public static void Unbind(string path)
+    {
+        if (Mount("", path, "", AllPrivate, "") == 0) Unmount(path);
+    }
 
     /// <summary>Quietly nothing where nothing is mounted.</summary>
     public static void Unmount(string path) => _ = Umount(path, Detach);

@@ -122,7 +122,7 @@ public class ManifestValidatorTests
     [Theory]
     [InlineData(
         "containers:\n  - name: c", "runtimeClassName: docket\n  containers:\n  - name: c", "spec.runtimeClassName",
-        "containers, docker, podman, process, in-process", 14)]
+        "containers, docker, podman, oci, process, in-process", 14)]
     [InlineData(
         "{name: v, mountPath: /v}", "{name: w, mountPath: /v}", "spec.containers[0].volumeMounts[0].name",
         "\"w\" is not among the pod's volumes (v)", 19)]

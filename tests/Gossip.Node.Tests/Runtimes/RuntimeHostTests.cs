@@ -34,6 +34,24 @@ public sealed class RuntimeHostTests
     }
 
     [Fact]
+    public async Task A_survivor_whose_class_another_runtime_serves_now_is_stopped_and_never_reported()
+    {
+        static SurvivingPod Survivor(int ordinal, string runtimeClass) => new("own", new PodLaunch(Pod(ordinal), "", "", "", "",
+            new PodTemplate(7, Labels.Empty, Labels.Empty, [], Resources.Zero, Labels.Empty, [], [], runtimeClass, "", default, default, null)),
+            "", []);
+        var second = new ScriptedRuntime { Classes = ["own", "scripted"], Survivors = [Survivor(1, "scripted"), Survivor(2, "own")] };
+        await using var both = new RuntimeHost([runtime, second], reports, NullLogger.Instance);
+        runtime.MayAdopt.SetResult();
+        second.MayAdopt.SetResult();
+        await both.AdoptAsync(default);
+        both.Perform(new StopPod(Pod(2), "own", TimeSpan.Zero));
+
+        Assert.Equal(Pod(2), Assert.Single(Assert.IsType<PodsSurvived>(await reports.NextAsync()).Pods).Launch.Pod);
+        Assert.Equal(new PodStopped(Pod(2)), await reports.NextAsync());
+        Assert.Equal(["stop 1", "stop 2"], second.Begun);
+    }
+
+    [Fact]
     public async Task What_pods_use_is_measured_again_and_again()
     {
         var low = new DiskRoom(new Bytes(1), new Bytes(1000)); // every second

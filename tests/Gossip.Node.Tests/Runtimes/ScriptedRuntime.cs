@@ -20,7 +20,7 @@ sealed class ScriptedRuntime : IPodRuntime
     /// <summary>What it finds when it is asked to adopt.</summary>
     public ImmutableArray<SurvivingPod> Survivors = [];
 
-    public ImmutableArray<string> Classes => ["scripted"];
+    public ImmutableArray<string> Classes { get; init; } = ["scripted"];
     public Labels NodeLabels => Labels.Empty;
 
     /// <summary>Everything that it began to do, in order.</summary>

@@ -77,4 +77,9 @@ sealed class DirectoryImages(string directory) : IImageSource
     }
 
     public ImmutableArray<HeldImage> List() => [.. images.Keys.Select(name => new HeldImage(name, 1))];
+
+    // Only engines call these.
+    public Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<string> PinAsync(ImageRequest request, string digest, CancellationToken cancel) => throw new NotSupportedException();
 }

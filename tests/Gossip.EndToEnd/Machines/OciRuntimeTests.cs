@@ -1,0 +1,59 @@
+using Gossip.Tests.Images;
+
+namespace Gossip.EndToEnd.Machines;
+
+[SystemTest]
+public sealed class OciRuntimeTests
+{
+    [Fact]
+    public async Task A_Deployment_from_a_registry_serves_behind_a_Service_and_is_adopted_after_the_node_is_killed()
+    {
+        Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
+        await using var link = await Link.CreateAsync(1);
+        var machine = link.Machines[0];
+        await using var registry = await machine.InsideAsync(() => FakeRegistry.StartAsync());
+        var files = new TarBuilder().File("httpd", await File.ReadAllBytesAsync("/bin/busybox"), "755").HardLink("cat", "httpd")
+            .Directory("www").File("www/index.html", "from an image\n");
+        var image = registry.Add("web", "1", BuiltImage.Of([BuiltLayer.Of(files)], """
+            {"User": "1000", "WorkingDir": "/www", "Entrypoint": ["/httpd", "-f", "-vv"], "StopSignal": "SIGKILL"}
+            """));
+        await using var cluster = await MachineCluster.StartAsync(link);
+        await cluster.CreateAsync($$"""
+            apiVersion: v1
+            kind: Service
+            metadata: {name: web}
+            spec: {clusterIP: 10.96.7.1, selector: {app: web}, ports: [{port: 80}]}
+            ---
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata: {name: web}
+            spec:
+              selector: {matchLabels: {app: web} }
+              template:
+                metadata: {labels: {app: web} }
+                spec:
+                  containers:
+                  - name: main
+                    image: {{image}}
+                    readinessProbe: {exec: {command: [/cat, index.html]}, periodSeconds: 1}
+            """);
+        var before = await UntilServedAsync();
+
+        await cluster.Nodes[0].KillAsync();
+        Assert.Equal("from an image\n", await machine.Browser.GetStringAsync("http://10.96.7.1/?away"));
+        await cluster.RestartAsync(0);
+
+        Assert.Equal(before, await UntilServedAsync());
+        Assert.Contains("url:/", await cluster.KubectlAsync(0, "logs", "deploy/web"), StringComparison.Ordinal);
+        Assert.Contains("nameserver", await cluster.KubectlAsync(0, "exec", "deploy/web", "--", "/cat", "/etc/resolv.conf"));
+
+        // The pod's address, its restarts, and when its container started.
+        async Task<string> UntilServedAsync()
+        {
+            await LocalCluster.UntilAsync("the pod is ready and serves", async () => (await cluster.ReadyPodsAsync()).Length == 1
+                && await machine.Browser.GetStringAsync("http://10.96.7.1/") == "from an image\n");
+            var status = (await cluster.GetAsync(0, "api/v1/namespaces/default/pods"))["items"]![0]!["status"]!;
+            return $"{status["podIP"]} {status["containerStatuses"]![0]!["restartCount"]} {status["containerStatuses"]![0]!["state"]}";
+        }
+    }
+}
