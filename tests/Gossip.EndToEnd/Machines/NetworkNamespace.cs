@@ -90,6 +90,27 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
         }
     }
 
+    /// <summary>Passes connections to a port on this machine's loopback on to the same port on the test's, until it is disposed.</summary>
+    public IDisposable Forward(int port)
+    {
+        var listener = Open(ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, port));
+        listener.Listen();
+        _ = Task.Run(async () =>
+        {
+            while (true) _ = PassOnAsync(await listener.AcceptAsync());
+        });
+        return listener;
+
+        async Task PassOnAsync(Socket accepted)
+        {
+            await using var inside = new NetworkStream(accepted, ownsSocket: true);
+            using var outside = new TcpClient();
+            await outside.ConnectAsync(IPAddress.Loopback, port);
+            await Task.WhenAny(inside.CopyToAsync(outside.GetStream()), outside.GetStream().CopyToAsync(inside));
+        }
+    }
+
     /// <summary>A socket stays in the namespace in which it was made, so the thread is there for that one call.</summary>
     Socket Open(ProtocolType protocol)
     {

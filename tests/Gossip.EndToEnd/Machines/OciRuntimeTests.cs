@@ -11,7 +11,8 @@ public sealed class OciRuntimeTests
         Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
         await using var link = await Link.CreateAsync(1);
         var machine = link.Machines[0];
-        await using var registry = await machine.InsideAsync(() => FakeRegistry.StartAsync());
+        await using var registry = await FakeRegistry.StartAsync();
+        using var forward = machine.Forward(registry.Url.Port);
         var files = new TarBuilder().File("httpd", await File.ReadAllBytesAsync("/bin/busybox"), "755").HardLink("cat", "httpd")
             .Directory("www").File("www/index.html", "from an image\n");
         var image = registry.Add("web", "1", BuiltImage.Of([BuiltLayer.Of(files)], """
