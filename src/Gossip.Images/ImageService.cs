@@ -39,17 +39,18 @@ sealed class ImageService : IImageService
 
         var origins = new BlobOrigins(Blobs, cache);
         var copier = new BlobCopier(cluster, Blobs, origins.Has, facts.Note);
-        var fetcher = new BlobFetcher(cluster, copier, origins);
+        var tracker = new TrackerServer();
+        var fetcher = new BlobFetcher(cluster, copier, origins, tracker);
 
         var content = new PushedBlobs(Blobs, records, fetcher, copier, MakeRoomAsync);
         var second = new SecondCopy(cluster, Blobs, records, content);
         Pushed = new PushedImages(Blobs, records, content, second, cluster.Time);
-        server = new PeerServer(copier, second);
+        server = new PeerServer(copier, tracker, second);
 
         (client, pins) = (new RegistryClient(options, cluster.Time), new ImagePins(cluster));
         puller = new ImagePuller(
             new DownloadContext(cluster, Blobs, origins, fetcher, copier, content, MakeRoomAsync),
-            new ImageResolver(cluster, cache, client, Pushed, pins), layers, cache, options);
+            new ImageResolver(cluster, cache, client, Pushed, pins), pins, layers, cache, options);
 
         upkeep = new ImageUpkeep(cluster, records, new CopyRepair(cluster, Blobs, records, content, second, facts.Note), pins);
         copier.Discarded += upkeep.CheckCopies;

@@ -4,12 +4,11 @@ using Gossip.Images.Pushed;
 namespace Gossip.Images;
 
 /// <summary>Serves the requests of other nodes' image stores.</summary>
-sealed class PeerServer(BlobCopier copier, SecondCopy second)
+sealed class PeerServer(BlobCopier copier, TrackerServer tracker, SecondCopy second)
 {
     /// <summary>Apart, so that nodes which wait at a tracker never keep out the transfers that they wait for.</summary>
     const int MaxTracked = 128, MaxOthers = 32;
 
-    readonly TrackerServer tracker = new();
     int tracked, others;
 
     public async Task ServeAsync(PeerChannel channel, CancellationToken cancel)

@@ -29,7 +29,7 @@ public sealed class ImagePinTests
             node.Ask(
                 new CreateObject(name, ImageKinds.ApiVersion, new ImagePin($"digest{index}", "").ToFields(cluster.Object(Web))),
                 _ => node.Ask(Look.Around, seen => read.Add(ImagePin.Read(((Seen)seen).View.ObjectIndex.Find(name))!.Digest)));
-        cluster.Until(() => read.Count == cluster.World.Nodes.Count).For(2.Seconds());
+        cluster.Until(() => read.Count == cluster.World.Nodes.Count()).For(2.Seconds());
         return read;
     }
 

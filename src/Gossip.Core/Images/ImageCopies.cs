@@ -48,7 +48,8 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
     public IReadOnlyList<NodeView> Replacing(string self)
     {
         List<NodeView> ranked = [.. ImageNodes.Ranked(Holding.Where(Counts), repository)];
-        return ranked.FindIndex(node => node.Member.Name == self) >= Wanted ? ranked[..Wanted] : [];
+        var isRelieved = ranked.Count >= Wanted && Holding.Any(node => node.Member.Name == self && !ImageNodes.HasStore(node));
+        return isRelieved || ranked.FindIndex(node => node.Member.Name == self) >= Wanted ? ranked[..Wanted] : [];
     }
 
     static bool Counts(NodeView node) => !node.Unschedulable && ImageNodes.HasStore(node);

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Images;
@@ -31,6 +32,10 @@ sealed record ImagePin(string Digest, string Access)
     /// <summary>The only pod of its template resolves the name anew, as in Kubernetes, and leaves the pin for later replicas.</summary>
     public static bool IsAlone(ClusterView view, PodId pod) =>
         !view.PodIndex.OfOwner(pod.Workload).Any(other => other.Id.IsLike(pod) && other.Id != pod);
+
+    /// <summary>Until a pod of the template has started, a pin that cannot be pulled may be dropped: a corrected tag then helps.</summary>
+    public static bool HasStarted(ClusterView view, PodId pod) =>
+        view.PodIndex.OfOwner(pod.Workload).Any(other => other.Id.IsLike(pod) && other.Phase != PodPhase.Pending);
 
     public static ImagePin? Read(ObjectView? stored) => stored is { Deleting: false } && Text(stored, DigestField) is { Length: > 0 } digest
         ? new(digest, Text(stored, AccessField)) { Platform = Text(stored, PlatformField) }

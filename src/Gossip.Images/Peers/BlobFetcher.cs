@@ -5,7 +5,7 @@ using Gossip.Node.Streams;
 namespace Gossip.Images.Peers;
 
 /// <summary>Gets a blob from the source that its tracker names: another node, or else its origin. Once, however many pods wait.</summary>
-sealed class BlobFetcher(ClusterLink cluster, BlobCopier copier, BlobOrigins origins)
+sealed class BlobFetcher(ClusterLink cluster, BlobCopier copier, BlobOrigins origins, TrackerServer ownTracker)
 {
     /// <summary>If this many trackers are silent, the node goes to the origin by itself.</summary>
     const int MaxTrackers = 2;
@@ -28,10 +28,8 @@ sealed class BlobFetcher(ClusterLink cluster, BlobCopier copier, BlobOrigins ori
         {
             if (origins.Has(blob)) return;
             var nodes = (await cluster.LookAsync(cancel).ConfigureAwait(false)).Nodes;
-            List<NodeView> trackers = [.. ImageNodes.Ranked(nodes, blob.Key).Take(MaxTrackers)];
-            if (trackers.Exists(node => node.Member.Name != cluster.Node))
-                foreach (var tracker in trackers)
-                    if (await TryFetchAsync(tracker, blob, fromOrigin, progress, cancel).ConfigureAwait(false)) return;
+            foreach (var tracker in ImageNodes.Ranked(nodes, blob.Key).Take(MaxTrackers))
+                if (await TryFetchAsync(tracker, blob, fromOrigin, progress, cancel).ConfigureAwait(false)) return;
             await fromOrigin().ConfigureAwait(false);
             origins.Add(blob);
         }
@@ -49,8 +47,10 @@ sealed class BlobFetcher(ClusterLink cluster, BlobCopier copier, BlobOrigins ori
         var hasBlob = false;
         try
         {
-            var (channel, source) = await PeerChannel.CallAsync(cluster, tracker, blob.ToMessage(PeerVerb.Track), cancel)
-                .ConfigureAwait(false);
+            // Behind NAT, a node may not reach its own address.
+            var (channel, source) = await (tracker.Member.Name == cluster.Node
+                ? PeerChannel.CallLocallyAsync((served, gone) => ownTracker.ServeAsync(blob, cluster.Node, served, gone), cancel)
+                : PeerChannel.CallAsync(cluster, tracker, blob.ToMessage(PeerVerb.Track), cancel)).ConfigureAwait(false);
             await using var _ = channel.ConfigureAwait(false);
             while (source.Node is { } name and not BlobTracker.Origin)
             {

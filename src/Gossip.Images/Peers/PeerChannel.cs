@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Pipelines;
 using System.Text.Json;
 using Gossip.Core.View;
 using Gossip.Node.Streams;
@@ -9,8 +10,8 @@ namespace Gossip.Images.Peers;
 sealed class PeerException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>One session between two image stores: JSON messages, each after its length, and the bytes of a blob.</summary>
-/// <param name="session">Null on the side that serves.</param>
-sealed class PeerChannel(Stream input, Stream output, PodSession? session = null) : IAsyncDisposable
+/// <param name="close">Ends the session. Null on the side that serves.</param>
+sealed class PeerChannel(Stream input, Stream output, Func<ValueTask>? close = null) : IAsyncDisposable
 {
     const int MaxMessageBytes = 64 * 1024;
 
@@ -39,6 +40,22 @@ sealed class PeerChannel(Stream input, Stream output, PodSession? session = null
             await channel.DisposeAsync().ConfigureAwait(false);
             await Task.Delay(BusyPause * (1 + Random.Shared.NextDouble()), cluster.Time, cancel).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Like <see cref="CallAsync"/>, with a server in this process that knows the request already.</summary>
+    public static async Task<(PeerChannel Channel, PeerMessage Response)> CallLocallyAsync(
+        Func<PeerChannel, CancellationToken, Task> serve, CancellationToken cancel)
+    {
+        var (requests, responses, gone) = (new Pipe(), new Pipe(), CancellationTokenSource.CreateLinkedTokenSource(cancel));
+        var serving = serve(new PeerChannel(requests.Reader.AsStream(), responses.Writer.AsStream()), gone.Token);
+        var channel = new PeerChannel(responses.Reader.AsStream(), requests.Writer.AsStream(), async () =>
+        {
+            await gone.CancelAsync().ConfigureAwait(false);
+            await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            gone.Dispose();
+        });
+        // If this is cancelled, so is the server.
+        return (channel, await channel.ReceiveAsync(cancel).ConfigureAwait(false));
     }
 
     public async Task SendAsync(PeerMessage message, CancellationToken cancel)
@@ -100,14 +117,14 @@ sealed class PeerChannel(Stream input, Stream output, PodSession? session = null
             throw new PeerException(other.Error ?? $"the other node sent {other.Verb}");
     }
 
-    public ValueTask DisposeAsync() => session?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => close?.Invoke() ?? ValueTask.CompletedTask;
 
     static async Task<PeerChannel> ConnectAsync(ClusterLink cluster, NodeView node, CancellationToken cancel)
     {
         try
         {
             var session = await cluster.Connect(node.Member.Address, cancel).ConfigureAwait(false);
-            return new PeerChannel(session.Output, session.Input, session);
+            return new PeerChannel(session.Output, session.Input, session.DisposeAsync);
         }
         catch (IOException lost)
         {

@@ -34,6 +34,17 @@ sealed class ImagePins(ClusterLink cluster)
             : pin;
     }
 
+    /// <summary>The digest cannot be pulled, and another attempt would not help.</summary>
+    /// <returns>Whether the pod is still bound to it.</returns>
+    public async Task<bool> GiveUpAsync(ImageRequest request, Digest digest, CancellationToken cancel)
+    {
+        var (view, pod) = (await cluster.LookAsync(cancel).ConfigureAwait(false), request.Launch.Pod.Pod);
+        if (Find(view, request)?.Digest != digest.ToString()) return false;
+        if (ImagePin.HasStarted(view, pod)) return true;
+        await cluster.Ask(new DeleteObject(ImagePin.NameOf(pod, request.Container.Image), Grace: null), cancel).ConfigureAwait(false);
+        return false;
+    }
+
     /// <summary>Each pin is looked after by one node.</summary>
     public async Task RemoveUnusedAsync(ClusterView view, CancellationToken cancel)
     {

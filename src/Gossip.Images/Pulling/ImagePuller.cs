@@ -9,48 +9,79 @@ using Gossip.Images.Registries;
 namespace Gossip.Images.Pulling;
 
 /// <summary>Takes a container from an image name to layers that are unpacked here, or to an archive for its engine.</summary>
-sealed class ImagePuller(DownloadContext node, ImageResolver resolver, LayerStore layers, ImageCache cache, ImageOptions options)
+sealed class ImagePuller(
+    DownloadContext node, ImageResolver resolver, ImagePins pins, LayerStore layers, ImageCache cache, ImageOptions options)
 {
     static ReadOnlySpan<byte> ZstdMagic => [0x28, 0xb5, 0x2f, 0xfd];
 
-    public Task<UnpackedImage> UnpackAsync(ImageRequest request, CancellationToken cancel) => ExplainAsync(request, async () =>
+    public async Task<UnpackedImage> UnpackAsync(ImageRequest request, CancellationToken cancel)
     {
         var progress = new PullProgress(request, node.Cluster.Time);
-        var image = await resolver.ResolveAsync(request, progress.Begin, cancel).ConfigureAwait(false);
-        using var download = new ImageDownload(node, request, image, progress);
-        var (manifest, config) = await download.BeginAsync(cancel).ConfigureAwait(false);
-        var names = ImmutableArray<string>.Empty;
-        await download.FetchLayersAsync(manifest, async (stored, failed) =>
-            names = await layers.UnpackAsync(manifest.Layers, config.DiffIds, stored, failed).ConfigureAwait(false), cancel)
-            .ConfigureAwait(false);
-        var cached = download.ToCached(manifest);
-        cache.Add(cached);
-        cache.Use(request.Launch.Pod, cached);
-        progress.End();
-        return new UnpackedImage($"{cached.Registry}/{cached.Repository}@{cached.Digest}", layers.Directory, names, config.Settings);
-    });
-
-    public Task<ImageExport> ExportAsync(ImageRequest request, CancellationToken cancel) => ExplainAsync(request, async () =>
-    {
-        var progress = new PullProgress(request, node.Cluster.Time);
-        var image = await resolver.ResolveAsync(request, progress.Begin, cancel).ConfigureAwait(false);
-        var name = $"{image.Reference.Registry}/{image.Reference.Repository}:{image.Digest.Algorithm}-{image.Digest.Hex[..64]}";
-        return new ImageExport(name, (load, stop) => ExplainAsync(request, async () =>
+        var image = await ResolveAsync(request, progress, cancel).ConfigureAwait(false);
+        try
         {
-            progress.Begin();
             using var download = new ImageDownload(node, request, image, progress);
-            var (manifest, config) = await download.BeginAsync(stop).ConfigureAwait(false);
-            await download.FetchLayersAsync(manifest, (_, _) => Task.CompletedTask, stop).ConfigureAwait(false);
-            cache.Add(download.ToCached(manifest)); // other nodes copy from here
-            using var hold = node.Blobs.Hold(config.DiffIds);
-            List<Digest> files = [];
-            foreach (var (layer, diffId) in manifest.Layers.Zip(config.DiffIds))
-                files.Add(await WithoutZstdAsync(layer.Digest, diffId, stop).ConfigureAwait(false));
-            await EngineArchive.LoadAsync(node.Blobs, name, manifest.Config!.Digest, files, load, stop).ConfigureAwait(false);
+            var (manifest, config) = await download.BeginAsync(cancel).ConfigureAwait(false);
+            var names = ImmutableArray<string>.Empty;
+            await download.FetchLayersAsync(manifest, async (stored, failed) =>
+                names = await layers.UnpackAsync(manifest.Layers, config.DiffIds, stored, failed).ConfigureAwait(false), cancel)
+                .ConfigureAwait(false);
+            var cached = download.ToCached(manifest);
+            cache.Add(cached);
+            cache.Use(request.Launch.Pod, cached);
             progress.End();
-            return true;
-        }));
-    });
+            return new UnpackedImage($"{cached.Registry}/{cached.Repository}@{cached.Digest}", layers.Directory, names, config.Settings);
+        }
+        catch (Exception failed) when (IsPullError(failed))
+        {
+            throw await ExplainAsync(request, image, failed, cancel).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<ImageExport> ExportAsync(ImageRequest request, CancellationToken cancel)
+    {
+        var progress = new PullProgress(request, node.Cluster.Time);
+        var image = await ResolveAsync(request, progress, cancel).ConfigureAwait(false);
+        var name = $"{image.Reference.Registry}/{image.Reference.Repository}:{image.Digest.Algorithm}-{image.Digest.Hex[..64]}";
+        return new ImageExport(name, async (load, stop) =>
+        {
+            try
+            {
+                progress.Begin();
+                using var download = new ImageDownload(node, request, image, progress);
+                await LoadAsync(download, name, load, stop).ConfigureAwait(false);
+                progress.End();
+            }
+            catch (Exception failed) when (IsPullError(failed))
+            {
+                throw await ExplainAsync(request, image, failed, stop).ConfigureAwait(false);
+            }
+        });
+    }
+
+    async Task<ResolvedImage> ResolveAsync(ImageRequest request, PullProgress progress, CancellationToken cancel)
+    {
+        try
+        {
+            return await resolver.ResolveAsync(request, progress.Begin, cancel).ConfigureAwait(false);
+        }
+        catch (Exception failed) when (IsPullError(failed))
+        {
+            throw Unavailable(request, failed);
+        }
+    }
+
+    async Task LoadAsync(ImageDownload download, string name, Func<Stream, Task> load, CancellationToken cancel)
+    {
+        var (manifest, config) = await download.BeginAsync(cancel).ConfigureAwait(false);
+        await download.FetchLayersAsync(manifest, (_, _) => Task.CompletedTask, cancel).ConfigureAwait(false);
+        cache.Add(download.ToCached(manifest)); // other nodes copy from here
+        using var hold = node.Blobs.Hold(config.DiffIds);
+        List<Digest> files = [];
+        foreach (var (layer, diffId) in manifest.Layers.Zip(config.DiffIds))
+            files.Add(await WithoutZstdAsync(layer.Digest, diffId, cancel).ConfigureAwait(false));
+        await EngineArchive.LoadAsync(node.Blobs, name, manifest.Config!.Digest, files, load, cancel).ConfigureAwait(false);
+    }
 
     /// <summary>Docker reads zstd only since version 23.</summary>
     async Task<Digest> WithoutZstdAsync(Digest layer, Digest diffId, CancellationToken cancel)
@@ -65,16 +96,15 @@ sealed class ImagePuller(DownloadContext node, ImageResolver resolver, LayerStor
         return diffId;
     }
 
-    static async Task<T> ExplainAsync<T>(ImageRequest request, Func<Task<T>> work)
-    {
-        try
-        {
-            return await work().ConfigureAwait(false);
-        }
-        catch (Exception failed) when (
-            failed is RegistryException or PushException or InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            throw new ImageUnavailable(ImageUnavailable.PullFailed, $"cannot pull \"{request.Container.Image}\": {failed.Message}", failed);
-        }
-    }
+    async Task<ImageUnavailable> ExplainAsync(ImageRequest request, ResolvedImage image, Exception failed, CancellationToken cancel) =>
+        failed is InvalidDataException or PushException or RegistryException { IsNotFound: true }
+        && await pins.GiveUpAsync(request, image.Digest, cancel).ConfigureAwait(false) && image.Reference.Digest is null
+            ? Unavailable(request, failed, $" (other replicas run {image.Digest.Short}; 'kubectl rollout restart' moves all on)")
+            : Unavailable(request, failed);
+
+    static bool IsPullError(Exception failed) =>
+        failed is RegistryException or PushException or InvalidDataException or IOException or UnauthorizedAccessException;
+
+    static ImageUnavailable Unavailable(ImageRequest request, Exception failed, string more = "") =>
+        new(ImageUnavailable.PullFailed, $"cannot pull \"{request.Container.Image}\": {failed.Message}{more}", failed);
 }

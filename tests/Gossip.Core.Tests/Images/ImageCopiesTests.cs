@@ -44,6 +44,13 @@ public sealed class ImageCopiesTests
         Assert.All(Names, name => Assert.Empty(Copies(Node(Names[0], cordoned: true), Names[0], Names[1], Names[5]).Replacing(name)));
     }
 
+    [Fact]
+    public void A_node_that_was_relieved_gives_up_its_copy_once_two_others_have_one()
+    {
+        Assert.Empty(Copies(Node(Names[0], hasStore: false), Names[..2]).Replacing(Names[0]));
+        Assert.Equal(2, Copies(Node(Names[0], hasStore: false), Names[..3]).Replacing(Names[0]).Count);
+    }
+
     [Theory]
     [InlineData(MemberState.Alive, true, true)]
     [InlineData(MemberState.Dead, true, true)]

@@ -26,6 +26,18 @@ public sealed class PeerToPeerTests
     }
 
     [Fact]
+    public async Task Layers_travel_over_the_Lidgren_transport_too()
+    {
+        await using var registry = await FakeRegistry.StartAsync();
+        await using var cluster = await ImageCluster.StartAsync(3, options => options.UseLidgren());
+
+        await cluster.WriteAsync(DaemonSetKind.Kind, "web", $"{{{ImageCluster.Template(registry.Add("web", "1", Image))}}}");
+
+        Assert.All(await cluster.PullsAsync("web", 3), pull => Assert.EndsWith($"@{Image.Digest}", pull.Result));
+        Assert.Equal(1, registry.Downloads(Layer));
+    }
+
+    [Fact]
     public async Task A_peer_that_sends_other_bytes_costs_one_retry_and_deletes_its_copy()
     {
         await using var registry = await FakeRegistry.StartAsync();

@@ -47,6 +47,21 @@ public sealed class RolloutDigestTests
     }
 
     [Fact]
+    public async Task A_digest_that_no_replica_could_pull_does_not_bind_them()
+    {
+        await using var registry = await FakeRegistry.StartAsync();
+        await using var cluster = await ImageCluster.StartAsync(1);
+        var name = registry.Add("web", "1", BuiltImage.Of(Old.Layers, "{}", new Formats.Platform("linux", "s390x")));
+        await DeployAsync(cluster, name, 2);
+        Assert.All(await cluster.PullsAsync("web", 2), pull => Assert.Contains("is built for linux/s390x", pull.Result));
+        registry.Add("web", "1", New);
+
+        await DeployAsync(cluster, name, 3);
+
+        Assert.EndsWith($"@{New.Digest}", (await cluster.PullsAsync("web", 3))[2].Result);
+    }
+
+    [Fact]
     public async Task The_only_replica_follows_the_tag_when_it_is_replaced()
     {
         await using var registry = await FakeRegistry.StartAsync();

@@ -28,15 +28,16 @@ sealed class ImageCluster : IAsyncDisposable
     readonly DirectoryInfo root = Directory.CreateTempSubdirectory("gossip-images-");
     readonly Keyring keyring = Keyring.Generate();
     readonly ConcurrentQueue<Pull> pulls = [];
+    Action<GossipOptions>? configure;
 
     public Dictionary<string, GossipNode> Nodes { get; } = [];
 
     public ImageService this[string node] => ImageService.Of(Nodes[node])!;
 
     /// <summary>The nodes are called n1, n2 and so on.</summary>
-    public static async Task<ImageCluster> StartAsync(int size)
+    public static async Task<ImageCluster> StartAsync(int size, Action<GossipOptions>? configure = null)
     {
-        var cluster = new ImageCluster();
+        var cluster = new ImageCluster { configure = configure };
         await cluster.AddAsync("n1");
         await Task.WhenAll(Enumerable.Range(2, size - 1).Select(number => cluster.AddAsync($"n{number}")));
         await cluster.UntilAsync(view => view.Nodes.Count(node => node.Member.IsLive) == size);
@@ -53,6 +54,7 @@ sealed class ImageCluster : IAsyncDisposable
         lock (Nodes)
             if (Nodes.Count > 0) options.Seeds.Add(Nodes.Values.First().Address.ToString());
         options.UseImages().Runtimes.Add(facts => new PullingRuntime(facts.Images!, pulls.Enqueue));
+        configure?.Invoke(options);
         var node = new GossipNode(Options.Create(options));
         await node.StartAsync(default);
         lock (Nodes) Nodes[name] = node;
