@@ -8,6 +8,7 @@ static class ImagesBench
     {
         StartBench.Create(),
         PullBench.Create(),
+        SpreadBench.Create(),
         PullMemoryBench.Create(),
     };
 }

@@ -5,7 +5,7 @@ using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Setup;
 
-/// <summary>The cluster's side of <c>gossip leave</c>, done while the node still runs: the drain, and the handover of its vote.</summary>
+/// <summary>The cluster's side of <c>gossip leave</c>, done while the node still runs: the drain, and handing over images and vote.</summary>
 /// <param name="timeout">For the drain; zero for none.</param>
 sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, string name, TimeSpan timeout)
 {
@@ -24,6 +24,9 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 
     public string[] Voters { get; private set; } = [];
 
+    /// <summary>The pushed images that no other live node holds.</summary>
+    public string[] OnlyImages { get; private set; } = [];
+
     /// <param name="isForced">Turns each error into a warning.</param>
     /// <exception cref="CliFailure">It is not safe to leave. The node is still a member.</exception>
     public async Task RunAsync(bool isForced, CancellationToken cancel)
@@ -34,6 +37,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         if (others.Length == 0) return;
         await StepAsync(() => PlanAsync(cancel)); // fail before any pod is moved
         await StepAsync(() => DrainAsync(cancel));
+        await StepAsync(() => HandOverImagesAsync(isForced, cancel));
         await StepAsync(() => HandOverAsync(cancel));
         await StepAsync(() => CheckAsync(cancel)); // the others may have failed meanwhile
 
@@ -94,6 +98,23 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
                 $"{name} still has pods after {timeout.TotalSeconds:0} s. It is cordoned: 'gossip uncordon {name}' undoes that",
                 1, drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString()));
         }
+    }
+
+    /// <summary>Other nodes copy the images of a cordoned node by themselves.</summary>
+    async Task HandOverImagesAsync(bool isForced, CancellationToken cancel)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(500, cancel))
+        {
+            var before = OnlyImages.Length;
+            var images = (await client.FindAsync("v2/_gossip/images", cancel))?.Items("images") ?? []; // 0.1.0 has none
+            OnlyImages = [.. images.Where(image => image.Items("manifests").Any(IsOnlyHere)).Select(image => image.Text("image"))];
+            if (OnlyImages.Length == 0) return;
+            if (isForced || (timeout > TimeSpan.Zero && clock.Elapsed > timeout))
+                throw new CliFailure($"{name} holds the only copy of these images, and no other node has taken them", 1, OnlyImages);
+            if (OnlyImages.Length != before) Output.Note($"waiting for other nodes to copy {OnlyImages.Length} pushed images");
+        }
+
+        bool IsOnlyHere(JsonNode? manifest) => manifest.Texts("holders") is [var holder] && holder == name;
     }
 
     /// <summary>Plans anew after each step, because the cluster changes the list by itself too.</summary>

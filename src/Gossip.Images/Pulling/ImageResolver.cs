@@ -1,6 +1,9 @@
 using Gossip.Core.Images;
+using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Core.View;
 using Gossip.Images.Cache;
 using Gossip.Images.Formats;
 using Gossip.Images.Pushed;
@@ -31,6 +34,7 @@ sealed class ImageResolver(ClusterLink cluster, ImageCache cache, RegistryClient
     {
         var view = await cluster.LookAsync(cancel).ConfigureAwait(false);
         var image = ImageReference.Parse(request.Container.Image, view);
+        if (image.IsPushed) CheckNamespace(image, request.Launch.Namespace, view);
         var logins = new RegistryLogins(client, image, request.Credentials);
         var policy = request.Container.PullPolicy;
         if (ImagePins.Find(view, request) is not { } pin)
@@ -49,6 +53,15 @@ sealed class ImageResolver(ClusterLink cluster, ImageCache cache, RegistryClient
         // Access is by repository. The name proves it even if the registry has dropped the pinned digest, which other nodes still have.
         var current = await logins.CallAsync(remote => remote.ResolveAsync(image.TagOrDigest, cancel)).ConfigureAwait(false);
         return new ResolvedImage(image, digest, logins.Access, logins) { HasTag = current == digest };
+    }
+
+    /// <summary>Otherwise whoever may create a pod could read the images that the registry's roles keep from them.</summary>
+    static void CheckNamespace(ImageReference image, string podNamespace, ClusterView view)
+    {
+        if (image.Repository.Split('/', 2) is [var owner and not "default", var name] && owner != podNamespace
+            && view.ObjectIndex.Find(new ObjectName(NamespaceKind.Kind, "", owner)) is not null)
+            throw new ImageUnavailable(ImageUnavailable.PullFailed,
+                $"the image {image.Repository} is only for pods in the namespace {owner}. To share it, push it as {name.Split('/')[^1]}");
     }
 
     async Task<ResolvedImage> ResolveNameAsync(

@@ -1,5 +1,6 @@
 using Gossip.Core.Kinds;
 using Gossip.Images.Formats;
+using Gossip.Node;
 using Gossip.Tests.Images;
 
 namespace Gossip.Images.Tests.Cluster;

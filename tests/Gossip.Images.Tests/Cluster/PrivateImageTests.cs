@@ -1,3 +1,4 @@
+using Gossip.Core.Kinds;
 using Gossip.Tests.Images;
 
 namespace Gossip.Images.Tests.Cluster;
@@ -32,6 +33,18 @@ public sealed class PrivateImageTests
         Assert.Equal(id, (await cluster.RunAsync("n1", name, login: Login)).Result);
         Assert.Empty(registry.Requests);
         Assert.StartsWith("ErrImagePull", (await cluster.RunAsync("n1", name, "Always", Login)).Result);
+    }
+
+    [Fact]
+    public async Task An_image_that_is_pushed_to_a_namespace_runs_only_there()
+    {
+        await using var cluster = await ImageCluster.StartAsync(1);
+        await cluster.WriteAsync(NamespaceKind.Kind, "shop", "{}");
+        foreach (var repository in (string[])["shop/web", "acme/web"]) await cluster.PushAsync("n1", repository, "1", Image);
+
+        Assert.EndsWith($"@{Image.Digest}", (await cluster.RunAsync("n1", "gossip.internal/acme/web:1")).Result);
+        Assert.Contains("only for pods in the namespace shop", (await cluster.RunAsync("n1", "gossip.internal/shop/web:1")).Result);
+        Assert.StartsWith("ErrImagePull", (await cluster.RunAsync("n1", $"gossip.internal/acme/other@{Image.Digest}")).Result);
     }
 
     [Fact]

@@ -84,7 +84,8 @@ sealed class ImageCluster : IAsyncDisposable
     /// <summary>Creates or replaces an object, from the JSON of its fields by path.</summary>
     public async Task WriteAsync(string kind, string name, string fields)
     {
-        var (node, stored) = (Nodes.Values.First(), new ObjectName(kind, kind == NodeKind.Kind ? "" : "default", name));
+        var node = Nodes.Values.First();
+        var stored = new ObjectName(kind, kind is NodeKind.Kind or NamespaceKind.Kind ? "" : "default", name);
         ImmutableArray<ObjectField> all = [.. JsonNode.Parse(fields)!.AsObject().Select(field =>
             new ObjectField(field.Key, Encoding.UTF8.GetBytes(field.Value!.ToJsonString())))];
         var reply = await node.AskAsync(new CreateObject(stored, "v1", all));
