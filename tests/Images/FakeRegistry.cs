@@ -32,12 +32,16 @@ sealed class FakeRegistry : IAsyncDisposable
     public Func<HttpContext, Task<bool>>? Intercept { get; set; }
 
     /// <param name="address">Loopback by default.</param>
-    /// <param name="certificate">For HTTPS.</param>
-    public static async Task<FakeRegistry> StartAsync(IPAddress? address = null, X509Certificate2? certificate = null)
+    /// <param name="certificate">For HTTPS: the server's, and then its intermediates.</param>
+    public static async Task<FakeRegistry> StartAsync(IPAddress? address = null, X509Certificate2Collection? certificate = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
-            kestrel.Listen(address ?? IPAddress.Loopback, 0, listen => _ = certificate is null ? listen : listen.UseHttps(certificate)));
+            kestrel.Listen(address ?? IPAddress.Loopback, 0, listen =>
+            {
+                if (certificate is not null)
+                    listen.UseHttps(https => (https.ServerCertificate, https.ServerCertificateChain) = (certificate[0], certificate));
+            }));
         var registry = new FakeRegistry { app = builder.Build() };
         registry.app.Run(registry.HandleAsync);
         await registry.app.StartAsync();
@@ -45,20 +49,27 @@ sealed class FakeRegistry : IAsyncDisposable
         return registry;
     }
 
-    /// <summary>A server's certificate from a new authority, whose own is written to the file.</summary>
-    public static X509Certificate2 IssueCertificate(string host, string authorityFile)
+    /// <summary>A server's certificate and an intermediate, from a new authority whose own certificate is written to the file.</summary>
+    public static X509Certificate2Collection IssueCertificate(string host, string authorityFile, bool expired = false)
     {
-        using ECDsa authorityKey = ECDsa.Create(ECCurve.NamedCurves.nistP256), key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (from, to) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        var request = new CertificateRequest("CN=test authority", authorityKey, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        using var authority = request.CreateSelfSigned(from, to);
-        File.WriteAllText(authorityFile, authority.ExportCertificatePem());
-        var names = new SubjectAlternativeNameBuilder();
+        var (now, names) = (DateTimeOffset.UtcNow, new SubjectAlternativeNameBuilder());
         if (IPAddress.TryParse(host, out var address)) names.AddIpAddress(address);
         else names.AddDnsName(host);
-        request = new CertificateRequest("CN=registry", key, HashAlgorithmName.SHA256) { CertificateExtensions = { names.Build() } };
-        return request.Create(authority, from, to, [1]).CopyWithPrivateKey(key);
+        var isAuthority = X509BasicConstraintsExtension.CreateForCertificateAuthority();
+        var root = Issue("root", isAuthority, null, now.AddDays(1));
+        var intermediate = Issue("intermediate", isAuthority, root, now.AddDays(1));
+        File.WriteAllText(authorityFile, root.ExportCertificatePem());
+        return [Issue("server", names.Build(), intermediate, now.AddDays(expired ? -1 : 1)), intermediate];
+
+        X509Certificate2 Issue(string name, X509Extension extension, X509Certificate2? issuer, DateTimeOffset end)
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var request = new CertificateRequest($"CN={name} {Guid.NewGuid()}", key, HashAlgorithmName.SHA256);
+            request.CertificateExtensions.Add(extension);
+            return issuer is null
+                ? request.CreateSelfSigned(now.AddDays(-2), end)
+                : request.Create(issuer, now.AddDays(-2), end, [1]).CopyWithPrivateKey(key);
+        }
     }
 
     /// <summary>Adds an image, or moves its tag. Returns its full name.</summary>

@@ -10,6 +10,7 @@ sealed class RegistryClient(ImageOptions options, TimeProvider time) : IDisposab
     const string DockerHubServer = "registry-1.docker.io";
 
     readonly RegistryHttp http = new(options, time);
+    readonly RegistryPauses pauses = new(time);
 
     /// <summary>One name for all spellings: <c>redis</c> is <c>docker.io/library/redis</c>.</summary>
     public static ImageName Canonical(ImageName image) => CanonicalRegistry(image.Registry) is var registry && registry == DockerHub
@@ -36,7 +37,7 @@ sealed class RegistryClient(ImageOptions options, TimeProvider time) : IDisposab
         {
             Plain = plain.IsLoopback || http.IsNamedPlain(plain) ? plain : null,
         };
-        return new RemoteRepository($"{registry}/{repository}", http, new SourceOrder([.. mirrors, own], time));
+        return new RemoteRepository($"{registry}/{repository}", http, new SourceOrder([.. mirrors, own], pauses, time));
     }
 
     public void Dispose() => http.Dispose();

@@ -17,6 +17,9 @@ sealed class RegistrySession(RegistryHttp http, TimeProvider time, Uri server, s
 
     public string Name => server.Authority;
 
+    /// <summary>The same for all sessions of this user with this repository.</summary>
+    public string Key => $"{server}{repository} {credential?.User}";
+
     /// <summary>For a mirror, the registry that it stands for.</summary>
     public string? MirrorOf { get; init; }
 

@@ -4,12 +4,11 @@ namespace Gossip.Images.Registries;
 
 /// <summary>Tries a request on each mirror and then on the registry, and repeats that while an error may pass.</summary>
 /// <param name="sources">The registry is the last.</param>
-sealed class SourceOrder(RegistrySession[] sources, TimeProvider time)
+sealed class SourceOrder(RegistrySession[] sources, RegistryPauses pauses, TimeProvider time)
 {
     public const int MaxAttempts = 5;
 
-    /// <summary>A longer wait is left to the pod's back-off, so that its events show the reason.</summary>
-    static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1), FirstWait = TimeSpan.FromMilliseconds(500);
+    static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A mirror that is down costs one timeout for an image, not one for each blob.</summary>
     readonly ConcurrentDictionary<RegistrySession, RegistryException> unreachable = [];
@@ -25,11 +24,13 @@ sealed class SourceOrder(RegistrySession[] sources, TimeProvider time)
             foreach (var source in left)
                 try
                 {
+                    pauses.ThrowIfPaused(source.Key);
                     return await request(source).ConfigureAwait(false);
                 }
                 catch (RegistryException error)
                 {
                     errors[source] = error;
+                    pauses.Note(source.Key, error);
                     if (error.IsUnreachable && !source.WasReached && source.MirrorOf is not null) unreachable[source] = error;
                 }
             left.RemoveAll(source => !MayPass(source, errors[source]));
@@ -42,7 +43,7 @@ sealed class SourceOrder(RegistrySession[] sources, TimeProvider time)
     }
 
     static bool MayPass(RegistrySession source, RegistryException error) =>
-        (error.IsTransient || (error.IsUnreachable && source.WasReached)) && !(error.RetryAfter > MaxWait);
+        (error.IsTransient || (error.IsUnreachable && source.WasReached)) && !(error.RetryAfter > RegistryPauses.MaxWait);
 
     RegistryException Combine(Dictionary<RegistrySession, RegistryException> errors)
     {

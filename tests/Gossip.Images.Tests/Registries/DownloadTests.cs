@@ -126,7 +126,7 @@ public sealed class DownloadTests : PullTest
     }
 
     [Fact]
-    public async Task Retries_end()
+    public async Task Retries_end_and_a_long_Retry_After_holds_for_later_pulls()
     {
         Always(Registry, Respond(500));
         await FailsAsync("failed (500)", DownloadAsync());
@@ -134,7 +134,11 @@ public sealed class DownloadTests : PullTest
 
         Always(Registry, Respond(429, """{"errors":[{"message":"pull limit\nreached"}]}""", ("Retry-After", "21600")));
         await FailsAsync("(429: pull limit reached). Wait 21600 s", DownloadAsync());
+        await FailsAsync("limits the rate", DownloadAsync());
         Assert.Equal(SourceOrder.MaxAttempts + 1, Registry.Requests.Count);
+
+        (Registry.Intercept, Time.Now) = (null, Time.Now + RegistryPauses.MaxPause);
+        await DownloadAsync();
     }
 
     [Fact]

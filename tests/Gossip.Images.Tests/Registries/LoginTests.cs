@@ -100,6 +100,8 @@ public sealed class LoginTests : PullTest
     [Fact]
     public async Task Redirects_are_bounded_and_stay_on_HTTP()
     {
+        Script(Registry, RedirectTo(Registry.Url), RedirectTo(""), Respond(303, "", ("Location", $"./{Layer.Descriptor.Digest}")));
+        await DownloadAsync();
         Always(Registry, RedirectTo(""));
         await FailsAsync("redirects more than 10 times", DownloadAsync());
         Always(Registry, RedirectTo($"file://{Store.Scratch}"));
@@ -135,6 +137,17 @@ public sealed class LoginTests : PullTest
         Always(secure, Respond(401, "", ("WWW-Authenticate", $"Bearer realm=\"{Registry.Url}\"")));
         await FailsAsync("from HTTPS to http", PullAsync(Open(Alice, secure.Host)));
         Assert.Empty(Registry.Requests);
+    }
+
+    [Fact]
+    public async Task An_expired_certificate_is_rejected()
+    {
+        Store.Options.AuthorityFiles.Add(Path.Combine(Store.Scratch, "ca.pem"));
+        var secure = await StartAsync(FakeRegistry.IssueCertificate("127.0.0.1", Store.Options.AuthorityFiles[0], expired: true));
+
+        await FailsAsync("this machine's clock", PullAsync(Open(host: secure.Host)));
+
+        Assert.Empty(secure.Requests);
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public abstract class PullTest : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    private protected async Task<FakeRegistry> StartAsync(X509Certificate2? certificate = null)
+    private protected async Task<FakeRegistry> StartAsync(X509Certificate2Collection? certificate = null)
     {
         servers.Add(await FakeRegistry.StartAsync(certificate: certificate));
         return servers[^1];
