@@ -31,8 +31,8 @@ public sealed class LayerStoreTests : IDisposable
         string Outside() => TestStore.Shell("stat -c '%n %a %h %s %y %z' . *", outside);
     }
 
-    [Fact]
-    public async Task Random_links_and_names_stay_in_their_layer()
+    [Fact, SystemTest]
+    public void Random_links_and_names_stay_in_their_layer()
     {
         var random = new Random(3);
         var outside = Directory.CreateDirectory(Path.Combine(store.Scratch, "outside")).FullName;
@@ -73,6 +73,17 @@ public sealed class LayerStoreTests : IDisposable
         await RejectedAsync("whiteout without a name", new TarBuilder().File("a/.wh..."));
         await RejectedAsync("not a file of the image", new TarBuilder().Directory("a").HardLink("b", "a"));
         await RejectedAsync("path is longer", new TarBuilder().File(string.Concat(Enumerable.Repeat("a/", 3000))));
+    }
+
+    [Fact, SystemTest]
+    public async Task The_deepest_tree_is_unpacked_and_deleted()
+    {
+        var path = string.Concat(Enumerable.Repeat("a/", 2030));
+        await store.UnpackAsync(new TarBuilder().File($"{path}file"), new TarBuilder().HardLink("link", $"{path}file"));
+
+        Assert.All(store.Layers.All(), layer => Assert.True(store.Layers.TryDelete(layer, () => false)));
+
+        Assert.Empty(store.LayerDirectories);
     }
 
     [Fact]

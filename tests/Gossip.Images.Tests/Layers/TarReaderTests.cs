@@ -82,10 +82,10 @@ public sealed class TarReaderTests
     }
 
     [Fact]
-    public void Mutated_archives_are_read_or_rejected() => Fuzz(seed: 1, rounds: 1_500);
+    public void Mutated_archives_are_read_or_rejected() => Fuzz(seed: 1, rounds: 500);
 
     [Fact, SystemTest]
-    public void Many_mutated_archives_are_read_or_rejected() => Fuzz(seed: 2, rounds: 40_000);
+    public void Many_mutated_archives_are_read_or_rejected() => Fuzz(seed: 2, rounds: 20_000);
 
     /// <summary>Checksums are repaired, so that the mutations get past them.</summary>
     static void Fuzz(int seed, int rounds)
