@@ -173,8 +173,8 @@ sealed class LayerStore
             Remove(name);
             if (error is InvalidDataException && blobs.DiscardIfDamaged(blob))
                 throw new IOException($"layer {blob.Short} was damaged on this node's disk. It will be fetched again", error);
-            if (error is InvalidDataException) throw new InvalidDataException($"cannot unpack layer {blob.Short}: {error.Message}", error);
-            if (error is IOException) throw new IOException($"cannot unpack layer {blob.Short}: {error.Message}", error.HResult);
+            if (error is InvalidDataException) throw new InvalidDataException($"bad layer {blob.Short}: {error.Message}", error);
+            if (error is IOException) throw new IOException($"unpacking: {error.Message}", error.HResult);
             throw;
         }
     }

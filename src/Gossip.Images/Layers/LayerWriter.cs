@@ -49,11 +49,11 @@ sealed class LayerWriter : IDisposable
             }
             catch (InvalidDataException error)
             {
-                throw new InvalidDataException($"{TarEntry.Show(entry.Name)}: {error.Message}", error);
+                throw new InvalidDataException($"{error.Message} (at {TarEntry.Show(entry.Name)})", error);
             }
             catch (IOException error)
             {
-                throw new IOException($"{TarEntry.Show(entry.Name)}: {error.Message}", error.HResult);
+                throw new IOException($"{error.Message} (at {TarEntry.Show(entry.Name)})", error.HResult);
             }
         cursor.LeaveAll();
         root.Upper!.SetTime(OpenDirectory.Self, root.Modified);

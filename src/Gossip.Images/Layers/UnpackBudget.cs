@@ -21,5 +21,5 @@ sealed class UnpackBudget(ImageOptions limits, long bytes, long files, Cancellat
     }
 
     public static InvalidDataException Exceeded(long limit, string unit) =>
-        new(string.Create(CultureInfo.InvariantCulture, $"the image unpacks to more than the limit of {limit:N0} {unit}. Make it smaller"));
+        new(string.Create(CultureInfo.InvariantCulture, $"the image is over the limit of {limit:N0} {unit}. Make it smaller"));
 }

@@ -67,7 +67,7 @@ sealed class ImagePuller(
         }
         catch (Exception failed) when (IsPullError(failed))
         {
-            throw Unavailable(request, failed);
+            throw Unavailable(failed);
         }
     }
 
@@ -99,12 +99,12 @@ sealed class ImagePuller(
     async Task<ImageUnavailable> ExplainAsync(ImageRequest request, ResolvedImage image, Exception failed, CancellationToken cancel) =>
         failed is InvalidDataException or PushException or RegistryException { IsNotFound: true }
         && await pins.GiveUpAsync(request, image.Digest, cancel).ConfigureAwait(false) && image.Reference.Digest is null
-            ? Unavailable(request, failed, $" (other replicas run {image.Digest.Short}; 'kubectl rollout restart' moves all on)")
-            : Unavailable(request, failed);
+            ? Unavailable(failed, $" (other replicas run {image.Digest.Short}; 'kubectl rollout restart' moves all on)")
+            : Unavailable(failed);
 
     static bool IsPullError(Exception failed) =>
         failed is RegistryException or PushException or InvalidDataException or IOException or UnauthorizedAccessException;
 
-    static ImageUnavailable Unavailable(ImageRequest request, Exception failed, string more = "") =>
-        new(ImageUnavailable.PullFailed, $"cannot pull \"{request.Container.Image}\": {failed.Message}{more}", failed);
+    static ImageUnavailable Unavailable(Exception failed, string more = "") =>
+        new(ImageUnavailable.PullFailed, failed.Message + more, failed);
 }

@@ -32,7 +32,7 @@ sealed class BlobDownload(RegistryHttp http, Descriptor blob, BlobWriter writer,
         catch (InvalidDataException wrong)
         {
             writer.Reset();
-            throw new RegistryException($"{source.Name} sent a corrupt blob: {wrong.Message}. Push the image again");
+            throw new RegistryException($"corrupt blob from {source.Name}. Push the image again ({wrong.Message})");
         }
     }
 
@@ -63,6 +63,6 @@ sealed class BlobDownload(RegistryHttp http, Descriptor blob, BlobWriter writer,
             return true;
         }, cancel).ConfigureAwait(false);
         if (writer.Length < blob.Size)
-            throw new RegistryException($"{source.Name} sent only a part of {blob.Digest}. Check the network") { IsTransient = true };
+            throw new RegistryException($"{source.Name} sent only a part of {blob.Digest.Short}. Check the network") { IsTransient = true };
     }
 }

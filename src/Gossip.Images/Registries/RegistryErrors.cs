@@ -6,8 +6,8 @@ using static Gossip.Images.Formats.JsonFields;
 
 namespace Gossip.Images.Registries;
 
-/// <summary>Turns error responses about one repository into messages. They end up in events, so echoed secrets are removed.</summary>
-sealed class RegistryErrors(RegistryHttp http, TimeProvider time, string repository, RegistryCredential? credential)
+/// <summary>Turns error responses into messages. They end up in events, so echoed secrets are removed.</summary>
+sealed class RegistryErrors(RegistryHttp http, TimeProvider time, RegistryCredential? credential)
 {
     const int MaxBodyBytes = 16 << 10, MaxDetailLength = 300;
 
@@ -23,31 +23,30 @@ sealed class RegistryErrors(RegistryHttp http, TimeProvider time, string reposit
     /// <param name="what">What was requested, such as <c>tag 1.2</c>.</param>
     public Task<RegistryException> OfRegistryAsync(HttpResponseMessage response, string what, CancellationToken cancel) =>
         ExplainAsync(response, "", response.StatusCode == HttpStatusCode.NotFound
-            ? ($"has no {what} in {repository}", "Check the image's name and tag, and that it was pushed")
+            ? $"{what} not found. Check the image's name, and that it was pushed"
             : null, cancel);
 
     public Task<RegistryException> OfTokenServiceAsync(HttpResponseMessage response, CancellationToken cancel) =>
         ExplainAsync(response, "the token service ", null, cancel);
 
-    async Task<RegistryException> ExplainAsync(
-        HttpResponseMessage response, string role, (string, string)? special, CancellationToken cancel)
+    async Task<RegistryException> ExplainAsync(HttpResponseMessage response, string role, string? special, CancellationToken cancel)
     {
         var status = response.StatusCode;
         var wait = response.Headers.RetryAfter is { } after
             ? after.Delta ?? after.Date - (response.Headers.Date ?? time.GetUtcNow())
             : null;
-        var (cause, remedy) = special ?? status switch
+        var problem = special ?? status switch
         {
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => credential is null
-                ? ($"denies access to {repository} without credentials", "Check the image's name, or give the pod imagePullSecrets")
-                : ($"denies the pull secret access to {repository}", "Check the image's name, and the secret's user and password"),
-            HttpStatusCode.TooManyRequests => ("limits the rate of pulls",
-                $"{(wait is { } delay ? $"Wait {Math.Max(delay.TotalSeconds, 0):0} s" : "Wait")}, or use imagePullSecrets or a mirror"),
-            HttpStatusCode.ProxyAuthenticationRequired => ("is behind a proxy that wants a login", "Check HTTP_PROXY"),
-            _ => ("failed", "Check the registry's address and its log"),
+                ? "access denied. Check the image's name, or give the pod imagePullSecrets"
+                : "access denied. Check the image's name, and the pull secret's user and password",
+            HttpStatusCode.TooManyRequests => "too many requests. "
+                + $"{(wait is { } delay ? $"Wait {Math.Max(delay.TotalSeconds, 0):0} s" : "Wait")}, or use imagePullSecrets or a mirror",
+            HttpStatusCode.ProxyAuthenticationRequired => "the proxy wants a login. Check HTTP_PROXY",
+            _ => "the registry failed. Check its address and its log",
         };
         var detail = await ReadDetailAsync(response, cancel).ConfigureAwait(false);
-        return new RegistryException($"{role}{response.RequestMessage!.RequestUri!.Authority} {cause} ({(int)status}{detail}). {remedy}")
+        return new RegistryException($"{problem} ({(int)status} from {role}{response.RequestMessage!.RequestUri!.Authority}{detail})")
         {
             Status = status,
             RetryAfter = wait,

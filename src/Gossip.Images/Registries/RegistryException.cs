@@ -3,6 +3,7 @@ using System.Net;
 namespace Gossip.Images.Registries;
 
 /// <summary>A registry did not give what was requested. The message has the cause and the remedy, and never a secret.</summary>
+/// <remarks>They come first and are short: a pod's status has about 100 characters for them, after the image's name.</remarks>
 sealed class RegistryException(string message) : Exception(message)
 {
     /// <summary>Null if no response came.</summary>

@@ -34,7 +34,7 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
         if (from.Scheme == "https")
             throw new RegistryException($"{from.Authority} points from HTTPS to http://{to.Authority}. Configure it with an https address");
         return to.Authority == from.Authority || (from.IsLoopback && to.IsLoopback) || IsNamedPlain(to) ? to : throw new RegistryException(
-            $"{from.Authority} points to http://{to.Authority}. To allow that, start the node with --registry-http {to.Authority}");
+            $"sent on to plain HTTP. To allow that, start the node with --registry-http {to.Authority}");
     }
 
     /// <summary>Sends a request to the URL, and then to wherever it is redirected.</summary>
@@ -138,12 +138,13 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
     {
         if (errors == SslPolicyErrors.None) return true;
         if (errors != SslPolicyErrors.RemoteCertificateChainErrors)
-            throw new UntrustedServer("it is for another name. Use the name that the certificate has");
+            throw new UntrustedServer("the certificate is for another name. Use a name that it has");
         var fault = FindFault(authorities);
         if (fault == TrustAnchors.UnknownAuthority) fault = FindFault(TrustAnchors.Public);
         if (fault is null) return true;
-        throw new UntrustedServer(fault != TrustAnchors.UnknownAuthority ? $"{fault}. Check the certificate, and this machine's clock"
-            : $"{fault}. Start the node with --registry-ca FILE, or for a public registry, install the package ca-certificates");
+        throw new UntrustedServer(fault == TrustAnchors.UnknownAuthority
+            ? $"{fault}. Start the node with --registry-ca FILE, or install ca-certificates"
+            : $"invalid certificate: {fault}. Check it, and this machine's clock");
 
         string? FindFault(X509Certificate2Collection anchors)
         {
@@ -159,30 +160,20 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
     static RegistryException Explain(Exception error, Uri url) => (error, error.GetBaseException()) switch
     {
         (ArgumentException, _) => new(error.Message), // an authority's file is gone
-        (_, UntrustedServer untrusted) => new($"the certificate of {url.Authority} is not trusted: {untrusted.Message}"),
-        (OperationCanceledException, _) => new($"{url.Authority} does not respond. Check the network, and HTTPS_PROXY if it needs a proxy")
-        {
-            IsUnreachable = true,
-        },
-        (HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }, var cause) => new(
-            $"TLS with {url.Authority} failed: {cause.Message.TrimEnd('.')}. "
-            + $"If it serves plain HTTP, start the node with --registry-http {url.Authority}")
-        {
-            IsUnreachable = true,
-        },
-        (HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError } tunnel, _) => new(
-            $"the proxy does not connect to {url.Authority} (status {(int?)tunnel.StatusCode}). Check HTTPS_PROXY and NO_PROXY")
-        {
-            IsUnreachable = true,
-        },
-        (HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError }, var cause) =>
-            new($"cannot reach {url.Authority}: {(cause as SocketException)?.Message ?? "no connection"}. "
-                + "Check the image's name, the network, and HTTPS_PROXY if it needs a proxy")
-            {
-                IsUnreachable = true,
-            },
+        (_, UntrustedServer untrusted) => new($"{untrusted.Message} ({url.Authority})"),
+        (OperationCanceledException, _) => Unreachable($"no response from {url.Authority}. Check the network and HTTPS_PROXY"),
+        (HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }, var cause) => Unreachable(
+            $"TLS failed. For plain HTTP, start the node with --registry-http {url.Authority} ({cause.Message.TrimEnd('.')})"),
+        (HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError } tunnel, _) => Unreachable(
+            $"the proxy responds with {(int?)tunnel.StatusCode}. Check HTTPS_PROXY and NO_PROXY ({url.Authority})"),
+        (HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError }, _) => Unreachable(
+            $"cannot look up {url.IdnHost}, or its proxy. Check the image's name, DNS and HTTPS_PROXY"),
+        (HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }, var cause) => Unreachable(
+            $"cannot reach {url.Authority}: {(cause as SocketException)?.Message ?? "no connection"}. Check the network and HTTPS_PROXY"),
         _ => new($"the connection to {url.Authority} broke, or it does not speak HTTP. Check the address") { IsTransient = true },
     };
+
+    static RegistryException Unreachable(string message) => new(message) { IsUnreachable = true };
 
     sealed class UntrustedServer(string reason) : AuthenticationException(reason);
 }

@@ -11,7 +11,7 @@ sealed class RegistrySession(RegistryHttp http, TimeProvider time, Uri server, s
 {
     const string ManifestTypes = $"{MediaTypes.OciIndex}, {MediaTypes.OciManifest}, {MediaTypes.DockerIndex}, {MediaTypes.DockerManifest}";
 
-    readonly RegistryErrors errors = new(http, time, repository, credential);
+    readonly RegistryErrors errors = new(http, time, credential);
     readonly ConcurrentDictionary<string, RegistryLogin> logins = [];
     volatile Uri? reached;
 
@@ -30,12 +30,12 @@ sealed class RegistrySession(RegistryHttp http, TimeProvider time, Uri server, s
     public bool WasReached => reached is not null;
 
     public Task<HttpResponseMessage> ManifestAsync(HttpMethod method, string reference, CancellationToken cancel) => SendAsync(
-        $"manifests/{reference}", $"{(reference.Contains(':') ? "manifest" : "tag")} {reference}",
+        $"manifests/{reference}", reference.Contains(':') ? "manifest" : $"tag {reference}",
         url => new HttpRequestMessage(method, url) { Headers = { { "Accept", ManifestTypes } } }, cancel);
 
     /// <param name="offset">The first byte that is wanted. A server may ignore it.</param>
     public Task<HttpResponseMessage> BlobAsync(Digest digest, long offset, CancellationToken cancel) => SendAsync(
-        $"blobs/{digest}", $"blob {digest}",
+        $"blobs/{digest}", $"blob {digest.Short}",
         url => new HttpRequestMessage(HttpMethod.Get, url) { Headers = { Range = offset > 0 ? new RangeHeaderValue(offset, null) : null } },
         cancel);
 

@@ -51,8 +51,7 @@ sealed class RemoteRepository(string name, RegistryHttp http, SourceOrder source
         catch (RegistryException error) when (error.IsNotFound && !blob.Urls.IsEmpty)
         {
             // Fetching them would let any image make a node send requests into its private network.
-            throw new RegistryException(
-                $"layer {blob.Digest.Short} is not in the registry, and its foreign URL is not followed. Push it with the image")
+            throw new RegistryException($"foreign layers are not fetched. Push layer {blob.Digest.Short} with the image")
             {
                 Status = error.Status,
             };
@@ -81,11 +80,11 @@ sealed class RemoteRepository(string name, RegistryHttp http, SourceOrder source
             var manifest = Manifest.Parse(bytes, wanted?.Algorithm ?? Digest.Sha256);
             return (wanted ?? manifest.Digest) == manifest.Digest
                 ? manifest
-                : throw new InvalidDataException($"its content has the digest {manifest.Digest}. Push the image again");
+                : throw new InvalidDataException("it does not match its digest. Push the image again");
         }
         catch (InvalidDataException wrong)
         {
-            throw new RegistryException($"{source.Name} sent a bad manifest for {reference}: {wrong.Message}");
+            throw new RegistryException($"bad manifest: {wrong.Message} (from {source.Name})");
         }
     }
 }

@@ -23,7 +23,7 @@ sealed partial class WritePace(string directory)
         if (file is not null && OperatingSystem.IsLinux() && Environment.Is64BitProcess) _ = sync_file_range(file, 0, 0, StartWriting);
         var disk = DiskSpace.Of(directory);
         if (disk.Available < Math.Min(disk.Capacity / 100, MaxReserve))
-            throw new IOException($"no space left on the disk of {directory}. Free some, or move the data directory to a larger disk");
+            throw new IOException("no space left on the data directory's disk. Free some, or use a larger one");
     }
 
     [LibraryImport("libc")] private static partial int sync_file_range(SafeFileHandle file, long offset, long count, int flags);

@@ -67,7 +67,7 @@ public sealed class LayerStoreTests : IDisposable
     [Fact]
     public async Task Entries_that_cannot_be_applied_are_named()
     {
-        await RejectedAsync("'a/x': its path has too many levels", new TarBuilder().Symlink("a", "b").Symlink("b", "a").File("a/x"));
+        await RejectedAsync("symbolic links (at 'a/x')", new TarBuilder().Symlink("a", "b").Symlink("b", "a").File("a/x"));
         await RejectedAsync("'a' is not a directory", new TarBuilder().File("a").File("a/x"));
         await RejectedAsync("root must be a directory", new TarBuilder().Symlink("a/..", "b"));
         await RejectedAsync("whiteout without a name", new TarBuilder().File("a/.wh..."));
@@ -121,7 +121,7 @@ public sealed class LayerStoreTests : IDisposable
         var lying = BuiltImage.Of(other with { DiffId = secret.DiffId });
         var error = await Assert.ThrowsAsync<InvalidDataException>(() => store.UnpackAsync(lying));
 
-        Assert.Contains($"the image says {secret.DiffId}", error.Message);
+        Assert.Contains("does not match its diff ID", error.Message);
         Assert.Single(store.LayerDirectories);
     }
 
@@ -199,7 +199,7 @@ public sealed class LayerStoreTests : IDisposable
 
         var error = await Assert.ThrowsAsync<IOException>(() => small.UnpackAsync(new TarBuilder().File("zeros", new byte[9 << 20])));
 
-        Assert.Contains("no space left on the disk", error.Message);
+        Assert.Contains("no space left on the data directory's disk", error.Message);
         Assert.Empty(small.LayerDirectories);
     }
 

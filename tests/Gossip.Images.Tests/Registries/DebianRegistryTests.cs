@@ -29,7 +29,7 @@ public sealed class DebianRegistryTests : PullTest
 
         Assert.Null(Store.Blobs.SizeOf(other.Descriptor.Digest));
         await FastTime.UntilAsync(() => registry.Log.Any(line => line.Contains($" 206 {Layer.Blob.Length - 1234} ")));
-        await FailsAsync("has no tag 2 in team/app (404: manifest unknown)", Open(host: registry.Host).ResolveAsync("2", default));
+        await FailsAsync($"(404 from {registry.Host}: manifest unknown)", Open(host: registry.Host).ResolveAsync("2", default));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class DebianRegistryTests : PullTest
         await PullAsync(Open(Alice, registry.Host));
         await PullAsync(Open(null, registry.Host, "public"));
 
-        Assert.True((await FailsAsync("without credentials", PullAsync(Open(null, registry.Host)))).IsDenied);
+        Assert.True((await FailsAsync("give the pod", PullAsync(Open(null, registry.Host)))).IsDenied);
         Assert.True((await FailsAsync("the token service", PullAsync(Open(Alice with { Password = "wrong" }, registry.Host)))).IsDenied);
 
         string Token(string repository, string actions)

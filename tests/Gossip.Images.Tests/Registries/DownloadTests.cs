@@ -40,10 +40,10 @@ public sealed class DownloadTests : PullTest
     [Fact]
     public async Task Bad_manifests_are_rejected()
     {
-        Assert.True((await FailsAsync("has no tag 2 in team/app", Open().ResolveAsync("2", default))).IsNotFound);
+        Assert.True((await FailsAsync("tag 2 not found", Open().ResolveAsync("2", default))).IsNotFound);
         (string, Func<HttpContext, Task>)[] cases =
         [
-            ("its content has the digest", context => context.Response.Body.WriteAsync(BuiltImage.Of().Manifest.Bytes).AsTask()),
+            ("does not match its digest", context => context.Response.Body.WriteAsync(BuiltImage.Of().Manifest.Bytes).AsTask()),
             ("schema version 1", Respond(200, """{"schemaVersion":1}""")),
             ("a web page", Respond(200, "<html>", ("Content-Type", "text/html"))),
             ("limit of 4 MiB", Respond(200, new string(' ', Manifest.MaxBytes + 1))),
@@ -61,7 +61,7 @@ public sealed class DownloadTests : PullTest
         foreach (var bytes in (byte[][])[new byte[Layer.Blob.Length], [.. Layer.Blob, 0]])
         {
             Always(Registry, context => context.Response.Body.WriteAsync(bytes).AsTask());
-            await FailsAsync("sent a corrupt blob", DownloadAsync());
+            await FailsAsync("corrupt blob", DownloadAsync());
         }
         Assert.Empty(Directory.GetFiles(Store.Root, "*", SearchOption.AllDirectories));
     }
@@ -104,7 +104,7 @@ public sealed class DownloadTests : PullTest
     public async Task A_later_pull_of_the_same_repository_resumes_a_failed_one()
     {
         Script(Registry, Part(0, 900), Respond(403));
-        await FailsAsync("denies", DownloadAsync());
+        await FailsAsync("access denied", DownloadAsync());
         Registry.Add("other", "1", Image);
         Registry.Requests.Clear();
 
@@ -129,12 +129,12 @@ public sealed class DownloadTests : PullTest
     public async Task Retries_end_and_a_long_Retry_After_holds_for_later_pulls()
     {
         Always(Registry, Respond(500));
-        await FailsAsync("failed (500)", DownloadAsync());
+        await FailsAsync("(500 from", DownloadAsync());
         Assert.Equal(SourceOrder.MaxAttempts, Registry.Requests.Count);
 
         Always(Registry, Respond(429, """{"errors":[{"message":"pull limit\nreached"}]}""", ("Retry-After", "21600")));
-        await FailsAsync("(429: pull limit reached). Wait 21600 s", DownloadAsync());
-        await FailsAsync("limits the rate", DownloadAsync());
+        await FailsAsync($"Wait 21600 s, or use imagePullSecrets or a mirror (429 from {Registry.Host}: pull limit reached)", DownloadAsync());
+        await FailsAsync("too many requests", DownloadAsync());
         Assert.Equal(SourceOrder.MaxAttempts + 1, Registry.Requests.Count);
 
         (Registry.Intercept, Time.Now) = (null, Time.Now + RegistryPauses.MaxPause);
@@ -147,7 +147,7 @@ public sealed class DownloadTests : PullTest
         var foreign = await StartAsync();
         var layer = BuiltLayer.Random(10).Descriptor with { Urls = [$"{foreign.Url}layer"] };
 
-        await FailsAsync("foreign URL is not followed", Open().DownloadAsync(layer, Store.Blobs, _ => { }, default));
+        await FailsAsync("foreign layers are not fetched", Open().DownloadAsync(layer, Store.Blobs, _ => { }, default));
 
         Assert.Empty(foreign.Requests);
     }
@@ -169,7 +169,7 @@ public sealed class DownloadTests : PullTest
         Assert.Equal(["bytes=1000-", "bytes=1000-", ""], Ranges);
         Assert.All(empty.Requests.Concat(mirror.Requests), request =>
             Assert.Equal(("", $"?ns={Uri.EscapeDataString(Registry.Host)}"), (request.Authorization, request.Query)));
-        var error = await FailsAsync($"Mirror: {mirror.Host} has no tag 2", Open(Alice).ResolveAsync("2", default));
+        var error = await FailsAsync("Mirror: tag 2 not found", Open(Alice).ResolveAsync("2", default));
         Assert.True(error.IsNotFound);
     }
 

@@ -23,7 +23,7 @@ public sealed class LoginTests : PullTest
         Registry.Login = AliceLogin;
 
         Assert.True((await FailsAsync("give the pod imagePullSecrets", PullAsync(Open()))).IsDenied);
-        Assert.True((await FailsAsync("denies the pull secret", PullAsync(Open(Alice with { Password = "wrong" })))).IsDenied);
+        Assert.True((await FailsAsync("the pull secret's user", PullAsync(Open(Alice with { Password = "wrong" })))).IsDenied);
         await PullAsync(Open(Alice));
     }
 
@@ -62,7 +62,7 @@ public sealed class LoginTests : PullTest
         var service = await DemandTokensAsync(Registry);
         Always(service, context =>
             Respond(401, $$"""{"errors":[{"message":"{{context.Request.Headers.Authorization}} {{Alice.Password}}"}]}""")(context));
-        Assert.True((await FailsAsync("(401: Basic *** ***)", PullAsync(Open(Alice)))).IsDenied);
+        Assert.True((await FailsAsync(": Basic *** ***)", PullAsync(Open(Alice)))).IsDenied);
 
         foreach (var body in (string[])["<html>", "{}", """{"token":"a\r\nb: c"}"""])
         {
@@ -131,7 +131,7 @@ public sealed class LoginTests : PullTest
 
         await PullAsync(Open(host: secure.Host));
 
-        await FailsAsync("it is for another name", PullAsync(Open(host: $"localhost:{secure.Url.Port}")));
+        await FailsAsync("is for another name", PullAsync(Open(host: $"localhost:{secure.Url.Port}")));
         Always(secure, RedirectTo(Registry.Url));
         await FailsAsync("from HTTPS to http", PullAsync(Open(host: secure.Host)));
         Always(secure, Respond(401, "", ("WWW-Authenticate", $"Bearer realm=\"{Registry.Url}\"")));
