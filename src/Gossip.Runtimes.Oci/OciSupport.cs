@@ -45,6 +45,7 @@ static class OciSupport
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
+            if (DiskMeter.RoomOf(directory).Free.Value < 1 << 20) return null; // a full disk is no reason to stop the node's pods
             var type = HiddenPaths.MountOf(directory, MountTable.Read()).Type;
             if (!File.ReadAllText("/proc/filesystems").Contains("\toverlay\n", StringComparison.Ordinal))
                 return new("OverlayMissing", "the kernel has no overlayfs", "Run `modprobe overlay`, and restart the node.");

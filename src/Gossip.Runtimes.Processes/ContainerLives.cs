@@ -158,7 +158,7 @@ sealed class ContainerLives(ProcessContext context, IContainerDriver driver)
     /// <summary>What there is to say of its end: it has the first word.</summary>
     public static string MessageOf(ContainerProcess container) =>
         container.LastWords is { Length: > 0 } said ? said
-        : container.Exit is { Code: > 128 and var code } ? FormattableString.Invariant($"terminated by signal {code - 128}")
+        : container.Exit is { Code: > 128 and <= 128 + 64 and var code } ? FormattableString.Invariant($"terminated by signal {code - 128}")
         : "";
 
     /// <summary>Why it ended, in the word of Kubernetes.</summary>

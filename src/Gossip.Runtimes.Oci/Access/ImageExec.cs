@@ -36,10 +36,14 @@ static class ImageExec
         }
         finally
         {
-            if (Directory.Exists(container.State))
+            try
             {
                 log.Delete();
                 File.Delete(pidPath);
+            }
+            catch (DirectoryNotFoundException)
+            {
+                // The container has restarted, or its pod is gone.
             }
         }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Runtimes.Processes.Containers;
+using Gossip.Runtimes.Processes.Kernel;
 
 namespace Gossip.Runtimes.Oci.Containers;
 
@@ -28,7 +29,8 @@ sealed class RuncLog(string path)
 
     public void Delete() => File.Delete(path);
 
-    IEnumerable<JsonObject> Entries() => (File.Exists(path) ? File.ReadAllLines(path) : []).Select(Parse).OfType<JsonObject>();
+    IEnumerable<JsonObject> Entries() =>
+        (ProcessTable.ReadText(path) ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Parse).OfType<JsonObject>();
 
     static JsonNode? Parse(string line)
     {

@@ -36,9 +36,10 @@ public sealed class RuntimeHostTests
     [Fact]
     public async Task A_survivor_whose_class_another_runtime_serves_now_is_stopped_and_never_reported()
     {
-        static SurvivingPod Survivor(int ordinal, string runtimeClass) => new("own", new PodLaunch(Pod(ordinal), "", "", "", "",
-            new PodTemplate(7, Labels.Empty, Labels.Empty, [], Resources.Zero, Labels.Empty, [], [], runtimeClass, "", default, default, null)),
-            "", []);
+        static PodTemplate Of(string runtimeClass) =>
+            new(7, Labels.Empty, Labels.Empty, [], Resources.Zero, Labels.Empty, [], [], runtimeClass, "", default, default, null);
+        static SurvivingPod Survivor(int ordinal, string runtimeClass) =>
+            new("own", new PodLaunch(Pod(ordinal), "", "", "", "", Of(runtimeClass)), "", []);
         var second = new ScriptedRuntime { Classes = ["own", "scripted"], Survivors = [Survivor(1, "scripted"), Survivor(2, "own")] };
         await using var both = new RuntimeHost([runtime, second], reports, NullLogger.Instance);
         runtime.MayAdopt.SetResult();

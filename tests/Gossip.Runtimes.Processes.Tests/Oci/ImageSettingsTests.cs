@@ -61,7 +61,7 @@ public sealed class ImageSettingsTests
         var found = ImageCommand.Of(spec, new ContainerStart("main", 0, [new("A", "pod")], []), image, "web", "/root");
 
         Assert.Equal((expected, "/app"), (string.Join(' ', found.Arguments), found.Directory));
-        Assert.Equal("A=pod IMAGE=a=b HOSTNAME=web HOME=/root", string.Join(' ', found.Variables.Skip(1).Select(v => $"{v.Key}={v.Value}")));
+        Assert.Equal(["A=pod", "IMAGE=a=b", "HOSTNAME=web", "HOME=/root"], found.Variables.Skip(1).Select(one => $"{one.Key}={one.Value}"));
 
         static string[] Words(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
     }
@@ -78,7 +78,7 @@ public sealed class ImageSettingsTests
     [InlineData("-9", 15)]
     public void A_stop_signal_is_a_name_or_a_number(string signal, int expected) => Assert.Equal(expected, Libc.NumberOf(signal));
 
-    [SystemTest, Fact]
+    [Fact]
     public void A_dropped_capability_stays_dropped_when_all_are_added()
     {
         var kept = Capabilities.Of(new SecuritySettings { AddCapabilities = ["ALL"], DropCapabilities = ["CHOWN"] });

@@ -10,7 +10,8 @@ public abstract class OciImageContract : OciContract
 {
     static readonly (string, string)[] Accounts =
     [
-        ("/etc/passwd", "root:x:0:0::/root:/bin/sh\napp:x:101:102::/home/app:/bin/sh\n"), ("/etc/group", "app:x:102:\nlogs:x:4:other,app\n"),
+        ("/etc/passwd", "root:x:0:0::/root:/bin/sh\napp:x:101:102::/home/app:/bin/sh\n"),
+        ("/etc/group", "app:x:102:\nlogs:x:4:other,app\n"),
     ];
 
     protected async Task<(ContainerExited End, string Log)> RunToEndAsync(PodLaunch launch)
@@ -72,7 +73,8 @@ public abstract class OciImageContract : OciContract
     [Fact]
     public async Task An_image_without_layers_runs_a_program_from_a_volume()
     {
-        var container = Of(Images.Add(DirectoryImages.NoSettings)) with { Command = ["/echo", "hi"], Mounts = [new("tool", "/echo", "", true)] };
+        var image = Images.Add(DirectoryImages.NoSettings);
+        var container = Of(image) with { Command = ["/echo", "hi"], Mounts = [new("tool", "/echo", "", true)] };
 
         Assert.Equal("hi\n", await OutputOfAsync(With(Launch(container), new HostPathVolume("tool", "/usr/bin/busybox", "File"))));
     }
@@ -101,7 +103,8 @@ public abstract class OciImageContract : OciContract
             VolumeCalls.ChangeOwner($"{root}/data", 101, 102);
             VolumeCalls.Chmod($"{root}/data", 0b111_000_000);
         });
-        var image = With(DirectoryImages.NoSettings with { User = "101", Volumes = ["/data/", "/db/data", "/", "/proc/x", "/bin/sh"] }, files);
+        var settings = DirectoryImages.NoSettings with { User = "101", Volumes = ["/data/", "/db/data", "/", "/proc/x", "/bin/sh"] };
+        var image = With(settings, files);
         var container = In(image, "cat /data/link; stat -c ' %u:%g %a' /data; touch /data/new; ls /db; touch /x 2>&1; true") with
         {
             Security = new() { ReadOnlyRoot = true }, Mounts = [new("db", "/db", "", false)],
@@ -183,7 +186,8 @@ public abstract class OciImageContract : OciContract
     public async Task A_container_over_its_memory_limit_is_killed()
     {
         var limits = Resources.Zero with { Memory = new Bytes(24 << 20) };
-        var (end, _) = await RunToEndAsync(Launch(Shell("main", "exec dd if=/dev/zero of=/dev/null bs=100M count=1") with { Limits = limits }));
+        var greedy = Shell("main", "exec dd if=/dev/zero of=/dev/null bs=100M count=1") with { Limits = limits };
+        var (end, _) = await RunToEndAsync(Launch(greedy));
 
         Assert.Equal(("OOMKilled", 137), (end.Reason, end.ExitCode));
     }
@@ -208,8 +212,9 @@ public abstract class OciImageContract : OciContract
     [Fact]
     public async Task The_files_for_names_are_those_of_the_pod_even_if_the_image_has_dangling_links_there()
     {
-        var links = Images.Layer(root => File.CreateSymbolicLink($"{Directory.CreateDirectory($"{root}/etc")}/resolv.conf", "../run/r/stub"));
-        var launch = Launch(In(With(DirectoryImages.NoSettings with { User = "5" }, links), "cat /etc/resolv.conf /etc/hostname; hostname -i"));
+        var links = Images.Layer(root => File.CreateSymbolicLink($"{Directory.CreateDirectory($"{root}/etc")}/resolv.conf", "../run/r/x"));
+        var image = With(DirectoryImages.NoSettings with { User = "5" }, links);
+        var launch = Launch(In(image, "cat /etc/resolv.conf /etc/hostname; hostname -i"));
         var log = await OutputOfAsync(launch with { Resolver = "nameserver 192.0.2.53\n" });
 
         Assert.Equal($"nameserver 192.0.2.53\n{launch.Name}\n{(await Reports.Await<PodPrepared>()).Ip}\n", log);

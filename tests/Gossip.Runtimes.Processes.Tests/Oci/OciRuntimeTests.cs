@@ -65,8 +65,9 @@ public class OciRuntimeTests : OciImageContract
     {
         var launch = await RunAsync(Launch(Shell("main", Forever)));
         var output = new Said();
+        var command = RunInAsync(launch.Pod, "main", "sleep 999 & echo started; exit 4", output);
 
-        Assert.Equal(4, await RunInAsync(launch.Pod, "main", "sleep 999 & echo started; exit 4", output).WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(4, await command.WaitAsync(TimeSpan.FromSeconds(30)));
         Assert.Equal("started\n", output.Text);
         Assert.Equal(0, await RunInAsync(launch.Pod, "main", "ps | grep -q 'sleep 99[9]'"));
     }
@@ -116,7 +117,8 @@ public class OciRuntimeTests : OciImageContract
     [Fact]
     public async Task A_container_in_the_machines_namespaces_ends_with_its_program()
     {
-        var launch = Launch(Shell("main", "sleep 1000 & [ $$ != 1 ] && hostname && readlink /proc/self/ns/net && tail -1 /etc/hosts; exit 5"));
+        const string Script = "sleep 1000 & [ $$ != 1 ] && hostname && readlink /proc/self/ns/net && tail -1 /etc/hosts; exit 5";
+        var launch = Launch(Shell("main", Script));
         var template = launch.Template with
         {
             HostProcesses = true, HostNetwork = true, HostIpc = true, HostAliases = [new("192.0.2.9", ["db"])],
