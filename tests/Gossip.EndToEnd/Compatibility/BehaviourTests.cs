@@ -101,7 +101,9 @@ public sealed class BehaviourTests
 
     static async Task<List<string>> RecordAsync(string build)
     {
-        await using var session = await NodeSession.StartAsync(build, Flags.Split(' '));
+        // Both get the same runtimes, which a node lists in its status.
+        var flags = build == AppContext.BaseDirectory ? $"{Flags} --oci off" : Flags;
+        await using var session = await NodeSession.StartAsync(build, flags.Split(' '));
         await session.Node.UntilReadyAsync();
         await File.WriteAllTextAsync(session.PathOf("manifests.yaml"), Manifests);
         await session.RunAsync("apply -f manifests.yaml --json");

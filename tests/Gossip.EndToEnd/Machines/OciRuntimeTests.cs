@@ -76,7 +76,7 @@ public sealed class OciRuntimeTests
         Assert.Equal("", await machine.TracesAsync());
     }
 
-    [Fact]
+    [Fact, ReleaseTest]
     public async Task A_host_app_runs_a_container_without_an_engine()
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
