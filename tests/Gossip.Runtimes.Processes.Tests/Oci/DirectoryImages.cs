@@ -81,5 +81,6 @@ sealed class DirectoryImages(string directory) : IImageSource
     // Only engines call these.
     public Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel) => throw new NotSupportedException();
     public Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel) => throw new NotSupportedException();
-    public Task<string> PinAsync(ImageRequest request, string digest, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<string> PinAsync(ImageRequest request, IReadOnlyList<string> digests, CancellationToken cancel) =>
+        throw new NotSupportedException();
 }
