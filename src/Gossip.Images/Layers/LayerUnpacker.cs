@@ -23,7 +23,7 @@ static class LayerUnpacker
             writer.Write(new TarReader(archive));
             archive.CopyTo(Stream.Null); // the digest also covers what follows the last entry
             if (Digest.Of(hash) is var actual && actual != diffId)
-                throw new InvalidDataException($"it does not match its diff ID. Build the image again ({actual.Short} is not {diffId.Short})");
+                throw new InvalidDataException($"it does not match its diff ID. Build the image again (it has {actual.Short})");
             target.SyncFileSystem();
             return writer.DiskBytes;
         }

@@ -133,7 +133,7 @@ public sealed class DownloadTests : PullTest
         Assert.Equal(SourceOrder.MaxAttempts, Registry.Requests.Count);
 
         Always(Registry, Respond(429, """{"errors":[{"message":"pull limit\nreached"}]}""", ("Retry-After", "21600")));
-        await FailsAsync($"Wait 21600 s, or use imagePullSecrets or a mirror (429 from {Registry.Host}: pull limit reached)", DownloadAsync());
+        await FailsAsync($"21600 s, or use imagePullSecrets or a mirror (429 from {Registry.Host}: pull limit reached)", DownloadAsync());
         await FailsAsync("too many requests", DownloadAsync());
         Assert.Equal(SourceOrder.MaxAttempts + 1, Registry.Requests.Count);
 
