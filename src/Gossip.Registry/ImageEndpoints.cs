@@ -23,7 +23,7 @@ static class ImageEndpoints
         if (call.Context.Features.Get<ApiSecurity>() is { } security
             && new LoginTokens(security, call.Context.Features.GetRequiredFeature<ModuleRequest>().Module).Issue(call.Context, caller, now)
                 is var (token, expires))
-            (body["token"], body["expires"]) = (token, expires);
+            (body["token"], body["expires"]) = (token, expires.UtcDateTime);
         return call.WriteAsync(body);
     }
 
@@ -67,7 +67,7 @@ static class ImageEndpoints
         ["tag"] = tag,
         ["digest"] = image.Digest.ToString(),
         ["size"] = parts.SelectMany(part => part.Blobs).DistinctBy(blob => blob.Digest).Sum(blob => blob.Size),
-        ["pushedAt"] = image.PushedAt,
+        ["pushedAt"] = image.PushedAt.UtcDateTime,
         ["copies"] = parts.Min(catalog.LiveCopies),
         ["manifests"] = new JsonArray([.. parts.Select(part => new JsonObject
         {

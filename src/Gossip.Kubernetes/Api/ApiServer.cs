@@ -32,6 +32,9 @@ sealed class ApiServer : IAsyncDisposable
     /// <summary>A body that is refused is still read past, not kept, up to here: else the client sees a reset and never the 413.</summary>
     const int DrainMax = 64 << 20;
 
+    /// <summary>Kestrel's 1 MiB is more blocks than the shared pool keeps, so half of a pushed layer would become garbage.</summary>
+    const int ReadAhead = 64 << 10;
+
     /// <summary>A client that has connected has so long to agree on keys.</summary>
     static readonly TimeSpan Handshake = TimeSpan.FromSeconds(5);
 
@@ -88,6 +91,7 @@ sealed class ApiServer : IAsyncDisposable
         }
         var sockets = new SocketTransportOptions
         {
+            MaxReadBufferSize = ReadAhead,
             CreateBoundListenSocket = point =>
                 point.Equals(at) && !isFree ? SocketTransportOptions.CreateDefaultBoundListenSocket(point) : FreeBind(point),
         };

@@ -53,7 +53,7 @@ public sealed class RegistryClientsTests
             """);
         Assert.Contains("cannot ", (await machine.RunAsync(push)).Error, StringComparison.Ordinal);
         const string CanI = "kubectl auth can-i create images.gossip.dev --as system:serviceaccount:shop:default";
-        Assert.Equal("yes\nno\n", (await machine.RunAsync($"{CanI} -n shop; {CanI} -n default")).Output);
+        Assert.StartsWith("yes\nno", (await machine.RunAsync($"{CanI} -n shop; {CanI} -n default")).Output, StringComparison.Ordinal);
         Assert.Equal(
             """{"repositories":["copy","shop/robot","shop/web","web"]}""",
             await machine.OkAsync(

@@ -111,6 +111,18 @@ public sealed class DistributionTests(RegistryRig rig) : IClassFixture<RegistryR
     }
 
     [Fact]
+    public async Task A_layer_may_be_larger_than_any_body_of_the_API()
+    {
+        const int Size = 65 << 20;
+        var location = (await client.CallAsync("POST", "/v2/large/blobs/uploads/"))["Location"];
+
+        var taken = (await client.CallAsync("PATCH", location, new ByteArrayContent(new byte[Size]))).Is(Accepted);
+
+        Assert.Equal($"0-{Size - 1}", taken["Range"]);
+        (await client.CallAsync("DELETE", location)).Is(NoContent);
+    }
+
+    [Fact]
     public async Task A_manifest_is_checked()
     {
         var good = await client.PushAsync("checked", "1", "layer");

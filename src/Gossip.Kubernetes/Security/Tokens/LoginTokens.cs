@@ -35,14 +35,14 @@ sealed class LoginTokens(ApiSecurity security, string module)
     {
         if (context.Connection.ClientCertificate is not { } certificate || context.Request.Headers.Authorization.Count > 0
             || Impersonation.IsAsked(context.Request)) return null;
-        var expires = new[] { new DateTimeOffset(certificate.NotAfter).ToUniversalTime(), now + MaxLifetime }.Min();
+        var expires = Math.Min(new DateTimeOffset(certificate.NotAfter).ToUnixTimeSeconds(), (now + MaxLifetime).ToUnixTimeSeconds());
         var claims = new JsonObject
         {
             ["sub"] = caller.Name,
             ["groups"] = new JsonArray([.. caller.Groups.Select(group => (JsonNode)group)]),
-            ["exp"] = expires.ToUnixTimeSeconds(),
+            ["exp"] = expires,
         };
-        return (seal.SignClaims(Encoding.UTF8.GetBytes(claims.ToJsonString())), expires);
+        return (seal.SignClaims(Encoding.UTF8.GetBytes(claims.ToJsonString())), DateTimeOffset.FromUnixTimeSeconds(expires));
     }
 
     /// <summary>Whose it is, or else what is wrong with it. Null if it is not one of these.</summary>
