@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Cli.Pushing;
 using Gossip.Images.Formats;
 
 namespace Gossip.Cli.Tests.Verbs;
@@ -134,6 +135,29 @@ public sealed class ImageVerbTests(ImageVerbTests.Cluster cluster) : IClassFixtu
         finally
         {
             Environment.SetEnvironmentVariable("GOSSIP_BUILDER", null);
+        }
+    }
+
+    [Fact]
+    public void A_login_keeps_the_rest_of_Dockers_configuration_and_respects_its_credential_helper()
+    {
+        var file = Path.Combine(cluster.Files.CreateSubdirectory("docker").FullName, "config.json");
+        File.WriteAllText(file, """{"auths":{"other.test":{"auth":"eDp5"}},"credHelpers":{"kept:1":"absent"},"psFormat":"x"}""");
+        Environment.SetEnvironmentVariable("DOCKER_CONFIG", Path.GetDirectoryName(file));
+        try
+        {
+            Assert.Equal(file, new RegistryLogin("node:6443").SavePassword("secret"));
+            var failure = Assert.Throws<CliFailure>(() => new RegistryLogin("kept:1").SavePassword("secret"));
+
+            var config = JsonNode.Parse(File.ReadAllText(file))!;
+            Assert.Contains("docker-credential-absent", failure.Message, StringComparison.Ordinal);
+            Assert.Equal(["other.test", "node:6443"], config["auths"]!.AsObject().Select(entry => entry.Key));
+            Assert.Equal("gossip:secret"u8, Convert.FromBase64String((string)config["auths"]!["node:6443"]!["auth"]!));
+            Assert.Equal("x", (string?)config["psFormat"]);
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("DOCKER_CONFIG", null);
         }
     }
 

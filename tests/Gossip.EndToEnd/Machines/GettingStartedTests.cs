@@ -4,7 +4,7 @@ namespace Gossip.EndToEnd.Machines;
 [SystemTest]
 public sealed class GettingStartedTests
 {
-    /// <summary>The SDK's base image comes from a registry on loopback, which no node knows.</summary>
+    /// <summary>The SDK's base image comes from a registry on loopback, which no node knows. It is in Docker's format, as Microsoft's is.</summary>
     const string Sdk = """
         export ContainerBaseImage=127.0.0.1:5000/aspnet:1 DOTNET_CONTAINER_INSECURE_REGISTRIES=127.0.0.1:5000
         export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_GENERATE_ASPNET_CERTIFICATE=false DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=1
@@ -16,7 +16,7 @@ public sealed class GettingStartedTests
         echo '{version: 0.1, storage: {filesystem: {rootdirectory: /var/lib/base}}, http: {addr: "127.0.0.1:5000"}}' >registry.yaml
         setsid docker-registry serve registry.yaml >/dev/null 2>&1 &
         until curl -s http://127.0.0.1:5000/v2/; do sleep 0.1; done
-        skopeo copy --dest-tls-verify=false oci:aspnet:1 docker://127.0.0.1:5000/aspnet:1
+        skopeo copy --format v2s2 --dest-tls-verify=false oci:aspnet:1 docker://127.0.0.1:5000/aspnet:1
         """;
 
     static readonly string Guide = File.ReadAllText(Path.Combine(Examples.Path("hello.yaml"), "../../../docs/getting-started.md"));
@@ -40,6 +40,8 @@ public sealed class GettingStartedTests
         var publish = (await first.OkAsync("gossip image login")).Split('\n').Single(line => line.Contains("dotnet publish"));
         await first.OkAsync($"{Sdk}cd web; {publish} -p:ContainerRepository=shop/web");
         await second.UntilAsync("gossip image list", "gossip.internal/shop/web:latest");
+        const string Oci = "dotnet publish web -t:PublishContainer -p:ContainerArchiveOutputPath=$PWD/oci.tar -p:ContainerImageFormat=OCI";
+        Assert.Equal("gossip.internal/web:latest\n", await first.OkAsync($"{Sdk}{Oci} >&2; gossip image push oci.tar"));
 
         await SwitchOffAsync(link, first);
         await second.OkAsync(Commands("Lose a machine"));
@@ -56,6 +58,19 @@ public sealed class GettingStartedTests
         await RunItAsync(machines[1]);
 
         await AssertRecoveredAsync(machines[1], replicas: 3, "Hello World!");
+    });
+
+    [Fact, ReleaseTest]
+    public Task An_image_stays_when_both_machines_that_hold_it_leave() => OnThreeMachinesAsync(async (_, machines) =>
+    {
+        await machines[0].OkAsync($"{BaseImages.Busybox}\ngossip image push busybox web:1");
+        var holders = (await machines[0].JsonAsync("gossip image list --json"))[0]!["manifests"]![0]!["holders"]!.AsArray();
+        // The second and the third machine are named after their addresses.
+        var last = machines[1..].Single(machine => !holders.Any(name => $"{name}".EndsWith(machine.Network.Address[^1])));
+
+        foreach (var machine in machines.Except([last])) await machine.OkAsync("sudo gossip leave");
+
+        await RunItAsync(last);
     });
 
     static async Task OnThreeMachinesAsync(Func<Link, FreshMachine[], Task> test)
