@@ -4,7 +4,7 @@ namespace Gossip.EndToEnd.Machines;
 [SystemTest]
 public sealed class GettingStartedTests
 {
-    /// <summary>The SDK's base image comes from a registry on loopback, which no node knows. It is in Docker's format, as Microsoft's is.</summary>
+    /// <summary>The SDK's base image is on loopback, where no node looks. It has Docker's format, as Microsoft's does.</summary>
     const string Sdk = """
         export ContainerBaseImage=127.0.0.1:5000/aspnet:1 DOTNET_CONTAINER_INSECURE_REGISTRIES=127.0.0.1:5000
         export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_GENERATE_ASPNET_CERTIFICATE=false DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=1

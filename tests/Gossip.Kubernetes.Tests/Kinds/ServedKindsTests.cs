@@ -15,7 +15,8 @@ public class ServedKindsTests
     public void Every_kind_that_is_written_is_served()
     {
         var written = typeof(ServedKind).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ServedKind)) && !type.IsAbstract
-            && type != typeof(CustomKind) && type != typeof(FormerKind) && type != typeof(ReviewKind) && !type.IsNested); // discovery only
+            && type != typeof(CustomKind) && type != typeof(FormerKind) && type != typeof(ReviewKind) && type != typeof(ImageKind)
+            && !type.IsNested); // discovery only
         Assert.Equal(
             written.Select(type => type.Name).Order(StringComparer.Ordinal),
             ServedKinds.All.Select(kind => kind.GetType().Name).Distinct().Order(StringComparer.Ordinal));

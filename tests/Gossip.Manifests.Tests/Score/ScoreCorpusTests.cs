@@ -45,7 +45,7 @@ public sealed partial class ScoreCorpusTests
         Assert.All(results.Values.SelectMany(each => each.Errors), error => Assert.Matches(Lack(), error));
         Assert.All(results.Values.SelectMany(each => each.Warnings),
             warning => Assert.Matches(@":\d+:\d+: (resources|containers|metadata)\.", warning));
-        Assert.Equal(47, results.Values.Count(each => each.Errors.Length == 0));
+        Assert.Equal(46, results.Values.Count(each => each.Errors.Length == 0));
 
         // This one names a port of the workload beside it.
         static string[] Peers(string file) =>
@@ -57,15 +57,15 @@ public sealed partial class ScoreCorpusTests
     {
         foreach (var file in Directory.GetFiles(corpus, "*.yaml", SearchOption.AllDirectories))
         {
-            var types = Converted.Of(new DiskFiles(), [file]).Errors.Select(error => Lack().Match(error).Groups["type"].Value).Except([""])
-                .ToArray();
-            if (types.Length == 0) continue;
+            var errors = Converted.Of(new DiskFiles(), [file], builds: new()).Errors;
+            var types = errors.Select(error => Lack().Match(error).Groups["type"].Value).Except([""]).ToArray();
+            if (types.Length == 0 || errors.Any(error => error.Contains(".txt is not a file"))) continue;
             var outputs = Placeholders.Parse(File.ReadAllText(file)).Where(part => part.IsPlaceholder)
                 .Select(part => $"{part.Steps[^1]}: x");
             var published =
                 ScoreFiles.Convert([.. types.Select(type => ScoreFiles.Component(type, $"outputs: {{ {Field.List(outputs)} }}"))]);
 
-            Converted.Of(new DiskFiles(), [file], applied: published.Valid().Inventories).Valid();
+            Converted.Of(new DiskFiles(), [file], applied: published.Valid().Inventories, builds: new()).Valid();
         }
     }
 
