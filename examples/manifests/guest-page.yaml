@@ -1,6 +1,6 @@
 # A pod whose containers share an address and a volume. An init container writes a page, a sidecar updates a clock,
 # and the main container serves both. It also has readiness and liveness probes and a preStop hook.
-# Needs Docker or Podman, and any image that contains busybox.
+# Needs nodes that run images (root and runc, or Docker or Podman), and any image that contains busybox.
 apiVersion: v1
 kind: ConfigMap
 metadata:
