@@ -40,7 +40,8 @@ static class AdmissionCodec
 
     /// <summary>How much is left of the texts, from generous to bare, until all containers fit.</summary>
     static readonly Cut[] Cuts =
-        [new(ReasonMax, MessageMax, true, NotesMax, 96), new(32, 64, true, NotesMax, 48), new(24, 24, true, 2, 24), new(16, 0, true, 0, 0),
+        [new(ReasonMax, MessageMax, true, NotesMax, MessageMax), new(ReasonMax, MessageMax, true, NotesMax, 96),
+            new(32, 64, true, NotesMax, 48), new(24, 24, true, 2, 24), new(16, 0, true, 0, 0),
             new(16, 0, false, 0, 0), new(0, 0, false, 0, 0)];
 
     /// <param name="Ends">Whether it says how a container's earlier run ended.</param>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Images.Cache;
 using Gossip.Images.Formats;
 using Gossip.Images.Layers;
@@ -10,7 +11,8 @@ namespace Gossip.Images.Pulling;
 
 /// <summary>Takes a container from an image name to layers that are unpacked here, or to an archive for its engine.</summary>
 sealed class ImagePuller(
-    DownloadContext node, ImageResolver resolver, ImagePins pins, LayerStore layers, ImageCache cache, ImageOptions options)
+    DownloadContext node, ImageResolver resolver, ImagePins pins, LayerStore layers, ImageCache cache, ImageOptions options,
+    Action<NodeNote> note)
 {
     static ReadOnlySpan<byte> ZstdMagic => [0x28, 0xb5, 0x2f, 0xfd];
 
@@ -67,7 +69,7 @@ sealed class ImagePuller(
         }
         catch (Exception failed) when (IsPullError(failed))
         {
-            throw Unavailable(failed);
+            throw Unavailable(request, failed);
         }
     }
 
@@ -99,12 +101,16 @@ sealed class ImagePuller(
     async Task<ImageUnavailable> ExplainAsync(ImageRequest request, ResolvedImage image, Exception failed, CancellationToken cancel) =>
         failed is InvalidDataException or PushException or RegistryException { IsNotFound: true }
         && await pins.GiveUpAsync(request, image.Digest, cancel).ConfigureAwait(false) && image.Reference.Digest is null
-            ? Unavailable(failed, $" (other replicas run {image.Digest.Short}; 'kubectl rollout restart' moves all on)")
-            : Unavailable(failed);
+            ? Unavailable(request, failed, $"the replicas are bound to {image.Digest.Short} until 'kubectl rollout restart': ")
+            : Unavailable(request, failed);
 
     static bool IsPullError(Exception failed) =>
         failed is RegistryException or PushException or InvalidDataException or IOException or UnauthorizedAccessException;
 
-    static ImageUnavailable Unavailable(Exception failed, string more = "") =>
-        new(ImageUnavailable.PullFailed, failed.Message + more, failed);
+    /// <summary>A pod's status keeps only the start of a message, so the log gets all of it.</summary>
+    ImageUnavailable Unavailable(ImageRequest request, Exception failed, string prefix = "")
+    {
+        note(new NodeNote(NoteLevel.Warning, ImageUnavailable.PullFailed, request.Container.Image, prefix + failed.Message));
+        return new ImageUnavailable(ImageUnavailable.PullFailed, prefix + failed.Message, failed);
+    }
 }

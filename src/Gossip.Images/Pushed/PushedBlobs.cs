@@ -36,6 +36,6 @@ sealed class PushedBlobs(
         var sources = (await records.LookAsync(cancel).ConfigureAwait(false)).SourcesOf(repository, blob.Digest);
         if (await copier.TryCopyAsync(sources, blob, progress, cancel).ConfigureAwait(false) is { } error)
             throw new PushException(PushError.Unavailable,
-                $"no reachable node has {blob.Digest} of {repository} ({error}). Start a node that holds it, or push the image again");
+                $"no reachable node has blob {blob.Digest.Short}. Start a node that holds {repository}, or push it again ({error})");
     }
 }
