@@ -108,7 +108,8 @@ static class StartBench
     {
         var start = new ProcessStartInfo("docker", ["--host", $"{engine.Endpoint}", .. arguments])
         {
-            RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         using var docker = Process.Start(start)!;
         var (output, error) = (docker.StandardOutput.ReadToEndAsync(), await docker.StandardError.ReadToEndAsync());

@@ -5,7 +5,7 @@ using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Setup;
 
-/// <summary>The cluster's side of <c>gossip leave</c>, done while the node still runs: the drain, and handing over images and vote.</summary>
+/// <summary>The cluster's side of <c>gossip leave</c>, done while the node still runs: the drain and the handovers.</summary>
 /// <param name="timeout">For the drain; zero for none.</param>
 sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, string name, TimeSpan timeout)
 {

@@ -53,7 +53,10 @@ sealed class SecondCopy(ClusterLink cluster, BlobStore blobs, CatalogStore recor
     {
         var request = new PeerMessage(PeerVerb.Hold)
         {
-            Repository = manifest.Repository, Digest = manifest.Digest.ToString(), Size = manifest.Descriptor.Size, Tags = [.. tags],
+            Repository = manifest.Repository,
+            Digest = manifest.Digest.ToString(),
+            Size = manifest.Descriptor.Size,
+            Tags = [.. tags],
         };
         return (await PeerChannel.CallAsync(cluster, node, request, cancel).ConfigureAwait(false)).Channel;
     }

@@ -29,7 +29,8 @@ public abstract class OciContract : PodVolumesContract
     {
         Facts = new RuntimeFacts(Data, NodeId.Of(data.Name), NodeAddress.V4(0x7F000001, 0), [], _ => { })
         {
-            Images = Images, SetCondition = Conditions.Enqueue,
+            Images = Images,
+            SetCondition = Conditions.Enqueue,
         };
         return OciRuntime.TryCreate(Facts, Runc) ?? throw new InvalidOperationException(Conditions.Last().Message);
     }

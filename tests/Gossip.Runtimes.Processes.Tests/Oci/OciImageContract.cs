@@ -38,7 +38,10 @@ public abstract class OciImageContract : OciContract
     {
         var settings = DirectoryImages.NoSettings with
         {
-            User = "app", Environment = ["PATH=/bin", "MODE=image"], WorkingDirectory = "/not/there/yet", Entrypoint = ["sh", "-c"],
+            User = "app",
+            Environment = ["PATH=/bin", "MODE=image"],
+            WorkingDirectory = "/not/there/yet",
+            Entrypoint = ["sh", "-c"],
             Command = ["echo $$ $(id -u) $(id -G) $HOME $PWD $MODE $(stat -c %a /); grep -E '^(SigIgn|CapEff|Seccomp):' /proc/self/status"],
         };
         var log = await OutputOfAsync(Launch(Of(With(settings, Images.Layer(Accounts)))));
@@ -107,7 +110,8 @@ public abstract class OciImageContract : OciContract
         var image = With(settings, files);
         var container = In(image, "cat /data/link; stat -c ' %u:%g %a' /data; touch /data/new; ls /db; touch /x 2>&1; true") with
         {
-            Security = new() { ReadOnlyRoot = true }, Mounts = [new("db", "/db", "", false)],
+            Security = new() { ReadOnlyRoot = true },
+            Mounts = [new("db", "/db", "", false)],
         };
 
         var log = await OutputOfAsync(With(Launch(container), new EmptyDirVolume("db", false, null)));
@@ -142,7 +146,8 @@ public abstract class OciImageContract : OciContract
         var settings = DirectoryImages.NoSettings with { User = "app", Volumes = ["/data/volume"], WorkingDirectory = "/work/here" };
         var container = In(With(settings, hostile), "echo $HOME; echo bye >/last/words; touch /mnt/sub/x /data/volume/x") with
         {
-            Mounts = [new("empty", "/mnt/sub", "part", false)], MessagePath = "/last/words",
+            Mounts = [new("empty", "/mnt/sub", "part", false)],
+            MessagePath = "/last/words",
         };
         var (end, log) = await RunToEndAsync(With(Launch(container), new EmptyDirVolume("empty", false, null)));
 

@@ -121,7 +121,10 @@ public class OciRuntimeTests : OciImageContract
         var launch = Launch(Shell("main", Script));
         var template = launch.Template with
         {
-            HostProcesses = true, HostNetwork = true, HostIpc = true, HostAliases = [new("192.0.2.9", ["db"])],
+            HostProcesses = true,
+            HostNetwork = true,
+            HostIpc = true,
+            HostAliases = [new("192.0.2.9", ["db"])],
         };
         var (end, log) = await RunToEndAsync(launch with { Template = template });
 
@@ -134,7 +137,8 @@ public class OciRuntimeTests : OciImageContract
         var port = (ushort)FreePorts.Take();
         var launch = await RunAsync(Launch(Shell("main", $"echo page >/tmp/index.html; httpd -p 80 -h /tmp; {Forever}") with
         {
-            Ports = [new("", 80, port, PortProtocol.Tcp), new("", 69, port, PortProtocol.Udp)], Security = new() { RunAsUser = 1000 },
+            Ports = [new("", 80, port, PortProtocol.Tcp), new("", 69, port, PortProtocol.Udp)],
+            Security = new() { RunAsUser = 1000 },
         }));
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         Assert.Equal("page\n", await browser.GetStringAsync($"http://127.0.0.2:{port}/"));

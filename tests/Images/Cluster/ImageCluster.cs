@@ -48,8 +48,13 @@ sealed class ImageCluster : IAsyncDisposable
     {
         var options = new GossipOptions
         {
-            Name = name, Keyring = keyring, BindAddress = "127.0.0.1", Port = 0, Timings = NodeTimings.Local,
-            DataFolder = Path.Combine(root.FullName, name), LeaveOnStop = true,
+            Name = name,
+            Keyring = keyring,
+            BindAddress = "127.0.0.1",
+            Port = 0,
+            Timings = NodeTimings.Local,
+            DataFolder = Path.Combine(root.FullName, name),
+            LeaveOnStop = true,
         };
         lock (Nodes)
             if (Nodes.Count > 0) options.Seeds.Add(Nodes.Values.First().Address.ToString());
