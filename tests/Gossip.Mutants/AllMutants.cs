@@ -13,6 +13,6 @@ internal static class AllMutants
         .. WireMutants.List, .. MembershipMutants.List, .. ReplicationMutants.List, .. RecoveryMutants.List, .. TableMutants.List,
         .. SchedulingMutants.List, .. WorkloadMutants.List, .. PodMutants.List, .. NodeMutants.List, .. NetworkMutants.List,
         .. RegisterMutants.List, .. VoterMutants.List, .. LockMutants.List,
-        .. QueueMutants.List, .. ShardMutants.List,
+        .. QueueMutants.List, .. ShardMutants.List, .. ImageMutants.List,
     ];
 }
