@@ -124,7 +124,8 @@ public abstract class EngineHostContract(EngineFixture fixture) : EngineImagesCo
         await ((DockerRuntime)Runtime).CollectImagesAsync();
 
         Assert.Equal(
-            before.Select(one => one.Name).Where(name => !name.StartsWith(registry.Host, StringComparison.Ordinal)).ToHashSet(),
+            before.Select(one => one.Name).Where(name => !name.StartsWith($"{registry.Host}/private/", StringComparison.Ordinal))
+                .ToHashSet(),
             (await Runtime.ImagesAsync(default)).Select(one => one.Name).ToHashSet());
     }
 
