@@ -35,7 +35,8 @@ sealed class IdleNode : IAsyncDisposable
     /// <param name="more">Further arguments.</param>
     public static IdleNode Start(string name, string folder, int port, int seed, params string[] more)
     {
-        var info = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "gossip"))
+        var program = Environment.GetEnvironmentVariable("GOSSIP_EXECUTABLE") ?? Path.Combine(AppContext.BaseDirectory, "gossip");
+        var info = new ProcessStartInfo(program)
         {
             RedirectStandardOutput = true, RedirectStandardError = true,
         };

@@ -59,6 +59,7 @@ static class PullBench
         await engine.StartAsync();
         var port = FreePorts.Take();
         await using var node = PullingNode.Start("a", directory, port, port);
+        await node.UntilReadyAsync(1);
         List<double> ours = [], theirs = [];
         for (var round = 0; round < times; round++)
         {

@@ -18,6 +18,18 @@ sealed class PullingNode(IdleNode process) : IAsyncDisposable
     public static PullingNode Start(string name, string directory, int port, int seed) =>
         new(IdleNode.Start(name, directory, port, seed, "--docker", "none", "--oci", "on"));
 
+    /// <summary>Until it sees so many nodes ready, itself included.</summary>
+    public async Task UntilReadyAsync(int count)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        var url = $"{await process.Api}/api/v1/nodes";
+        while (JsonNode.Parse(await http.GetStringAsync(url, timeout.Token))!["items"]!.AsArray().Count(IsReady) < count)
+            await Task.Delay(100, timeout.Token);
+
+        static bool IsReady(JsonNode? node) => node!["status"]!["conditions"]!.AsArray()
+            .Any(condition => (string?)condition!["type"] == "Ready" && (string?)condition["status"] == "True");
+    }
+
     /// <summary>Returns the time from creating a pod to its <c>Pulled</c> event. The images have no program to start.</summary>
     public async Task<TimeSpan> PullAsync(string image)
     {

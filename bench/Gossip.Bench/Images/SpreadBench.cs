@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Gossip.Cli.Demo;
 using Gossip.Tests.Images;
 
@@ -55,7 +53,7 @@ static class SpreadBench
         try
         {
             using var link = new SlowLink(registry.Host, BitsPerSecond);
-            foreach (var node in nodes) await UntilMembersAsync(node, asCluster ? Nodes : 1);
+            foreach (var node in nodes) await node.UntilReadyAsync(asCluster ? Nodes : 1);
             var times = await Task.WhenAll(nodes.Select(node => node.PullAsync($"{link.Host}/bench:1")));
             return (times.Max().TotalSeconds, link.Bytes / 1_000_000);
         }
@@ -63,17 +61,6 @@ static class SpreadBench
         {
             foreach (var node in nodes) await node.DisposeAsync();
             directory.Delete(recursive: true);
-        }
-    }
-
-    static async Task UntilMembersAsync(PullingNode node, int count)
-    {
-        using var http = new HttpClient();
-        var (url, waited) = ($"{await node.Process.Api}/api/v1/nodes", Stopwatch.StartNew());
-        while (JsonNode.Parse(await http.GetStringAsync(url))!["items"]!.AsArray().Count < count)
-        {
-            if (waited.Elapsed.TotalMinutes > 2) throw new TimeoutException($"{node.Process.Name} has not met the other nodes");
-            await Task.Delay(100);
         }
     }
 }
