@@ -12,9 +12,8 @@ sealed class DiskSpace(Func<string, (long Free, long Total)> measure)
 
     public static DiskSpace OfThisMachine { get; } = new(directory =>
     {
-        while (!Directory.Exists(directory)) directory = Path.GetDirectoryName(directory)!; // the store appears with its first blob
-        var drive = new DriveInfo(directory);
-        return (drive.AvailableFreeSpace, drive.TotalSize);
+        var disk = Images.Storage.DiskSpace.Of(directory);
+        return (disk.Available, disk.Capacity);
     });
 
     /// <summary>Null if these bytes fit, if need be after unused pulled images were removed.</summary>
