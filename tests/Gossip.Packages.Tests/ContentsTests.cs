@@ -19,6 +19,7 @@ public sealed class ContentsTests(Workshop workshop)
         Assert.Contains("Gossip.Ingress", packed);
         Assert.Contains("Gossip.Manifests", packed);
         Assert.Contains("Gossip.Registry", packed);
+        Assert.Contains("Gossip.Dashboard", packed);
         Assert.Contains("Gossip.Runtimes.Oci", packed);
         Assert.Contains("Gossip.Testing", packed);
         Assert.Contains("Gossip.Transports.Lidgren", packed);

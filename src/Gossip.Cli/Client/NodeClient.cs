@@ -40,6 +40,8 @@ sealed class NodeClient : IDisposable
 
     public string Server => server;
 
+    public Uri Address => http.BaseAddress!;
+
     public ApiCredentials Credentials { get; }
 
     /// <summary>

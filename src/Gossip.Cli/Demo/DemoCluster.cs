@@ -67,6 +67,24 @@ sealed class DemoCluster : IAsyncDisposable
         return client;
     }
 
+    public ApiCredentials NewCredentials() => ApiCredentials.Of(key);
+
+    /// <summary>Starts a lost node again, and waits until it listens.</summary>
+    public async Task RestartAsync(DemoNode lost)
+    {
+        await lost.DisposeAsync();
+        var node = Nodes[Nodes.IndexOf(lost)] = lost.StartAgain();
+        try
+        {
+            await node.Ready;
+        }
+        catch (CliFailure)
+        {
+            await node.LoseAsync();
+            throw;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var client in clients) client.Dispose();

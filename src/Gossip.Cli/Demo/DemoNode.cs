@@ -12,10 +12,12 @@ sealed class DemoNode : IAsyncDisposable
     readonly string data;
     readonly TaskCompletionSource<string> ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly Queue<string> lastLines = new();
+    readonly string[] args;
 
-    DemoNode(string name, Process process, string data, int gossipPort)
+    DemoNode(string name, Process process, string data, int gossipPort, string[] args)
     {
         Name = name;
+        this.args = args;
         this.process = process;
         this.data = data;
         GossipPort = gossipPort;
@@ -42,9 +44,17 @@ sealed class DemoNode : IAsyncDisposable
             "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{seedPort}"),
             "--cpu", "4", "--memory", "8Gi", "--until-input-ends", "--network", "none", "--oci", "off", .. more,
         ];
+        return Launch(name, data, gossipPort, args);
+    }
+
+    /// <summary>The same machine, with the data that it had.</summary>
+    public DemoNode StartAgain() => Launch(Name, data, GossipPort, args);
+
+    static DemoNode Launch(string name, string data, int gossipPort, string[] args)
+    {
         var process = new Process { StartInfo = SelfProcess.With(args), EnableRaisingEvents = true };
         process.StartInfo.RedirectStandardInput = true; // ours as long as this process lives, however it ends
-        var node = new DemoNode(name, process, data, gossipPort);
+        var node = new DemoNode(name, process, data, gossipPort, args);
         process.Exited += (_, _) => node.ready.TrySetException(node.Died());
         process.Start();
         process.BeginOutputReadLine();

@@ -38,6 +38,15 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         return new DemoReport(held, steps, figures, failure) { TotalSeconds = total.Elapsed.TotalSeconds };
     }
 
+    /// <summary>Starts the cluster and its pods, and leaves the rest to the dashboard's visitor.</summary>
+    public async Task<bool> PrepareAsync()
+    {
+        await FormAsync();
+        await PlaceAsync();
+        await ApplyAsync("dashboard.yaml");
+        return steps.All(step => step.Held);
+    }
+
     async Task FormAsync()
     {
         var count = cluster.Nodes.Count;

@@ -15,20 +15,28 @@ static class DemoVerb
         var port = PortOption.Create(
             "The first of five consecutive gossip ports; 0 picks free ones", 0, least: 0, most: ushort.MaxValue - Size + 1);
         var json = ServerOption.Json();
+        var ui = new Option<bool>("--ui") { Description = "Open the dashboard instead, and kill nodes there yourself" };
+        var noOpen = DashboardHost.NoOpen();
         var command = new Command("demo", """
             Start five local nodes, kill two and watch their pods recover.
 
             Takes about half a minute. Stops all its processes and deletes its files, also
-            on Ctrl-C. Exits with 0 if every step passed.
+            on Ctrl-C. Exits with 0 if every step passed. With --ui it runs until Ctrl-C.
 
             Examples:
               gossip demo
+              gossip demo --ui
               gossip demo --json
-            """) { port, json };
+            """) { port, ui, noOpen, json };
         command.SetAction(async (parsed, cancel) =>
         {
             var machine = parsed.GetValue(json);
             var screen = new DemoScreen(quiet: machine);
+            if (parsed.GetValue(ui))
+            {
+                var host = new DashboardHost(Port: 0, OpensBrowser: !parsed.GetValue(noOpen), PrintsJson: machine);
+                return await ShowAsync(parsed.GetValue(port), screen, host, cancel);
+            }
             DemoReport report;
             await using (var cluster = await DemoCluster.StartAsync(Size, parsed.GetValue(port), SsdNode))
                 report = await screen.DuringAsync(() => new DemoScript(cluster, screen, cancel).RunAsync());
@@ -37,5 +45,14 @@ static class DemoVerb
             return report.Held ? 0 : 1;
         });
         return command;
+    }
+
+    static async Task<int> ShowAsync(int firstPort, DemoScreen screen, DashboardHost host, CancellationToken cancel)
+    {
+        await using var cluster = await DemoCluster.StartAsync(Size, firstPort, SsdNode);
+        if (!await screen.DuringAsync(new DemoScript(cluster, screen, cancel).PrepareAsync))
+            Output.Note("warning: the demo's pods did not start as planned; the dashboard shows why");
+        await DemoDashboard.RunAsync(cluster, host, cancel);
+        return 0;
     }
 }

@@ -24,12 +24,18 @@ sealed class Forwarder(Upstream upstream, string pathAndQuery) : HttpTransformer
     public Action<IHeaderDictionary>? OnResponse { get; init; }
 
     /// <summary>Null if the upstream's response was sent.</summary>
-    public async Task<ApiAnswer?> SendAsync(HttpContext context, UpstreamClient client)
+    public async Task<ApiAnswer?> SendAsync(HttpContext context, UpstreamClient client) =>
+        await ForwardAsync(context, client.Invoker, this) is { } cause
+            ? Statuses.Unavailable($"error trying to reach service: {cause}")
+            : null;
+
+    /// <summary>Why no response was sent, or null if one was.</summary>
+    /// <param name="transformer">Sets the request's address.</param>
+    public static async Task<string?> ForwardAsync(HttpContext context, HttpMessageInvoker invoker, HttpTransformer transformer)
     {
-        var error = await Yarp.Value.SendAsync(context, "http://upstream", client.Invoker, Config, this);
+        var error = await Yarp.Value.SendAsync(context, "http://upstream", invoker, Config, transformer);
         if (error == ForwarderError.None || context.Response.HasStarted) return null;
-        var cause = context.GetForwarderErrorFeature()?.Exception?.GetBaseException().Message ?? $"{error}";
-        return Statuses.Unavailable($"error trying to reach service: {cause}");
+        return context.GetForwarderErrorFeature()?.Exception?.GetBaseException().Message ?? $"{error}";
     }
 
     public override async ValueTask TransformRequestAsync(

@@ -31,6 +31,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     /// </summary>
     public async ValueTask<ApiAnswer?> AnswerAsync(HttpContext context)
     {
+        if (context.Features.Get<HostedCaller>() is { } hosted) return Enter(context, hosted.Caller);
         var hasRoom = connections.TryBegin(context);
         if (guard.Refuse(context, takesAnyType: context.Features.Get<ModuleRequest>() is not null) is { } refused) return refused;
         var request = context.Request;

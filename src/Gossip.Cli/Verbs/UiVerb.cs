@@ -1,0 +1,46 @@
+using System.CommandLine;
+using System.Net;
+using Gossip.Cli.Client;
+
+namespace Gossip.Cli.Verbs;
+
+/// <summary>The dashboard of a cluster, on this machine and with this user's rights.</summary>
+static class UiVerb
+{
+    public static Command Create()
+    {
+        var port = PortOption.Create("The port on 127.0.0.1 to serve on; 0 picks a free one", 0, least: 0);
+        var (noOpen, server, json) = (DashboardHost.NoOpen(), ServerOption.Create(), ServerOption.Json());
+        var command = new Command("ui", """
+            Open the cluster's dashboard in your browser.
+
+            Serves it on 127.0.0.1 until Ctrl-C, with your own rights in the cluster. Prints a
+            link that logs one browser in; Enter prints another.
+
+            Examples:
+              gossip ui
+              gossip ui --port 8001 --no-open
+            """) { port, noOpen, server, json };
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var address = await CheckNodeAsync(parsed.GetValue(server)!, cancel);
+            var link = new DashboardLink(address, () => ApiCredentials.Find(address));
+            var host = new DashboardHost(parsed.GetValue(port), OpensBrowser: !parsed.GetValue(noOpen), parsed.GetValue(json));
+            await host.RunAsync(link.Current, powerNode: null, cancel);
+            return 0;
+        });
+        return command;
+    }
+
+    /// <summary>A wrong address or missing credentials are reported in the terminal, where they can be fixed.</summary>
+    static async Task<Uri> CheckNodeAsync(string server, CancellationToken cancel)
+    {
+        using var client = new NodeClient(server);
+        using var request = new HttpRequestMessage(HttpMethod.Get, "gossip/v1/dashboard/stream");
+        using var response = await client.SendAsync(request, cancel, HttpCompletionOption.ResponseHeadersRead);
+        if (response.StatusCode == HttpStatusCode.NotFound)
+            throw new CliFailure($"the server at {server} has no dashboard: choose a Gossip node of version 0.2.0 or later with --server");
+        if (!response.IsSuccessStatusCode) await NodeClient.ReadAsync(response, cancel);
+        return client.Address;
+    }
+}
