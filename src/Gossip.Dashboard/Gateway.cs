@@ -16,7 +16,7 @@ abstract class Gateway
 
     /// <summary>Inline styles are for the terminal. Without inline scripts, markup that slipped through still could not run.</summary>
     const string ContentPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "
-        + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+        + "font-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     /// <summary>Cookies, credentials and <c>Impersonate-</c> headers of the browser never reach the node.</summary>
     static readonly string[] PassedHeaders = ["Accept-Encoding", "Sec-WebSocket-Key", "Sec-WebSocket-Version"];

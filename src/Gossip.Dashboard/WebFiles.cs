@@ -46,6 +46,7 @@ static class WebFiles
         ".js" or ".mjs" => "text/javascript; charset=utf-8",
         ".css" => "text/css; charset=utf-8",
         ".svg" => "image/svg+xml",
+        ".woff2" => "font/woff2",
         _ => "text/plain; charset=utf-8",
     };
 }
