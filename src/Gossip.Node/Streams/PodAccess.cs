@@ -7,6 +7,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
+using Gossip.Node.Metrics;
 using Gossip.Node.Streams;
 using MessagePack;
 
@@ -25,6 +26,9 @@ public sealed class PodAccess
 
     /// <summary>Each of them asks all others.</summary>
     const int NodesAtOnce = 16;
+
+    /// <summary>A node that has just died is still listed as live, and must not hold up a table of all nodes.</summary>
+    static readonly TimeSpan MachineTimeout = TimeSpan.FromSeconds(2);
 
     readonly NodeId self;
     readonly Func<CancellationToken, Task<ClusterView>> look;
@@ -104,6 +108,26 @@ public sealed class PodAccess
         var view = await look(cancel).ConfigureAwait(false);
         var used = await UsageAsync(call.Pods.Select(run => view.PodIndex.Find(run.Pod)).OfType<PodView>(), cancel).ConfigureAwait(false);
         return new UsageMeasured(call.Number, [.. used.Select(one => (one.Pod.Standing!.Run, one.Containers))]);
+    }
+
+    /// <summary>Null from a node that is not live, runs release 0.1.0, cannot measure its machine, or does not respond in 2 s.</summary>
+    internal async Task<MachineUsage?> MachineUsageAsync(Member node, CancellationToken cancel)
+    {
+        if (node.Id == self) return MachineMeter.Read()?.Usage;
+        if (!node.IsLive || Releases.Of(node) == Releases.First) return null;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(MachineTimeout);
+        using var answer = new BoundedStream(MachineUsage.BytesMax);
+        try
+        {
+            await calls.AskAsync(node.Name, node.Address, new MachineQuestion(), Only(answer), timeout.Token).ConfigureAwait(false);
+            return MachineUsage.Read(answer.ToArray());
+        }
+        catch (Exception failed) when (failed is PodAccessException or MessagePackSerializationException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return null;
+        }
     }
 
     /// <summary>What each live node finds when it tries the network, in order of name.</summary>

@@ -3,6 +3,7 @@ using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
+using Gossip.Node.Metrics;
 using MessagePack;
 
 namespace Gossip.Node.Streams;
@@ -105,6 +106,10 @@ sealed class PodRequestHandler(
                 if (network is null) throw new PodAccessException("the node has no network: it runs with --network none");
                 await console.Output.WriteAsync(
                     NetworkAnswer.Write(await network.CheckAsync(cancel).ConfigureAwait(false)), cancel).ConfigureAwait(false);
+                return 0;
+            case MachineQuestion:
+                var machine = MachineMeter.Read() ?? throw new PodAccessException("the node cannot measure its machine");
+                await console.Output.WriteAsync(machine.Usage.Write(), cancel).ConfigureAwait(false);
                 return 0;
             default:
                 throw new InvariantBroken($"unsupported request {question.GetType().Name}");

@@ -1,0 +1,14 @@
+using System.Diagnostics;
+using Gossip.Core.Pods.Access;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Node.Metrics;
+
+/// <summary>What a machine has and uses now.</summary>
+/// <param name="Cpu">Busy time since it started, over all cores.</param>
+/// <param name="WorkingSet">Bytes in use, without the file cache that has not been used lately.</param>
+/// <param name="Memory">Bytes that it has.</param>
+sealed record MachineSample(TimeSpan Cpu, long WorkingSet, double Cores, long Memory)
+{
+    public MachineUsage Usage { get; } = new(Cpu, new Bytes(WorkingSet), Stopwatch.GetElapsedTime(0));
+}
