@@ -7,6 +7,7 @@ using Gossip.Core.Registers;
 using Gossip.Core.Replication;
 using Gossip.Core.Schedules;
 using Gossip.Core.Shards;
+using Gossip.Core.Survey;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
@@ -28,14 +29,16 @@ sealed class LibraryParts
         var lookups = new LockLookups(voters, swim, peers);
         var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;
         Locks = new LockClient(config, voters, swim, epochs, peers, lookups, outbox);
-        scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, voters, swim), slots);
+        scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
         Queues = new QueueRouter(swim, replicator.Own, outbox, new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues"));
+        var (hostLocks, shards) = (new HostLocks(Locks), new ShardController(config, swim, voters, outbox));
         All =
         [
-            new LockVoter(voter, voters, swim, epochs, outbox, wasAlone), Locks, lookups, new HostLocks(Locks),
+            new LockVoter(voter, voters, swim, epochs, outbox, wasAlone), Locks, lookups, hostLocks,
             scheduler,
             Queues,
-            new ShardController(config, swim, voters, outbox),
+            shards,
+            new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, outbox),
         ];
     }
 

@@ -15,6 +15,16 @@ sealed record LockReply(string Why) : Reply;
 
 sealed record LockChanged(long Id, LockStatus Status, long Token, string Why) : HostEvent;
 
+/// <summary>How the name of a host app's lock begins.</summary>
+static class LockNames
+{
+    public const string Lock = "lock/", Singleton = "singleton/", Shard = "shard/";
+}
+
+/// <summary>A lock that a host holds or awaits.</summary>
+/// <param name="Since">Of one that is held, in Unix milliseconds.</param>
+readonly record struct LockInfo(string Name, bool IsHeld, long Token, long Since);
+
 /// <summary>Turns the host app's requests into tickets, and their changes into events.</summary>
 sealed class HostLocks(LockClient client) : INodePart
 {
@@ -23,12 +33,20 @@ sealed class HostLocks(LockClient client) : INodePart
 
     static readonly LockReply accepted = new("");
 
-    readonly Dictionary<long, LockTicket> tickets = []; // looked up only
+    readonly Dictionary<long, LockTicket> tickets = []; // looked up, or sorted
 
     public ReadOnlySpan<Type> Questions => new[] { typeof(AcquireLock), typeof(ReleaseLock) };
 
     public void OnQuestion(RequestId id, Request question, Turn turn) =>
         turn.Reply(id, question is AcquireLock acquire ? Acquire(acquire, turn) : Release((ReleaseLock)question, turn));
+
+    /// <summary>Singletons, then held locks, then awaited ones, each by name. The locks of shards are left out.</summary>
+    public IEnumerable<LockInfo> List() => tickets.Values
+        .Where(ticket => ticket.Status is LockStatus.Held or LockStatus.Waiting)
+        .Where(ticket => !ticket.Name.StartsWith(LockNames.Shard, StringComparison.Ordinal))
+        .Select(ticket => new LockInfo(ticket.Name, ticket.Status == LockStatus.Held, ticket.Token, ticket.ChangedAt)).Distinct()
+        .OrderBy(one => (one.Name.StartsWith(LockNames.Lock, StringComparison.Ordinal), !one.IsHeld))
+        .ThenBy(one => one.Name, StringComparer.Ordinal);
 
     Reply Acquire(AcquireLock request, Turn turn)
     {

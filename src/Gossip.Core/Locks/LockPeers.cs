@@ -20,6 +20,8 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
         }
     }
 
+    public bool HasMajority => voters.List is { } list && list.Ids.Count(CanRespond) >= list.Majority;
+
     public void Send<T>(NodeId node, in T message, Turn turn) where T : IWireMessage<T>
     {
         if (members.Find(node) is { Release.Length: > 0 } member) outbox.Send(member.Address, message, turn);

@@ -27,6 +27,9 @@ sealed class LockTicket(string name, bool waits, Action<LockTicket, Turn> change
     public LockStatus Status { get; set; }
     public long Token { get; set; }
 
+    /// <summary>When the client last changed <see cref="Status"/>, in Unix milliseconds.</summary>
+    public long ChangedAt { get; private set; }
+
     /// <summary>For people: why it was not acquired.</summary>
     public string Why { get; set; } = "";
 
@@ -38,7 +41,7 @@ sealed class LockTicket(string name, bool waits, Action<LockTicket, Turn> change
 
     public void Become(LockStatus status, Turn turn)
     {
-        Status = status;
+        (Status, ChangedAt) = (status, turn.Wall.UnixMilliseconds);
         changed(this, turn);
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
@@ -18,6 +19,15 @@ sealed class LocalQueue(string name, QueueHost host)
     public bool IsUnused => Worker is null && Client.IsIdle && Replica.Store.IsEmpty && Replica.Owner is not { IsIdle: false };
 
     public bool IsHandedOver => Replica.IsHandedOver && Worker is not { HasReported: false } && !Client.HasWrites;
+
+    public QueueInfo Describe(WallTime now)
+    {
+        if (Replica.Owner is not { Takeover.IsDone: true }) return new QueueInfo(name, Worker is not null, IsOwner: false, 0, 0, 0, 0);
+        var index = Replica.Store.Index;
+        var delayed = index.Waiting.Reverse().TakeWhile(entry => entry.Due > now.UnixMilliseconds).Count();
+        return new QueueInfo(
+            name, Worker is not null, IsOwner: true, index.Waiting.Count - delayed, delayed, index.Running.Count, index.Dead.Count);
+    }
 
     public void Place(Turn turn)
     {

@@ -35,6 +35,9 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
 
     public bool IsIdle => deferred.Count + responses.Count + watches.Count == 0 && dispatcher.IsIdle;
 
+    /// <summary>Whether more dead letters may follow a page of them.</summary>
+    public static bool IsFullPage(QueueItem[] page) => page.Length == PageItems || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
+
     public void OnCalls(NodeId caller, QueueCall[] calls, Turn turn)
     {
         if (Takeover.IsDone) Execute(caller, calls, turn);

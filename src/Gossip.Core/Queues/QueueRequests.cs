@@ -34,3 +34,7 @@ sealed record CancelRun(string Queue, Dot Key) : HostEvent;
 
 /// <summary>Only the owner counts, so the sum over all hosts is right.</summary>
 sealed record QueueCounted(string Queue, int Depth, int DeadLetters) : HostEvent;
+
+/// <summary>A host's part in a queue. Only the owner has counts.</summary>
+/// <param name="Waiting">Items that are due.</param>
+readonly record struct QueueInfo(string Name, bool HasHandler, bool IsOwner, int Waiting, int Delayed, int Running, int Failed);

@@ -40,6 +40,11 @@ sealed class QueueRouter : INodePart, IMemberObserver
 
     public QueueStore? StoreOf(string queue) => queues.GetValueOrDefault(queue)?.Replica.Store;
 
+    /// <summary>The queues that this host has a handler for or items of, by name.</summary>
+    public IEnumerable<QueueInfo> List(WallTime now) => queues.Values
+        .Where(queue => queue.Worker is not null || !queue.Replica.Store.IsEmpty || queue.Replica.Owner is { IsIdle: false })
+        .OrderBy(queue => queue.Name, StringComparer.Ordinal).Select(queue => queue.Describe(now));
+
     public void Start(Turn turn)
     {
         foreach (var (key, record) in host.Records.Held)

@@ -2,14 +2,12 @@ using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
-using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Schedules;
 
 /// <summary>What the schedules of one node share.</summary>
-sealed class ScheduleContext(
-    string host, TextRegisters registers, LockClient locks, LockPeers peers, VoterBook voters, IMemberList members)
+sealed class ScheduleContext(string host, TextRegisters registers, LockClient locks, LockPeers peers, IMemberList members)
 {
     const long MaxClockError = 500;
 
@@ -29,7 +27,7 @@ sealed class ScheduleContext(
     /// <summary>When <see cref="HasMajority"/> last changed.</summary>
     public long MajorityChangedAt { get; set; }
 
-    public bool HasMajority => voters.List is { } list && list.Ids.Count(peers.CanRespond) >= list.Majority;
+    public bool HasMajority => peers.HasMajority;
 
     public static ObjectName RegisterOf(string schedule) => TextRegisters.NameOf($"gossip-schedule-{schedule}");
 

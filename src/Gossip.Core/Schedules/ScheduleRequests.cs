@@ -25,6 +25,10 @@ sealed record ScheduleTriggered(TickId Tick) : Reply;
 
 sealed record ScheduleIs(ScheduleState State) : Reply;
 
+/// <summary>A schedule that a host declares.</summary>
+/// <param name="Next">In Unix milliseconds; null if it never comes due again.</param>
+readonly record struct ScheduleInfo(string Name, string Spec, long? Next);
+
 /// <summary>The host must run the tick, and then send <see cref="EndTick"/>.</summary>
 sealed record RunTick(long Id, string Schedule, TickRun Run) : HostEvent;
 

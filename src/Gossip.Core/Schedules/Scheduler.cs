@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -80,6 +81,22 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
         if (armed <= turn.Monotonic + wait + TimeSpan.FromMilliseconds(1)) return;
         armed = turn.Monotonic + wait;
         turn.Wake(new NodeTimer(NodeTimerKind.ScheduleDue, 0, (ulong)armed.Value.Ticks), wait);
+    }
+
+    public IEnumerable<ScheduleInfo> ListDeclared(Turn turn)
+    {
+        var now = context.Now(turn);
+        return schedules.Select(one => new ScheduleInfo(one.Spec.Name, one.Spec.Text, one.Record.NextTick(one.Record.Known, now)));
+    }
+
+    /// <summary>The schedules of all hosts, also of those that are gone, from this node's gossiped copies.</summary>
+    public ImmutableDictionary<string, ScheduleState> ListStored()
+    {
+        var first = ScheduleContext.RegisterOf("");
+        return (from register in tables.Objects.Between(first, ScheduleContext.RegisterOf("~")).Select(held => held.Name).Distinct()
+                let state = ScheduleJson.Read(context.Registers.Copy(register).Text)
+                where state is not null
+                select KeyValuePair.Create(register.Name[first.Name.Length..], state)).ToImmutableDictionary();
     }
 
     void Advance(long now, Turn turn)

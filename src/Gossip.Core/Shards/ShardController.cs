@@ -101,9 +101,23 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
             turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), config.Timings.GossipInterval);
     }
 
+    /// <summary>The sets of all live hosts, by name.</summary>
+    public IEnumerable<ShardSetInfo> List() =>
+        from set in HostsByName()
+        where set.Value.Count > 0
+        let layout = ShardAssignment.ChooseLayout(set.Value) ?? set.Value[0].Set.Layout
+        let hosts = set.Value.Where(host => host.Set.Layout == layout)
+            .Select(host => (Node: members.NameOf(host.Id), Enumerable.Range(0, layout.Count).Where(host.Set.Runs).ToArray()))
+        select new ShardSetInfo(set.Key, layout, [.. hosts.OrderBy(host => host.Node, StringComparer.Ordinal)]);
+
     void Plan(Turn turn)
     {
         plannedVoters = voters.List;
+        foreach (var (name, hosts) in HostsByName()) PlanSet(name, hosts, turn);
+    }
+
+    SortedDictionary<string, List<ShardHost>> HostsByName()
+    {
         var hostsByName = new SortedDictionary<string, List<ShardHost>>(StringComparer.Ordinal);
         foreach (var name in published.Keys.Concat(own.Keys)) hostsByName[name] = [];
         foreach (var member in members.Live)
@@ -115,7 +129,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
                 hostsByName[set.Name].Add(new ShardHost(member.Id, set, report.IsLeaving));
             }
         }
-        foreach (var (name, hosts) in hostsByName) PlanSet(name, hosts, turn);
+        return hostsByName;
     }
 
     void PlanSet(string name, List<ShardHost> hosts, Turn turn)

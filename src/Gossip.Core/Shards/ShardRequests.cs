@@ -25,3 +25,6 @@ readonly record struct ShardOwner(string Name, NodeAddress Address);
 /// <param name="Count">The count that the cluster uses; 0 if no host has the set any more.</param>
 /// <param name="Owners">By shard; empty if nobody may own any.</param>
 sealed record ShardOwners(string Name, int Count, ImmutableArray<ShardOwner> Owners) : HostEvent;
+
+/// <summary>A shard set, and the shards that each of its live hosts runs now.</summary>
+sealed record ShardSetInfo(string Name, ShardLayout Layout, ImmutableArray<(string Node, int[] Shards)> Hosts);

@@ -35,6 +35,9 @@ enum NodeTimerKind : byte
     QueueDue,
     /// <summary>To measure the pods of a HorizontalPodAutoscaler.</summary>
     AutoscalerDue,
+
+    /// <summary>To ask the nodes again that have not responded to a survey.</summary>
+    SurveyDue,
 }
 
 /// <summary>

@@ -31,4 +31,7 @@ enum MessageKind : byte
 
     // Shards: 130 to 139
     ShardReport = 130, ShardAck = 131,
+
+    // Survey of host apps
+    HostQuery = 140, HostReport = 141,
 }

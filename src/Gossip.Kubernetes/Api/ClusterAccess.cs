@@ -99,11 +99,11 @@ sealed class ClusterAccess
     }
 
     /// <summary>The next view whose version is greater, or one that may be.</summary>
-    public async Task<ClusterIndex> ChangedAsync(ulong version)
+    public async Task<ClusterIndex> ChangedAsync(ulong version, CancellationToken ct = default)
     {
-        if (changes is not null) return IndexOf(await changes(version, CancellationToken.None));
-        await Task.Delay(LookAgain);
-        return await LookAsync(CancellationToken.None);
+        if (changes is not null) return IndexOf(await changes(version, ct));
+        await Task.Delay(LookAgain, ct);
+        return await LookAsync(ct);
     }
 
     /// <summary>Waits until a view shows something; false when none did in time.</summary>
@@ -114,7 +114,7 @@ sealed class ClusterAccess
         try
         {
             var cluster = await LookAsync(ct);
-            while (!holds(cluster)) cluster = await ChangedAsync(cluster.View.Version).WaitAsync(patience.Token);
+            while (!holds(cluster)) cluster = await ChangedAsync(cluster.View.Version, patience.Token).WaitAsync(patience.Token);
             return true;
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)

@@ -5,6 +5,7 @@ using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Bounds;
+using Gossip.Kubernetes.Dashboard;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Limits;
@@ -31,6 +32,7 @@ sealed class KubernetesApi
     readonly Func<Request, CancellationToken, Task<Reply>> ask;
     readonly AdmissionChain admission;
     readonly Aggregator aggregator;
+    readonly DashboardEndpoints dashboard;
 
     /// <summary>Made for the first request: most nodes of a cluster never get one.</summary>
     readonly Lazy<Func<HttpContext, Task<ApiAnswer?>>> route;
@@ -73,11 +75,13 @@ sealed class KubernetesApi
             Tokens = identities?.Tokens ?? (keys is null ? null : new BearerTokens(keys, cluster)),
         };
         Histories = cluster.Histories;
+        dashboard = new DashboardEndpoints(cluster, authorizer);
         route = new(() => Routes.Build(routes =>
         {
             new ServerEndpoints(cluster, aggregator).Map(routes);
             new ObjectEndpoints(cluster).Map(routes);
             new GossipEndpoints(cluster).Map(routes);
+            dashboard.Map(routes);
             PodMetrics.Map(routes, cluster);
         }));
         sockets = new WebSocketMiddleware(RouteAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
@@ -104,7 +108,9 @@ sealed class KubernetesApi
         try
         {
             WatchPaths.Rewrite(context.Request);
+            var action = DashboardAction.Rewrite(context.Request);
             answer = await door.AnswerAsync(context);
+            if (answer is null && action is not null) await dashboard.TranslateAsync(action, context);
             if (answer is null && module is not null)
             {
                 var table = await authorizer.LookAsync(context.RequestAborted);

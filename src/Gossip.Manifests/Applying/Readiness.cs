@@ -80,7 +80,7 @@ sealed record Readiness(ReadyState State, string Message)
         pod.Standing is { Status.Containers: [.., { Stage: ContainerStage.Terminated } last] } ? last.ExitCode : null;
 
     /// <summary>These settings keep old pods on purpose.</summary>
-    static bool RollsOutFully(ObjectView held)
+    public static bool RollsOutFully(ObjectView held)
     {
         var strategy = held["spec.updateStrategy"] is { } json ? JsonNode.Parse(json.Span) as JsonObject : null;
         return !IsTrue(held, "spec.paused") && strategy?["type"]?.ToString() != "OnDelete"

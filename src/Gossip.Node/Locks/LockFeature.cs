@@ -127,7 +127,7 @@ sealed partial class LockFeature : IHostFeature
     }
 
     static string FullName(LockScope scope, string name) =>
-        scope switch { LockScope.Singleton => "singleton/", LockScope.Shard => "shard/", _ => "lock/" } + name;
+        scope switch { LockScope.Singleton => LockNames.Singleton, LockScope.Shard => LockNames.Shard, _ => LockNames.Lock } + name;
 
     static OperationCanceledException Stopped() => new("The node has stopped.");
 

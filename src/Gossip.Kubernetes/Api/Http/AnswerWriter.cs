@@ -83,7 +83,7 @@ static class AnswerWriter
     }
 
     /// <summary>Who takes it only if need be (<c>gzip;q=0.1</c>) gets it too; who refuses it (<c>q=0</c>) does not.</summary>
-    static bool TakesGzip(HttpRequest request) =>
+    public static bool TakesGzip(HttpRequest request) =>
         request.GetTypedHeaders().AcceptEncoding.Any(
             one => one.Value.Equals("gzip", StringComparison.OrdinalIgnoreCase) && one.Quality != 0);
 

@@ -29,6 +29,8 @@ static class Statuses
     public static ApiAnswer NotFoundPath(string path) =>
         Failure(404, "NotFound", $"the server could not find the requested resource: {path}");
 
+    public static ApiAnswer Missing(string message) => Failure(404, "NotFound", message);
+
     public static ApiAnswer AlreadyExists(ServedKind kind, string name, bool isBeingDeleted = false) => Failure(
         409, "AlreadyExists", $"{(isBeingDeleted ? "object is being deleted: " : "")}{kind.Resource} \"{name}\" already exists",
         Details(kind, name));

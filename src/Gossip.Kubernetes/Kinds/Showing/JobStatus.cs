@@ -34,7 +34,7 @@ static class JobStatus
         job.StartedAt ?? (job.SuspendChangedAt is null ? null : new WallTime(held.CreatedAt.UnixMilliseconds));
 
     /// <summary>A success without a policy means all completions, though some of their rows may not be here yet.</summary>
-    static OrdinalRanges CompletedOf(JobView job, in JobTerms terms) =>
+    public static OrdinalRanges CompletedOf(JobView job, in JobTerms terms) =>
         job is { EndedAt: not null, Failure: "", Message: "" } && (!terms.IsWorkQueue || terms.Completions == 1)
             ? OrdinalRanges.Of(Enumerable.Range(0, terms.Completions))
             : OrdinalRanges.TryParse(job.CompletedIndexes) ?? OrdinalRanges.None;

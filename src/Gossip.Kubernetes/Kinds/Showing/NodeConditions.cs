@@ -93,7 +93,7 @@ static class NodeConditions
         : capacity.Pressures.HasFlag(Pressures.Disk) ? Condition("DiskPressure", "True", "DiskLow", capacity.Unready)
         : Condition("DiskPressure", "False", "DiskHealthy", "the node's disk is healthy and has free space");
 
-    static JsonObject ReadyCondition(NodeView node) => node.Member switch
+    public static JsonObject ReadyCondition(NodeView node) => node.Member switch
     {
         { State: MemberState.Dead } => Ready("Unknown", "NodeStatusUnknown", "the node stopped responding"),
         { State: MemberState.Away } =>

@@ -1,4 +1,5 @@
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Dashboard;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Security.Access;
@@ -35,7 +36,7 @@ readonly ref struct AccessRequest
         ReadOnlySpan<char> whole = request.Path.Value;
         var rest = whole;
         var first = Take(ref rest);
-        if (first is "gossip") return OfOwn(request.Method, whole, rest);
+        if (first is "gossip") return DashboardRoute.Of(request) is { } page ? Of(page.Permission) : OfOwn(request.Method, whole, rest);
         ReadOnlySpan<char> group = default;
         if (first is "apis") group = Take(ref rest);
         else if (first is not "api") return OfPath(request.Method, whole);
@@ -66,7 +67,7 @@ readonly ref struct AccessRequest
     public static AccessRequest Of(Permission asked) => new()
     {
         Verb = asked.Verb, Group = asked.Group, Resource = asked.Resource, Namespace = asked.Namespace, Name = asked.Name,
-        Path = asked.Path,
+        Subresource = asked.Subresource, Path = asked.Path,
     };
 
     /// <summary>The paths under <c>/gossip/v1</c>, by the objects that they tell of.</summary>

@@ -76,6 +76,12 @@ rules:
 - apiGroups: [gossip.dev]
   resources: [images]
   verbs: [create, delete]
+- apiGroups: [gossip.dev]
+  resources: [queues/retry, schedules/run]
+  verbs: [create]
+- apiGroups: [gossip.dev]
+  resources: [queues/payload]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -111,8 +117,11 @@ rules:
   resources: [poddisruptionbudgets, poddisruptionbudgets/status]
   verbs: [get, list, watch]
 - apiGroups: [gossip.dev]
-  resources: [images]
+  resources: [images, queues/failed]
   verbs: [get]
+- apiGroups: [gossip.dev]
+  resources: [locks, queues, schedules, shards, singletons]
+  verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -126,6 +135,9 @@ rules:
   verbs: [create]
 # The registry's version check, login and lists. A list shows only what the user may pull.
 - nonResourceURLs: [/v2/, /v2/_catalog, /v2/_gossip/images, /v2/_gossip/login]
+  verbs: [get]
+# The dashboard's two summaries. They show only what the user may list.
+- nonResourceURLs: [/gossip/v1/dashboard/stream, /gossip/v1/dashboard/host]
   verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,7 +1,10 @@
 namespace Gossip.Kubernetes.Security.Access;
 
 /// <summary>A verb on a resource, or on a path, as a role names it.</summary>
-sealed record Permission(string Verb, string Group = "", string Resource = "", string Namespace = "", string Name = "", string Path = "");
+sealed record Permission(string Verb, string Group = "", string Resource = "", string Namespace = "", string Name = "", string Path = "")
+{
+    public string Subresource { get; init; } = "";
+}
 
 /// <summary>A feature of each request that a module of the API serves.</summary>
 /// <param name="Module">Its name. A login token is valid only for the module that issued it.</param>

@@ -1,0 +1,51 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Dashboard.Details;
+using Gossip.Kubernetes.Dashboard.Hosts;
+using Gossip.Kubernetes.Dashboard.Streaming;
+using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Security.Access;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.Kubernetes.Dashboard;
+
+/// <summary>The paths under <c>/gossip/v1/dashboard/</c>. Without a request in progress it has no timer, and keeps no data.</summary>
+sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
+{
+    readonly UsageSampler usage = new(node);
+    readonly HostPage hosts = new(node);
+
+    public void Map(Routes routes) => routes.Map(DashboardRoute.Root + "{**rest}", RespondAsync);
+
+    /// <inheritdoc cref="DashboardAction.TranslateAsync"/>
+    public async Task TranslateAsync(DashboardAction action, HttpContext context) =>
+        await action.TranslateAsync(context, node, await VisitorOfAsync(context));
+
+    async Task<Visitor> VisitorOfAsync(HttpContext context) => new(context, await authorizer.LookAsync(context.RequestAborted));
+
+    async Task<ApiAnswer?> RespondAsync(HttpContext context)
+    {
+        if (DashboardRoute.Of(context.Request) is not { } route) return Statuses.NotFoundPath(context.Request.Path);
+        var (visitor, name) = (await VisitorOfAsync(context), route.Subject.Name);
+        switch (route.Page)
+        {
+            case DashboardPage.Stream:
+                await new SummaryStream(context, node, authorizer, visitor, usage).RunAsync();
+                return null;
+            case DashboardPage.Host: return new ApiAnswer(200, await hosts.ShowAsync(visitor, context.RequestAborted));
+            case DashboardPage.FailedItems: return await HostActions.ListFailedAsync(context, node, visitor, name);
+            case DashboardPage.RetryItem: return await HostActions.RetryAsync(context, node, visitor, name);
+            case DashboardPage.RunSchedule: return await HostActions.RunAsync(context, node, visitor, name);
+        }
+        var cluster = await node.LookAsync(context.RequestAborted);
+        JsonObject? details = route.Page switch
+        {
+            DashboardPage.Pod => PodDetails.Of(route.Subject, cluster, visitor),
+            DashboardPage.Workload => WorkloadDetails.Of(route.Subject, cluster, visitor),
+            DashboardPage.Node => NodeDetails.Of(name, cluster, visitor),
+            _ => ServiceDetails.Of(route.Subject, cluster, visitor),
+        };
+        return details is null ? Statuses.NotFound(ServedKinds.Of(route.Subject.Kind)!, name) : new ApiAnswer(200, details);
+    }
+}

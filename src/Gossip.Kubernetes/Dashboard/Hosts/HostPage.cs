@@ -1,0 +1,172 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
+using Gossip.Core.Locks;
+using Gossip.Core.Ports;
+using Gossip.Core.Schedules;
+using Gossip.Core.Shards;
+using Gossip.Core.Survey;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Dashboard.Rows;
+
+namespace Gossip.Kubernetes.Dashboard.Hosts;
+
+/// <summary>The singletons, locks, schedules, shards and queues of all host apps in the cluster. Thread-safe.</summary>
+sealed class HostPage(ClusterAccess node)
+{
+    const int MaxLocks = 500, MaxNodesNamed = 5;
+
+    static readonly string[] Resources = ["singletons", "locks", "schedules", "shards", "queues"];
+
+    readonly Lock gate = new();
+
+    /// <summary>In progress. A survey asks every node, so requests that come meanwhile share it.</summary>
+    Task<Reply>? survey;
+
+    public static bool IsVisibleTo(Visitor visitor) => Resources.Any(resource => Sees(resource, visitor));
+
+    public async Task<JsonObject> ShowAsync(Visitor visitor, CancellationToken cancel)
+    {
+        var found = IsVisibleTo(visitor) ? await SurveyAsync(cancel) : HostsSurveyed.None;
+        var locks = (from report in found.Reports from held in report.Value.Locks select (Node: report.Key, Lock: held)).ToArray();
+        JsonArray? IfSeen(string resource, IEnumerable<JsonObject> items) => Sees(resource, visitor) ? Json.Array(items) : null;
+        return new JsonObject
+        {
+            ["now"] = node.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
+            ["warnings"] = Json.Texts(WarningsOf(found, locks.Length)),
+            ["singletons"] = IfSeen("singletons", LocksOf(locks, LockNames.Singleton)),
+            ["locks"] = IfSeen("locks", LocksOf(locks, LockNames.Lock).Take(MaxLocks)),
+            ["schedules"] = IfSeen("schedules", SchedulesOf(found)),
+            ["shards"] = IfSeen("shards", found.Shards.Select(ShardsOf)),
+            ["queues"] = IfSeen("queues", QueuesOf(found)),
+            ["can"] = new JsonObject
+            {
+                ["run"] = visitor.MayAct(Visitor.OnHosts("create", "schedules", "run")),
+                ["retry"] = visitor.MayAct(Visitor.OnHosts("create", "queues", "retry")),
+                ["failed"] = visitor.May(Visitor.OnHosts("get", "queues", "failed")),
+            },
+        };
+    }
+
+    static bool Sees(string resource, Visitor visitor) => visitor.May(Visitor.OnHosts("list", resource));
+
+    async Task<HostsSurveyed> SurveyAsync(CancellationToken cancel)
+    {
+        Task<Reply> shared;
+        lock (gate) shared = survey ??= Task.Run(AskAsync, CancellationToken.None);
+        var reply = await shared.WaitAsync(cancel);
+        return reply as HostsSurveyed ?? throw new NodeAway(((Refused)reply).Message);
+    }
+
+    async Task<Reply> AskAsync()
+    {
+        try
+        {
+            return await node.AskAsync(new SurveyHosts(), CancellationToken.None);
+        }
+        finally
+        {
+            lock (gate) survey = null;
+        }
+    }
+
+    static IEnumerable<string> WarningsOf(HostsSurveyed found, int locks)
+    {
+        if (found.WhyNoMajority is { } why) yield return $"Singletons, locks, schedules and exclusive shards cannot proceed: {why}.";
+        if (!found.Silent.IsEmpty) yield return $"No response from {Name(found.Silent)}: locks and queues there are missing.";
+        if (found.Reports.Where(report => report.Value.IsCut).Select(report => report.Key).ToArray() is [_, ..] cut)
+            yield return $"Only the first {HostReport.MaxEntries} locks, schedules and queues of {Name(cut)} are known.";
+        else if (locks > MaxLocks) yield return $"At most {MaxLocks} locks are listed.";
+
+        static string Name(IReadOnlyCollection<string> nodes) => string.Join(", ", nodes.Take(MaxNodesNamed))
+            + (nodes.Count > MaxNodesNamed ? $" and {nodes.Count - MaxNodesNamed} more" : "");
+    }
+
+    static IEnumerable<JsonObject> LocksOf((string Node, LockInfo Lock)[] all, string prefix)
+    {
+        var named = all.Where(one => one.Lock.Name.StartsWith(prefix, StringComparison.Ordinal)).GroupBy(one => one.Lock.Name);
+        foreach (var claims in named.OrderBy(claims => claims.Key, StringComparer.Ordinal))
+        {
+            // A host that was paused may not know yet that it has lost the lock. The greater token is the later one.
+            var (holder, held) = claims.Where(one => one.Lock.IsHeld).OrderByDescending(one => one.Lock.Token).FirstOrDefault();
+            var json = new JsonObject
+            {
+                ["name"] = claims.Key[prefix.Length..],
+                ["holder"] = holder,
+                ["waiting"] = Json.Texts(claims.Where(one => !one.Lock.IsHeld).Select(one => one.Node).Distinct()),
+            };
+            if (holder is not null) (json["token"], json["since"]) = (held.Token.ToString(CultureInfo.InvariantCulture), held.Since);
+            yield return json;
+        }
+    }
+
+    static IEnumerable<JsonObject> SchedulesOf(HostsSurveyed found)
+    {
+        var declared = (from report in found.Reports from one in report.Value.Schedules select (Node: report.Key, Schedule: one))
+            .ToLookup(one => one.Schedule.Name);
+        foreach (var name in declared.Select(hosts => hosts.Key).Union(found.Schedules.Keys).Order(StringComparer.Ordinal))
+        {
+            var (state, hosts) = (found.Schedules.GetValueOrDefault(name), declared[name]);
+            yield return new JsonObject
+            {
+                ["name"] = name,
+                ["spec"] = Describe(state?.Spec ?? hosts.First().Schedule.Spec),
+                ["triggered"] = state?.Triggers.Length ?? 0,
+                ["running"] = Json.Array((state?.Running ?? []).Select(Run)),
+                ["hosts"] = Json.Texts(hosts.Select(one => one.Node)),
+            }.With("next", hosts.Max(one => one.Schedule.Next)).With("last", state?.LastRun is { } last ? Run(last) : null);
+        }
+    }
+
+    /// <summary>An interval is stored in milliseconds.</summary>
+    static string Describe(string spec)
+    {
+        if (spec.Split(' ') is not ["every", var number, "ms"] || !long.TryParse(number, out var interval)) return spec;
+        foreach (var (length, unit) in ((long, string)[])[(86_400_000, "d"), (3_600_000, "h"), (60_000, "min"), (1000, "s")])
+            if (interval % length == 0) return $"every {interval / length} {unit}";
+        return spec;
+    }
+
+    static JsonObject Run(TickRun run) => new JsonObject
+    {
+        ["host"] = run.Host,
+        ["at"] = run.Tick.At,
+        ["startedAt"] = run.StartedAt,
+        ["attempt"] = run.Attempt,
+        ["manual"] = run.Tick.IsTriggered,
+    }.With("endedAt", run.EndedAt).With("error", run.Error);
+
+    static JsonObject ShardsOf(ShardSetInfo set) => new()
+    {
+        ["name"] = set.Name,
+        ["count"] = set.Layout.Count,
+        ["exclusive"] = set.Layout.IsExclusive,
+        ["owners"] = Json.Array(set.Hosts.Select(host => new JsonObject
+        {
+            ["node"] = host.Node,
+            ["shards"] = OrdinalRanges.Of(host.Shards).ToString(),
+            ["count"] = host.Shards.Length,
+        })),
+        ["unowned"] = OrdinalRanges.Of(Enumerable.Range(0, set.Layout.Count).Except(set.Hosts.SelectMany(host => host.Shards))).ToString(),
+    };
+
+    static IEnumerable<JsonObject> QueuesOf(HostsSurveyed found)
+    {
+        var named = from report in found.Reports from one in report.Value.Queues group (Node: report.Key, Queue: one) by one.Name;
+        foreach (var parts in named.OrderBy(parts => parts.Key, StringComparer.Ordinal))
+        {
+            var (owner, counts) = parts.FirstOrDefault(part => part.Queue.IsOwner);
+            int? Known(int count) => owner is null ? null : count;
+            yield return new JsonObject
+            {
+                ["name"] = parts.Key,
+                ["owner"] = owner,
+                ["waiting"] = Known(counts.Waiting),
+                ["delayed"] = Known(counts.Delayed),
+                ["running"] = Known(counts.Running),
+                ["failed"] = Known(counts.Failed),
+                ["handlers"] = Json.Texts(parts.Where(part => part.Queue.HasHandler).Select(part => part.Node)),
+            };
+        }
+    }
+}

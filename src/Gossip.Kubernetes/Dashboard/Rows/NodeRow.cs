@@ -1,0 +1,33 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Membership;
+using Gossip.Core.View;
+using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Kubernetes.Dashboard.Rows;
+
+/// <summary>A node on the map.</summary>
+static class NodeRow
+{
+    public static bool SeesVoters(Visitor visitor) => visitor.May(Visitor.OnHosts("get", "voters"));
+
+    public static JsonObject ToJson(NodeView node, ClusterView view, Visitor visitor)
+    {
+        var (member, total) = (node.Member, node.Member.Card.Allocatable);
+        var free = member.HasPods && member.Capacity.Version + member.Capacity.Boot > 0 ? member.Capacity.Free : total;
+        return new JsonObject
+        {
+            ["name"] = member.Name,
+            ["state"] = member.State.ToString().ToLowerInvariant(),
+            ["ready"] = NodeConditions.ReadyCondition(node)["status"].AsText() == "True",
+            ["cordoned"] = node.Unschedulable,
+            ["voter"] = SeesVoters(visitor) && view.Voters?.Has(member.Id) == true,
+            ["version"] = Releases.Of(member),
+            ["conditions"] = Json.Texts(NodeConditions.Troubles(node, view)),
+            ["cpu"] = Amount(total.Cpu.Value, free.Cpu.Value),
+            ["memory"] = Amount(total.Memory.Value, free.Memory.Value),
+        };
+    }
+
+    static JsonObject Amount(long capacity, long free) => new() { ["capacity"] = capacity, ["reserved"] = Math.Max(0, capacity - free) };
+}

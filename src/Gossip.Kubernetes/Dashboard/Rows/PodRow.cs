@@ -1,0 +1,84 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
+using Gossip.Core.Tables;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Gossip.Kubernetes.Kinds.Showing;
+
+namespace Gossip.Kubernetes.Dashboard.Rows;
+
+enum PodState : byte { Pending, Starting, Ready, Unready, Failing, Terminating, Succeeded, Failed }
+
+/// <summary>How a pod is doing.</summary>
+/// <param name="Reason">One word, as in kubectl's STATUS column, or empty.</param>
+/// <param name="Message">Empty for a pod without a node: its diagnosis is too costly for a row.</param>
+readonly record struct PodRow(PodState State, string Reason = "", string Message = "")
+{
+    public const string NodeLost = "NodeLost";
+
+    static readonly string[] StateNames = [.. Enum.GetNames<PodState>().Select(name => name.ToLowerInvariant())];
+
+    public string StateName => StateNames[(int)State];
+
+    public bool HasImageError => IsImageError(Reason);
+
+    public static string KeyOf(PodView pod) => $"{pod.Namespace}/{pod.Name}";
+
+    public static int RestartsOf(PodView pod) => pod.Standing?.Status.Containers.Sum(container => container.Restarts) ?? 0;
+
+    public static JsonNode ToJson(PodView pod, ClusterIndex cluster)
+    {
+        var row = Of(pod, cluster);
+        return new JsonArray(KeyOf(pod), pod.Owner.ToString(), pod.NodeName, row.StateName, row.Reason, RestartsOf(pod));
+    }
+
+    public static PodRow Of(PodView pod, ClusterIndex cluster)
+    {
+        if (pod.Phase == PodPhase.Succeeded) return new(PodState.Succeeded, PodReasons.Completed);
+        if (pod.Phase == PodPhase.Failed) return OfFailed(pod);
+        if (pod.Deleting) return new(PodState.Terminating);
+        if (pod.Standing is not { Status: var status } placement)
+            return new(PodState.Pending, pod.HasFailedScheduling || !pod.Template.SchedulingGates.IsEmpty ? PodConditions.Unplaced(pod) : "");
+        if (cluster.Node(placement.Node) is not { Member.HasPods: true })
+            return new(PodState.Unready, NodeLost, $"its node {pod.NodeName} does not respond");
+        if (status.Draining) return new(PodState.Terminating, status.Reason, status.Message);
+        if (status.Ready) return new(PodState.Ready);
+        foreach (var container in status.Containers)
+            if (IsFailing(container) && pod.Template.Find(container.Name) is not { Role: ContainerRole.Ephemeral })
+                return new(PodState.Failing, ReasonOf(container), Describe(container));
+        return new(pod.Phase == PodPhase.Pending ? PodState.Starting : PodState.Unready, status.Reason, status.Message);
+    }
+
+    public static string Describe(in ContainerState container) => container switch
+    {
+        { Stage: ContainerStage.Terminated } => Exit(container.Name, container.ExitCode, container.Reason, container.Message),
+        { Last: { } last } and ({ Stage: ContainerStage.Running } or { Reason: PodReasons.CrashLoopBackOff }) =>
+            Exit(container.Name, last.ExitCode, last.Reason, last.Message),
+        _ => $"container {container.Name}: {(container.Message.Length > 0 ? container.Message : container.Reason)}",
+    };
+
+    static string Exit(string container, int code, string reason, string message) => $"container {container} exited with code {code}"
+        + (reason is "" or PodReasons.Error or PodReasons.Completed ? "" : $" ({reason})") + (message.Length > 0 ? $": {message}" : "");
+
+    static PodRow OfFailed(PodView pod)
+    {
+        if (pod.Error is { } error) return new(PodState.Failed, PodReasons.Error, error);
+        if (pod.Standing?.Status is { Reason.Length: > 0 } status) return new(PodState.Failed, status.Reason, status.Message);
+        foreach (var container in pod.Standing?.Status.Containers ?? [])
+            if (IsFailing(container)) return new(PodState.Failed, ReasonOf(container), Describe(container));
+        return new(PodState.Failed, PodReasons.Error, "it has failed");
+    }
+
+    static string ReasonOf(in ContainerState container) => container.Reason.Length > 0 ? container.Reason : PodReasons.Error;
+
+    static bool IsFailing(in ContainerState container) => container.Stage switch
+    {
+        ContainerStage.Terminated => container.ExitCode != 0,
+        ContainerStage.Waiting => container.Reason is PodReasons.CrashLoopBackOff || IsImageError(container.Reason)
+            || container.Reason.EndsWith(PodReasons.Error, StringComparison.Ordinal),
+        _ => false,
+    };
+
+    static bool IsImageError(string reason) =>
+        reason is PodReasons.ErrImagePull or PodReasons.ImagePullBackOff or ImageUnavailable.NeverPulled or ImageUnavailable.InvalidName;
+}
