@@ -1,0 +1,52 @@
+// What the node sends. Times are Unix milliseconds, CPU is in millicores, and memory in bytes. Every string is users' text.
+
+/**
+ * @typedef {object} Node
+ * @property {string} name
+ * @property {'alive'|'suspect'|'dead'|'away'|'left'} state
+ * @property {boolean} ready
+ * @property {boolean} cordoned
+ * @property {boolean} voter
+ * @property {string} version
+ * @property {string[]} conditions Only what is wrong.
+ * @property {{capacity: number, reserved: number}} cpu
+ * @property {{capacity: number, reserved: number}} memory
+ */
+
+/**
+ * @typedef {object} Pod
+ * @property {string} key `namespace/name`. A pod keeps it when it moves.
+ * @property {string} workload `Kind/namespace/name`. The kind of a bare pod is `Pod`.
+ * @property {string} node Empty while no node has it.
+ * @property {'pending'|'starting'|'ready'|'unready'|'failing'|'terminating'|'succeeded'|'failed'} state
+ * @property {string} reason
+ * @property {number} restarts
+ */
+
+/**
+ * @typedef {{key: string, desired: number, ready: number, updated: number, state: string, host?: boolean}} Workload
+ * @typedef {{key: string, type: string, address: string, ports: string[], ready: number, notReady: number}} Service
+ * @typedef {{type: 'pod'|'workload'|'node'|'cluster', key: string}} Subject
+ * @typedef {{kind: string, severity: 'critical'|'warning', subject: Subject, workload?: string, count: number, message: string}} Problem
+ * @typedef {{type: 'Normal'|'Warning', reason: string, message: string, count: number, last: number, about: string}} ClusterEvent
+ */
+
+/**
+ * One line of the stream. With `reset` it holds everything; otherwise each row replaces the row of the same key.
+ * @typedef {object} Frame
+ * @property {number} now
+ * @property {boolean} [reset]
+ * @property {boolean} [changed] Something changed, perhaps only in a detail that frames do not carry.
+ * @property {string} [self]
+ * @property {string} [user]
+ * @property {{nodes: boolean, pods: 'all'|'some'|'none', host: boolean}} [sees]
+ * @property {Node[]} [nodes]
+ * @property {Object<string, ?[number, number]>} [usage] CPU and memory, by node.
+ * @property {Workload[]} [workloads]
+ * @property {[string, string, string, string, string, number][]} [pods] The fields of a Pod, in order.
+ * @property {Service[]} [services]
+ * @property {{total: number, items: Problem[]}} [problems]
+ * @property {{nodes?: string[], workloads?: string[], pods?: string[], services?: string[]}} [gone]
+ */
+
+export {};

@@ -1,0 +1,113 @@
+// What host apps coordinate through the cluster. Most of it is not in the stream, so the page polls.
+
+import { post } from '../cluster/api.js';
+import { ActionButton } from '../ui/actions.js';
+import { DataTable } from '../ui/data-table.js';
+import { FilterBar, NoMatch, useFilter } from '../ui/filter.js';
+import { capitalize, count, duration, number } from '../ui/format.js';
+import { useResource } from '../ui/hooks.js';
+import { html } from '../ui/html.js';
+import { Card, Empty, Forbidden, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
+import { href } from '../ui/route.js';
+import { Badge } from '../ui/status.js';
+
+const POLL = 1_500;
+const MAX_NODES = 4;
+
+const nodes = names =>
+  joined([...names.slice(0, MAX_NODES).map(nodeLink), ...names.length > MAX_NODES ? [`${names.length - MAX_NODES} more`] : []]);
+
+const nobody = text => html`<${Badge} tone="warn" text=${text} />`;
+
+const Name = ({ name }) => html`<strong>${name}</strong>`;
+
+const holders = {
+  'Name': Name,
+  'Holder': ({ holder }) => holder ? nodeLink(holder) : nobody('None'),
+  'Since': ({ since }) => time(since),
+  'Fencing token': ({ token }) => token && html`<code>${token}</code>`,
+  'Waiting': ({ waiting }) => nodes(waiting),
+};
+
+function lastRun({ last }) {
+  if (!last) return html`<span class="muted">Never</span>`;
+  return html`
+    <div>
+      <${Badge} tone=${last.error ? 'bad' : 'good'} text=${last.error ? 'Failed' : 'Succeeded'} /> ${time(last.startedAt)}
+      <p class="message">
+        on ${nodeLink(last.host)}${last.endedAt && `, took ${duration(last.endedAt - last.startedAt)}`}${last.manual && ', run by hand'}
+      </p>
+      ${last.error && html`<p class="message error">${last.error}</p>`}
+    </div>`;
+}
+
+const nextRun = ({ next, running, triggered, hosts }) => html`
+  <div>
+    ${hosts.length ? time(next) : nobody('No host runs it')}
+    ${running.map(run => html`<p><${Badge} tone="busy" text="Running on ${run.host}" /></p>`)}
+    ${triggered > 0 && html`<p class="message">${count(triggered, 'run')} requested</p>`}
+  </div>`;
+
+const schedules = (can, refresh) => ({
+  'Name': Name,
+  'Schedule': ({ spec }) => html`<code>${spec}</code>`,
+  'Last run': lastRun,
+  'Next run': nextRun,
+  '': ({ name }) => can.run && html`
+    <${ActionButton} class="small" aria-label="Run now: ${name}" done="Requested a run of ${name}."
+      run=${() => post('schedules/run', { name }).finally(refresh)}>Run now<//>`,
+});
+
+const counter = field => queue => queue[field] === null ? '?' : number(queue[field]);
+
+const queues = can => ({
+  Name,
+  Waiting: counter('waiting'),
+  Delayed: counter('delayed'),
+  Running: counter('running'),
+  Failed: queue => !queue.failed ? counter('failed')(queue) : can.failed
+    ? html`<a class="badge bad" href=${href('host/failed', { queue: queue.name })}>${number(queue.failed)} failed</a>`
+    : html`<${Badge} tone="bad" text="${number(queue.failed)} failed" />`,
+  Owner: ({ owner }) => owner ? nodeLink(owner) : nobody('None'),
+  Handlers: ({ handlers }) => handlers.length ? nodes(handlers) : nobody('None'),
+});
+
+const shards = {
+  Name: ({ name, exclusive }) => html`<${Name} name=${name} />${exclusive && html`<span class="tag">exclusive</span>`}`,
+  Shards: set => number(set.count),
+  Owners: ({ owners, unowned }) => html`
+    <ul class="shards">
+      ${owners.map(({ node, count, shards }) => html`
+        <li style=${{ flexGrow: count }} title=${shards}>${nodeLink(node)} <b>${count}</b><p class="message">${shards}</p></li>`)}
+      ${unowned && html`<li class="unowned" title=${unowned}>No owner<p class="message">${unowned}</p></li>`}
+    </ul>`,
+};
+
+export function HostPage() {
+  const { data: host, error, refresh } = useResource('host', POLL);
+  const filter = useFilter();
+  if (!host) return html`<${Missing} title="Host apps" error=${error} />`;
+  const sections = Object.entries({
+    schedules: schedules(host.can, refresh), queues: queues(host.can), singletons: holders, locks: holders, shards,
+  }).map(([name, columns]) => ({ name, columns, rows: host[name]?.filter(row => filter.matches(row.name)) }));
+  const unused = sections.filter(({ rows }) => rows?.length === 0).map(({ name }) => name);
+  return html`
+    <${Heading} title="Host apps"><${FilterBar} namespaced=${false} /><//>
+    <${Outdated} error=${error} />
+    ${host.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
+    <div class="stack">
+      ${sections.filter(({ name }) => !unused.includes(name)).map(({ name, columns, rows }) => html`
+        <${Card} key=${name} name="host-${name}" title=${capitalize(name)}>
+          ${rows ? html`<${DataTable} label=${name} rows=${rows} columns=${columns} pageKey=${name} />`
+            : html`<${Forbidden} what=${name} />`}
+        <//>`)}
+      ${unused.length === sections.length
+        ? html`<${Card}>${filter.active ? html`<${NoMatch} />` : html`<${NothingYet} />`}<//>`
+        : unused.length > 0 && !filter.active && html`<p class="muted">None at the moment: ${unused.join(', ')}.</p>`}
+    </div>`;
+}
+
+const NothingYet = () => html`
+  <${Empty} title="No host app uses this cluster yet">
+    A .NET app joins with <code>AddGossip()</code>. Its schedules, queues, singletons, locks and shards then appear here.
+  <//>`;

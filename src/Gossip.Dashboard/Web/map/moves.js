@@ -1,0 +1,40 @@
+// A pod that changes its node flies from the old card to the new one: its place is noted before the map is drawn again, and its new
+// tile is animated from there.
+
+import { updated } from '../cluster/store.js';
+import { useLayoutEffect, useRef } from '../ui/html.js';
+
+const FLIGHT = { duration: 900, easing: 'cubic-bezier(.5, 0, .2, 1)' };
+const MAX_FLIGHTS = 200;
+
+const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
+
+/** Where the drawn tiles of these pods are. It is relative to the map, which shifts when a problem appears above it. */
+function locate(map, isWanted) {
+  const origin = map.getBoundingClientRect();
+  return [...map.querySelectorAll('[data-pod]')].filter(tile => isWanted(tile.dataset.pod)).slice(0, MAX_FLIGHTS).map(tile => {
+    const { x, y } = tile.getBoundingClientRect();
+    return { key: tile.dataset.pod, tile, x: x - origin.x, y: y - origin.y };
+  });
+}
+
+export function useMovingPods(map) {
+  const departures = useRef(new Map()).current;
+  useLayoutEffect(() => updated.listen(({ pods }) => {
+    const moved = new Set(pods.filter(([before, after]) => before && after && before.node !== after.node).map(([{ key }]) => key));
+    if (!moved.size || reducedMotion.matches) return;
+    for (const place of locate(map.current, key => moved.has(key))) departures.set(place.key, place);
+  }), []);
+  useLayoutEffect(() => {
+    if (!departures.size) return;
+    for (const { key, tile, x, y } of locate(map.current, key => departures.has(key))) {
+      const from = departures.get(key);
+      tile.animate([
+        { translate: `${from.x - x}px ${from.y - y}px`, zIndex: 2 },
+        { scale: 1.25, boxShadow: '0 6px 16px rgb(0 0 0 / .3)' },
+        { translate: '0 0', zIndex: 2 },
+      ], { ...FLIGHT, id: 'move' });
+    }
+    departures.clear();
+  });
+}

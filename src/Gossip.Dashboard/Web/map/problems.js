@@ -1,0 +1,60 @@
+import { ArrowKeys } from '../ui/arrow-keys.js';
+import { capitalize, count, nameOf, namespaceOf, number } from '../ui/format.js';
+import { html } from '../ui/html.js';
+import { Icon } from '../ui/icon.js';
+import { href, nodeHref, podHref, route, setQuery, workloadHref } from '../ui/route.js';
+
+// More would push the map off the screen.
+const FOLDED = 3;
+
+const titles = {
+  majority: 'No majority', voter: 'Voter lost', node: 'Node down', condition: 'Node condition', rollout: 'Rollout stuck',
+  crashloop: 'Crash loop', image: 'Image error', config: 'Config error', pending: 'Pending', failed: 'Failed',
+};
+
+const links = { pod: podHref, workload: workloadHref, node: nodeHref, cluster: () => href('nodes') };
+
+/** @param {{problem: import('../cluster/types.js').Problem}} props */
+function Problem({ problem }) {
+  const { kind, severity, subject, workload, message } = problem;
+  const tone = severity === 'critical' ? 'bad' : 'warn';
+  const key = problem.count > 1 && workload || subject.key;
+  const namespace = namespaceOf(key);
+  return html`
+    <li data-row>
+      <a class="problem ${tone}" href=${links[subject.type]?.(subject.key)} title=${message}>
+        <${Icon} name=${tone} />
+        <strong>${titles[kind] ?? capitalize(kind)}</strong>
+        <span class="subject">
+          ${namespace && namespace !== 'default' && `${namespace}/`}${nameOf(key)}
+          ${workload && problem.count > 1 && html`<span class="muted"> ${count(problem.count, 'pod')}</span>`}
+        </span>
+        <span class="message">${message}</span>
+        <${Icon} name="next" />
+      </a>
+    </li>`;
+}
+
+/** Problems of nodes and of the cluster concern every namespace, so no filter hides them. */
+export function Problems({ problems, filter }) {
+  const items = problems.items.filter(({ subject }) => subject.type === 'node' || subject.type === 'cluster' || filter.has(subject.key));
+  const unlisted = problems.total - problems.items.length;
+  const open = route().query.problems === 'all';
+  const where = filter.namespace && ` in ${filter.namespace}`;
+  if (!items.length && !unlisted)
+    return html`<p class="card problems problem good"><${Icon} name="good" /><strong>No problems${where}</strong></p>`;
+  return html`
+    <section class="card problems" aria-label="Problems">
+      <${ArrowKeys} label="Problems">
+        <ul>${items.slice(0, open ? undefined : FOLDED).map(problem => html`<${Problem} problem=${problem} />`)}</ul>
+      <//>
+      ${(items.length > FOLDED || unlisted > 0) && html`
+        <footer>
+          ${items.length > FOLDED && html`
+            <button class="link" aria-expanded=${open} onClick=${() => setQuery({ problems: open ? '' : 'all' })}>
+              ${open ? 'Show fewer' : `Show ${items.length - FOLDED} more`}
+            </button>`}
+          ${unlisted > 0 && html`<span class="muted">The cluster has ${number(problems.total)} problems. Only the worst are listed.</span>`}
+        </footer>`}
+    </section>`;
+}

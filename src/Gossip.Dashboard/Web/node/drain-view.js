@@ -1,0 +1,60 @@
+import { cluster } from '../cluster/store.js';
+import { confirm } from '../ui/actions.js';
+import { DataTable } from '../ui/data-table.js';
+import { count, nameOf } from '../ui/format.js';
+import { html } from '../ui/html.js';
+import { Bar } from '../ui/meter.js';
+import { Card, nodeLink, Notice, podLink } from '../ui/parts.js';
+import { Badge } from '../ui/status.js';
+import { drain, mustLeave } from './drain.js';
+
+const MAX_NAMES = 5;
+
+function consentTo(name, pods, text) {
+  const names = pods.slice(0, MAX_NAMES).map(pod => nameOf(pod.key)).join(', ') + (pods.length > MAX_NAMES ? ', …' : '');
+  return pods.length > 0 && html`
+    <label class="check"><input type="checkbox" name=${name} required /><span>${text}: ${names}</span></label>`;
+}
+
+export function askToDrain(node) {
+  const pods = (node.pods ?? []).filter(mustLeave);
+  confirm({
+    title: `Drain ${node.name}?`,
+    body: html`
+      <p>This cordons the node and evicts ${count(pods.length, 'pod')}, as fast as their disruption budgets allow. Keep this tab open.</p>
+      ${consentTo('unmanaged', pods.filter(pod => pod.unmanaged), 'Delete the pods that no workload will replace')}
+      ${consentTo('localData', pods.filter(pod => pod.localData), 'Delete the emptyDir data of')}`,
+    verb: 'Drain',
+    danger: true,
+    run: form => drain(node.name, { unmanaged: form.has('unmanaged'), localData: form.has('localData') }),
+  });
+}
+
+const states = { running: ['busy', 'Draining'], done: ['good', 'Drained'], stopped: ['quiet', 'Stopped'], failed: ['bad', 'Failed'] };
+
+function outcome({ key, gone, note }, name, running) {
+  const node = cluster.pods.get(key)?.node;
+  if (!gone) return note || (running ? 'Evicting…' : 'Still here');
+  return node && node !== name ? html`Moved to ${nodeLink(node)}` : node === '' ? 'Evicted, and waiting for a node' : 'Evicted';
+}
+
+/** @param {{name: string, progress: import('./drain.js').Drain}} props */
+export function DrainProgress({ name, progress }) {
+  const pods = Array.from(progress.pods, ([key, entry]) => ({ key, ...entry }));
+  const gone = pods.filter(pod => pod.gone).length;
+  const [tone, text] = states[progress.state];
+  const running = progress.state === 'running';
+  return html`
+    <${Card} title="Drain" name="drain" aside=${html`
+      <${Badge} tone=${tone} text=${text} />${running && html`<button class="small" onClick=${progress.stop}>Stop</button>`}`}>
+      <div class="body stack">
+        <p class="ratio wide" role="status">
+          <${Bar} value=${gone} max=${pods.length} tone=${tone} />${gone} of ${count(pods.length, 'pod')} evicted
+        </p>
+        ${progress.error && html`<${Notice} tone=${running ? 'warn' : 'bad'}>${progress.error}<//>`}
+      </div>
+      ${pods.length > 0 && html`
+        <${DataTable} label="Evictions" rows=${pods} pageKey="evictions"
+          columns=${{ Pod: pod => podLink(pod.key), Progress: pod => outcome(pod, name, running) }} />`}
+    <//>`;
+}

@@ -1,0 +1,65 @@
+import { escapeKey, post } from '../cluster/api.js';
+import { cluster, podsOn } from '../cluster/store.js';
+import { PodTable } from '../pod/table.js';
+import { ActionButton } from '../ui/actions.js';
+import { Events } from '../ui/events.js';
+import { useResource, useSignal } from '../ui/hooks.js';
+import { html } from '../ui/html.js';
+import { CpuMeter, MemoryMeter } from '../ui/meter.js';
+import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, Notice, Outdated, tags } from '../ui/parts.js';
+import { Badge, isDown, nodeState } from '../ui/status.js';
+import { DemoButton } from './demo-button.js';
+import { askToDrain, DrainProgress } from './drain-view.js';
+import { drainChanged, drains } from './drain.js';
+
+const parent = ['Nodes', 'nodes'];
+
+export function NodePage({ id: name }) {
+  const path = `nodes/${escapeKey(name)}`;
+  const { data: node, error } = useResource(path);
+  useSignal(drainChanged);
+  if (!node) return html`<${Missing} title=${name} parent=${parent} error=${error} />`;
+  const progress = drains.get(name);
+  const pods = podsOn(name);
+  const usage = cluster.usage.get(name);
+  const [verb, done] = node.cordoned ? ['Uncordon', `${name} takes new pods again.`] : ['Cordon', `${name} takes no new pods.`];
+  return html`
+    <${Heading} title=${name} parent=${parent}
+      badges=${html`<${Badge} state=${nodeState(node)} />${node.voter && html`<span class="tag">voter</span>`}`}>
+      <${DemoButton} node=${node} />
+      ${node.can.cordon && progress?.state !== 'running' && html`
+        <${ActionButton} run=${() => post(`${path}/${verb.toLowerCase()}`)} done=${done}>${verb}<//>`}
+      ${node.can.drain && progress?.state !== 'running' && html`<button onClick=${() => askToDrain(node)}>Drain</button>`}
+    <//>
+    <${Outdated} error=${error} />
+    ${node.conditions.map(condition => html`<${Notice}>${condition}<//>`)}
+    <div class="columns">
+      <div class="stack">
+        ${progress && html`<${DrainProgress} name=${name} progress=${progress} />`}
+        ${!isDown(node) && html`
+          <div class="card totals"><${CpuMeter} node=${node} usage=${usage} /><${MemoryMeter} node=${node} usage=${usage} /></div>`}
+        <${Card} title="Pods" aside=${pods.length}>
+          ${pods.length ? html`<${PodTable} rows=${pods} without=${['Node']} />`
+            : node.pods ? html`<${Empty}>No pods run here.<//>` : html`<${Forbidden} what="all its pods" />`}
+        <//>
+        <${Events} events=${node.events} of=${name} />
+      </div>
+      <div class="stack">
+        <${Card} title="Details">
+          <${Facts} facts=${{
+            Address: node.address, Version: node.version, Runtimes: node.runtimes.join(', '),
+            Taints: tags(node.taints), Labels: labels(node.labels),
+          }} />
+        <//>
+        <${Conditions} conditions=${node.details} />
+      </div>
+    </div>`;
+}
+
+const Conditions = ({ conditions }) => html`
+  <${Card} title="Conditions">
+    <ul class="entries">
+      ${conditions.map(({ type, status, message }) => html`
+        <li><strong>${type}</strong><span>${status}</span>${message && html`<p class="message">${message}</p>`}</li>`)}
+    </ul>
+  <//>`;

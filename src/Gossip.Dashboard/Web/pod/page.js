@@ -1,0 +1,89 @@
+import { escapeKey, post } from '../cluster/api.js';
+import { confirm } from '../ui/actions.js';
+import { Events } from '../ui/events.js';
+import { bytes, cores, count, kindOf, nameOf } from '../ui/format.js';
+import { useResource } from '../ui/hooks.js';
+import { html, useRef } from '../ui/html.js';
+import { Card, Facts, Forbidden, Heading, labels, Missing, nodeLink, Notice, Outdated, time, workloadLink } from '../ui/parts.js';
+import { href, route } from '../ui/route.js';
+import { Badge, PodBadge } from '../ui/status.js';
+import { Logs } from './logs.js';
+import { Terminal } from './terminal.js';
+import { Why } from './why.js';
+
+const parent = ['Pods', 'pods'];
+
+export function PodPage({ id, tab }) {
+  const { data, error } = useResource(`pods/${escapeKey(id)}`);
+  // The last lines of a pod's log are most wanted just after it is gone.
+  const last = useRef();
+  const gone = error?.status === 404;
+  const pod = last.current = data ?? (gone ? last.current : undefined);
+  if (!pod) return html`<${Missing} title=${nameOf(id)} parent=${parent} error=${error} />`;
+  const { container } = route().query;
+  const link = (name, title) => html`
+    <a href=${href(`pods/${id}${name && `/${name}`}`, { container })} aria-current=${name === (tab ?? '') ? 'page' : null}>
+      ${title}
+    </a>`;
+  return html`
+    <${Heading} title=${pod.name} parent=${parent} context=${pod.namespace}
+      badges=${gone ? html`<${Badge} state="deleted" />` : html`<${PodBadge} pod=${pod} />`}>
+      ${pod.can.evict && pod.node && !gone && html`<button onClick=${() => askToEvict(pod)}>Evict</button>`}
+    <//>
+    ${gone ? html`<${Notice}>This pod no longer exists. This is how it last looked.<//>` : html`<${Outdated} error=${error} />`}
+    <nav class="tabs" aria-label="Pod">
+      ${link('', 'Overview')}${pod.can.log && link('logs', 'Logs')}${pod.can.exec && link('terminal', 'Terminal')}
+    </nav>
+    ${!tab && html`<${Overview} pod=${pod} />`}
+    ${tab === 'logs' && (pod.can.log ? html`<${Logs} pod=${pod} />` : html`<${Card}><${Forbidden} what="its logs" /><//>`)}
+    ${pod.can.exec
+      ? html`<${Terminal} pod=${pod} shown=${tab === 'terminal'} />`
+      : tab === 'terminal' && html`<${Card}><${Forbidden} what="a terminal in this pod" /><//>`}`;
+}
+
+const askToEvict = pod => confirm({
+  title: `Evict ${pod.name}?`,
+  body: html`<p>
+    ${kindOf(pod.workload) === 'Pod' ? 'It belongs to no workload, so it will not come back.' : 'It stops, and its workload replaces it.'}
+  </p>`,
+  verb: 'Evict',
+  danger: true,
+  done: `Evicted ${pod.name}.`,
+  run: () => post(`pods/${escapeKey(pod.key)}/evict`),
+});
+
+const Overview = ({ pod }) => html`
+  <div class="columns">
+    <div class="stack">
+      ${pod.node && pod.message && pod.state !== 'ready' && html`<${Notice}>${pod.message}<//>`}
+      <${Why} pod=${pod} />
+      <${Events} events=${pod.events} of=${pod.name} />
+    </div>
+    <div class="stack">
+      <${Card} title="Details">
+        <${Facts} facts=${{
+          Workload: kindOf(pod.workload) !== 'Pod' && workloadLink(pod.workload),
+          Node: nodeLink(pod.node), Address: pod.ip, Runtime: pod.runtime,
+          Requests: `${cores(pod.requests.cpu)} CPU, ${bytes(pod.requests.memory)} memory`,
+          Priority: pod.priority || '', Created: time(pod.createdAt), Started: time(pod.startedAt), Labels: labels(pod.labels),
+        }} />
+      <//>
+      <${Card} title="Containers">
+        <ul class="entries">${pod.containers.map(container => html`<${Container} key=${container.name} ...${container} />`)}</ul>
+      <//>
+    </div>
+  </div>`;
+
+function Container({ name, role, image, state, ready, restarts, reason, message, exitCode }) {
+  const ended = state === 'terminated';
+  const tone = ended ? (exitCode ? 'bad' : 'quiet') : ready ? 'good' : 'warn';
+  const text = state === 'running' ? (ready ? 'Ready' : 'Not ready') : reason;
+  const notes = [restarts && count(restarts, 'restart'), exitCode !== undefined && `exit code ${exitCode}`, message].filter(Boolean);
+  return html`
+    <li>
+      <strong>${name}${role !== 'main' && html`<span class="tag">${role}</span>`}</strong>
+      <${Badge} state=${state} tone=${tone} text=${text} />
+      ${image && html`<p class="message"><code>${image}</code></p>`}
+      ${notes.length > 0 && html`<p class="message">${notes.join(' · ')}</p>`}
+    </li>`;
+}

@@ -1,0 +1,54 @@
+// The auction that placed a pod, or that keeps failing to.
+
+import { capitalize, count, number } from '../ui/format.js';
+import { html } from '../ui/html.js';
+import { Bar } from '../ui/meter.js';
+import { Card, nodeLink, Notice, time } from '../ui/parts.js';
+import { Badge } from '../ui/status.js';
+
+const MAX_SCORE = 1000;
+
+export function Why({ pod }) {
+  const { headline, round, bids, rejections, diagnosis, remarks } = pod.why;
+  const best = Math.max(MAX_SCORE, ...bids.map(bid => bid.score));
+  return html`
+    <${Card} name="why" title=${pod.node ? `Why it is on ${pod.node}` : pod.state === 'pending' ? 'Why it is pending' : 'Placement'}>
+      <div class="body stack">
+        <p class="headline">${capitalize(headline)}</p>
+        ${diagnosis && html`<${Diagnosis} ...${diagnosis} />`}
+        ${round && html`<${Round} ...${round} shown=${bids.length + rejections.length} />`}
+        ${bids.length + rejections.length > 0 && html`
+          <ol class="bids">
+            ${bids.map(bid => html`<${Bid} key=${bid.node} ...${bid} max=${best} />`)}
+            ${rejections.map(({ node, reason }) => html`
+              <li key=${node} class="rejection">
+                <span class="bidder">${nodeLink(node)}</span><span>${reason}</span><${Badge} tone="warn" text="Rejected" />
+              </li>`)}
+          </ol>`}
+        ${remarks.length > 0 && html`<ul class="remarks">${remarks.map(remark => html`<li>${capitalize(remark)}</li>`)}</ul>`}
+      </div>
+    <//>`;
+}
+
+const Round = ({ auctioneer, asked, bids, at, shown }) => html`
+  <p class="muted">
+    ${nodeLink(auctioneer)} ran the auction ${time(at)}. It asked ${count(asked, 'node')}, and ${number(bids)} bid.
+    ${shown < asked && shown > 0 && ` The best ${shown === 1 ? 'response is' : `${shown} responses are`} kept.`}
+  </p>`;
+
+const Bid = ({ node, score, won, parts, note, max }) => html`
+  <li class=${won ? 'bid won' : 'bid'}>
+    <span class="bidder">${nodeLink(node)}</span>
+    <span class="ratio wide"><${Bar} value=${score} max=${max} tone=${won ? 'accent' : 'quiet'} /><b>${score}</b></span>
+    ${won ? html`<${Badge} tone="good" text="Won" />` : html`<span />`}
+    ${(parts.length > 0 || note) && html`
+      <p class="message">${[...parts.map(({ name, value }) => `${name} ${value}`), note].filter(Boolean).join(' · ')}</p>`}
+  </li>`;
+
+/** Every live node, counted once under the first rule that keeps the pod away from it. */
+const Diagnosis = ({ nodes, fit, causes, hopeless }) => html`
+  ${hopeless && html`<${Notice} tone="bad">${capitalize(hopeless)}<//>`}
+  <ul class="causes">
+    ${fit > 0 && html`<li><${Bar} value=${fit} max=${nodes} tone="good" />${number(fit)} could run it</li>`}
+    ${causes.map(cause => html`<li><${Bar} value=${cause.count} max=${nodes} tone="warn" />${cause.text}</li>`)}
+  </ul>`;

@@ -1,0 +1,34 @@
+/** The last part of `namespace/name` or `Kind/namespace/name`. */
+export const nameOf = key => key.slice(key.lastIndexOf('/') + 1);
+export const namespaceOf = key => key.split('/').at(-2);
+export const kindOf = key => key.slice(0, key.indexOf('/'));
+
+export const number = value => String(value).replace(/\B(?=(\d{3})+$)/g, ',');
+
+export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
+
+const rounded = value => value >= 100 ? number(Math.round(value)) : String(Number(value.toFixed(value >= 10 ? 1 : 2)));
+
+/** Millicores as cores. */
+export const cores = millicores => millicores > 0 && millicores < 5 ? '<0.01' : rounded(millicores / 1000);
+
+export function bytes(value) {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  const power = Math.max(0, Math.min(units.length - 1, Math.floor(Math.log2(value) / 10)));
+  const scaled = value / 1024 ** power;
+  return value ? `${scaled >= 10 ? Math.round(scaled) : Number(scaled.toFixed(1))} ${units[power]}` : '0';
+}
+
+export const percent = (part, whole) => whole > 0 ? Math.round(100 * part / whole) : 0;
+
+export function duration(milliseconds) {
+  const seconds = Math.round(milliseconds / 1000);
+  if (seconds < 90) return `${seconds} s`;
+  if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`;
+  return seconds < 48 * 3600 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} days`;
+}
+
+export const relative = (time, now) =>
+  Math.abs(time - now) < 1000 ? 'now' : time > now ? `in ${duration(time - now)}` : `${duration(now - time)} ago`;
+
+export const capitalize = text => text.charAt(0).toUpperCase() + text.slice(1);
