@@ -4,6 +4,7 @@ using Gossip.Bench.Api;
 using Gossip.Bench.Churn;
 using Gossip.Bench.Convergence;
 using Gossip.Bench.Cron;
+using Gossip.Bench.Dashboard;
 using Gossip.Bench.Disk;
 using Gossip.Bench.Door;
 using Gossip.Bench.Idle;
@@ -27,6 +28,7 @@ var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: Be
     ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(), SizeBench.Create(),
     DiskBench.Create(), ChurnBench.Create(), DoorBench.Create(), LeaseBench.Create(), ApiBench.Create(), NetworkBench.Create(),
     LifeguardBench.Create(), JoinBench.Create(), TransportBench.Create(), ImagesBench.Create(),
+    StreamBench.Create(),
 };
 if (args is ["-h" or "--help"] || args is [var verb, ..] && verbs.Subcommands.Any(known => known.Name == verb))
     return await verbs.Parse(args).InvokeAsync();

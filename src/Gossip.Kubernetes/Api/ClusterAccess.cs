@@ -123,6 +123,9 @@ sealed class ClusterAccess
         }
     }
 
+    /// <summary>Lets go of the last view and its look-ups, which otherwise stay until the next request.</summary>
+    public void ReleaseView() => latest = null;
+
     /// <summary>The same view comes again while nothing changed, and its look-ups with it.</summary>
     ClusterIndex IndexOf(ClusterView view)
     {

@@ -50,8 +50,9 @@ sealed class SummaryStream(HttpContext context, ClusterAccess node, Authorizer a
         }
         finally
         {
-            usage.Leave();
             await end.CancelAsync();
+            usage.Leave();
+            node.ReleaseView();
         }
     }
 

@@ -1,0 +1,103 @@
+using System.CommandLine;
+using System.Diagnostics;
+
+namespace Gossip.Bench.Dashboard;
+
+/// <summary>What the dashboard's stream costs on a <see cref="LargeCluster"/>. Returns 1 when a goal is missed.</summary>
+static class StreamBench
+{
+    const int Changes = 40, RolloutRate = 1000;
+
+    public static Command Create()
+    {
+        var nodes = Options.Between("--nodes", "Nodes of the cluster", 1000, 5, 9999);
+        var pods = Options.Between("--pods", "Pods, all of which are rolled out", 10_000, 1000, 100_000);
+        var workloads = Options.Between("--workloads", "Deployments that share the pods", 100, 1, 1000);
+        var serve = new Option<bool>("--serve") { Description = "Only print the API's URL, and start a rollout for each line of input" };
+        var command = new Command("dashboard", "The dashboard's stream in a large cluster") { nodes, pods, workloads, serve };
+        command.SetAction(async (parsed, _) =>
+        {
+            await using var cluster =
+                await LargeCluster.StartAsync(parsed.GetValue(nodes), parsed.GetValue(pods), parsed.GetValue(workloads));
+            if (!parsed.GetValue(serve)) return await RunAsync(cluster) ? 0 : 1;
+            Console.WriteLine(cluster.Url);
+            while (Console.ReadLine() is not null) await cluster.RollOutAsync(RolloutRate);
+            return 0;
+        });
+        return command;
+    }
+
+    static async Task<bool> RunAsync(LargeCluster cluster)
+    {
+        var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
+        Console.WriteLine($"load average {load}, {Environment.ProcessorCount} cores; "
+            + $"{cluster.View.Nodes.Length} nodes, {cluster.View.PodIndex.All.Count} pods");
+        // The API's routes are built for its first request, whoever sends it.
+        using (var http = new HttpClient()) await http.GetStringAsync(new Uri(cluster.Url, "/gossip/v1/network"));
+        var before = await MeasureIdleAsync();
+        var isMet = await FirstFrameAsync(cluster, "first frame, the first time");
+        isMet &= await FirstFrameAsync(cluster, "first frame, again");
+        isMet &= await LatencyAsync(cluster);
+        var after = await MeasureIdleAsync();
+        var (timers, kilobytes) = (after.Timers - before.Timers, (after.Bytes - before.Bytes) / 1000);
+        isMet &= Print("timers when nobody looks", $"{timers}", timers <= 0, "none", "beyond those before the first stream");
+        isMet &= Print("memory when nobody looks", $"{kilobytes} kB", kilobytes <= 1000, "at most 1 MB", "the heap's growth since then");
+        isMet &= await RolloutAsync(cluster, gzip: true);
+        return await RolloutAsync(cluster, gzip: false) && isMet;
+    }
+
+    static async Task<(long Timers, long Bytes)> MeasureIdleAsync()
+    {
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        return (Timer.ActiveCount, GC.GetTotalMemory(forceFullCollection: true));
+    }
+
+    static async Task<bool> FirstFrameAsync(LargeCluster cluster, string what)
+    {
+        var clock = Stopwatch.StartNew();
+        using var client = await StreamClient.OpenAsync(cluster.Url, gzip: true);
+        await client.ReadUntilAsync(() => client.Pods.Count == cluster.View.PodIndex.All.Count);
+        var took = clock.ElapsedMilliseconds;
+        return Print(what, $"{took} ms", took <= 1000, "within 1 s", $"{client.TakeBytes().Total / 1000} kB, parsed by the client");
+    }
+
+    static async Task<bool> LatencyAsync(LargeCluster cluster)
+    {
+        using var client = await StreamClient.OpenAsync(cluster.Url, gzip: true);
+        await client.ReadUntilAsync(() => client.Pods.Count > 0);
+        List<double> delays = [];
+        foreach (var pod in cluster.View.PodIndex.All.Take(Changes))
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(250));
+            var began = Stopwatch.GetTimestamp();
+            var node = cluster.Move(pod.Namespace, pod.Name);
+            await client.ReadUntilAsync(() => client.Pods[$"{pod.Namespace}/{pod.Name}"].Node == node);
+            delays.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        }
+        delays.Sort();
+        return Print("a change to the client", $"max {delays[^1]:F0} ms", delays[^1] <= 100, "within 100 ms", $"p50 {delays[Changes / 2]:F1} ms");
+    }
+
+    static async Task<bool> RolloutAsync(LargeCluster cluster, bool gzip)
+    {
+        using var client = await StreamClient.OpenAsync(cluster.Url, gzip);
+        await client.ReadUntilAsync(() => client.Pods.Count > 0);
+        client.TakeBytes();
+        var (old, clock) = (client.Pods.Keys.ToHashSet(), Stopwatch.StartNew());
+        var reading = client.ReadUntilAsync(() =>
+            client.Pods.Count == old.Count && client.Pods.All(pod => pod.Value.State == "ready" && !old.Contains(pod.Key)));
+        await cluster.RollOutAsync(RolloutRate);
+        var took = clock.Elapsed.TotalSeconds;
+        await reading;
+        var ((total, peak), seen) = (client.TakeBytes(), clock.Elapsed.TotalSeconds);
+        return Print(
+            $"rollout, {(gzip ? "gzip" : "not compressed")}", $"peak {peak / 1000} kB/s", peak <= 100_000, "at most 100 kB/s",
+            $"mean {total / seen / 1000:F0} kB/s; it took {took:F1} s, and the client saw its end {seen - took:F1} s later");
+    }
+
+    static bool Print(string what, string found, bool isMet, string goal, string more)
+    {
+        Console.WriteLine($"{what,-30} {found,14}   {goal}{(isMet ? "" : ": MISSED")} ({more})");
+        return isMet;
+    }
+}
