@@ -50,8 +50,7 @@ public sealed class FullDiskTests : IDisposable
             await node.UntilReadyAsync();
             await node.StopAsync();
         }
-        disk.Unmount();
-        Assert.True(disk.TryMount("loop,ro"));
+        disk.MakeReadOnly();
         await using var again = NodeProcess.Launch(setup);
         Assert.Equal(1, await again.UntilEndedAsync());
         Assert.Contains("Read-only file system", again.Said(), StringComparison.Ordinal);

@@ -28,9 +28,12 @@ sealed class SmallDisk : IDisposable
         return disk;
     }
 
-    public bool TryMount(string options = "loop,errors=remount-ro") => isMounted = TryRun("mount", "-o", options, image, Path);
+    bool TryMount() => isMounted = TryRun("mount", "-o", "loop,errors=remount-ro", image, Path);
 
-    public void Unmount()
+    public void MakeReadOnly() => Assert.True(TryRun("mount", "-o", "remount,ro", Path), $"{Path} stays writable");
+
+    /// <summary>The file system may live on for a while, in a mount namespace that another test has copied from ours.</summary>
+    void Unmount()
     {
         if (!isMounted) return;
         isMounted = false;
@@ -49,6 +52,7 @@ sealed class SmallDisk : IDisposable
     public void Become(byte[] cut)
     {
         Unmount();
+        File.Delete(image); // When the old file system ends, it marks the journal in its file as empty.
         File.WriteAllBytes(image, cut);
         Assert.True(TryMount());
     }
