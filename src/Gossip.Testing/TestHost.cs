@@ -42,8 +42,17 @@ public sealed class TestHost
 
     /// <summary>The services of the app. A restart creates new ones.</summary>
     /// <exception cref="InvalidOperationException">The host is stopped or killed.</exception>
-    public IServiceProvider Services =>
-        IsAlive && app.Host is { } host ? host.Services : throw new InvalidOperationException($"{Name} is not running. Restart it first.");
+    public IServiceProvider Services
+    {
+        get
+        {
+            // The caller is about to run the app's code, and is not followed yet if a fixture started the cluster.
+            Driver.Pool.FollowCaller();
+            return IsAlive && app.Host is { } host
+                ? host.Services
+                : throw new InvalidOperationException($"{Name} is not running. Restart it first.");
+        }
+    }
 
     /// <summary>
     /// The names of the workloads, singletons, shards, schedules and queues whose code is running here now, once for each run, sorted.

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Threading.Channels;
 using Gossip.Node;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,6 +9,22 @@ namespace Gossip.Testing.Tests;
 public class TimeTests
 {
     readonly ConcurrentQueue<DateTimeOffset> times = [];
+
+    [Fact]
+    public async Task The_clock_waits_for_a_test_whose_cluster_was_started_by_a_fixture()
+    {
+        await using var cluster = await Task.Run(() => Clusters.StartAsync(_ => { }));
+        var time = cluster.Hosts[0].Services.GetRequiredService<TimeProvider>();
+        var before = time.GetUtcNow();
+
+        var after = await cluster.RunAsync(Task.Run(() =>
+        {
+            for (var busy = Stopwatch.StartNew(); busy.ElapsedMilliseconds < 100;) Thread.SpinWait(100);
+            return time.GetUtcNow();
+        }));
+
+        Assert.Equal(before, after);
+    }
 
     [Fact]
     public async Task The_clock_waits_for_code_that_hops_between_threads()
