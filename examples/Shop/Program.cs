@@ -18,6 +18,7 @@ builder.Services.AddHealthChecks().AddGossip();
 
 var app = builder.Build();
 app.MapHealthChecks("/health");
+app.MapGossipDashboard("/gossip");
 app.MapGet("/cluster", (IGossip gossip, CancellationToken cancel) => gossip.LookAsync(cancel));
 
 // Any host takes an order, and one with free capacity runs it. The id makes a client's retry harmless.

@@ -62,6 +62,25 @@ public class DemoTests
         Assert.DoesNotContain("   at ", next.Output + next.Error);
     }
 
+    [Fact]
+    public async Task With_ui_the_visitor_kills_and_starts_nodes_and_nothing_is_left()
+    {
+        using var leftovers = new Leftovers();
+        await using (var ui = await UiProcess.StartAsync(leftovers.Demo("--ui", "--no-open", "--json")))
+        {
+            Assert.Equal("node-1", (string?)(await ui.SnapshotAsync())["self"]);
+            for (var node = 1; node <= 4; node++) (await ui.PostAsync($"demo/nodes/node-{node}/kill")).EnsureSuccessStatusCode();
+            Assert.Equal("node-5", (string?)(await ui.SnapshotAsync())["self"]);
+            Assert.Contains("is the last node", await (await ui.PostAsync("demo/nodes/node-5/kill")).Content.ReadAsStringAsync());
+
+            (await ui.PostAsync("demo/nodes/node-1/start")).EnsureSuccessStatusCode();
+            (await ui.PostAsync("demo/nodes/node-5/kill")).EnsureSuccessStatusCode();
+            Assert.Equal("node-1", (string?)(await ui.SnapshotAsync())["self"]);
+            Assert.Equal(0, await ui.StopAsync());
+        }
+        leftovers.AssertNone();
+    }
+
     /// <summary>Plain lines, since this is no terminal.</summary>
     static async Task HeldAsync(Process demo, string step)
     {

@@ -44,7 +44,10 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, C
 
     static bool IsLocal(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } remote && IPAddress.IsLoopback(remote)
-        && BrowserGuard.HasLoopbackHost(context.Request) && !ProxyHeaders.Any(context.Request.Headers.ContainsKey);
+        && BrowserGuard.HasLoopbackHost(context.Request) && !IsProxied(context.Request);
+
+    /// <summary>By default nginx adds no header, but it speaks HTTP/1.0, which no browser does.</summary>
+    static bool IsProxied(HttpRequest request) => HttpProtocol.IsHttp10(request.Protocol) || ProxyHeaders.Any(request.Headers.ContainsKey);
 
     /// <summary>A request of its own with the same response, so the API's routing and the app's do not see each other.</summary>
     static DefaultHttpContext NodeContextOf(HttpContext context, string path, HostedCaller caller)

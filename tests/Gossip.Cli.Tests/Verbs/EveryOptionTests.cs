@@ -19,6 +19,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         internal FakeNode First { get; private set; } = null!;
         internal FakeNode Second { get; private set; } = null!;
 
+        /// <summary>Runs without the option, by their arguments. The options of one verb share them.</summary>
+        internal Dictionary<string, string> BaseRuns { get; } = [];
+
         public async ValueTask InitializeAsync() => (First, Second) = (await FakeNode.StartAsync(Tell), await FakeNode.StartAsync(Tell));
 
         public async ValueTask DisposeAsync()
@@ -121,6 +124,8 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("restore", "--dry-run", "RestoreVerbTests"),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),
         ("demo", "--json", "DemoTests.The_demo_holds_every_step_and_leaves_nothing"),
+        ("demo", "--ui", "DemoTests"), ("demo", "--no-open", "DemoTests"),
+        .. ((string[])["--port", "--no-open", "--server", "--json"]).Select(option => ("ui", option, "UiTests")),
         ("chaos", "--nodes", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),
         ("chaos", "--minutes", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),
         ("chaos", "--seed", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),
@@ -149,8 +154,13 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
     {
         var (verb, option, arguments, value) = All.Single(each => each.ToString() == name);
         var words = verb.Split(' ');
-        var without = await RunAsync([.. words, .. arguments]);
-        Assert.Equal(without, await RunAsync([.. words, .. arguments])); // else the next line would hold whatever the option does
+        var key = string.Join(' ', [verb, .. arguments]);
+        if (!nodes.BaseRuns.TryGetValue(key, out var without))
+        {
+            without = await RunAsync([.. words, .. arguments]);
+            Assert.Equal(without, await RunAsync([.. words, .. arguments])); // else the next line would hold whatever the option does
+            nodes.BaseRuns[key] = without;
+        }
 
         string[] given = [option, .. value];
         Assert.NotEqual(without, await RunAsync([.. words, .. given, .. Without(arguments, option)]));
@@ -203,7 +213,8 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         taken.Start();
         var run = await VerbRun.RunAsync(first.Url, [.. args.Select(Fill)]);
         var text = $"first: {string.Join(' ', first.Asked)}\nsecond: {string.Join(' ', second.Asked)}\n{run}";
-        return Speed().Replace(text, "");
+        // Each test has its own directory and port.
+        return Speed().Replace(text, "").Replace(folder.FullName, "{folder}").Replace($"{taken.LocalEndpoint}", "{taken}");
 
         string Fill(string word) => word switch
         {
