@@ -32,7 +32,7 @@ sealed record DashboardAction(string Verb, ServedKind Kind, ObjectName Subject)
         if (action is null) return null;
         var scope = action.Kind.Namespaced ? $"/namespaces/{action.Subject.Namespace}" : "";
         var below = action.Verb switch { "log" or "exec" or "scale" => $"/{action.Verb}", "evict" => "/eviction", _ => "" };
-        request.Path = new PathString($"{action.Kind.Root}{scope}/{action.Kind.Plural}/{action.Subject.Name}{below}");
+        request.Path = new PathString($"/{action.Kind.Root}{scope}/{action.Kind.Plural}/{action.Subject.Name}{below}");
         if (request.Method == "GET") return action;
         request.QueryString = QueryString.Create("fieldManager", "gossip-dashboard");
         if (action.Verb != "evict") request.Method = "PATCH";
