@@ -1,4 +1,4 @@
-import { post } from '../cluster/api.js';
+import { escapeKey, post } from '../cluster/api.js';
 import { ActionButton } from '../ui/actions.js';
 import { DataTable } from '../ui/data-table.js';
 import { bytes } from '../ui/format.js';
@@ -23,9 +23,10 @@ function failure({ error, payload, payloadBytes }) {
     </div>`;
 }
 
-export function FailedItemsPage() {
-  const { queue: name = '', after } = route().query;
-  const { data, error, refresh } = useResource(`queues/failed?${new URLSearchParams({ name, ...after && { after } })}`, POLL);
+export function FailedItemsPage({ id: name }) {
+  const { after } = route().query;
+  const path = `queues/${escapeKey(name)}`;
+  const { data, error, refresh } = useResource(`${path}/failed?${new URLSearchParams(after && { after })}`, POLL);
   const canRetry = useResource('host', 20 * POLL).data?.can.retry;
   if (!data) return html`<${Missing} title=${name} parent=${parent} error=${error} />`;
   return html`
@@ -40,12 +41,12 @@ export function FailedItemsPage() {
           'Failed': item => time(item.at),
           '': ({ id }) => canRetry && html`
             <${ActionButton} class="small" aria-label="Retry ${id}" done="The item is back in the queue."
-              run=${() => post('queues/retry', { name, id }).finally(refresh)}>Retry<//>`,
+              run=${() => post(`${path}/retry`, { id }).finally(refresh)}>Retry<//>`,
         }} />` : html`<${Empty} title="No failed items">An item appears here when it has used up its attempts.<//>`}
       ${(after || data.next) && html`
         <footer class="pager">
-          ${after && html`<a href=${href('host/failed', { queue: name })}>First items</a>`}
-          ${data.next && html`<a href=${href('host/failed', { queue: name, after: data.next })}>Next items</a>`}
+          ${after && html`<a href=${href(`host/queues/${name}`)}>First items</a>`}
+          ${data.next && html`<a href=${href(`host/queues/${name}`, { after: data.next })}>Next items</a>`}
         </footer>`}
     <//>`;
 }

@@ -1,6 +1,6 @@
 // What host apps coordinate through the cluster. Most of it is not in the stream, so the page polls.
 
-import { post } from '../cluster/api.js';
+import { escapeKey, post } from '../cluster/api.js';
 import { ActionButton } from '../ui/actions.js';
 import { DataTable } from '../ui/data-table.js';
 import { FilterBar, NoMatch, useFilter } from '../ui/filter.js';
@@ -55,7 +55,7 @@ const schedules = (can, refresh) => ({
   'Next run': nextRun,
   '': ({ name }) => can.run && html`
     <${ActionButton} class="small" aria-label="Run now: ${name}" done="Requested a run of ${name}."
-      run=${() => post('schedules/run', { name }).finally(refresh)}>Run now<//>`,
+      run=${() => post(`schedules/${escapeKey(name)}/run`).finally(refresh)}>Run now<//>`,
 });
 
 const counter = field => queue => queue[field] === null ? '?' : number(queue[field]);
@@ -66,7 +66,7 @@ const queues = can => ({
   Delayed: counter('delayed'),
   Running: counter('running'),
   Failed: queue => !queue.failed ? counter('failed')(queue) : can.failed
-    ? html`<a class="badge bad" href=${href('host/failed', { queue: queue.name })}>${number(queue.failed)} failed</a>`
+    ? html`<a class="badge bad" href=${href(`host/queues/${queue.name}`)}>${number(queue.failed)} failed</a>`
     : html`<${Badge} tone="bad" text="${number(queue.failed)} failed" />`,
   Owner: ({ owner }) => owner ? nodeLink(owner) : nobody('None'),
   Handlers: ({ handlers }) => handlers.length ? nodes(handlers) : nobody('None'),

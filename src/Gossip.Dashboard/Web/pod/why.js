@@ -6,11 +6,9 @@ import { Bar } from '../ui/meter.js';
 import { Card, nodeLink, Notice, time } from '../ui/parts.js';
 import { Badge } from '../ui/status.js';
 
-const MAX_SCORE = 1000;
-
 export function Why({ pod }) {
   const { headline, round, bids, rejections, diagnosis, remarks } = pod.why;
-  const best = Math.max(MAX_SCORE, ...bids.map(bid => bid.score));
+  const best = Math.max(...bids.map(bid => bid.score));
   return html`
     <${Card} name="why" title=${pod.node ? `Why it is on ${pod.node}` : pod.state === 'pending' ? 'Why it is pending' : 'Placement'}>
       <div class="body stack">

@@ -32,7 +32,7 @@ export function ServicePage({ id }) {
 }
 
 const Endpoints = ({ endpoints, total, ready, notReady }) => html`
-  <${Card} title="Endpoints" name="endpoints" aside="${number(ready)} in, ${number(notReady)} out">
+  <${Card} title="Endpoints" name="endpoints" aside=${ready !== null && `${number(ready)} in, ${number(notReady)} out`}>
     ${!endpoints ? html`<${Forbidden} what="its endpoints" />` : !endpoints.length ? html`<${Empty}>No endpoints.<//>` : html`
       <${DataTable} label="Endpoints" rows=${endpoints} keyOf=${endpoint => endpoint.pod ?? endpoint.address} columns=${{
         Endpoint: ({ pod, address }) => pod ? podLink(pod) : address,

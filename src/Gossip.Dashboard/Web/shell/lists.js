@@ -54,7 +54,7 @@ export const NodeList = () => html`
       Version: node => node.version,
     }} />`;
 
-const endpoints = ({ type, ready, notReady }) => type !== 'ExternalName' && html`
+const endpoints = ({ type, ready, notReady }) => type !== 'ExternalName' && ready !== null && html`
   <${Badge} tone=${!ready ? 'bad' : notReady ? 'warn' : 'good'}
     text=${ready + notReady ? `${ready} of ${ready + notReady} in` : 'None'} />`;
 

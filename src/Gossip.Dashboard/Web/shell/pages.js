@@ -20,7 +20,7 @@ const pages = {
   'services': ServiceList,
   'services/*/*': ServicePage,
   'host': HostPage,
-  'host/failed': FailedItemsPage,
+  'host/queues/*': FailedItemsPage,
 };
 
 /** The page for a route. It gets what the stars matched as `id`, and the part after them as `tab`. */
