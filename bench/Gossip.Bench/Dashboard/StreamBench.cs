@@ -32,18 +32,40 @@ static class StreamBench
         var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
         Console.WriteLine($"load average {load}, {Environment.ProcessorCount} cores; "
             + $"{cluster.View.Nodes.Length} nodes, {cluster.View.PodIndex.All.Count} pods");
-        // The API's routes are built for its first request, whoever sends it.
-        using (var http = new HttpClient()) await http.GetStringAsync(new Uri(cluster.Url, "/gossip/v1/network"));
-        var before = await MeasureIdleAsync();
-        var isMet = await FirstFrameAsync(cluster, "first frame, the first time");
-        isMet &= await FirstFrameAsync(cluster, "first frame, again");
+        var isMet = await IdleAsync(cluster);
+        isMet &= await FirstFrameAsync(cluster);
         isMet &= await LatencyAsync(cluster);
-        var after = await MeasureIdleAsync();
-        var (timers, kilobytes) = (after.Timers - before.Timers, (after.Bytes - before.Bytes) / 1000);
-        isMet &= Print("timers when nobody looks", $"{timers}", timers <= 0, "none", "beyond those before the first stream");
-        isMet &= Print("memory when nobody looks", $"{kilobytes} kB", kilobytes <= 1000, "at most 1 MB", "the heap's growth since then");
         isMet &= await RolloutAsync(cluster, gzip: true);
         return await RolloutAsync(cluster, gzip: false) && isMet;
+    }
+
+    /// <summary>This client parses nothing, because it shares the heap with the server.</summary>
+    static async Task<bool> IdleAsync(LargeCluster cluster)
+    {
+        var pod = cluster.View.PodIndex.All.First();
+        await VisitAsync(["network"]); // The API's routes are built for its first request, whoever sends it.
+        var before = await MeasureIdleAsync();
+        var took = await VisitAsync(
+            ["dashboard/stream", $"dashboard/pods/{pod.Namespace}/{pod.Name}", $"dashboard/nodes/{pod.NodeName}", "dashboard/host",
+                $"dashboard/workloads/{pod.Owner}", $"dashboard/services/{pod.Namespace}/{pod.Owner.Name}"]);
+        var after = await MeasureIdleAsync();
+        var (timers, kilobytes) = (after.Timers - before.Timers, (after.Bytes - before.Bytes) / 1000);
+        return Print("first visit of every page", $"{took} ms", took <= 1000, "within 1 s", "with the server's compilation")
+            & Print("timers when nobody looks", $"{timers}", timers <= 0, "none", "beyond those before that visit")
+            & Print("memory when nobody looks", $"{kilobytes} kB", kilobytes <= 1000, "at most 1 MB", "the heap's growth since then");
+
+        async Task<long> VisitAsync(string[] paths)
+        {
+            using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 });
+            http.DefaultRequestHeaders.Add("Accept-Encoding", "gzip");
+            var (clock, bodies) = (Stopwatch.StartNew(), new List<Stream>());
+            foreach (var path in paths) bodies.Add(await http.GetStreamAsync(new Uri(cluster.Url, $"/gossip/v1/{path}")));
+            var elapsed = clock.ElapsedMilliseconds;
+            var reading = Task.WhenAll(bodies.Select(body => body.CopyToAsync(Stream.Null, 4096)));
+            await reading.WaitAsync(TimeSpan.FromSeconds(3)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var body in bodies) await body.DisposeAsync();
+            return elapsed;
+        }
     }
 
     static async Task<(long Timers, long Bytes)> MeasureIdleAsync()
@@ -52,13 +74,13 @@ static class StreamBench
         return (Timer.ActiveCount, GC.GetTotalMemory(forceFullCollection: true));
     }
 
-    static async Task<bool> FirstFrameAsync(LargeCluster cluster, string what)
+    static async Task<bool> FirstFrameAsync(LargeCluster cluster)
     {
         var clock = Stopwatch.StartNew();
         using var client = await StreamClient.OpenAsync(cluster.Url, gzip: true);
         await client.ReadUntilAsync(() => client.Pods.Count == cluster.View.PodIndex.All.Count);
         var took = clock.ElapsedMilliseconds;
-        return Print(what, $"{took} ms", took <= 1000, "within 1 s", $"{client.TakeBytes().Total / 1000} kB, parsed by the client");
+        return Print("first frame", $"{took} ms", took <= 1000, "within 1 s", $"{client.TakeBytes().Total / 1000} kB, parsed by the client");
     }
 
     static async Task<bool> LatencyAsync(LargeCluster cluster)

@@ -13,6 +13,7 @@ using Gossip.Core.Requests;
 using Gossip.Core.Schedules;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Shards;
+using Gossip.Core.Survey;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.Wire;
@@ -113,6 +114,9 @@ static class WireSamples
         Of(new LockFreed(21, 7_000_001, [Node])),
         Of(new ShardReport(7, 8, IsLeaving: true, [new HostedShards("tenants", new ShardLayout(12, IsExclusive: true), [0x81, 0x02])])),
         Of(new ShardAck(7, 8, 9, 10)),
+        Of(new HostQuery(7)),
+        Of(new HostReport(7, true,
+            [new("lock/a", true, 8, 9)], [new("report", "every 5 ms", 10)], [new("mail", true, false, 1, 2, 3, 4)])),
         Of(new TickStarted(21, 1_767_225_600_000)),
         Of(new QueueCalls("mail", [new QueueCall(9, QueueOperation.Enqueue, "order-7", Item.Key, 500, "00-ab", "1"u8.ToArray())])),
         Of(new QueueResults("mail", [new QueueResult(9, QueueStatus.Duplicate, Item.Key, 100, [Item])])),

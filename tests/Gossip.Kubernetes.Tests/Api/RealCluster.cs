@@ -27,7 +27,8 @@ sealed class RealCluster : IAsyncDisposable
     /// <param name="turn">Any number: the nodes take turns.</param>
     public Uri UrlOf(int turn) => members[turn % members.Count].Server.Url;
 
-    public static async Task<RealCluster> StartAsync(int size, Action<ShownRuntime>? setUp = null)
+    public static async Task<RealCluster> StartAsync(
+        int size, Action<ShownRuntime>? setUp = null, Action<GossipOptions>? configure = null)
     {
         var (cluster, keyring) = (new RealCluster(), Keyring.Generate());
         for (var i = 0; i < size; i++)
@@ -41,6 +42,7 @@ sealed class RealCluster : IAsyncDisposable
             var runtime = new ShownRuntime().Anew();
             setUp?.Invoke(runtime);
             options.Runtimes.Add(_ => runtime);
+            configure?.Invoke(options);
             var node = new GossipNode(Microsoft.Extensions.Options.Options.Create(options));
             await node.StartAsync(default);
             var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync,

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
@@ -9,12 +10,14 @@ namespace Gossip.Kubernetes.Dashboard.Streaming;
 /// <summary>Writes a response as lines of JSON, each flushed at once. All lines share one gzip window, so repeated names cost little.</summary>
 sealed class FrameWriter : IDisposable
 {
+    const int FlushAt = 32 << 10;
+
     readonly HttpResponse response;
     readonly TimeSpan timeout;
     readonly MemoryStream buffer = new();
     readonly GZipStream? gzip;
 
-    /// <param name="timeout">For the client to take one line.</param>
+    /// <param name="timeout">For the client to take the next 32 kB.</param>
     public FrameWriter(HttpResponse response, TimeSpan timeout)
     {
         (this.response, this.timeout) = (response, timeout);
@@ -34,7 +37,8 @@ sealed class FrameWriter : IDisposable
     public Task<int> WriteAsync(JsonObject frame, CancellationToken cancel)
     {
         var target = gzip ?? (Stream)buffer;
-        target.Write(JsonBytes.Plain(frame));
+        // Not the serializer: the shared pool would keep the buffers that it rents for a first frame, megabytes of them.
+        using (var json = new Utf8JsonWriter(target, new JsonWriterOptions { Encoder = JsonBytes.PlainOptions.Encoder })) frame.WriteTo(json);
         target.WriteByte((byte)'\n');
         target.Flush();
         return SendAsync(cancel);
@@ -53,7 +57,12 @@ sealed class FrameWriter : IDisposable
         var bytes = buffer.ToArray();
         buffer.SetLength(0);
         buffer.Capacity = 0; // The first frame is far larger than the rest.
-        var flushed = await response.BodyWriter.WriteAsync(bytes, cancel).AsTask().WaitAsync(timeout, cancel);
-        return flushed.IsCompleted ? throw new OperationCanceledException(cancel) : bytes.Length;
+        for (var at = 0; at < bytes.Length; at += FlushAt)
+        {
+            var part = bytes.AsMemory(at, Math.Min(FlushAt, bytes.Length - at));
+            var flushed = await response.BodyWriter.WriteAsync(part, cancel).AsTask().WaitAsync(timeout, cancel);
+            if (flushed.IsCompleted) throw new OperationCanceledException(cancel);
+        }
+        return bytes.Length;
     }
 }

@@ -16,8 +16,8 @@ sealed class SummaryStream(HttpContext context, ClusterAccess node, Authorizer a
     /// <summary>With one frame of at most 30 kB on top, no second exceeds 100 kB.</summary>
     const int BytesPerSecond = 64_000;
 
-    /// <summary>A row takes about 100 bytes, or 10 compressed.</summary>
-    const int PlainRows = 300, CompressedRows = 2000;
+    /// <summary>A row takes at most about 250 bytes, or 15 compressed.</summary>
+    const int PlainRows = 120, CompressedRows = 2000;
 
     /// <summary>The pause after a frame is this many times the work on it, so a stream takes at most a fifth of a core.</summary>
     const int PauseShare = 4;

@@ -1,0 +1,180 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Security;
+using Gossip.Kubernetes.Tests.Fakes;
+using Gossip.Kubernetes.Tests.Webhooks;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.Kubernetes.Tests.Dashboard;
+
+/// <summary>viewer has the role view everywhere, and tenant the role edit in the namespace shop.</summary>
+public sealed class AccessTests : IAsyncLifetime
+{
+    const string Web = "workloads/Deployment/default/web", Pod = "pods/default/web-abcdef01-0";
+
+    readonly FakeCluster cluster = new FakeCluster().WithNode("n1", "containers");
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("gossip-dashboard-");
+    AuditLog? audit;
+    KubernetesApi api = null!;
+    ApiServer server = null!;
+    Page admin = null!, viewer = null!, tenant = null!;
+
+    string AuditPath => Path.Combine(directory.FullName, "audit.log");
+
+    public async ValueTask InitializeAsync()
+    {
+        server = await ApiServer.StartAsync(api = new KubernetesApi(cluster.AskAsync, audit: audit = new AuditLog(AuditPath)));
+        (admin, viewer, tenant) = (Page.Of(server.Url), Page.Of(server.Url, "viewer"), Page.Of(server.Url, "tenant"));
+        await admin.CreateAsync("/api/v1/namespaces", "metadata: {name: shop}");
+        foreach (var ns in (string[])["default", "shop"])
+        {
+            await admin.DeployAsync(ns, "web", 1);
+            await admin.CreateAsync($"/api/v1/namespaces/{ns}/services", "{metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}");
+        }
+        await admin.BindAsync("viewer", "view");
+        await admin.BindAsync("tenant", "edit", "shop");
+        cluster.Asked.Clear();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        directory.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Neither_a_viewer_nor_another_namespaces_editor_can_act()
+    {
+        string[] actions =
+        [
+            $"{Web}/scale", $"{Web}/restart", $"{Web}/undo", $"{Pod}/evict", "nodes/n1/cordon", "nodes/n1/uncordon", "queues/mail/retry",
+            "schedules/report/run",
+        ];
+        foreach (var page in (Page[])[viewer, tenant])
+        {
+            foreach (var path in actions) Assert.Equal((path, 403), (path, (await page.SendAsync("POST", path, """{"replicas":2}""")).Code));
+            Assert.Contains("cannot create resource \\\"pods/exec", (await page.SendAsync("GET", $"{Pod}/exec")).Body, StringComparison.Ordinal);
+        }
+        Assert.Empty(cluster.Asked);
+    }
+
+    [Fact]
+    public async Task Each_page_needs_the_right_to_its_object_and_shows_the_buttons_that_work()
+    {
+        foreach (var path in (string[])[Web, Pod, $"{Pod}/log", "services/default/web", "nodes/n1", "queues/mail/failed"])
+            Assert.Equal((path, 403), (path, (await tenant.SendAsync("GET", path)).Code));
+        Assert.Equal(403, (await viewer.SendAsync("GET", "nodes/n1")).Code);
+        Assert.Equal("null null null null null", (await tenant.GetAsync("host")).Of("singletons", "locks", "schedules", "shards", "queues"));
+
+        Assert.Equal("true false false", (await viewer.GetAsync(Pod))["can"].Of("log", "exec", "evict"));
+        Assert.Equal("false false", (await viewer.GetAsync(Web))["can"].Of("scale", "restart"));
+        Assert.Single((await viewer.GetAsync("services/default/web")).Items("endpoints"));
+        Assert.Equal("true true true", (await tenant.GetAsync("pods/shop/web-abcdef01-0"))["can"].Of("log", "exec", "evict"));
+        Assert.Equal("true true", (await tenant.GetAsync("workloads/Deployment/shop/web"))["can"].Of("scale", "restart"));
+        await tenant.PostAsync("workloads/Deployment/shop/web/scale", """{"replicas":0}""");
+        await tenant.PostAsync("workloads/Deployment/shop/web/restart");
+        Assert.Equal("0", (await tenant.GetAsync("workloads/Deployment/shop/web")).Of("desired"));
+    }
+
+    [Fact]
+    public async Task The_parts_of_a_page_need_rights_of_their_own()
+    {
+        await admin.CreateAsync("/apis/rbac.authorization.k8s.io/v1/clusterroles", """
+            metadata: {name: narrow}
+            rules:
+            - {apiGroups: ["", apps], resources: [nodes, services, deployments], verbs: [get, patch]}
+            - {nonResourceURLs: ["*"], verbs: ["*"]}
+            """);
+        await admin.BindAsync("eve", "narrow");
+        using var eve = Page.Of(server.Url, "eve");
+
+        Assert.Equal("null null", (await eve.GetAsync("nodes/n1")).Of("pods", "events"));
+        Assert.Equal("true false", (await eve.GetAsync("nodes/n1"))["can"].Of("cordon", "drain"));
+        Assert.Equal("null null null", (await eve.GetAsync("services/default/web")).Of("endpoints", "ready", "events"));
+        Assert.Equal("null null ", (await eve.GetAsync(Web)).Of("revisions", "events", "message"));
+        Assert.Contains("cannot list resource \\\"replicasets", (await eve.SendAsync("POST", $"{Web}/undo", "{}")).Body, StringComparison.Ordinal);
+        // These are paths without an object to roles, and eve may get every such path.
+        foreach (var path in (string[])[$"{Pod}/", $"{Pod}/x", "Pods/default/web-abcdef01-0", "secrets/default/a", "workloads/Secret/default/a"])
+            Assert.Equal((path, 404, 403), (path, (await eve.SendAsync("GET", path)).Code, (await viewer.SendAsync("GET", path)).Code));
+    }
+
+    [Fact]
+    public async Task Actions_are_audited_as_the_requests_of_kubectl()
+    {
+        await admin.PostAsync($"{Web}/scale", """{"replicas":2}""");
+        await admin.PostAsync($"{Web}/restart");
+        await admin.PostAsync("nodes/n1/cordon");
+        var node = await admin.GetAsync("nodes/n1");
+        Assert.Equal("true evict", $"{node["cordoned"]} {node.Items("pods").Select(pod => pod.Of("drain")).Distinct().Single()}");
+        await admin.PostAsync($"{Pod}/evict");
+        await admin.PostAsync("nodes/n1/uncordon");
+        Assert.Equal("false", (await admin.GetAsync("nodes/n1")).Of("cordoned"));
+        await viewer.SendAsync("POST", "schedules/report/run", "{}");
+        await StopAsync();
+
+        var lines = File.ReadLines(AuditPath).Select(line => JsonNode.Parse(line).Of("verb", "resource", "name", "code")).ToHashSet();
+        Assert.Superset(
+            new HashSet<string>
+            {
+                "patch deployments/scale web 200", "patch deployments web 200", "patch nodes n1 200", "get nodes n1 200",
+                "create pods/eviction web-abcdef01-0 201", "create schedules/run report 403",
+            },
+            lines);
+    }
+
+    [Fact]
+    public async Task Webhooks_and_disruption_budgets_can_deny_an_action()
+    {
+        await using var webhooks = await ExtensionServer.StartAsync();
+        var denies = webhooks.Serve(request => ExtensionServer.Deny($"frozen for {request["userInfo"]!["username"]}"));
+        var (path, configuration) = ExtensionServer.Configuration("Validating", "v", denies, "deployments, deployments/scale");
+        await admin.CreateAsync(path, configuration);
+        cluster.Evicts = _ => new Core.Ports.Refused(Core.Ports.RefusedBecause.Disrupted, "the budget needs 1 pod");
+
+        foreach (var action in (string[])["scale", "restart"])
+            Assert.Contains(
+                "frozen for tenant", (await tenant.SendAsync("POST", $"workloads/Deployment/shop/web/{action}", """{"replicas":2}""")).Body,
+                StringComparison.Ordinal);
+        Assert.Equal(429, (await tenant.SendAsync("POST", "pods/shop/web-abcdef01-0/evict", "{}")).Code);
+    }
+
+    [Fact]
+    public async Task A_wrong_body_changes_nothing()
+    {
+        string[] bodies = ["{}", "[]", "{", """{"replicas":"2"}""", """{"replicas":1.5}""", """{"replicas":1,"replicas":2}""", """{"a":"\ud800"}"""];
+        foreach (var body in bodies) Assert.Equal((body, 400), (body, (await admin.SendAsync("POST", $"{Web}/scale", body)).Code));
+        Assert.Equal(422, (await admin.SendAsync("POST", $"{Web}/scale", """{"replicas":-1}""")).Code);
+        Assert.Equal(413, (await admin.SendAsync("POST", $"{Web}/restart", new string(' ', 5000))).Code);
+        Assert.Equal(415, (await admin.SendAsync("POST", $"{Web}/restart", "{}", "text/plain")).Code);
+        Assert.Equal(415, (await admin.SendAsync("POST", $"{Web}/restart")).Code);
+        Assert.Equal(404, (await admin.SendAsync("GET", $"{Web}/restart")).Code);
+        Assert.Equal(400, (await admin.SendAsync("POST", "workloads/Job/default/web/restart", "{}")).Code);
+        Assert.Equal(400, (await admin.SendAsync("GET", "queues/mail/failed?after=x")).Code);
+        Assert.Equal(400, (await admin.SendAsync("GET", "queues/Mail/failed")).Code);
+        Assert.Empty(cluster.Asked);
+    }
+
+    [Theory]
+    [InlineData("POST", "nodes/n1/cordon")]
+    [InlineData("GET", Pod + "/exec")]
+    [InlineData("POST", "schedules/report/run")]
+    [InlineData("POST", "queues/mail/retry")]
+    public async Task A_host_apps_read_only_visitor_cannot_act(string method, string path)
+    {
+        var context = new DefaultHttpContext { Request = { Method = method, Path = Page.Root + path, ContentType = "application/json" } };
+        context.Features.Set(new HostedCaller(Caller.Unsecured, IsReadOnly: true));
+
+        await api.HandleAsync(context);
+
+        Assert.Equal(403, context.Response.StatusCode);
+    }
+
+    async Task StopAsync()
+    {
+        if (audit is null) return;
+        foreach (var page in (Page[])[admin, viewer, tenant]) page.Dispose();
+        await server.DisposeAsync();
+        await audit.DisposeAsync();
+        audit = null;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Tests.Api;
+using Gossip.Node;
+using Gossip.Node.Locks;
+using Gossip.Node.Queues;
+
+namespace Gossip.Kubernetes.Tests.Dashboard;
+
+public sealed class HostPageTests
+{
+    /// <summary>Everything is asked of n1, which declares nothing.</summary>
+    [Fact]
+    [SystemTest]
+    public async Task Any_node_shows_and_drives_what_the_other_hosts_declare()
+    {
+        var (isMended, sent) = (false, new TaskCompletionSource());
+        await using var cluster = await RealCluster.StartAsync(2, configure: options =>
+        {
+            if (options.Name == "n1") return;
+            options.AddSingleton("leader", (_, stop) => Task.Delay(Timeout.Infinite, stop));
+            options.AddShards("tenants", 4, (_, stop) => Task.Delay(Timeout.Infinite, stop));
+            options.AddSchedule("report", TimeSpan.FromDays(3650), (_, _) => throw new InvalidOperationException("no printer"));
+            options.AddQueue<string>(
+                "mail", (_, _, _) => Volatile.Read(ref isMended) ? Task.FromResult(sent.TrySetResult()) : throw new IOException("no server"),
+                queue => queue.MaxAttempts = 1);
+        });
+        using Page admin = Page.Of(cluster.UrlOf(0)), viewer = Page.Of(cluster.UrlOf(0), "viewer");
+        await admin.BindAsync("viewer", "view");
+        await using var held = await new GossipLocks(cluster[1]).AcquireAsync("<invoice 7>");
+        var queues = new GossipQueues(cluster[1]);
+        await queues.EnqueueAsync("mail", "private", new EnqueueOptions { Id = "a/b" });
+        await queues.EnqueueAsync("mail", "later", new EnqueueOptions { Delay = TimeSpan.FromDays(1) });
+
+        var page = await viewer.UntilAsync("host", host => One(host, "singletons", "name", "holder") == "leader n2"
+            && One(host, "queues", "name", "waiting", "delayed", "running", "failed") == "mail 0 1 0 1"
+            && One(host, "shards", "name", "unowned") == "tenants " && host.Items("warnings") is []
+            && host.Items("schedules") is [var one] && one["next"] is not null);
+        Assert.Equal($"<invoice 7> n2 {held.FencingToken}", One(page, "locks", "name", "holder", "token"));
+        Assert.Equal("n2 0-3 4", One(page["shards"]![0]!, "owners", "node", "shards", "count"));
+        Assert.Equal("report every 3650 d null", One(page, "schedules", "name", "spec", "last"));
+        Assert.Equal("false false true", page["can"].Of("run", "retry", "failed"));
+
+        Assert.Equal("a/b 1 null", One(await viewer.GetAsync("queues/mail/failed"), "items", "id", "failures", "payload"));
+        Assert.Matches("no server.* \"private\"$", One(await admin.GetAsync("queues/mail/failed"), "items", "error", "payload")?.ReplaceLineEndings(""));
+        Volatile.Write(ref isMended, true);
+        await admin.PostAsync("queues/mail/retry", """{"id":"a/b"}""");
+        await sent.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(404, (await admin.SendAsync("POST", "queues/mail/retry", """{"id":"a/b"}""")).Code);
+
+        await cluster.UntilAsync("the schedule is stored", views => views[0].Objects.Any(one => one.Name.Name == "gossip-schedule-report"));
+        await admin.PostAsync("schedules/report/run");
+        page = await admin.UntilAsync("host", host => host["schedules"]![0]!["last"] is not null);
+        Assert.Matches("^n2 true .*no printer", page["schedules"]![0]!["last"].Of("host", "manual", "error"));
+        Assert.Equal(404, (await admin.SendAsync("POST", "schedules/unknown/run", "{}")).Code);
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task A_stream_ends_when_its_node_stops()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        using var page = Page.Of(cluster.UrlOf(0));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await page.WatchAsync();
+
+        await cluster[0].StopAsync(timeout.Token);
+
+        while (await page.ReadAsync(timeout.Token)) Assert.NotNull(page.Frames[^1]["now"]);
+    }
+
+    static string? One(JsonNode json, string list, params string[] members) => json.Items(list) is [var one] ? one.Of(members) : null;
+}
