@@ -19,7 +19,7 @@ public sealed class HostPageTests
             if (options.Name == "n1") return;
             options.AddSingleton("leader", (_, stop) => Task.Delay(Timeout.Infinite, stop));
             options.AddShards("tenants", 4, (_, stop) => Task.Delay(Timeout.Infinite, stop));
-            options.AddSchedule("report", TimeSpan.FromDays(3650), (_, _) => throw new InvalidOperationException("no printer"));
+            options.AddSchedule("report", TimeSpan.FromDays(366), (_, _) => throw new InvalidOperationException("no printer"));
             options.AddQueue<string>(
                 "mail", (_, _, _) => Volatile.Read(ref isMended) ? Task.FromResult(sent.TrySetResult()) : throw new IOException("no server"),
                 queue => queue.MaxAttempts = 1);
@@ -37,7 +37,7 @@ public sealed class HostPageTests
             && host.Items("schedules") is [var one] && one["next"] is not null);
         Assert.Equal($"<invoice 7> n2 {held.FencingToken}", One(page, "locks", "name", "holder", "token"));
         Assert.Equal("n2 0-3 4", One(page["shards"]![0]!, "owners", "node", "shards", "count"));
-        Assert.Equal("report every 3650 d null", One(page, "schedules", "name", "spec", "last"));
+        Assert.Equal("report every 366 d null", One(page, "schedules", "name", "spec", "last"));
         Assert.Equal("false false true", page["can"].Of("run", "retry", "failed"));
 
         Assert.Equal("a/b 1 null", One(await viewer.GetAsync("queues/mail/failed"), "items", "id", "failures", "payload"));
