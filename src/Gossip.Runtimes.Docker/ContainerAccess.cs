@@ -65,7 +65,10 @@ sealed class ContainerAccess(Engine engine)
         await JoinAsync(stream, console, () => { }, Resize, cancel).ConfigureAwait(false);
     }
 
-    public async Task<ContainerUsage> UsageAsync(string id, string name, CancellationToken cancel)
+    public async Task<ContainerUsage> UsageAsync(string id, string name, CancellationToken cancel) =>
+        UsageOf(name, await StatsAsync(id, cancel).ConfigureAwait(false));
+
+    public async Task<ContainerStatsResponse?> StatsAsync(string id, CancellationToken cancel)
     {
         var last = new Last();
         await engine.AskAsync(async token =>
@@ -74,14 +77,19 @@ sealed class ContainerAccess(Engine engine)
             await engine.Client.Containers.GetContainerStatsAsync(id, once, last, token).ConfigureAwait(false);
             return true;
         }, cancel).ConfigureAwait(false);
-        var memory = last.Stats?.MemoryStats;
+        return last.Stats;
+    }
+
+    public static ContainerUsage UsageOf(string name, ContainerStatsResponse? stats)
+    {
+        var memory = stats?.MemoryStats;
         var cached = memory?.Stats is { } parts // cgroup v1, v2
             && (parts.TryGetValue("total_inactive_file", out var bytes) || parts.TryGetValue("inactive_file", out bytes)) ? bytes : 0;
         var used = memory?.Usage ?? 0;
         return new ContainerUsage(
-            name, TimeSpan.FromTicks((long)((last.Stats?.CPUStats?.CPUUsage?.TotalUsage ?? 0) / 100)),
+            name, TimeSpan.FromTicks((long)((stats?.CPUStats?.CPUUsage?.TotalUsage ?? 0) / 100)),
             new Bytes((long)(used - Math.Min(used, cached))),
-            (int)(last.Stats?.PidsStats?.Current ?? 0));
+            (int)(stats?.PidsStats?.Current ?? 0));
     }
 
     public async Task CopyOutAsync(string id, string path, Stream tar, CancellationToken cancel)

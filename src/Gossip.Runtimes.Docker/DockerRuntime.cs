@@ -16,7 +16,7 @@ namespace Gossip.Runtimes.Docker;
 /// is the engine's to know: this keeps little more than the pods' folders and follows the engine's events.
 /// </summary>
 /// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/docker-runtime.md</c>.</remarks>
-public sealed class DockerRuntime : IPodRuntime
+public sealed class DockerRuntime : IPodRuntime, IPodStatistics
 {
     readonly DockerRuntimeOptions options;
     readonly string root;
@@ -260,6 +260,9 @@ public sealed class DockerRuntime : IPodRuntime
 
     /// <inheritdoc/>
     public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun pod, CancellationToken cancel) => access.UsageAsync(pod, cancel);
+
+    Task<ImmutableArray<PodStatistics>> IPodStatistics.ReadStatisticsAsync(CancellationToken cancel) =>
+        new PodStatisticsReader(pods, new ContainerAccess(engine)).ReadAsync(cancel);
 
     /// <inheritdoc/>
     public async Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel)

@@ -100,7 +100,7 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
         await driver.CopyOutAsync(pod, container, path, tar, cancel).ConfigureAwait(false);
     }
 
-    static ContainerUsage UsageOf(string container, Cgroup group)
+    public static ContainerUsage UsageOf(string container, Cgroup group)
     {
         var (cpu, memory, pids) = (group.Cpu, group.Memory, group.Processes());
         if (cpu is not null && memory is not null) return new ContainerUsage(container, cpu.Value, memory.Value, pids.Count);
@@ -108,7 +108,7 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
         return counted with { Cpu = cpu ?? counted.Cpu, Memory = memory ?? counted.Memory };
     }
 
-    static ContainerUsage UsageOf(string container, List<ProcessStat> family) => new(
+    public static ContainerUsage UsageOf(string container, List<ProcessStat> family) => new(
         container,
         TimeSpan.FromSeconds(family.Sum(process => (double)process.CpuTicks) / TicksPerSecond),
         new Bytes(family.Sum(process => ProcessTable.OwnMemory(process.Pid))),

@@ -18,7 +18,7 @@ namespace Gossip.Runtimes.Processes;
 /// machine's files and processes, and limits of cpu and memory are counted by the scheduler but not enforced.
 /// </summary>
 /// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/process-runtime.md</c>.</remarks>
-public sealed class ProcessRuntime : IPodRuntime
+public sealed class ProcessRuntime : IPodRuntime, IPodStatistics
 {
     /// <summary>The label by which a node says how far it isolates: <c>none</c> or <c>namespaces</c>.</summary>
     public const string IsolationLabel = "gossip.dev/process-isolation";
@@ -30,6 +30,7 @@ public sealed class ProcessRuntime : IPodRuntime
     readonly ContainerLives containers;
     readonly PodAdopter adopter;
     readonly PodAccess access;
+    readonly PodStatisticsReader statistics;
 
     /// <summary>Finds out whether the machine can isolate pods.</summary>
     /// <exception cref="PlatformNotSupportedException">This machine cannot; ask <see cref="Obstacle"/> first.</exception>
@@ -46,6 +47,7 @@ public sealed class ProcessRuntime : IPodRuntime
         containers = new ContainerLives(context, driver);
         adopter = new PodAdopter(context, remover, containers, driver);
         access = new PodAccess(context, driver);
+        statistics = new PodStatisticsReader(context);
     }
 
     /// <summary>
@@ -216,6 +218,8 @@ public sealed class ProcessRuntime : IPodRuntime
 
     /// <inheritdoc/>
     public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun run, CancellationToken cancel) => access.UsageAsync(run, cancel);
+
+    Task<ImmutableArray<PodStatistics>> IPodStatistics.ReadStatisticsAsync(CancellationToken cancel) => Task.FromResult(statistics.Read());
 
     /// <inheritdoc/>
     public Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel) => access.MeasureAsync(countsProcesses, cancel);

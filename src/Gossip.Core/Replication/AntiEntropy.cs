@@ -49,6 +49,9 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     /// <summary>True once the tables were found equal to a peer's, or made so.</summary>
     public bool HasSynced { get; private set; }
 
+    /// <summary>Changes of the table that repairs made, for metrics.</summary>
+    public long Repaired { get; private set; }
+
     public void Start(Turn turn) => WakeForDigest(turn);
 
     public bool IsCurrent(NodeTimer tick) => tick.Epoch == ticks;
@@ -174,6 +177,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
         var isNews = !isBySketch && repair.Removed.Length <= 32 * WireBytes.UidBytes;
         for (var rest = repair.Removed.Span; !rest.IsEmpty; rest = rest[WireBytes.UidBytes..])
             replica.Take(new RowRemoval(WireBytes.ReadUid(rest), []), isNews, turn);
+        Repaired += (long)(Table.Version - version);
         if (isBySketch && Table.Version != version) Hurry(turn);
         if (session is null) return;
 

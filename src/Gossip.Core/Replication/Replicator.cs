@@ -54,6 +54,9 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     /// <summary>True once this node has finished a session with a peer since it started: its tables are as good as theirs.</summary>
     public bool HasSynced => repairs.HasSynced;
 
+    /// <inheritdoc cref="AntiEntropy.Repaired"/>
+    public long Repaired => repairs.Repaired;
+
     /// <summary>Rows and records that could not be read, from disk and from peers; those beside them were.</summary>
     public int Quarantined => replica.Quarantined;
 

@@ -99,8 +99,12 @@ sealed class RunningNode
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network, options.Credentials);
-            runtimes = new RuntimeHost(own, Loop, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
-            var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images);
+            var kills = new OomKills(Loop);
+            runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
+            var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
+            {
+                Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
+            };
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
             Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync));

@@ -29,7 +29,8 @@ sealed partial class LockFeature : IHostFeature
         var meter = context.Meter.Meter;
         waitDuration = meter.CreateHistogram(
             "gossip.lock.wait.duration", "s", "time until a lock was acquired or the wait ended", advice: NodeMeter.Seconds);
-        losses = meter.CreateCounter<long>("gossip.lock.losses", "{lock}", "locks that could not be renewed");
+        losses = context.Meter.Totals.FromZero(
+            meter.CreateCounter<long>("gossip.lock.losses", "{lock}", "locks that could not be renewed"));
     }
 
     public bool IsStopping => isStopping;

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using Gossip.Core.Ports;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
+using Gossip.Node.Metrics;
 
 namespace Gossip.Node.Loop;
 
@@ -28,6 +30,7 @@ sealed class LogWriter
     readonly IStore store;
     readonly long compactAt;
     readonly LogEvents events;
+    readonly NodeMeter meter;
     readonly Thread? thread;
     readonly object gate = new();
     WireBuffer filling = new(), writing = new();
@@ -39,9 +42,9 @@ sealed class LogWriter
     volatile bool hasFailed;
 
     /// <param name="hasThread">False if the owner calls <see cref="Flush"/> instead.</param>
-    public LogWriter(IStore store, long compactAt, LogEvents events, bool hasThread = true)
+    public LogWriter(IStore store, long compactAt, LogEvents events, NodeMeter meter, bool hasThread = true)
     {
-        (this.store, this.compactAt, this.events) = (store, compactAt, events);
+        (this.store, this.compactAt, this.events, this.meter) = (store, compactAt, events, meter);
         compactFrom = compactAt;
         if (!hasThread) return;
         thread = new Thread(Run, 256 * 1024) { IsBackground = true, Name = "gossip log" };
@@ -160,6 +163,7 @@ sealed class LogWriter
         try
         {
             store.Compact(whole.Span);
+            meter.StoreCompacted();
             compactFrom = compactAt;
             return true;
         }
@@ -177,7 +181,9 @@ sealed class LogWriter
         {
             try
             {
+                var began = Stopwatch.GetTimestamp();
                 store.Sync();
+                meter.StoreSynced(Stopwatch.GetElapsedTime(began), store.LogBytes);
                 return true;
             }
             catch (DiskFull full)
@@ -196,7 +202,7 @@ sealed class LogWriter
     {
         if (!isFull && !store.HasReserve) BeFull("only the reserved space is left");
         if (!isFull || !store.TryReserve()) return;
-        isFull = false;
+        meter.StoreFull(isFull = false);
         compactFrom = compactAt;
         events.DiskChanged(new DiskReport(DiskState.Healthy, ""));
     }
@@ -204,7 +210,7 @@ sealed class LogWriter
     void BeFull(string why)
     {
         if (isFull) return;
-        isFull = true;
+        meter.StoreFull(isFull = true);
         events.DiskChanged(new DiskReport(DiskState.Full, why));
     }
 

@@ -36,6 +36,7 @@ sealed class NodeLoop : IArrivals, IPodReports
 
     readonly NodeMachine machine;
     readonly Func<Now, ClusterView> look;
+    readonly ulong firstVersion; // of the tables, as the store gave them back
     readonly LoopEffects effects;
     readonly TimerQueue timers = new();
     readonly NodeMeter meter;
@@ -63,12 +64,12 @@ sealed class NodeLoop : IArrivals, IPodReports
         NodeMeter meter, RejectLog rejects, NoteLog notes, ISandbox? sandbox = null)
     {
         (this.sandbox, Time) = (sandbox, sandbox?.Time ?? TimeProvider.System);
-        (this.machine, look) = (machine, machine.View);
+        (this.machine, look, firstVersion) = (machine, machine.View, machine.Tables.Version);
         this.meter = meter;
         meter.QueueLength = () => arrivals.Reader.Count;
         log = new LogWriter(store, compactAt, new LogEvents(
             Confirm, () => Leave(new Arrival(ArrivalKind.Compact, default)),
-            report => Leave(NodeInput.DiskReported(report)), Fail), hasThread: sandbox is null);
+            report => Leave(NodeInput.DiskReported(report)), Fail), meter, hasThread: sandbox is null);
         effects = new LoopEffects(transport, log, timers, askers, perform, askHost, meter, rejects, notes, one => Signalled?.Invoke(one));
     }
 
@@ -351,6 +352,9 @@ sealed class NodeLoop : IArrivals, IPodReports
         countAt = now + CountsEvery;
         meter.Counts(liveMembers = machine.LiveMembers, machine.OwnPods);
         meter.CountVoters(machine.Voters.List?.Ids.Length ?? 0, machine.Library.LiveVoters);
+        var tables = machine.Tables;
+        meter.CountRows(tables.Table.Count, (long)(tables.Version - firstVersion), tables.Repaired, tables.Quarantined, machine.HasSynced);
+        meter.CountAuctions(machine.Auctioneer.Open);
     }
 
     void Handle(in NodeInput input)

@@ -23,20 +23,24 @@ sealed class NodeMeter : IDisposable
 
     internal Meter Meter => meter;
 
-    readonly Histogram<double> workloadStart, auction;
-    readonly Counter<long> runs, runFailures;
+    readonly Histogram<double> workloadStart, auction, storeSync, requestDuration;
+    readonly Counter<long> runs, runFailures, requests;
     readonly long[] rejects = new long[reasons.Length];
     volatile int members, pods, voters, liveVoters;
     long datagramsIn, datagramsOut, framesIn, framesOut, bytesIn, bytesOut, overloads, turns;
+    volatile int rows, quarantined, openAuctions;
+    volatile bool isSynced, isDiskFull;
+    long rowChanges, repairs, logBytes, compactions;
 
     public NodeMeter(string node)
     {
         KeyValuePair<string, object?>[] tags = [new("node", node)];
         meter = new Meter(Name, null, tags);
-        meter.CreateObservableCounter("gossip.datagrams.received", () => Volatile.Read(ref datagramsIn), "{datagram}");
-        meter.CreateObservableCounter("gossip.datagrams.sent", () => Volatile.Read(ref datagramsOut), "{datagram}");
-        meter.CreateObservableCounter("gossip.frames.received", () => Volatile.Read(ref framesIn), "{frame}");
-        meter.CreateObservableCounter("gossip.frames.sent", () => Volatile.Read(ref framesOut), "{frame}");
+        Totals = new MeterTotals(meter);
+        meter.CreateObservableCounter("gossip.datagrams.received", () => Volatile.Read(ref datagramsIn), "{datagram}", "from peers");
+        meter.CreateObservableCounter("gossip.datagrams.sent", () => Volatile.Read(ref datagramsOut), "{datagram}", "to peers");
+        meter.CreateObservableCounter("gossip.frames.received", () => Volatile.Read(ref framesIn), "{frame}", "over streams from peers");
+        meter.CreateObservableCounter("gossip.frames.sent", () => Volatile.Read(ref framesOut), "{frame}", "over streams to peers");
         meter.CreateObservableCounter("gossip.bytes.received", () => Volatile.Read(ref bytesIn), "By", "decrypted payloads");
         meter.CreateObservableCounter("gossip.bytes.sent", () => Volatile.Read(ref bytesOut), "By", "payloads before encryption");
         meter.CreateObservableCounter("gossip.datagrams.overload", () =>
@@ -54,9 +58,25 @@ sealed class NodeMeter : IDisposable
             "time from preparing a replica until its code starts", advice: Seconds);
         runs = meter.CreateCounter<long>("gossip.runs", "{run}", "runs of the app's code that have ended");
         runFailures = meter.CreateCounter<long>("gossip.run.failures", "{run}", "runs of the app's code that threw");
-        auction = meter.CreateHistogram("gossip.auction.duration", "s",
-            "time from pending to placed, for auctions that this node ran", advice: Seconds);
+        auction = Totals.FromZero(meter.CreateHistogram("gossip.auction.duration", "s",
+            "time from pending to placed, for auctions that this node ran", advice: Seconds));
+        meter.CreateObservableGauge("gossip.auctions", () => openAuctions, "{pod}", "pods that wait for a node");
+        meter.CreateObservableGauge("gossip.replication.rows", () => rows, "{row}", "records in this node's copy of the state");
+        meter.CreateObservableGauge("gossip.replication.synced", () => isSynced ? 1 : 0, null, "1 once it has caught up with a peer");
+        meter.CreateObservableCounter("gossip.replication.changes", () => Volatile.Read(ref rowChanges), "{change}", "changes of records");
+        meter.CreateObservableCounter("gossip.replication.repairs", () =>
+            Volatile.Read(ref repairs), "{change}", "changes that came by anti-entropy, because gossip had not brought them");
+        meter.CreateObservableCounter("gossip.replication.unreadable", () => (long)quarantined, "{row}", "records that could not be read");
+        storeSync = Totals.FromZero(meter.CreateHistogram("gossip.store.sync.duration", "s", "time to sync the log", advice: Seconds));
+        meter.CreateObservableGauge("gossip.store.log.size", () => Volatile.Read(ref logBytes), "By", "the log since the last snapshot");
+        meter.CreateObservableGauge("gossip.store.full", () => isDiskFull ? 1 : 0, null, "1 while the disk has no room for the log");
+        meter.CreateObservableCounter("gossip.store.compactions", () => Volatile.Read(ref compactions), "{snapshot}", "snapshots written");
+        requests = meter.CreateCounter<long>("apiserver.request", "{request}", "requests to the API that have ended");
+        requestDuration = meter.CreateHistogram("apiserver.request.duration", "s",
+            "time to serve requests for objects, without watches and streams", advice: Seconds);
     }
+
+    public MeterTotals Totals { get; }
 
     public Func<int> QueueLength { get; set; } = () => 0;
 
@@ -64,6 +84,31 @@ sealed class NodeMeter : IDisposable
     public void Counts(int liveMembers, int ownPods) => (members, pods) = (liveMembers, ownPods);
 
     public void CountVoters(int listed, int live) => (voters, liveVoters) = (listed, live);
+
+    public void CountRows(int held, long changes, long repaired, int unreadable, bool synced)
+    {
+        (rows, quarantined, isSynced) = (held, unreadable, synced);
+        Volatile.Write(ref rowChanges, changes);
+        Volatile.Write(ref repairs, repaired);
+    }
+
+    public void CountAuctions(int open) => openAuctions = open;
+
+    public void StoreSynced(TimeSpan took, long log)
+    {
+        storeSync.Record(took.TotalSeconds);
+        Volatile.Write(ref logBytes, log);
+    }
+
+    public void StoreCompacted() => Interlocked.Increment(ref compactions);
+    public void StoreFull(bool isFull) => isDiskFull = isFull;
+
+    /// <param name="took">Null for a request that lasts as long as its client wants.</param>
+    public void Served(string verb, string resource, string code, TimeSpan? took)
+    {
+        requests.Add(1, new("code", code), new("resource", resource), new("verb", verb));
+        if (took is { } time) requestDuration.Record(time.TotalSeconds, new KeyValuePair<string, object?>("verb", verb));
+    }
 
     public long RejectsOf(Reject reason) => Volatile.Read(ref rejects[(int)reason]);
     public void Rejected(Reject reason) => Interlocked.Increment(ref rejects[(int)reason]);
@@ -90,7 +135,11 @@ sealed class NodeMeter : IDisposable
         if (what == NodeMeasure.Auction) auction.Record(took.TotalSeconds);
     }
 
-    public void Dispose() => meter.Dispose();
+    public void Dispose()
+    {
+        Totals.Dispose();
+        meter.Dispose();
+    }
 
     static void Count(ref long count, ref long sum, int bytes)
     {

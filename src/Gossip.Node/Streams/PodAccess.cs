@@ -30,6 +30,12 @@ public sealed class PodAccess
     /// <summary>A node that has just died is still listed as live, and must not hold up a table of all nodes.</summary>
     static readonly TimeSpan MachineTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Below Prometheus' default of 10 s, so that it shows the cause and not its own timeout.</summary>
+    static readonly TimeSpan ScrapeTimeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>A container takes 5 kB of metrics.</summary>
+    const int MetricsBytesMax = 32 << 20;
+
     readonly NodeId self;
     readonly Func<CancellationToken, Task<ClusterView>> look;
     readonly PodRequestHandler handler;
@@ -42,6 +48,8 @@ public sealed class PodAccess
         this.handler = handler;
         this.calls = calls;
     }
+
+    internal NodeMeter? Meter => handler.Metrics?.Meter;
 
     /// <summary>Writes a container's output as it was. Followed, it ends with the container.</summary>
     /// <param name="container">Null for the only one.</param>
@@ -127,6 +135,28 @@ public sealed class PodAccess
         {
             cancel.ThrowIfCancellationRequested();
             return null;
+        }
+    }
+
+    /// <summary>A node's metrics, in Prometheus' text format. They are read whole, so a failure is never half of a response.</summary>
+    internal async Task<byte[]> ScrapeAsync(Member node, MetricSets sets, CancellationToken cancel)
+    {
+        if (!node.IsLive) throw new PodAccessException($"node {node.Name} is {node.State}: it has no metrics until it runs again");
+        if (Releases.Of(node) == Releases.First)
+            throw new PodAccessException($"node {node.Name} runs release {Releases.First}, which has no metrics: upgrade it");
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(ScrapeTimeout);
+        using var text = new BoundedStream(MetricsBytesMax);
+        var question = new MetricsQuestion(sets);
+        try
+        {
+            if (node.Id == self) await handler.PerformAsync(question, Only(text), timeout.Token).ConfigureAwait(false);
+            else await calls.AskAsync(node.Name, node.Address, question, Only(text), timeout.Token).ConfigureAwait(false);
+            return text.ToArray();
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new PodAccessException($"node {node.Name} did not send its metrics within {ScrapeTimeout.Seconds} s");
         }
     }
 

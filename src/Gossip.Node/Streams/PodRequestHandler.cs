@@ -29,6 +29,9 @@ sealed class PodRequestHandler(
 
     int sessions, connections;
 
+    /// <summary>Null where there is no node behind it.</summary>
+    public NodeMetrics? Metrics { get; init; }
+
     /// <summary>Serves one session to its end.</summary>
     /// <param name="stop">This node stops.</param>
     /// <returns>What the asker did wrong, if anything.</returns>
@@ -110,6 +113,10 @@ sealed class PodRequestHandler(
             case MachineQuestion:
                 var machine = MachineMeter.Read() ?? throw new PodAccessException("the node cannot measure its machine");
                 await console.Output.WriteAsync(machine.Usage.Write(), cancel).ConfigureAwait(false);
+                return 0;
+            case MetricsQuestion scrape:
+                if (Metrics is null) throw new PodAccessException("the node has no metrics");
+                await Metrics.WriteAsync(scrape.Sets, console.Output, cancel).ConfigureAwait(false);
                 return 0;
             default:
                 throw new InvariantBroken($"unsupported request {question.GetType().Name}");

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Runtimes.Processes.Kernel;
 
@@ -84,6 +85,25 @@ sealed class Cgroup(CgroupTree tree, string name)
         : new Bytes(Math.Max(0, Number("memory", tree.IsUnified ? "memory.current" : "memory.usage_in_bytes")
             - Field(At("memory", "memory.stat"), tree.IsUnified ? "inactive_file" : "total_inactive_file")));
 
+    /// <summary>Adds what the group's controllers count.</summary>
+    public ContainerStatistics AddTo(ContainerStatistics known)
+    {
+        if (tree.Has("cpu") && Read(At("cpu", "cpu.stat")) is var cpu && FieldOf(cpu, "nr_periods") is > 0 and var periods)
+        {
+            var throttled = TimeSpan.FromMicroseconds(FieldOf(cpu, "throttled_usec") ?? FieldOf(cpu, "throttled_time") / 1000 ?? 0);
+            known = known with { Throttling = new CpuThrottling(periods, FieldOf(cpu, "nr_throttled") ?? 0, throttled) };
+        }
+        if (!tree.Has("memory")) return known;
+        var memory = Read(At("memory", "memory.stat"));
+        return known with
+        {
+            Memory = Number("memory", tree.IsUnified ? "memory.current" : "memory.usage_in_bytes"),
+            Anonymous = FieldOf(memory, tree.IsUnified ? "anon" : "total_rss"),
+            Cache = FieldOf(memory, tree.IsUnified ? "file" : "total_cache"),
+            OomKills = OutOfMemoryKills,
+        };
+    }
+
     /// <summary>Those of the group itself, as this machine numbers them; empty when there is no group.</summary>
     public List<int> Processes() =>
         [.. Read(MembersPath).Split('\n', StringSplitOptions.RemoveEmptyEntries)
@@ -158,13 +178,15 @@ sealed class Cgroup(CgroupTree tree, string name)
     static string[] NumbersOf(int pid) => Read(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/status")).Split('\n')
         .FirstOrDefault(line => line.StartsWith("NSpid:", StringComparison.Ordinal))?.Split('\t')[1..] ?? [];
 
-    static long Field(string path, string field)
+    static long Field(string path, string field) => FieldOf(Read(path), field) ?? 0;
+
+    static long? FieldOf(string lines, string field)
     {
-        foreach (var line in Read(path).Split('\n'))
+        foreach (var line in lines.Split('\n'))
             if (line.Split(' ') is [var key, var text] && key == field
                 && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
                 return number;
-        return 0;
+        return null;
     }
 
     static string Read(string path)

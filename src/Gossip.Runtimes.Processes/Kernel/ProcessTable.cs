@@ -96,6 +96,17 @@ static class ProcessTable
         return members;
     }
 
+    /// <summary>Every living process with the value of one of its variables: one pass finds the members of all families.</summary>
+    public static List<(ProcessStat Process, string? Value)> WithVariable(string name)
+    {
+        var all = new List<(ProcessStat, string?)>();
+        foreach (var folder in Directory.EnumerateDirectories("/proc"))
+            if (int.TryParse(Path.GetFileName(folder.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
+                && Find(pid) is { IsAlive: true } stat)
+                all.Add((stat, Variables(pid).GetValueOrDefault(name)));
+        return all;
+    }
+
     static bool Carries(string folder, ReadOnlySpan<byte> mark)
     {
         ReadOnlySpan<byte> environment = ReadBytes(folder + "/environ");

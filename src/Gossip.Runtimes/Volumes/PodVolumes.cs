@@ -86,6 +86,24 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
         mount.SubPath.Length == 0 && Find(mount.Volume) is (ClaimVolume or EmptyDirVolume) and { ReadOnly: false }
         && (template.Annotations[AnnotationReader.FillVolumes] ?? "").Split(',', StringSplitOptions.TrimEntries).Contains(mount.Volume);
 
+    /// <summary>A claim that is not held to its size has the figures of the file system that its directory is in.</summary>
+    public ImmutableArray<ClaimStatistics> MeasureClaims()
+    {
+        var measured = ImmutableArray.CreateBuilder<ClaimStatistics>();
+        foreach (var claim in template.Volumes.OfType<ClaimVolume>())
+            try
+            {
+                var drive = new DriveInfo(FilesOf(claim));
+                measured.Add(new ClaimStatistics(
+                    claim.Claim.Split('/')[^1], drive.TotalSize, drive.TotalSize - drive.TotalFreeSpace, drive.AvailableFreeSpace));
+            }
+            catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+            {
+                // The pod is being removed, or the claim's files are lost.
+            }
+        return measured.DrainToImmutable();
+    }
+
     void Create(Volume volume)
     {
         if (volume is HostPathVolume host)
