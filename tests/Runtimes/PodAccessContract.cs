@@ -228,6 +228,13 @@ public abstract class PodAccessContract : PodRuntimeContract
         Assert.Equal("main", usage.Container);
         Assert.InRange(usage.Memory.Value, 1, 1L << 30);
         Assert.InRange(usage.Processes, 1, 50);
+
+        var pod = Assert.Single(await ((IPodStatistics)Runtime).ReadStatisticsAsync(default), one => one.Launch.Pod == launch.Pod);
+        var scraped = Assert.Single(pod.Containers);
+        Assert.InRange(scraped.Usage.Cpu, usage.Cpu, Long);
+        Assert.InRange(scraped.Memory ?? scraped.Anonymous ?? 0, 1, 1L << 30);
+        Assert.Null(scraped.Throttling); // it has no limit
+        Assert.Equal(scraped.OomKills is null, pod.Interfaces.IsEmpty); // a plain process has neither a cgroup nor a network
     }
 
     [Fact]

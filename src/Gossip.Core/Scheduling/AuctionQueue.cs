@@ -42,6 +42,8 @@ sealed class AuctionQueue(AuctionContext context)
 
     public bool IsEmpty => auctions.Count == 0;
 
+    public int Count => auctions.Count;
+
     /// <summary>No auction waits to be called.</summary>
     public bool IsNoneDue => due.Count == 0;
 

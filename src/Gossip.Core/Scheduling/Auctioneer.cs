@@ -53,6 +53,8 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     /// <summary>Every auction that this node knows of, in no order, for checkers.</summary>
     internal IEnumerable<Auction> Auctions => queue.Auctions;
 
+    internal int AuctionCount => queue.Count;
+
     /// <summary>For the slot table: what others said of epochs since the machine last looked; it clears the list.</summary>
     internal List<EpochReport> Reports => context.Reports;
 

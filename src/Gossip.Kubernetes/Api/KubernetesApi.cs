@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Dashboard;
+using Gossip.Kubernetes.Metrics;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Limits;
@@ -36,7 +37,8 @@ sealed class KubernetesApi
 
     /// <summary>Made for the first request: most nodes of a cluster never get one.</summary>
     readonly Lazy<Func<HttpContext, Task<ApiAnswer?>>> route;
-    readonly WebSocketMiddleware sockets;
+    readonly RequestDelegate serve;
+    readonly RequestMeter requests;
 
     /// <summary>An API over a node.</summary>
     /// <param name="ask">Puts a question to the node.</param>
@@ -83,8 +85,10 @@ sealed class KubernetesApi
             new GossipEndpoints(cluster).Map(routes);
             dashboard.Map(routes);
             PodMetrics.Map(routes, cluster);
+            new MetricsEndpoints(cluster, authorizer).Map(routes);
         }));
-        sockets = new WebSocketMiddleware(RouteAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
+        serve = new WebSocketMiddleware(RouteAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance).Invoke;
+        requests = new RequestMeter(pods);
     }
 
     /// <summary>They are asked first, in order, whether a request is theirs.</summary>
@@ -99,7 +103,7 @@ sealed class KubernetesApi
     internal ServerCertificates? Certificates { get; }
 
     /// <summary>Answers one request; never throws for what a client can send.</summary>
-    public Task HandleAsync(HttpContext context) => sockets.Invoke(context);
+    public Task HandleAsync(HttpContext context) => requests.MeasureAsync(context, serve);
 
     async Task RouteAsync(HttpContext context)
     {

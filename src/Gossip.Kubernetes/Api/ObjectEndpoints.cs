@@ -29,6 +29,12 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
                 routes.Map(collection + "/{name}/{subresource}", By(SubresourceAsync));
             }
         routes.Map("/api/{version}/namespaces/{namespace}/{plural}/{name}/{subresource}/{**rest}", By(SubresourceAsync));
+        // With parameters for these two, the route would also take every method that no object in a namespace has.
+        routes.Map("/api/{version}/nodes/{name}/proxy/{**rest}", context =>
+        {
+            (context.Request.RouteValues["plural"], context.Request.RouteValues["subresource"]) = ("nodes", ProxySubresource.Name);
+            return By(SubresourceAsync)(context);
+        });
     }
 
     Func<HttpContext, Task<ApiAnswer?>> By(Func<ApiCall, Task<ApiAnswer?>> answer) => async context =>

@@ -24,7 +24,7 @@ sealed class ServerEndpoints(ClusterAccess cluster, Aggregator aggregator)
         });
         routes.Get("/", _ => Task.FromResult<ApiAnswer?>(new(200, new JsonObject
         {
-            ["paths"] = new JsonArray("/api", "/apis", "/healthz", "/livez", "/openapi/v3", "/readyz", "/version"),
+            ["paths"] = new JsonArray("/api", "/apis", "/healthz", "/livez", "/metrics", "/openapi/v3", "/readyz", "/version"),
         })));
         routes.Get("/version", _ => Task.FromResult<ApiAnswer?>(new(200, Discovery.VersionInfo())));
         Tell("/api", (context, kinds) => Discovery.CoreVersions(FormOf(context), kinds));

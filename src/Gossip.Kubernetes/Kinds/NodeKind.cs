@@ -6,9 +6,11 @@ using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
+using Gossip.Kubernetes.Metrics;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;
@@ -30,6 +32,8 @@ sealed class NodeKind : ServedKind
     };
 
     public override IReadOnlyList<SelectableField> SelectableFields { get; } = [new("spec.unschedulable", Default: "false")];
+
+    public override IReadOnlyList<Subresource> Subresources { get; } = [NodeProxy.Subresource];
 
     public override string? NameProblem(string name) => Names.Label(name);
 
@@ -92,6 +96,14 @@ sealed class NodeKind : ServedKind
         return text[..text.LastIndexOf(':')].Trim('[', ']');
     }
 
+    /// <summary>The release is build metadata, so clients can parse it.</summary>
+    public static string VersionOf(NodeView node) => $"{Api.Discovery.Version}.{Releases.Of(node.Member)}";
+
+    /// <summary>In milliseconds. A boot is the second it began, unless the clock ran backwards since.</summary>
+    public static long? CreatedAt(NodeView node, ClusterIndex cluster) =>
+        (long)Math.Min(node.Member.Incarnation.Boot, long.MaxValue / 2000) * 1000 is > 0 and var boot
+        && boot <= cluster.View.At.UnixMilliseconds + 86_400_000 ? boot : null;
+
     /// <summary>Labels and taints that the node gives itself are no settings of the operator's.</summary>
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
     {
@@ -136,9 +148,7 @@ sealed class NodeKind : ServedKind
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = StableHash.GuidText(0, card.Id.Value);
         metadata["resourceVersion"] = ShownObject.Text(node.Version);
-        // A boot is the second it began, unless the clock ran backwards since.
-        var boot = (long)Math.Min(node.Member.Incarnation.Boot, long.MaxValue / 2000) * 1000;
-        if (boot > 0 && boot <= cluster.View.At.UnixMilliseconds + 86_400_000) metadata["creationTimestamp"] = ShownTime.Of(boot);
+        if (CreatedAt(node, cluster) is { } boot) metadata["creationTimestamp"] = ShownTime.Of(boot);
         metadata["labels"] = new JsonObject(node.Labels.Select(pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
         if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (node.Taints.Length > 0) spec["taints"] = new JsonArray([.. node.Taints.Select(ToJson)]);
@@ -159,12 +169,15 @@ sealed class NodeKind : ServedKind
                 ["kernelVersion"] = "",
                 ["osImage"] = "",
                 ["containerRuntimeVersion"] = string.Join(",", card.Runtimes),
-                ["kubeletVersion"] = $"{Api.Discovery.Version}.{Releases.Of(node.Member)}", // build metadata, so clients can parse it
+                ["kubeletVersion"] = VersionOf(node),
                 ["kubeProxyVersion"] = "",
                 ["operatingSystem"] = node.Labels[NodeBook.OsLabel] ?? "",
                 ["architecture"] = node.Labels[NodeBook.ArchLabel] ?? "",
             },
         };
+        // Prometheus scrapes a node at its address and this port. An API that listens elsewhere, as on loopback, is not there.
+        if (Uri.TryCreate(card.ApiUrl, UriKind.Absolute, out var api) && api.IdnHost == IpOf(node))
+            root["status"]!["daemonEndpoints"] = new JsonObject { ["kubeletEndpoint"] = new JsonObject { ["Port"] = api.Port } };
         return root;
     }
 

@@ -29,6 +29,14 @@ sealed class ReplicaSetKind : WorkloadKind
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
         base.List(cluster).Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)));
 
+    /// <summary>The same list, where a revision has only its owner, age and numbers of pods. Its template is costly to render.</summary>
+    public IEnumerable<Entry> ListCounts(ClusterIndex cluster) => base.List(cluster).Concat(
+        from deployment in cluster.ObjectsOf(DeploymentKind.Instance.Kind)
+        from revision in Revisions.Of(deployment, cluster)
+        select new Entry(
+            Name(deployment.Name.Namespace, Revisions.NameOf(deployment.Name, revision.Template)),
+            () => Counts(deployment, revision, cluster)));
+
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
         ?? RevisionsOf(cluster.Find(DeploymentKind.Instance.Name(name.Namespace, DerivedName.OwnerOf(name))), cluster)
             .Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
@@ -60,9 +68,30 @@ sealed class ReplicaSetKind : WorkloadKind
         ShownObject.OwnerReference(
             ApiVersion, Kind, Revisions.NameOf(pod.Owner, pod.Id.Template), Revisions.UidOf(pod.OwnerUid, pod.Id.Template));
 
+    static PodView[] DesiredOf(ObjectView deployment, RevisionView revision, ClusterIndex cluster) =>
+        [.. cluster.PodsOf(deployment.Uid).Where(pod => !pod.Deleting && pod.Id.Template == revision.Template)];
+
+    static JsonObject Counts(ObjectView deployment, RevisionView revision, ClusterIndex cluster)
+    {
+        var desired = DesiredOf(deployment, revision, cluster);
+        var owner = ShownObject.OwnerReference(deployment.ApiVersion, deployment.Name.Kind, deployment.Name.Name, "");
+        return new JsonObject
+        {
+            ["metadata"] = new JsonObject
+            {
+                ["creationTimestamp"] = ShownTime.Of(deployment.CreatedAt.UnixMilliseconds), ["ownerReferences"] = new JsonArray(owner),
+            },
+            ["spec"] = new JsonObject { ["replicas"] = desired.Length },
+            ["status"] = new JsonObject
+            {
+                ["replicas"] = desired.Count(pod => !pod.IsForbidden), ["readyReplicas"] = desired.Count(pod => pod.Ready),
+            },
+        };
+    }
+
     JsonObject Show(ObjectView deployment, RevisionView revision, ClusterIndex cluster)
     {
-        var desired = cluster.PodsOf(deployment.Uid).Where(pod => !pod.Deleting && pod.Id.Template == revision.Template).ToArray();
+        var desired = DesiredOf(deployment, revision, cluster);
         var pods = Array.FindAll(desired, pod => !pod.IsForbidden);
         var root = ShownObject.Of(
             this, Name(deployment.Name.Namespace, Revisions.NameOf(deployment.Name, revision.Template)),

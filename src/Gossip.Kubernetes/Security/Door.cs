@@ -68,7 +68,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     static ApiAnswer? Refuse(HttpRequest request, Caller caller, AccessTable table)
     {
         var asked = AccessRequest.Of(request);
-        return table.Allows(caller, asked) ? null
+        return table.Allows(caller, asked) || KubeletPaths.Allow(request, caller, table) ? null
             : caller.IsAnonymous ? Statuses.Unauthorized(HowToBeKnown)
             : AccessAnswers.Forbidden(caller, asked);
     }

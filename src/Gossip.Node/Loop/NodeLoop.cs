@@ -354,7 +354,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         meter.CountVoters(machine.Voters.List?.Ids.Length ?? 0, machine.Library.LiveVoters);
         var tables = machine.Tables;
         meter.CountRows(tables.Table.Count, (long)(tables.Version - firstVersion), tables.Repaired, tables.Quarantined, machine.HasSynced);
-        meter.CountAuctions(machine.Auctioneer.Open);
+        meter.CountAuctions(machine.Auctioneer.AuctionCount);
     }
 
     void Handle(in NodeInput input)

@@ -68,6 +68,16 @@ sealed class MetricsText(Stream output) : IDisposable
         return this;
     }
 
+    /// <summary>Adds encoded labels to a series that has some already.</summary>
+    public MetricsText With(ReadOnlySpan<byte> labels)
+    {
+        var free = Reserve(labels.Length + 1);
+        free[0] = (byte)',';
+        labels.CopyTo(free[1..]);
+        length += labels.Length + 1;
+        return this;
+    }
+
     /// <param name="value">Any text.</param>
     public MetricsText Label(string label, string value)
     {

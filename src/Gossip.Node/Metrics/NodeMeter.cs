@@ -97,7 +97,7 @@ sealed class NodeMeter : IDisposable
     public void StoreSynced(TimeSpan took, long log)
     {
         storeSync.Record(took.TotalSeconds);
-        Volatile.Write(ref logBytes, log);
+        if (log != long.MaxValue) Volatile.Write(ref logBytes, log); // which only asks for a snapshot
     }
 
     public void StoreCompacted() => Interlocked.Increment(ref compactions);

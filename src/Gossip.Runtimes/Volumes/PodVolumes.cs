@@ -94,8 +94,8 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             try
             {
                 var drive = new DriveInfo(FilesOf(claim));
-                measured.Add(new ClaimStatistics(
-                    claim.Claim.Split('/')[^1], drive.TotalSize, drive.TotalSize - drive.TotalFreeSpace, drive.AvailableFreeSpace));
+                var name = claim.Claim.Split('/', '_')[1]; // NAMESPACE/NAME or NAMESPACE/NAME_UID
+                measured.Add(new ClaimStatistics(name, drive.TotalSize, drive.TotalSize - drive.TotalFreeSpace, drive.AvailableFreeSpace));
             }
             catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
             {

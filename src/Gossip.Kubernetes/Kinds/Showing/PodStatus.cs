@@ -51,6 +51,14 @@ static class PodStatus
         return null;
     }
 
+    /// <summary>The same, where one that is new waits.</summary>
+    public static ContainerState ShownState(ContainerSpec spec, PodView pod, AdmissionStatus status) => StateOf(spec, status)
+        ?? new(spec.Name, ContainerStage.Waiting, 0, default, 0, pod.Template.InitContainers.IsEmpty ? "" : "PodInitializing", "");
+
+    public static string WaitingReason(in ContainerState state) => state.Reason.Length > 0 ? state.Reason : "ContainerCreating";
+
+    public static string EndReason(int exitCode, string reason) => reason.Length > 0 ? reason : exitCode == 0 ? "Completed" : "Error";
+
     static JsonObject Container(ContainerSpec spec, PodView pod, AdmissionStatus status)
     {
         var state = StateOf(spec, status);
@@ -62,9 +70,7 @@ static class PodStatus
             ["ready"] = state is { Ready: true } && spec.Role != ContainerRole.Ephemeral, // as in Kubernetes: nobody asks
             ["started"] = state is { Started: true },
             ["restartCount"] = state?.Restarts ?? 0,
-            ["state"] = state is { } told
-                ? State(told)
-                : Waiting(pod.Template.InitContainers.IsEmpty ? "ContainerCreating" : "PodInitializing", ""),
+            ["state"] = State(ShownState(spec, pod, status)),
             ["lastState"] = state?.Last is { } last ? Terminated(last.ExitCode, last.Reason, last.Message, last.StartedAt, last.At) : [],
         };
         if (state is { Id: { Length: > 0 } id }) shown["containerID"] = id;
@@ -75,7 +81,7 @@ static class PodStatus
     {
         ContainerStage.Running => new JsonObject { ["running"] = new JsonObject { ["startedAt"] = Time(state.Since) } },
         ContainerStage.Terminated => Terminated(state.ExitCode, state.Reason, state.Message, state.StartedAt, state.Since),
-        _ => Waiting(state.Reason.Length > 0 ? state.Reason : "ContainerCreating", state.Message),
+        _ => Waiting(WaitingReason(state), state.Message),
     };
 
     static JsonObject Terminated(int exitCode, string reason, string message, WallTime from, WallTime at)
@@ -83,7 +89,7 @@ static class PodStatus
         var ended = new JsonObject
         {
             ["exitCode"] = exitCode,
-            ["reason"] = reason.Length > 0 ? reason : exitCode == 0 ? "Completed" : "Error",
+            ["reason"] = EndReason(exitCode, reason),
             ["finishedAt"] = Time(at),
         };
         if (from != default) ended["startedAt"] = Time(from);
@@ -99,7 +105,7 @@ static class PodStatus
     }
 
     /// <summary>Guaranteed when every container has what it may have at most, best effort when none asks for anything.</summary>
-    static string Quality(PodTemplate template)
+    public static string Quality(PodTemplate template)
     {
         var (all, none) = (true, true);
         foreach (var container in template.InitContainers.Concat(template.Containers))

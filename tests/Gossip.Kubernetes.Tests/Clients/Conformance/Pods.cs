@@ -53,7 +53,7 @@ sealed class Pods : IDisposable
             Ask = ReadWebAsync, Note = "1.20 forwards the client's Host header, which the protection against web pages rejects",
         },
         new("top pods", "top pods", @"web\s+\d+m\s+3Mi"),
-        new("top nodes", "top nodes", @"n\d\s+\d+m\s+\d+%\s+[369]Mi"),
+        new("top nodes", "top nodes", @"n\d\s+\d+m\s+\d+%\s+\d{2,}Mi"),
         new("get events", "get events", "web"),
         new("events --for", "events --for pod/web", "web") { Since = "1.27" },
         new("debug --copy-to", "debug web --copy-to=copied --container=main -- it", "^$"),
