@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Net;
-using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
@@ -135,8 +134,8 @@ public sealed class ClusterStateTests
     {
         Assert.SkipUnless(Kubectl.Has("promtool"), "promtool is not on the PATH: .ci/clients fetches it");
         await using var served = await StartAsync();
-        await AddOtherKindsAsync(served);
         await AddOddPodAsync(served);
+        await AddOtherKindsAsync(served);
         var state = await Scrape.OfAsync(served.Http, "metrics/state");
 
         var unseen = ClusterState.Names.Except(state.Names).Select(name => $"# HELP {name} -\n# TYPE {name} gauge\n{name} 0\n");

@@ -1,11 +1,12 @@
 using System.Net;
-using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Kubernetes.Metrics.State;
 using Gossip.Kubernetes.Tests.Api;
+using Gossip.Node;
 using Gossip.Node.Metrics;
+using Gossip.Node.Sealing;
 
 namespace Gossip.Kubernetes.Tests.Metrics;
 
@@ -62,10 +63,13 @@ public sealed class NodeMetricsTests
     [Fact]
     public async Task The_manual_lists_every_metric_and_no_other()
     {
-        await using var cluster = await RealCluster.StartAsync(1);
+        var options = new GossipOptions { Name = "host", Keyring = Keyring.Generate(), BindAddress = "127.0.0.1", Port = 0 };
+        options.AddShards("tenants", 1, (_, _) => Task.CompletedTask);
+        await using var node = new GossipNode(Microsoft.Extensions.Options.Options.Create(options));
+        await node.StartAsync(default);
         string[] served =
         [
-            .. cluster[0].Pods.Meter!.Totals.Names, .. NamesOf(NodeMetrics.Members), .. NamesOf(ProcessMetrics.Families),
+            .. node.Pods.Meter!.Totals.Names, .. NamesOf(NodeMetrics.Members), .. NamesOf(ProcessMetrics.Families),
             .. NamesOf(ContainerMetrics.Containers), .. NamesOf(ContainerMetrics.Interfaces), .. NamesOf(ContainerMetrics.Claims),
             .. NamesOf(ContainerMetrics.Machine), .. NamesOf(ContainerMetrics.MachineSummary), .. ClusterState.Names,
         ];
