@@ -11,6 +11,7 @@ using Gossip.Bench.Idle;
 using Gossip.Bench.Images;
 using Gossip.Bench.Lease;
 using Gossip.Bench.Membership;
+using Gossip.Bench.Metrics;
 using Gossip.Bench.Network;
 using Gossip.Bench.Openb;
 using Gossip.Bench.Placement;
@@ -27,7 +28,7 @@ var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: Be
     IdleBench.Create(), ProcessPodsBench.Create(), PodStartBench.Create(), OpenbBench.Create(), PlacementBench.Create(),
     ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(), SizeBench.Create(),
     DiskBench.Create(), ChurnBench.Create(), DoorBench.Create(), LeaseBench.Create(), ApiBench.Create(), NetworkBench.Create(),
-    LifeguardBench.Create(), JoinBench.Create(), TransportBench.Create(), ImagesBench.Create(),
+    LifeguardBench.Create(), JoinBench.Create(), TransportBench.Create(), ImagesBench.Create(), ScrapeBench.Create(),
     StreamBench.Create(),
 };
 if (args is ["-h" or "--help"] || args is [var verb, ..] && verbs.Subcommands.Any(known => known.Name == verb))

@@ -1,0 +1,110 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
+using Gossip.Bench.Dashboard;
+using Gossip.Core.Ports;
+using Gossip.Core.Requests;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Security;
+using Gossip.Node.Metrics;
+using Gossip.Node.Sealing;
+
+namespace Gossip.Bench.Metrics;
+
+/// <summary>
+/// The CPU time of one scrape of <c>/metrics/state</c> over TLS, and what metrics cost between scrapes. The client is curl, so this
+/// process's time is the server's alone. Returns 1 when a goal is missed.
+/// </summary>
+static class ScrapeBench
+{
+    const int WarmUp = 15, Scrapes = 15, GoalMilliseconds = 100, GoalBytes = 1_000_000;
+
+    public static Command Create()
+    {
+        var nodes = Options.Between("--nodes", "Nodes of the cluster", 1000, 5, 9999);
+        var pods = Options.Between("--pods", "Pods of the cluster", 10_000, 1000, 100_000);
+        var workloads = Options.Between("--workloads", "Deployments that share the pods, each with a Service", 100, 1, 1000);
+        var command = new Command("scrape", "One scrape of a large cluster's state") { nodes, pods, workloads };
+        command.SetAction(async (parsed, _) =>
+        {
+            await using var cluster =
+                await LargeCluster.StartAsync(parsed.GetValue(nodes), parsed.GetValue(pods), parsed.GetValue(workloads));
+            return await RunAsync(cluster) ? 0 : 1;
+        });
+        return command;
+    }
+
+    static async Task<bool> RunAsync(LargeCluster cluster)
+    {
+        var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
+        Console.WriteLine($"load average {load}, {Environment.ProcessorCount} cores; "
+            + $"{cluster.View.Nodes.Length} nodes, {cluster.View.PodIndex.All.Count} pods");
+        var keyring = Keyring.Generate();
+        var security = new ApiSecurity(() => keyring);
+        // A new view each time, as in a cluster that changes: no scrape finds look-ups that another made.
+        await using var server = await ApiServer.StartAsync(
+            new KubernetesApi((_, _) => Task.FromResult<Reply>(new Seen(cluster.View with { })), security: security));
+        var now = DateTimeOffset.UtcNow;
+        using var client = security.Authorities.Primary.IssueClient("bench", [Caller.Masters], now - Authorities.Skew, now.AddHours(1));
+        var pem = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(pem, $"{client.ExportCertificatePem()}\n{client.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}");
+            await ScrapeAsync(new Uri(server.Url, "/api/v1/namespaces"), pem, "identity");
+            var before = await MeasureIdleAsync();
+            var url = new Uri(server.Url, "/metrics/state");
+            var isMet = await MeasureAsync(url, pem, "gzip") & await MeasureAsync(url, pem, "identity");
+            var after = await MeasureIdleAsync();
+            var (timers, bytes) = (after.Timers - before.Timers, after.Bytes - before.Bytes + MeterBytes());
+            Console.WriteLine($"between scrapes: {timers} timers, {bytes / 1000} kB with a node's meter; goal: no timer, at most 1 MB");
+            return isMet && timers <= 0 && bytes <= GoalBytes;
+        }
+        finally
+        {
+            File.Delete(pem);
+        }
+    }
+
+    static async Task<bool> MeasureAsync(Uri url, string pem, string encoding)
+    {
+        List<(double Milliseconds, long Allocated, long Sent)> samples = [];
+        for (var i = -WarmUp; i < Scrapes; i++)
+        {
+            var (cpu, allocated) = (Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes());
+            var sent = await ScrapeAsync(url, pem, encoding);
+            if (i >= 0) samples.Add(((Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds, GC.GetTotalAllocatedBytes() - allocated, sent));
+        }
+        samples.Sort();
+        var median = samples[Scrapes / 2];
+        Console.WriteLine($"{encoding,-8}: median {median.Milliseconds:F0} ms of CPU, max {samples[^1].Milliseconds:F0}; "
+            + $"{median.Sent / 1e6:F1} MB sent, {median.Allocated / 1e6:F1} MB allocated; goal: at most {GoalMilliseconds} ms");
+        return median.Milliseconds <= GoalMilliseconds;
+    }
+
+    static async Task<long> ScrapeAsync(Uri url, string pem, string encoding)
+    {
+        using var curl = Process.Start(new ProcessStartInfo("curl",
+        [
+            "--silent", "--show-error", "--fail", "--insecure", "--cert", pem, "--header", $"Accept-Encoding: {encoding}",
+            "--output", "/dev/null", "--write-out", "%{size_download}", url.ToString(),
+        ])
+        { RedirectStandardOutput = true })!;
+        var size = await curl.StandardOutput.ReadToEndAsync();
+        await curl.WaitForExitAsync();
+        return curl.ExitCode == 0 ? long.Parse(size, CultureInfo.InvariantCulture) : throw new IOException($"curl could not read {url}");
+    }
+
+    static async Task<(long Timers, long Bytes)> MeasureIdleAsync()
+    {
+        await Task.Delay(TimeSpan.FromSeconds(2));
+        return (Timer.ActiveCount, GC.GetTotalMemory(forceFullCollection: true));
+    }
+
+    static long MeterBytes()
+    {
+        var before = GC.GetTotalMemory(forceFullCollection: true);
+        using var meter = new NodeMeter("bench");
+        return GC.GetTotalMemory(forceFullCollection: true) - before;
+    }
+}
