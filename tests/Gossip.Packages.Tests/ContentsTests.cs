@@ -34,7 +34,9 @@ public sealed class ContentsTests(Workshop workshop)
             var files = package.Files.Keys;
             Assert.Contains("README.md", files);
             Assert.Contains("LICENSE", files);
-            Assert.Equal(files.Contains("THIRD-PARTY-NOTICES.txt") ? "Apache-2.0 AND MIT" : "Apache-2.0", package.Metadata("license"));
+            var bundled = files.Contains("third-party/inter/LICENSE.txt") ? " AND MIT AND OFL-1.1"
+                : files.Contains("THIRD-PARTY-NOTICES.txt") ? " AND MIT" : "";
+            Assert.Equal($"Apache-2.0{bundled}", package.Metadata("license"));
             Assert.Equal("README.md", package.Metadata("readme"));
             Assert.NotEqual("Package Description", package.Metadata("description"));
             Assert.Equal(workshop.Version, package.Metadata("version"));
