@@ -62,7 +62,7 @@ sealed class LargeCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives every Deployment a new image. A new pod is pending, starts and gets ready, and the old one terminates and goes.</summary>
+    /// <summary>Gives every Deployment a new image. A new pod is pending, starts and gets ready; then the old one goes.</summary>
     public async Task RollOutAsync(int podsPerSecond)
     {
         const int StepsPerSecond = 20;
@@ -142,7 +142,8 @@ sealed class LargeCluster : IAsyncDisposable
     static Member MakeMember(int index)
     {
         var labels = Labels.Of(("topology.kubernetes.io/zone", $"zone-{index % 3}"));
-        var card = new NodeCard($"node-{index:0000}", NodeAddress.V4(0x0A000001u + (uint)index, 7373), labels, [], Machine, ["containers"], "");
+        var card = new NodeCard(
+            $"node-{index:0000}", NodeAddress.V4(0x0A000001u + (uint)index, 7373), labels, [], Machine, ["containers"], "");
         return new Member(card, new Incarnation((ulong)Now.UnixMilliseconds / 1000, 0), MemberState.Alive, default, new(1, 1, Machine, ""))
         {
             Release = Releases.Current,
@@ -153,7 +154,8 @@ sealed class LargeCluster : IAsyncDisposable
         ("spec.replicas", $"{replicas}"),
         ("spec.selector", $$$"""{"matchLabels":{"app":"app-{{{index}}}"}}"""),
         ("spec.template", $$$$"""
-            {"metadata":{"labels":{"app":"app-{{{{index}}}}"}},"spec":{"containers":[{"name":"main","image":"shop/app-{{{{index}}}}:{{{{release}}}}",
+            {"metadata":{"labels":{"app":"app-{{{{index}}}}"}},
+            "spec":{"containers":[{"name":"main","image":"shop/app-{{{{index}}}}:{{{{release}}}}",
             "resources":{"requests":{"cpu":"{{{{100 + index % 4 * 50}}}}m","memory":"{{{{256 + index % 3 * 256}}}}Mi"}}}]}}
             """));
 
@@ -178,14 +180,16 @@ sealed class LargeCluster : IAsyncDisposable
     }
 
     PodView Placed(PodView pod, Member node) => With(pod with { NodeName = node.Name, PendingBecause = "" }, new Admission(
-        new Uid(1, ++admissions), new AdmissionBirth(node.Id, new PodRun(pod.Id, Epoch.First), Stamp.At(Now), ""), AdmissionStatus.Admitted));
+        new Uid(1, ++admissions), new AdmissionBirth(node.Id, new PodRun(pod.Id, Epoch.First), Stamp.At(Now), ""),
+        AdmissionStatus.Admitted));
 
     static PodView Running(PodView pod)
     {
         var number = pod.Standing!.Uid.Birth.Seq;
         var container = new ContainerState("main", ContainerStage.Running, 0, Now, 0, "", "") { Ready = true, Started = true };
         var ip = $"10.244.{number / 250 % 250}.{1 + number % 250}";
-        return With(pod, pod.Standing with { Status = new AdmissionStatus(0, false, PodPhase.Running, true, ip, Now, [container], "", "") });
+        var status = new AdmissionStatus(0, false, PodPhase.Running, true, ip, Now, [container], "", "");
+        return With(pod, pod.Standing with { Status = status });
     }
 
     static PodView With(PodView pod, Admission placement) =>

@@ -80,7 +80,7 @@ static class StreamBench
         using var client = await StreamClient.OpenAsync(cluster.Url, gzip: true);
         await client.ReadUntilAsync(() => client.Pods.Count == cluster.View.PodIndex.All.Count);
         var took = clock.ElapsedMilliseconds;
-        return Print("first frame", $"{took} ms", took <= 1000, "within 1 s", $"{client.TakeBytes().Total / 1000} kB, parsed by the client");
+        return Print("first frame", $"{took} ms", took <= 1000, "within 1 s", $"{client.TakeBytes().Total / 1000} kB, parsed");
     }
 
     static async Task<bool> LatencyAsync(LargeCluster cluster)
@@ -97,7 +97,8 @@ static class StreamBench
             delays.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
         delays.Sort();
-        return Print("a change to the client", $"max {delays[^1]:F0} ms", delays[^1] <= 100, "within 100 ms", $"p50 {delays[Changes / 2]:F1} ms");
+        return Print(
+            "a change to the client", $"max {delays[^1]:F0} ms", delays[^1] <= 100, "within 100 ms", $"p50 {delays[Changes / 2]:F1} ms");
     }
 
     static async Task<bool> RolloutAsync(LargeCluster cluster, bool gzip)

@@ -14,8 +14,11 @@ sealed class StreamClient : IDisposable
     readonly StreamReader lines;
     Stream? body;
 
-    StreamClient(bool gzip) =>
-        lines = new StreamReader(gzip ? new GZipStream(received.Reader.AsStream(), CompressionMode.Decompress) : received.Reader.AsStream());
+    StreamClient(bool gzip)
+    {
+        var bytes = received.Reader.AsStream();
+        lines = new StreamReader(gzip ? new GZipStream(bytes, CompressionMode.Decompress) : bytes);
+    }
 
     /// <summary>Each pod's node and state, by its key.</summary>
     public Dictionary<string, (string Node, string State)> Pods { get; } = [];

@@ -29,7 +29,9 @@ sealed record HostsSurveyed(
 /// Collects the locks, schedules, shards and queues of the whole cluster. Voters know a lock only by its hash, and only a queue's homes
 /// know the queue, so every node is asked. Between surveys it keeps nothing, sends nothing and sets no timer.
 /// </summary>
-/// <remarks>Inputs: <see cref="SurveyHosts"/>, the timer SurveyDue. Inputs and outputs: <see cref="HostQuery"/>, <see cref="HostReport"/>.</remarks>
+/// <remarks>
+/// Inputs: <see cref="SurveyHosts"/>, the timer SurveyDue. Inputs and outputs: <see cref="HostQuery"/>, <see cref="HostReport"/>.
+/// </remarks>
 sealed class HostSurvey(
     IMemberList members, LockPeers peers, HostLocks locks, Scheduler scheduler, ShardController shards, QueueRouter queues, Outbox outbox)
     : INodePart

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.Kubernetes.Dashboard;
 
-/// <summary>What the sender of one request may see and do. It remembers its decisions, so that a stream can tell when one changes.</summary>
+/// <summary>What the sender of one request may see and do. It keeps its decisions, so a stream can tell when one changes.</summary>
 sealed class Visitor(HttpContext context, AccessTable table)
 {
     readonly Dictionary<Permission, bool> decisions = [];

@@ -29,7 +29,8 @@ public sealed class AccessTests : IAsyncLifetime
         foreach (var ns in (string[])["default", "shop"])
         {
             await admin.DeployAsync(ns, "web", 1);
-            await admin.CreateAsync($"/api/v1/namespaces/{ns}/services", "{metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}");
+            await admin.CreateAsync(
+                $"/api/v1/namespaces/{ns}/services", "{metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}");
         }
         await admin.BindAsync("viewer", "view");
         await admin.BindAsync("tenant", "edit", "shop");
@@ -52,8 +53,10 @@ public sealed class AccessTests : IAsyncLifetime
         ];
         foreach (var page in (Page[])[viewer, tenant])
         {
-            foreach (var path in actions) Assert.Equal((path, 403), (path, (await page.SendAsync("POST", path, """{"replicas":2}""")).Code));
-            Assert.Contains("cannot create resource \\\"pods/exec", (await page.SendAsync("GET", $"{Pod}/exec")).Body, StringComparison.Ordinal);
+            foreach (var path in actions)
+                Assert.Equal((path, 403), (path, (await page.SendAsync("POST", path, """{"replicas":2}""")).Code));
+            Assert.Contains(
+                "cannot create resource \\\"pods/exec", (await page.SendAsync("GET", $"{Pod}/exec")).Body, StringComparison.Ordinal);
         }
         Assert.Empty(cluster.Asked);
     }
@@ -64,7 +67,8 @@ public sealed class AccessTests : IAsyncLifetime
         foreach (var path in (string[])[Web, Pod, $"{Pod}/log", "services/default/web", "nodes/n1", "queues/mail/failed"])
             Assert.Equal((path, 403), (path, (await tenant.SendAsync("GET", path)).Code));
         Assert.Equal(403, (await viewer.SendAsync("GET", "nodes/n1")).Code);
-        Assert.Equal("null null null null null", (await tenant.GetAsync("host")).Of("singletons", "locks", "schedules", "shards", "queues"));
+        Assert.Equal(
+            "null null null null null", (await tenant.GetAsync("host")).Of("singletons", "locks", "schedules", "shards", "queues"));
 
         Assert.Equal("true false false", (await viewer.GetAsync(Pod))["can"].Of("log", "exec", "evict"));
         Assert.Equal("false false", (await viewer.GetAsync(Web))["can"].Of("scale", "restart"));
@@ -92,9 +96,11 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal("true false", (await eve.GetAsync("nodes/n1"))["can"].Of("cordon", "drain"));
         Assert.Equal("null null null", (await eve.GetAsync("services/default/web")).Of("endpoints", "ready", "events"));
         Assert.Equal("null null ", (await eve.GetAsync(Web)).Of("revisions", "events", "message"));
-        Assert.Contains("cannot list resource \\\"replicasets", (await eve.SendAsync("POST", $"{Web}/undo", "{}")).Body, StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot list resource \\\"replicasets", (await eve.SendAsync("POST", $"{Web}/undo", "{}")).Body, StringComparison.Ordinal);
         // These are paths without an object to roles, and eve may get every such path.
-        foreach (var path in (string[])[$"{Pod}/", $"{Pod}/x", "Pods/default/web-abcdef01-0", "secrets/default/a", "workloads/Secret/default/a"])
+        string[] unknown = [$"{Pod}/", $"{Pod}/x", "Pods/default/web-abcdef01-0", "secrets/default/a", "workloads/Secret/default/a"];
+        foreach (var path in unknown)
             Assert.Equal((path, 404, 403), (path, (await eve.SendAsync("GET", path)).Code, (await viewer.SendAsync("GET", path)).Code));
     }
 
@@ -141,7 +147,8 @@ public sealed class AccessTests : IAsyncLifetime
     [Fact]
     public async Task A_wrong_body_changes_nothing()
     {
-        string[] bodies = ["{}", "[]", "{", """{"replicas":"2"}""", """{"replicas":1.5}""", """{"replicas":1,"replicas":2}""", """{"a":"\ud800"}"""];
+        string[] bodies =
+            ["{}", "[]", "{", """{"replicas":"2"}""", """{"replicas":1.5}""", """{"replicas":1,"replicas":2}""", """{"a":"\ud800"}"""];
         foreach (var body in bodies) Assert.Equal((body, 400), (body, (await admin.SendAsync("POST", $"{Web}/scale", body)).Code));
         Assert.Equal(422, (await admin.SendAsync("POST", $"{Web}/scale", """{"replicas":-1}""")).Code);
         Assert.Equal(413, (await admin.SendAsync("POST", $"{Web}/restart", new string(' ', 5000))).Code);

@@ -21,7 +21,8 @@ public sealed class HostPageTests
             options.AddShards("tenants", 4, (_, stop) => Task.Delay(Timeout.Infinite, stop));
             options.AddSchedule("report", TimeSpan.FromDays(366), (_, _) => throw new InvalidOperationException("no printer"));
             options.AddQueue<string>(
-                "mail", (_, _, _) => Volatile.Read(ref isMended) ? Task.FromResult(sent.TrySetResult()) : throw new IOException("no server"),
+                "mail",
+                (_, _, _) => Volatile.Read(ref isMended) ? Task.FromResult(sent.TrySetResult()) : throw new IOException("no server"),
                 queue => queue.MaxAttempts = 1);
         });
         using Page admin = Page.Of(cluster.UrlOf(0)), viewer = Page.Of(cluster.UrlOf(0), "viewer");
@@ -41,7 +42,7 @@ public sealed class HostPageTests
         Assert.Equal("false false true", page["can"].Of("run", "retry", "failed"));
 
         Assert.Equal("a/b 1 null", One(await viewer.GetAsync("queues/mail/failed"), "items", "id", "failures", "payload"));
-        Assert.Matches("no server.* \"private\"$", One(await admin.GetAsync("queues/mail/failed"), "items", "error", "payload")?.ReplaceLineEndings(""));
+        Assert.Matches("(?s)no server.* \"private\"$", One(await admin.GetAsync("queues/mail/failed"), "items", "error", "payload"));
         Volatile.Write(ref isMended, true);
         await admin.PostAsync("queues/mail/retry", """{"id":"a/b"}""");
         await sent.Task.WaitAsync(TimeSpan.FromMinutes(1));

@@ -19,7 +19,8 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
         Assert.Equal("alive true false true", admin.Nodes["n1"].Of("state", "ready", "cordoned", "voter"));
 
         await admin.DeployAsync(ns, "web", 3, "image: one, resources: {requests: {cpu: 10m}}");
-        await admin.CreateAsync($"/api/v1/namespaces/{ns}/services", "{metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}");
+        await admin.CreateAsync(
+            $"/api/v1/namespaces/{ns}/services", "{metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}");
         await admin.WatchAsync(() => PodsOf(admin, ns) is [_, _, _] pods && pods.All(pod => $"{pod[3]}" == "ready"));
         var old = PodsOf(admin, ns).Select(pod => $"{pod[0]}").ToArray();
         await admin.PostAsync($"workloads/Deployment/{ns}/web/restart");
@@ -94,7 +95,8 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
         Assert.Equal(["3 true  one", "2 false second two"], await RevisionsAsync());
         await admin.PostAsync($"{web}/undo", """{"revision":2}""");
         Assert.Equal(["4 true second two", "3 false  one"], await RevisionsAsync());
-        Assert.Contains("has no revision 9", (await admin.SendAsync("POST", $"{web}/undo", """{"revision":9}""")).Body, StringComparison.Ordinal);
+        Assert.Contains(
+            "has no revision 9", (await admin.SendAsync("POST", $"{web}/undo", """{"revision":9}""")).Body, StringComparison.Ordinal);
 
         async Task<IEnumerable<string>> RevisionsAsync() => (await admin.GetAsync(web)).Items("revisions")
             .Select(one => $"{one.Of("number", "current", "cause")} {one.Items("images").Single()}");
@@ -139,7 +141,8 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
         await Task.WhenAll(pages.Select(page => page.WatchAsync()));
 
         await admin.GetAsync("/api/v1/pods");
-        await pages[0].WatchAsync(() => ((string[])["n1", "n2"]).All(name => pages[0].Frames.Any(frame => frame["usage"]?[name] is not null)));
+        await pages[0].WatchAsync(() =>
+            ((string[])["n1", "n2"]).All(name => pages[0].Frames.Any(frame => frame["usage"]?[name] is not null)));
         Assert.True((long)pages[0].Frames.First(frame => frame["usage"]?["n2"] is not null)["usage"]!["n2"]![1]! > 1 << 20);
         pages.ForEach(page => page.Dispose());
     }
@@ -147,5 +150,6 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
     async Task<string> NamespaceAsync() => (await nodes.NamespaceAsync()).Core.Split('/')[^1];
 
     static JsonNode[] PodsOf(Page page, string ns) =>
-        [.. page.Pods.Where(pod => pod.Key.StartsWith($"{ns}/", StringComparison.Ordinal)).OrderBy(pod => pod.Key).Select(pod => pod.Value)];
+        [.. page.Pods.Where(pod => pod.Key.StartsWith($"{ns}/", StringComparison.Ordinal)).OrderBy(pod => pod.Key)
+            .Select(pod => pod.Value)];
 }

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
@@ -57,13 +58,27 @@ public sealed class SummaryTests
             Last = new ContainerEnd(137, "OOMKilled", FakeCluster.Start),
         };
         cluster.Tells = status => status with { Ready = false, Containers = [crashed] };
-        Assert.Equal($"""["default/web-abcdef01-0","Deployment/default/web","n1","failing","{reason}",3]""", Next()["pods"]![0]!.ToJsonString());
+        Assert.Equal(
+            $"""["default/web-abcdef01-0","Deployment/default/web","n1","failing","{reason}",3]""", Next()["pods"]![0]!.ToJsonString());
         Assert.Equal([expected], Problems());
 
-        cluster.Tells = status => status with { Containers = [crashed with { Stage = ContainerStage.Running, Reason = "" }] };
-        Next(after: 1000);
-        Assert.StartsWith("crashloop", Assert.Single(Problems()), StringComparison.Ordinal);
+        foreach (var stage in (ContainerStage[])[ContainerStage.Waiting, ContainerStage.Running])
+        {
+            cluster.Tells = status => status with { Containers = [crashed with { Stage = stage, Reason = "" }] };
+            Next(after: 1000);
+            Assert.EndsWith("exited with code 137 (OOMKilled)", Assert.Single(Problems()), StringComparison.Ordinal);
+        }
         Next(after: 10_000);
+        Assert.Empty(Problems());
+    }
+
+    [Fact]
+    public void A_pod_that_is_killed_on_its_way_out_has_not_failed()
+    {
+        Deploy("web", 1);
+        cluster.Tells = status => status with { Phase = PodPhase.Failed, Ready = false, Draining = true };
+
+        Assert.Equal("terminating", $"{Next()["pods"]![0]![3]}");
         Assert.Empty(Problems());
     }
 
@@ -80,7 +95,8 @@ public sealed class SummaryTests
         Assert.Equal(["node", "voter", "unready"], Problems().Select(problem => problem.Split(' ')[0]));
 
         Next(Kill(view, 1));
-        Assert.StartsWith("majority 2 : no majority of the voters is alive: start or reconnect n1, n2", Problems()[0], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "majority 2 : no majority of the voters is alive: start or reconnect n1, n2", Problems()[0], StringComparison.Ordinal);
 
         static ClusterView Kill(ClusterView view, int at) => view with
         {
@@ -91,7 +107,7 @@ public sealed class SummaryTests
     [Fact]
     public void Problems_are_bounded_and_the_worst_come_first()
     {
-        for (var i = 0; i < 60; i++) cluster.WithNode($"m{i}", "none", unready: $"fault {i / 2 * 2 + (i < 2 ? 0 : i % 2)}");
+        for (var i = 0; i < 60; i++) cluster.WithNode($"m{i}", "none", unready: $"fault {(i == 1 ? 0 : i)}");
         Deploy("web", 1, runtime: "process");
         var view = cluster.View();
         var web = view.ObjectIndex.All.Single();
@@ -100,7 +116,9 @@ public sealed class SummaryTests
         Next(view with { Objects = [failed] });
 
         Assert.Equal((60, 50), ((int)problems!["total"]!, Problems().Length));
-        Assert.Equal(["rollout 1 Deployment/default/web: the rollout failed: no progress for 10 min", "condition 2 m0: NotReady: fault 0"], Problems()[..2]);
+        Assert.Equal(
+            ["rollout 1 Deployment/default/web: the rollout failed: no progress for 10 min", "condition 2 m0: NotReady: fault 0"],
+            Problems()[..2]);
     }
 
     [Fact]
@@ -118,6 +136,16 @@ public sealed class SummaryTests
 
         Assert.Equal([4, 2], gone);
         Assert.Equal(["now"], summary.Next(emptied, usage, Start, maxRows: 4).Select(member => member.Key));
+    }
+
+    [Fact]
+    public async Task A_client_that_does_not_read_is_cut_off()
+    {
+        var unread = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        var context = new DefaultHttpContext { Response = { Body = unread.Writer.AsStream() } };
+        using var writer = new FrameWriter(context.Response, TimeSpan.FromMilliseconds(1));
+
+        await Assert.ThrowsAsync<TimeoutException>(() => writer.WriteAsync(Next(), default));
     }
 
     void Deploy(string name, int replicas, string runtime = "containers") => cluster.AskAsync(
@@ -138,5 +166,6 @@ public sealed class SummaryTests
         return frame;
     }
 
-    string[] Problems() => [.. problems.Items("items").Select(one => $"{one.Of("kind", "count")} {one["subject"]!["key"]}: {one["message"]}")];
+    string[] Problems() =>
+        [.. problems.Items("items").Select(one => $"{one.Of("kind", "count")} {one["subject"]!["key"]}: {one["message"]}")];
 }

@@ -48,6 +48,7 @@ static class EventList
             : held.CreatedAt.UnixMilliseconds);
         var count = (int)Math.Clamp(Json.Field(held, "count").AsInteger() ?? 1, 1, int.MaxValue);
         return new EventView(
-            0, subject, "", Text("type") == "Warning", Text("reason"), Text("message"), Time("firstTimestamp"), Time("lastTimestamp"), count);
+            0, subject, "", Text("type") == "Warning", Text("reason"), Text("message"),
+            Time("firstTimestamp"), Time("lastTimestamp"), count);
     }
 }

@@ -7,6 +7,7 @@ using Gossip.Core.View;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Security.Access;
 
 namespace Gossip.Kubernetes.Dashboard.Details;
 
@@ -17,7 +18,7 @@ static class PodDetails
     {
         if (PodInstances.Find(name, cluster) is not { } pod) return null;
         var (row, template) = (PodRow.Of(pod, cluster), pod.Template);
-        var hasProcess = pod.Standing is not null && template.RuntimeClass != RuntimeNames.InProcess;
+        var hasProcess = template.RuntimeClass != RuntimeNames.InProcess;
         return new JsonObject
         {
             ["key"] = PodRow.KeyOf(pod),
@@ -41,13 +42,13 @@ static class PodDetails
             ["events"] = EventList.Of(name, cluster, visitor),
             ["can"] = new JsonObject
             {
-                ["log"] = visitor.May(On("get", "log")),
-                ["exec"] = hasProcess && !pod.HasEnded && visitor.MayAct(On("create", "exec")),
+                ["log"] = hasProcess && visitor.May(On("get", "log")),
+                ["exec"] = hasProcess && pod is { Standing: not null, HasEnded: false } && visitor.MayAct(On("create", "exec")),
                 ["evict"] = !pod.Deleting && visitor.MayAct(On("create", "eviction")),
             },
         }.With("startedAt", TimeOf(pod.Standing?.Status.StartedAt));
 
-        Security.Access.Permission On(string verb, string below) => Visitor.On(verb, PodKind.Instance, name.Namespace, name.Name, below);
+        Permission On(string verb, string below) => Visitor.On(verb, PodKind.Instance, name.Namespace, name.Name, below);
     }
 
     static long? TimeOf(WallTime? time) => time is { UnixMilliseconds: > 0 and var known } ? known : null;
@@ -79,7 +80,8 @@ static class PodDetails
         var why = new JsonObject
         {
             ["headline"] = report.Headline,
-            ["bids"] = Json.Array(report.Answers.Where(answer => answer.Score >= 0).Select(bid => Bid(bid, bids[bid.Node].FirstOrDefault()))),
+            ["bids"] = Json.Array(report.Answers.Where(answer => answer.Score >= 0)
+                .Select(bid => Bid(bid, bids[bid.Node].FirstOrDefault()))),
             ["rejections"] = Json.Array(report.Answers.Where(answer => answer.Score < 0)
                 .Select(rejection => new JsonObject { ["node"] = rejection.Node, ["reason"] = rejection.Why })),
             ["remarks"] = Json.Texts(report.Remarks),
@@ -97,7 +99,8 @@ static class PodDetails
             {
                 ["nodes"] = diagnosis.Nodes,
                 ["fit"] = diagnosis.Fit,
-                ["causes"] = Json.Array(diagnosis.Refusals.Select(cause => new JsonObject { ["count"] = cause.Nodes, ["text"] = $"{cause}" })),
+                ["causes"] = Json.Array(diagnosis.Refusals
+                    .Select(cause => new JsonObject { ["count"] = cause.Nodes, ["text"] = $"{cause}" })),
                 ["hopeless"] = diagnosis.Hopeless,
             };
         return why;

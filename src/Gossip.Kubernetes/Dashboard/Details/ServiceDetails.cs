@@ -27,7 +27,7 @@ static class ServiceDetails
         {
             (page["createdAt"], page["labels"]) = (RangesRecord.Of(cluster.View)?.Born.UnixMilliseconds, Json.Of(system.Labels));
             (page["selector"], page["source"]) = (null, "manual");
-            Entry[] servers = [.. system.Servers.Select(server => new Entry(null, "", server.Address.ToString(), true, "served by a node"))];
+            Entry[] servers = [.. system.Servers.Select(server => new Entry(null, "", server.Address.ToString(), true, "a node"))];
             return Complete(page, ["the nodes serve this Service themselves"], isVisible ? servers : null);
         }
         var service = cluster.Find(name)!;
@@ -71,7 +71,6 @@ static class ServiceDetails
         {
             var isUsable = usable.Contains(one);
             string[] missing = [.. spec.Ports.Where(port => one.On(port) == 0).Select(port => one.Pod is null ? port.Name : port.Target)];
-            var lacks = $"no port named {string.Join(" or ", missing.Select(port => $"'{port}'"))}";
             var hasPort = missing.Length == 0 || missing.Length < spec.Ports.Length;
             var why = one switch
             {
@@ -83,8 +82,9 @@ static class ServiceDetails
                 _ => "ready",
             };
             if (isUsable && (one.IsTerminating || !one.IsServing) && spec.ShowsUnready) why += "; publishNotReadyAddresses includes it";
-            if (missing.Length > 0) why += $"; it has {lacks}";
-            yield return new Entry(one.Pod is null ? null : $"{one.Pod.Namespace}/{one.PodName}", one.NodeName, one.Ip, isUsable && hasPort, why);
+            if (missing.Length > 0) why += $"; it has no port named '{string.Join("' or '", missing)}'";
+            var key = one.Pod is null ? null : $"{one.Pod.Namespace}/{one.PodName}";
+            yield return new Entry(key, one.NodeName, one.Ip, isUsable && hasPort, why);
         }
     }
 

@@ -22,7 +22,8 @@ static class WorkloadDetails
         var (kind, ns, row) = (DashboardRoute.WorkloadKindOf(name.Kind)!, name.Namespace, WorkloadRow.Of(workload, cluster));
         var history = DashboardAction.HistoryKindOf(kind);
         var seesHistory = history is null || visitor.MayList(history, ns);
-        var mayRollOut = history is not null && !DashboardAction.IsPaused(workload) && visitor.MayAct(Visitor.On("patch", kind, ns, name.Name));
+        var mayRollOut = history is not null && !DashboardAction.IsPaused(workload)
+            && visitor.MayAct(Visitor.On("patch", kind, ns, name.Name));
         var template = Json.Field(workload, Fields.Template) ?? Json.Field(workload, "spec.jobTemplate").Below("spec", "template");
         var strategy = (Json.Field(workload, "spec.strategy") ?? Json.Field(workload, "spec.updateStrategy")).Below("type").AsText();
 

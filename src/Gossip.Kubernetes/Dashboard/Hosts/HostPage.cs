@@ -33,7 +33,7 @@ sealed class HostPage(ClusterAccess node)
         return new JsonObject
         {
             ["now"] = node.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
-            ["warnings"] = Json.Texts(WarningsOf(found, locks.Length)),
+            ["warnings"] = Json.Texts(WarningsOf(found, LocksOf(locks, LockNames.Lock).Count())),
             ["singletons"] = IfSeen("singletons", LocksOf(locks, LockNames.Singleton)),
             ["locks"] = IfSeen("locks", LocksOf(locks, LockNames.Lock).Take(MaxLocks)),
             ["schedules"] = IfSeen("schedules", SchedulesOf(found)),
@@ -76,7 +76,7 @@ sealed class HostPage(ClusterAccess node)
         if (!found.Silent.IsEmpty) yield return $"No response from {Name(found.Silent)}: locks and queues there are missing.";
         if (found.Reports.Where(report => report.Value.IsCut).Select(report => report.Key).ToArray() is [_, ..] cut)
             yield return $"Only the first {HostReport.MaxEntries} locks, schedules and queues of {Name(cut)} are known.";
-        else if (locks > MaxLocks) yield return $"At most {MaxLocks} locks are listed.";
+        else if (locks > MaxLocks) yield return $"Only {MaxLocks} of {locks} locks are listed.";
 
         static string Name(IReadOnlyCollection<string> nodes) => string.Join(", ", nodes.Take(MaxNodesNamed))
             + (nodes.Count > MaxNodesNamed ? $" and {nodes.Count - MaxNodesNamed} more" : "");

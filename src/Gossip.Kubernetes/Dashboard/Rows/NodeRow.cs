@@ -14,7 +14,7 @@ static class NodeRow
     public static JsonObject ToJson(NodeView node, ClusterView view, Visitor visitor)
     {
         var (member, total) = (node.Member, node.Member.Card.Allocatable);
-        var free = member.HasPods && member.Capacity.Version + member.Capacity.Boot > 0 ? member.Capacity.Free : total;
+        var free = member.HasPods && member.Capacity.IsNewerThan(Capacity.Unknown) ? member.Capacity.Free : total;
         return new JsonObject
         {
             ["name"] = member.Name,

@@ -34,14 +34,14 @@ readonly record struct PodRow(PodState State, string Reason = "", string Message
 
     public static PodRow Of(PodView pod, ClusterIndex cluster)
     {
+        // First, because a container that ends on SIGTERM has an exit code, and that is no failure.
+        if (pod.Deleting || pod.Standing is { Status.Draining: true }) return new(PodState.Terminating);
         if (pod.Phase == PodPhase.Succeeded) return new(PodState.Succeeded, PodReasons.Completed);
         if (pod.Phase == PodPhase.Failed) return OfFailed(pod);
-        if (pod.Deleting) return new(PodState.Terminating);
         if (pod.Standing is not { Status: var status } placement)
-            return new(PodState.Pending, pod.HasFailedScheduling || !pod.Template.SchedulingGates.IsEmpty ? PodConditions.Unplaced(pod) : "");
+            return new(PodState.Pending, IsHeldBack(pod) ? PodConditions.Unplaced(pod) : "");
         if (cluster.Node(placement.Node) is not { Member.HasPods: true })
             return new(PodState.Unready, NodeLost, $"its node {pod.NodeName} does not respond");
-        if (status.Draining) return new(PodState.Terminating, status.Reason, status.Message);
         if (status.Ready) return new(PodState.Ready);
         foreach (var container in status.Containers)
             if (IsFailing(container) && pod.Template.Find(container.Name) is not { Role: ContainerRole.Ephemeral })
@@ -52,10 +52,13 @@ readonly record struct PodRow(PodState State, string Reason = "", string Message
     public static string Describe(in ContainerState container) => container switch
     {
         { Stage: ContainerStage.Terminated } => Exit(container.Name, container.ExitCode, container.Reason, container.Message),
-        { Last: { } last } and ({ Stage: ContainerStage.Running } or { Reason: PodReasons.CrashLoopBackOff }) =>
+        { Last: { } last } when container.Reason == PodReasons.CrashLoopBackOff || !IsFailing(container) =>
             Exit(container.Name, last.ExitCode, last.Reason, last.Message),
         _ => $"container {container.Name}: {(container.Message.Length > 0 ? container.Message : container.Reason)}",
     };
+
+    /// <summary>Other pods without a node only wait for their auction.</summary>
+    static bool IsHeldBack(PodView pod) => pod.HasFailedScheduling || !pod.Template.SchedulingGates.IsEmpty;
 
     static string Exit(string container, int code, string reason, string message) => $"container {container} exited with code {code}"
         + (reason is "" or PodReasons.Error or PodReasons.Completed ? "" : $" ({reason})") + (message.Length > 0 ? $": {message}" : "");

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard.Streaming;
 
-/// <summary>Writes a response as lines of JSON, each flushed at once. All lines share one gzip window, so repeated names cost little.</summary>
+/// <summary>Writes a response as lines of JSON, each flushed at once. They share one gzip window, so repeats cost little.</summary>
 sealed class FrameWriter : IDisposable
 {
     const int FlushAt = 32 << 10;
@@ -38,7 +38,8 @@ sealed class FrameWriter : IDisposable
     {
         var target = gzip ?? (Stream)buffer;
         // Not the serializer: the shared pool would keep the buffers that it rents for a first frame, megabytes of them.
-        using (var json = new Utf8JsonWriter(target, new JsonWriterOptions { Encoder = JsonBytes.PlainOptions.Encoder })) frame.WriteTo(json);
+        using (var json = new Utf8JsonWriter(target, new JsonWriterOptions { Encoder = JsonBytes.PlainOptions.Encoder }))
+            frame.WriteTo(json);
         target.WriteByte((byte)'\n');
         target.Flush();
         return SendAsync(cancel);

@@ -12,7 +12,7 @@ namespace Gossip.Kubernetes.Dashboard.Streaming;
 /// <summary>Worst first.</summary>
 enum ProblemKind : byte { Majority, Voter, Node, Rollout, CrashLoop, Image, Config, Pending, Failed, Unready, Condition }
 
-/// <summary>What is wrong in the part of the cluster that a visitor sees. It is told of changes, and keeps only what is not healthy.</summary>
+/// <summary>What is wrong in the part of the cluster that a visitor sees. It keeps only what is not healthy.</summary>
 sealed class Problems(Visitor visitor)
 {
     const int MaxListed = 50, MaxMessageBytes = 500;
@@ -45,7 +45,7 @@ sealed class Problems(Visitor visitor)
     public void OnPod(PodId id, PodView? pod, ClusterIndex cluster, long now, bool isFirstSight = false)
     {
         var row = pod is null ? default : PodRow.Of(pod, cluster);
-        if (pod is null or { Deleting: true } || row.State is PodState.Succeeded or PodState.Terminating
+        if (pod is null || row.State is PodState.Succeeded or PodState.Terminating
             || row.State == PodState.Ready && CrashingIn(pod, now) is null)
         {
             pods.Remove(id);
@@ -59,8 +59,9 @@ sealed class Problems(Visitor visitor)
 
     public void OnWorkload(ObjectName name, WorkloadRow? row)
     {
-        if (row is not { Failure: { } failure, Workload: { Deleting: false, Job: var job } }) workloads.Remove(name);
-        else workloads[name] = new(job is null ? ProblemKind.Rollout : ProblemKind.Failed, job is null, "workload", name.ToString(), failure);
+        if (row is not { Failure: { } failure, Workload.Deleting: false }) workloads.Remove(name);
+        else if (row.Workload.Job is null) workloads[name] = new(ProblemKind.Rollout, true, "workload", name.ToString(), failure);
+        else workloads[name] = new(ProblemKind.Failed, false, "workload", name.ToString(), failure);
     }
 
     public void OnNode(string name, NodeView? node, ClusterView view)
@@ -71,7 +72,7 @@ sealed class Problems(Visitor visitor)
             MemberState.Dead => [new(ProblemKind.Node, true, "node", name, "the node stopped responding")],
             MemberState.Suspect => [new(ProblemKind.Node, false, "node", name, "the node does not respond, and may have failed")],
             MemberState.Away => [new(ProblemKind.Node, false, "node", name, "the node's process is stopped; its pods keep running")],
-            _ => [.. NodeConditions.Troubles(node, view).Select(trouble => new Problem(ProblemKind.Condition, false, "node", name, trouble))],
+            _ => [.. NodeConditions.Troubles(node, view).Select(text => new Problem(ProblemKind.Condition, false, "node", name, text))],
         };
         if (found.Length > 0) nodes[name] = found;
         else nodes.Remove(name);
@@ -116,9 +117,12 @@ sealed class Problems(Visitor visitor)
     static ContainerState? CrashingIn(PodView pod, long now)
     {
         foreach (var container in pod.Standing?.Status.Containers ?? [])
-            if (container is { Restarts: >= 2, Stage: ContainerStage.Running, Last.ExitCode: not 0 }
-                && now - container.Since.UnixMilliseconds < StableAfter)
+        {
+            if (container is not { Restarts: > 0, Last.ExitCode: not 0 }) continue;
+            if (container.Stage == ContainerStage.Waiting) return container;
+            if (container is { Stage: ContainerStage.Running, Restarts: > 1 } && now - container.Since.UnixMilliseconds < StableAfter)
                 return container;
+        }
         return null;
     }
 

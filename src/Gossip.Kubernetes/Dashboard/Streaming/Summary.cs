@@ -11,7 +11,7 @@ using Gossip.Kubernetes.Security.Access;
 
 namespace Gossip.Kubernetes.Dashboard.Streaming;
 
-/// <summary>Makes the frames of one stream. It keeps the view that the client has, and no rows: two views share what has not changed.</summary>
+/// <summary>Makes the frames of one stream. It keeps the view that the client has, and no rows, because views share their data.</summary>
 sealed class Summary(Visitor visitor, ClusterIndex first)
 {
     static readonly Permission NodeUsage = new("list", "metrics.k8s.io", "nodes");
@@ -70,7 +70,8 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
         PodView[] pods = [.. view.PodIndex.All.Where(IsVisible)];
         foreach (var pod in pods) problems.OnPod(pod.Id, pod, Shown, now, isFirstSight: true);
         foreach (var pod in PodInstances.Of(pods, Shown)) unsent.Enqueue(("pods", "", PodRow.ToJson(pod, Shown)));
-        AddServices(Shown.ObjectsOf(ServiceKind.Instance.Kind).Select(held => held.Name).Union([SystemService.Api, SystemService.Dns]), Shown);
+        var services = Shown.ObjectsOf(ServiceKind.Instance.Kind).Select(held => held.Name);
+        AddServices(services.Union([SystemService.Api, SystemService.Dns]), Shown);
     }
 
     void Compare(ClusterChange change, long now)
