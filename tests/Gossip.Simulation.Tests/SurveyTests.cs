@@ -14,7 +14,8 @@ namespace Gossip.Simulation.Tests;
 
 public sealed class SurveyTests
 {
-    readonly World world = new(4, 1, NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", WorldFaults.None);
+    readonly World world =
+        new(4, 1, NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", WorldFaults.None with { Seeds = 1, KeepsVoters = true });
 
     [Fact]
     public void A_survey_lists_what_other_hosts_hold_and_says_what_it_could_not_learn()
