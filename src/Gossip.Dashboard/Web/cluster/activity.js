@@ -24,6 +24,7 @@ function add(entry) {
 function describe(before, after) {
   if (!before) return 'joined';
   if (!after) return 'was removed';
+  if (before.state === 'suspect' && after.state === 'alive') return 'responds again';
   if (before.state !== after.state) return nodeNews[after.state];
   if (before.cordoned !== after.cordoned) return after.cordoned ? 'was cordoned' : 'was uncordoned';
 }

@@ -38,8 +38,8 @@ export async function get(path, abort) {
   return (await request(path, { signal: abort ? AbortSignal.any([abort, timeout]) : timeout })).json();
 }
 
-export const post = (path, body = {}) => request(path, {
-  method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT),
+export const post = (path, body = {}, signal = AbortSignal.timeout(TIMEOUT)) => request(path, {
+  method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body), signal,
 });
 
 /** Calls `receive` with the text of a response as it arrives. */

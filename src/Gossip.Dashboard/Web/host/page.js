@@ -14,7 +14,7 @@ import { Badge } from '../ui/status.js';
 const POLL = 1_500;
 const MAX_NODES = 4;
 
-const nodes = names =>
+const nodes = names => names.length > 0 &&
   joined([...names.slice(0, MAX_NODES).map(nodeLink), ...names.length > MAX_NODES ? [`${names.length - MAX_NODES} more`] : []]);
 
 const nobody = text => html`<${Badge} tone="warn" text=${text} />`;
@@ -108,6 +108,6 @@ export function HostPage() {
 }
 
 const NothingYet = () => html`
-  <${Empty} title="No host app uses this cluster yet">
-    A .NET app joins with <code>AddGossip()</code>. Its schedules, queues, singletons, locks and shards then appear here.
+  <${Empty} title="No schedules, queues, singletons, locks or shards">
+    They appear here when a .NET app declares them in <code>AddGossip()</code>.
   <//>`;

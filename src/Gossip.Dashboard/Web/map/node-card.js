@@ -35,7 +35,7 @@ export const NodeCard = memo(({ name, node, usage, pods, filter, named }) => {
         ${node?.voter && html`<span class="tag">voter</span>`}
         ${node && html`<${Badge} state=${state} /><${DemoButton} node=${node} />`}
       </header>
-      ${node && html`
+      ${node && !isDown(node) && html`
         <div class="meters"><${CpuMeter} node=${node} usage=${usage} /><${MemoryMeter} node=${node} usage=${usage} /></div>`}
       ${node && !isDown(node) && node.conditions.map(condition => html`<p class="condition" title=${condition}>${condition}</p>`)}
       <div class="pods">
@@ -44,7 +44,7 @@ export const NodeCard = memo(({ name, node, usage, pods, filter, named }) => {
           <a class="more" href=${node ? nodeHref(name) : href('pods', { q: name || 'pending' })}>
             ${number(pods.length - shown.length)} more
           </a>`}
-        ${!pods.length && html`<span class="muted">No pods</span>`}
+        ${!pods.length && html`<span class="muted">${node && isDown(node) ? 'Down. It has no pods.' : 'No pods'}</span>`}
       </div>
     </article>`;
 });

@@ -25,7 +25,7 @@ function Problem({ problem }) {
       <a class="problem ${tone}" href=${links[subject.type]?.(subject.key)} title=${message}>
         <${Icon} name=${tone} />
         <strong>${titles[kind] ?? capitalize(kind)}</strong>
-        <span class="subject">
+        <span class="subject" hidden=${!key}>
           ${namespace && namespace !== 'default' && `${namespace}/`}${nameOf(key)}
           ${workload && problem.count > 1 && html`<span class="muted"> ${count(problem.count, 'pod')}</span>`}
         </span>
@@ -40,19 +40,21 @@ export function Problems({ problems, filter }) {
   const items = problems.items.filter(({ subject }) => subject.type === 'node' || subject.type === 'cluster' || filter.has(subject.key));
   const unlisted = problems.total - problems.items.length;
   const open = route().query.problems === 'all';
+  // The button for the rest takes as much room as one more problem.
+  const folded = items.length > FOLDED + 1 ? items.length - FOLDED : 0;
   const where = filter.namespace && ` in ${filter.namespace}`;
   if (!items.length && !unlisted)
     return html`<p class="card problems problem good"><${Icon} name="good" /><strong>No problems${where}</strong></p>`;
   return html`
     <section class="card problems" aria-label="Problems">
       <${ArrowKeys} label="Problems">
-        <ul>${items.slice(0, open ? undefined : FOLDED).map(problem => html`<${Problem} problem=${problem} />`)}</ul>
+        <ul>${items.slice(0, open || !folded ? undefined : FOLDED).map(problem => html`<${Problem} problem=${problem} />`)}</ul>
       <//>
-      ${(items.length > FOLDED || unlisted > 0) && html`
+      ${(folded > 0 || unlisted > 0) && html`
         <footer>
-          ${items.length > FOLDED && html`
+          ${folded > 0 && html`
             <button class="link" aria-expanded=${open} onClick=${() => setQuery({ problems: open ? '' : 'all' })}>
-              ${open ? 'Show fewer' : `Show ${items.length - FOLDED} more`}
+              ${open ? 'Show fewer' : `Show ${folded} more`}
             </button>`}
           ${unlisted > 0 && html`<span class="muted">The cluster has ${number(problems.total)} problems. Only the worst are listed.</span>`}
         </footer>`}

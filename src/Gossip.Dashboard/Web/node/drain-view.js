@@ -40,7 +40,7 @@ function outcome({ key, gone, note }, name, running) {
 
 /** @param {{name: string, progress: import('./drain.js').Drain}} props */
 export function DrainProgress({ name, progress }) {
-  const pods = Array.from(progress.pods, ([key, entry]) => ({ key, ...entry }));
+  const pods = [...progress.pods.values()];
   const gone = pods.filter(pod => pod.gone).length;
   const [tone, text] = states[progress.state];
   const running = progress.state === 'running';

@@ -2,17 +2,21 @@
 
 import { escapeKey, get, post } from '../cluster/api.js';
 import { Signal, sleep } from '../cluster/signal.js';
+import { evict } from '../pod/evict.js';
 import { toast } from '../ui/toasts.js';
 
 const POLL = 500;
 // A disruption budget allows more once a replacement is ready, which takes seconds.
 const RETRY = 2_000;
+// Of the browser's six connections, the stream, this page and the drain's polling need one each.
+const MAX_EVICTIONS = 3;
 
 /**
  * @typedef {object} Drain
  * @property {'running'|'done'|'stopped'|'failed'} state
- * @property {Map<string, {gone: boolean, note: string, nextTry: number}>} pods
+ * @property {Map<string, {key: string, gone: boolean, note: string, nextTry: number}>} pods `nextTry` is infinite during a try.
  * @property {string} error
+ * @property {Error} [failure] Of an eviction that cannot succeed.
  * @property {() => void} stop
  */
 
@@ -48,14 +52,14 @@ async function evictAll(path, consent, progress, stopped) {
     try {
       const node = await get(path);
       if (!node.pods) throw new Error('Your role does not allow you to list its pods.');
-      if (!node.cordoned && progress.pods.size) throw new Error('It was uncordoned.');
+      if (!node.cordoned) throw new Error('It was uncordoned.');
       const left = new Map(node.pods.filter(mustLeave).map(pod => [pod.key, pod]));
-      for (const key of left.keys()) if (!progress.pods.has(key)) progress.pods.set(key, { note: '', nextTry: 0 });
+      for (const key of left.keys()) if (!progress.pods.has(key)) progress.pods.set(key, { key, note: '', nextTry: 0 });
       for (const [key, entry] of progress.pods) entry.gone = !left.has(key);
       progress.error = '';
       if (!left.size) return 'done';
-      for (const [key, pod] of left)
-        if (node.cordoned && pod.drain === 'evict' && !stopped.aborted) await evict(pod, consent, progress.pods.get(key));
+      if (progress.failure) throw progress.failure;
+      if (!stopped.aborted) startEvictions(node.pods.filter(pod => pod.drain === 'evict'), consent, progress);
     } catch (error) {
       if (!isTransient(error)) throw error;
       progress.error = error.message;
@@ -66,17 +70,18 @@ async function evictAll(path, consent, progress, stopped) {
   return 'stopped';
 }
 
-async function evict(pod, consent, entry) {
-  if (pod.unmanaged && !consent.unmanaged || pod.localData && !consent.localData)
-    throw new Error(`${pod.key} arrived meanwhile, and evicting it would lose it or its data. Start the drain again.`);
-  if (Date.now() < entry.nextTry) return;
-  entry.nextTry = Date.now() + RETRY;
-  try {
-    await post(`pods/${escapeKey(pod.key)}/evict`);
-    entry.note = '';
-  } catch (error) {
-    if (error.status !== 404 && !isTransient(error)) throw error;
-    entry.note = error.status === 404 ? '' : error.message;
+/** Starts the evictions that are due, those that have waited longest first, so that blocked pods do not hold up the others. */
+function startEvictions(pods, consent, progress) {
+  const unagreed = pods.find(pod => pod.unmanaged && !consent.unmanaged || pod.localData && !consent.localData);
+  if (unagreed) throw new Error(`${unagreed.key} arrived meanwhile, and evicting it would lose it or its data. Start the drain again.`);
+  const running = [...progress.pods.values()].filter(entry => entry.nextTry === Infinity).length;
+  const due = pods.map(({ key }) => progress.pods.get(key)).filter(entry => entry.nextTry <= Date.now());
+  for (const entry of due.sort((a, b) => a.nextTry - b.nextTry).slice(0, MAX_EVICTIONS - running)) {
+    entry.nextTry = Infinity;
+    evict(entry.key).then(() => entry.note = '', error => {
+      entry.note = error.status === 404 ? '' : error.message;
+      if (error.status !== 404 && !isTransient(error)) progress.failure = error;
+    }).finally(() => entry.nextTry = Date.now() + RETRY);
   }
 }
 

@@ -35,7 +35,7 @@ export function NodePage({ id: name }) {
     ${node.conditions.map(condition => html`<${Notice}>${condition}<//>`)}
     <div class="columns">
       <div class="stack">
-        ${progress && html`<${DrainProgress} name=${name} progress=${progress} />`}
+        ${progress && (node.cordoned || progress.state === 'failed') && html`<${DrainProgress} name=${name} progress=${progress} />`}
         ${!isDown(node) && html`
           <div class="card totals"><${CpuMeter} node=${node} usage=${usage} /><${MemoryMeter} node=${node} usage=${usage} /></div>`}
         <${Card} title="Pods" aside=${pods.length}>

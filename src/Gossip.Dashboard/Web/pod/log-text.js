@@ -1,7 +1,8 @@
 // Turns a line of a log into text and coloured spans. Colour codes are kept, other escape sequences are dropped, and the remaining
 // control characters are made visible, so that a line can neither hide nor rewrite anything.
 
-const escapes = /\x1b\[([0-?]*)[ -/]*([@-~])/g;
+// A control sequence with its parameters and command, a choice of character set, or a window title or link.
+const escapes = /\x1b(?:\[([0-?]*)[ -/]*([@-~])|[()][0-~]|\][^\x07\x1b]*(?:\x07|\x1b\\))/g;
 const controls = /[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
 
 const visible = text =>

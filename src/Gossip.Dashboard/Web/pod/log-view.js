@@ -1,6 +1,6 @@
 import { lineElement } from './log-text.js';
 
-export const MAX_LINES = 5_000;
+const MAX_LINES = 5_000;
 const MAX_LINE_LENGTH = 16_384;
 // Long lines fill the view sooner.
 const MAX_CHARACTERS = 2_000_000;

@@ -1,12 +1,13 @@
-import { escapeKey, post } from '../cluster/api.js';
+import { escapeKey } from '../cluster/api.js';
 import { confirm } from '../ui/actions.js';
 import { Events } from '../ui/events.js';
-import { bytes, cores, count, kindOf, nameOf } from '../ui/format.js';
+import { bytes, capitalize, cores, count, kindOf, nameOf } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html, useRef } from '../ui/html.js';
-import { Card, Facts, Forbidden, Heading, labels, Missing, nodeLink, Notice, Outdated, time, workloadLink } from '../ui/parts.js';
+import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, nodeLink, Notice, Outdated, time, workloadLink } from '../ui/parts.js';
 import { href, route } from '../ui/route.js';
 import { Badge, PodBadge } from '../ui/status.js';
+import { evict } from './evict.js';
 import { Logs } from './logs.js';
 import { Terminal } from './terminal.js';
 import { Why } from './why.js';
@@ -38,7 +39,8 @@ export function PodPage({ id, tab }) {
     ${tab === 'logs' && (pod.can.log ? html`<${Logs} pod=${pod} />` : html`<${Card}><${Forbidden} what="its logs" /><//>`)}
     ${pod.can.exec
       ? html`<${Terminal} pod=${pod} shown=${tab === 'terminal'} />`
-      : tab === 'terminal' && html`<${Card}><${Forbidden} what="a terminal in this pod" /><//>`}`;
+      : tab === 'terminal' && html`
+        <${Card}><${Empty} title="No terminal">It needs a running container, and a role that allows <code>pods/exec</code>.<//><//>`}`;
 }
 
 const askToEvict = pod => confirm({
@@ -49,13 +51,14 @@ const askToEvict = pod => confirm({
   verb: 'Evict',
   danger: true,
   done: `Evicted ${pod.name}.`,
-  run: () => post(`pods/${escapeKey(pod.key)}/evict`),
+  run: () => evict(pod.key),
 });
 
 const Overview = ({ pod }) => html`
   <div class="columns">
     <div class="stack">
-      ${pod.node && pod.message && pod.state !== 'ready' && html`<${Notice}>${pod.message}<//>`}
+      ${pod.node && pod.message && pod.state !== 'ready' && html`
+        <${Notice} tone=${pod.state.startsWith('fail') ? 'bad' : 'warn'}>${capitalize(pod.message)}<//>`}
       <${Why} pod=${pod} />
       <${Events} events=${pod.events} of=${pod.name} />
     </div>

@@ -7,7 +7,8 @@ import { Card, nodeLink, Notice, time } from '../ui/parts.js';
 import { Badge } from '../ui/status.js';
 
 export function Why({ pod }) {
-  const { headline, round, bids, rejections, diagnosis, remarks } = pod.why;
+  const { headline, round, bids, rejections, diagnosis } = pod.why;
+  const remarks = pod.why.remarks.filter(remark => !/^round \d/.test(remark)); // Round says it better
   const best = Math.max(...bids.map(bid => bid.score));
   return html`
     <${Card} name="why" title=${pod.node ? `Why it is on ${pod.node}` : pod.state === 'pending' ? 'Why it is pending' : 'Placement'}>
@@ -20,7 +21,8 @@ export function Why({ pod }) {
             ${bids.map(bid => html`<${Bid} key=${bid.node} ...${bid} max=${best} />`)}
             ${rejections.map(({ node, reason }) => html`
               <li key=${node} class="rejection">
-                <span class="bidder">${nodeLink(node)}</span><span>${reason}</span><${Badge} tone="warn" text="Rejected" />
+                <span class="bidder">${nodeLink(node)}</span><span>${reason}</span>
+                ${reason === 'no response' ? html`<${Badge} text="No bid" />` : html`<${Badge} tone="warn" text="Rejected" />`}
               </li>`)}
           </ol>`}
         ${remarks.length > 0 && html`<ul class="remarks">${remarks.map(remark => html`<li>${capitalize(remark)}</li>`)}</ul>`}
@@ -30,7 +32,7 @@ export function Why({ pod }) {
 
 const Round = ({ auctioneer, asked, bids, at, shown }) => html`
   <p class="muted">
-    ${nodeLink(auctioneer)} ran the auction ${time(at)}. It asked ${count(asked, 'node')}, and ${number(bids)} bid.
+    ${nodeLink(auctioneer)} ran the auction ${time(at)}. It asked ${count(asked, 'node')}, and ${bids ? number(bids) : 'none'} bid.
     ${shown < asked && shown > 0 && ` The best ${shown === 1 ? 'response is' : `${shown} responses are`} kept.`}
   </p>`;
 

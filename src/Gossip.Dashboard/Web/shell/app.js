@@ -20,7 +20,6 @@ function App() {
   // The tabs of a pod are one page, so that switching them keeps the focus and the terminal.
   const page = path.slice(0, path[0] === 'pods' ? 3 : undefined).join('/');
   const main = useFocusOnChange(page);
-  useEffect(() => addEventListener('keydown', focusFilter), []);
   const stale = cluster.loaded && connection.state === 'stale';
   return html`
     <button class="skip primary" onClick=${() => main.current.focus()}>Skip to the content</button>
@@ -96,4 +95,5 @@ function StaleBanner() {
     </div>`;
 }
 
+addEventListener('keydown', focusFilter);
 render(html`<${App} />`, document.getElementById('app'));

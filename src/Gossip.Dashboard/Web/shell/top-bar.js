@@ -32,7 +32,8 @@ export function TopBar({ section }) {
           <a href=${href(path, { ns })} aria-current=${path === section ? 'page' : null}>${title}</a>`)}
       </nav>
       <div class="session">
-        ${admitted && html`<span class="identity">${cluster.user} <span class="muted">via</span> ${cluster.self}</span>`}
+        ${admitted && html`
+          <span class="identity">${cluster.user}<span class="muted">${cluster.self && ` via ${cluster.self}`}</span></span>`}
         <span id="connection" role="status"><${Badge} tone=${tone} text=${state} /></span>
         <button class="plain" aria-label="Switch between light and dark" title="Light or dark" onClick=${switchTheme}>
           <${Icon} name="theme" />

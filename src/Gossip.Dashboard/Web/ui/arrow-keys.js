@@ -1,6 +1,6 @@
 import { html } from './html.js';
 
-const ITEMS = 'a[href], button:not(:disabled)';
+const ITEMS = 'a[href], button:not(:disabled), summary';
 
 /**
  * Makes any number of links and buttons one tab stop. Left and Right go through them, Up and Down go from one `data-row` to the next,

@@ -6,7 +6,7 @@ import { route, setQuery } from './route.js';
 const PAGE_SIZE = 100;
 
 /**
- * A table that shows a page of rows at a time. On a phone each row becomes a block.
+ * A table that shows a page of rows at a time, without the columns that are empty. On a phone each row becomes a block.
  * @param {object} props
  * @param {Object<string, (row: any) => any>} props.columns The content of a cell, by the heading of its column.
  * @param {string} [props.pageKey] The query parameter for the page number, if a view has several tables.
@@ -16,7 +16,8 @@ export function DataTable({ label, rows, columns, keyOf = row => row.key ?? row.
   const page = Math.max(1, Math.min(pages, parseInt(route().query[pageKey]) || 1));
   const start = (page - 1) * PAGE_SIZE;
   const shown = rows.slice(start, start + PAGE_SIZE);
-  const cells = Object.entries(columns);
+  const filled = Object.entries(columns).map(([heading, cell]) => [heading, shown.map(cell)])
+    .filter(([, cells]) => cells.some(cell => cell || cell === 0));
   const turn = (text, to) => html`
     <button disabled=${to < 1 || to > pages} onClick=${event => {
       setQuery({ [pageKey]: to });
@@ -25,10 +26,12 @@ export function DataTable({ label, rows, columns, keyOf = row => row.key ?? row.
   return html`
     <${ArrowKeys} label=${label} name="table">
       <table>
-        <thead><tr>${cells.map(([heading]) => html`<th scope="col">${heading}</th>`)}</tr></thead>
+        <thead><tr>${filled.map(([heading]) => html`<th scope="col">${heading}</th>`)}</tr></thead>
         <tbody>
-          ${shown.map(row => html`
-            <tr key=${keyOf(row)} data-row>${cells.map(([heading, cell]) => html`<td data-label=${heading}>${cell(row)}</td>`)}</tr>`)}
+          ${shown.map((row, index) => html`
+            <tr key=${keyOf(row)} data-row>
+              ${filled.map(([heading, cells]) => html`<td key=${heading} data-label=${heading}>${cells[index]}</td>`)}
+            </tr>`)}
         </tbody>
       </table>
     <//>

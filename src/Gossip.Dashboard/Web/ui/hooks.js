@@ -1,7 +1,7 @@
 import { get } from '../cluster/api.js';
 import { sleep } from '../cluster/signal.js';
 import { updated } from '../cluster/store.js';
-import { useEffect, useLayoutEffect, useRef, useState } from './html.js';
+import { useLayoutEffect, useRef, useState } from './html.js';
 
 // A busy cluster changes with every frame. A detail page is fetched at most this often.
 const MIN_PAUSE = 250;
@@ -16,7 +16,7 @@ export function useSignal(signal) {
 /** Whether the tab is visible. */
 export function useVisible() {
   const [visible, setVisible] = useState(!document.hidden);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const update = () => setVisible(!document.hidden);
     document.addEventListener('visibilitychange', update);
     return () => document.removeEventListener('visibilitychange', update);

@@ -63,7 +63,7 @@ function Rollout({ kind, state, desired, ready, updated, message }) {
         <div class="pair">
           ${kind === 'Job' ? progress('Succeeded', ready) : [progress('Ready', ready), progress('Up to date', updated)]}
         </div>
-        ${message && html`<p class="muted">${capitalize(message)}</p>`}
+        ${message && state !== 'ready' && html`<p class="muted">${capitalize(message)}</p>`}
       </div>
     <//>`;
 }
