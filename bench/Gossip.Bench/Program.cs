@@ -29,7 +29,7 @@ var verbs = new RootCommand("What Gossip costs, verb by verb. Without a verb: Be
     ScaleBench.Create(), Chatter.Create(), RolloutBench.Create(), CronBench.Create(), SizeBench.Create(),
     DiskBench.Create(), ChurnBench.Create(), DoorBench.Create(), LeaseBench.Create(), ApiBench.Create(), NetworkBench.Create(),
     LifeguardBench.Create(), JoinBench.Create(), TransportBench.Create(), ImagesBench.Create(), ScrapeBench.Create(),
-    StreamBench.Create(),
+    StreamBench.Create(), BrowserBench.Create(),
 };
 if (args is ["-h" or "--help"] || args is [var verb, ..] && verbs.Subcommands.Any(known => known.Name == verb))
     return await verbs.Parse(args).InvokeAsync();

@@ -33,6 +33,13 @@ sealed class UiProcess(Process process) : IAsyncDisposable
         await LogInAsync();
     }
 
+    /// <summary>An unused link, for a browser.</summary>
+    public async Task<string> NewLinkAsync()
+    {
+        await process.StandardInput.WriteLineAsync();
+        return (string)JsonNode.Parse((await process.StandardOutput.ReadLineAsync())!)!["url"]!;
+    }
+
     /// <summary>The first frame of the stream.</summary>
     public async Task<JsonNode> SnapshotAsync()
     {

@@ -1,4 +1,5 @@
 using Gossip.Kubernetes.Tests.Api;
+using Gossip.Tests.Browsers;
 using Gossip.Tests.Engines;
 
 namespace Gossip.EndToEnd.Machines;
@@ -12,7 +13,7 @@ public sealed class GuestbookOverMachinesTests
     public async Task A_message_entered_at_one_node_is_read_at_the_others_also_after_the_masters_machine_died()
     {
         var obstacle = Link.Obstacle ?? DockerEngine.Obstacle ?? Guestbook.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent)
-            ?? BrowserTab.Obstacle ?? ((await Command.RunAsync("which", "helm-3")).ExitCode == 0 ? null : "needs helm-3: see .ci/clients");
+            ?? Chromium.Obstacle ?? ((await Command.RunAsync("which", "helm-3")).ExitCode == 0 ? null : "needs helm-3: see .ci/clients");
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
         var manifests = ApplyTests.Manifests();
         if (manifests is null) Assert.Skip("needs the folder of real manifests: name it in GOSSIP_MANIFESTS");
@@ -65,12 +66,23 @@ public sealed class GuestbookOverMachinesTests
     static async Task BrowseAsync(MachineCluster cluster, int port)
     {
         const string Message = "Typed at 192.0.2.1";
-        await using var tab = new BrowserTab(cluster.Link.Machines[1], Path.Combine(cluster.Folder, "browser"));
-        await tab.OpenAsync();
-        await tab.VisitAsync($"http://192.0.2.1:{port}/form.php", "Guestbook");
+        var machine = cluster.Link.Machines[1];
+        await using var browser = await Chromium.StartAsync(Path.Combine(cluster.Folder, "browser"), machine.Around, machine.Browser);
+        await using var tab = await browser.OpenTabAsync();
+        await tab.ResizeAsync(640, 300);
+        await VisitAsync($"http://192.0.2.1:{port}/form.php", "Guestbook");
+        await tab.ClickAsync("input");
         await tab.EnterAsync(Message);
-        await tab.VisitAsync($"http://192.0.2.3:{port}/form.php", Message);
+        await tab.UntilAsync($"location.href != 'http://192.0.2.1:{port}/form.php'");
+        await VisitAsync($"http://192.0.2.3:{port}/form.php", Message);
         if (Environment.GetEnvironmentVariable("GOSSIP_SCREENSHOT") is { } file) await tab.SaveAsync(file);
+
+        Task VisitAsync(string url, string text) => LocalCluster.UntilAsync($"{url} shows {text}", async () =>
+        {
+            await tab.GoAsync(url);
+            await tab.UntilAsync("document.readyState == 'complete'");
+            return (await tab.TextAsync("body")).Contains(text);
+        });
     }
 
     /// <summary>Each in a namespace of its own, where the same names lead to other pods.</summary>

@@ -1,0 +1,118 @@
+using static Gossip.EndToEnd.Dashboard.DashboardCluster;
+
+namespace Gossip.EndToEnd.Dashboard;
+
+/// <summary>The pages of pods, workloads, nodes, Services and host apps.</summary>
+[SystemTest]
+[Collection<SharedDashboard>]
+public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
+{
+    [Fact]
+    public async Task A_log_is_followed_as_text_and_only_its_end_is_kept()
+    {
+        await OpenAsync("#/pods/default/talker");
+        await Tab.ClickAsync(".tabs a", "Logs");
+        await Tab.SeeAsync(".log", "first line");
+
+        await File.AppendAllTextAsync(Cluster.Said, $"{Markup}\n\e[31mred\e[0m\e[2J\b\r\u202eplain\n");
+        await Tab.SeeAsync(".log div", Markup);
+        await Tab.SeeAsync(".log div", "red^H^M\ufffdplain");
+        await Tab.SeeAsync(".log .ansi-1", "red");
+
+        await File.AppendAllLinesAsync(Cluster.Said, Enumerable.Range(1, 6000).Select(number => $"line {number}"));
+        await Tab.SeeAsync(".log div:last-child", "line 6000");
+        Assert.Equal("line 1001", await Tab.TextAsync(".log div"));
+    }
+
+    [Fact]
+    public async Task A_terminal_runs_commands_follows_the_windows_size_and_can_be_left_by_keyboard()
+    {
+        await OpenAsync("#/pods/default/talker/terminal");
+        await Tab.SeeAsync("button", "Connect");
+        Assert.DoesNotContain(Requests, url => url.Contains("/exec"));
+        await Tab.ClickAsync("button", "Connect");
+        await Tab.SeeAsync(".xterm textarea:focus");
+        await Tab.EnterAsync("PS1=; echo $((6 * 7))-$PASSWORD"); // On a resize, bash redraws a long prompt over the last line.
+        await Tab.SeeAsync(".xterm-rows", "42-correct-horse");
+
+        var rows = await Tab.EvaluateAsync("document.querySelector('.xterm-rows').children.length");
+        await Tab.ResizeAsync(900, 700);
+        rows = await Tab.UntilAsync($"(rows => rows != {rows} && rows)(document.querySelector('.xterm-rows').children.length)");
+        await Tab.EnterAsync($"until stty size | grep -q '^{rows} '; do sleep 0.1; done; echo re$()sized");
+        await Tab.SeeAsync(".xterm-rows", "resized");
+
+        await Tab.PressAsync("Tab", shift: true);
+        await Tab.SeeAsync("button:focus", "Disconnect");
+        await Tab.PressAsync("Tab");
+        await Tab.EnterAsync("exit 3");
+        await Tab.SeeAsync(".toolbar", "Exited with code 3.");
+    }
+
+    [Fact]
+    public async Task A_workload_is_scaled_restarted_and_rolled_back()
+    {
+        await OpenAsync("#/workloads/Deployment/default/web");
+        await Tab.SeeAsync(".revisions td", Markup);
+        await Tab.ClickAsync("button", "Scale");
+        await Tab.SeeAsync("dialog input:focus");
+        await Tab.EnterAsync("2");
+        await Tab.SeeAsync(".revisions tr", "1current2 of 2 ready");
+
+        await Tab.ClickAsync(".actions button", "Restart");
+        await Tab.ClickAsync("dialog button", "Restart");
+        await Tab.SeeAsync(".revisions tr", "2current2 of 2 ready");
+
+        await Tab.ClickAsync("button", "Undo");
+        await Tab.ClickAsync("dialog button", "Roll back");
+        await Tab.SeeAsync(".revisions tr", "3current2 of 2 ready");
+    }
+
+    [Fact]
+    public async Task A_drain_waits_for_a_disruption_budget_and_says_so()
+    {
+        await OpenAsync("#/nodes/node-1");
+        await Tab.SeeAsync("tr:has(.badge.good)", "guarded");
+        await Tab.ClickAsync("button", "Drain");
+        await Tab.ClickAsync("dialog button", "Drain");
+        await Tab.SeeAsync(".heading .badge", "Cordoned");
+        await Tab.SeeAsync(".drain td", "budget");
+
+        await Cluster.PostAsync("workloads/Deployment/default/guarded/scale", new() { ["replicas"] = 0 });
+        await Tab.SeeAsync(".drain .badge", "Drained");
+        await Tab.ClickAsync("button", "Uncordon");
+        await Tab.SeeAsync(".heading .badge", "Ready");
+    }
+
+    [Fact]
+    public async Task A_Service_says_why_an_endpoint_is_out_and_the_pod_shows_its_probes_output_as_text()
+    {
+        await OpenAsync("#/services/default/talker");
+        await Tab.SeeAsync(".endpoints tr", "talkerIn");
+        await Tab.SeeAsync(".endpoints tr", "never-readyOut");
+        await Tab.ClickAsync(".endpoints a", "never-ready");
+        await Tab.SeeAsync(".columns", Markup);
+    }
+
+    [Fact]
+    public async Task In_a_host_app_a_schedule_is_run_and_a_failed_item_retried()
+    {
+        var host = Cluster.Host;
+        await using var held = await host.Locks.AcquireAsync(Markup);
+        await host.Queues.EnqueueAsync(HostApp.Queue, "invoice 7", new EnqueueOptions { Id = Markup });
+        await OpenAsync($"{host.Dashboard}#/host");
+        await Tab.SeeAsync(".host-singletons tr", $"outbox{HostApp.Name}");
+        await Tab.SeeAsync(".host-locks tr", $"{Markup}{HostApp.Name}");
+        await Tab.SeeAsync(".host-shards tr", "0-7");
+
+        await Tab.ClickAsync(".host-schedules button", "Run now");
+        await Tab.SeeAsync(".host-schedules tr", "Succeeded");
+        Assert.True(host.Reported.Task.IsCompleted);
+
+        await Tab.ClickAsync(".host-queues a", "1 failed");
+        await Tab.SeeAsync("td .error", Markup);
+        await Tab.SeeAsync("td code", Markup);
+        await Tab.ClickAsync("td button", "Retry");
+        await Tab.SeeAsync(".empty", "No failed items");
+        Assert.Equal("invoice 7", await host.Mailed.Task.WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+}
