@@ -44,7 +44,7 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Neither_a_viewer_nor_another_namespaces_editor_can_act()
+    public async Task Viewers_read_only_visitors_and_editors_of_other_namespaces_cannot_act()
     {
         string[] actions =
         [
@@ -57,6 +57,13 @@ public sealed class AccessTests : IAsyncLifetime
                 Assert.Equal((path, 403), (path, (await page.SendAsync("POST", path, """{"replicas":2}""")).Code));
             Assert.Contains(
                 "cannot create resource \\\"pods/exec", (await page.SendAsync("GET", $"{Pod}/exec")).Body, StringComparison.Ordinal);
+        }
+        foreach (var (method, path) in actions.Select(path => ("POST", path)).Append(("GET", $"{Pod}/exec")))
+        {
+            var hosted = new DefaultHttpContext { Request = { Method = method, Path = Page.Root + path } };
+            hosted.Features.Set(new HostedCaller(Caller.Unsecured, IsReadOnly: true));
+            await api.HandleAsync(hosted);
+            Assert.Equal((path, 403), (path, hosted.Response.StatusCode));
         }
         Assert.Empty(cluster.Asked);
     }
@@ -129,6 +136,7 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    [SystemTest]
     public async Task Webhooks_and_disruption_budgets_can_deny_an_action()
     {
         await using var webhooks = await ExtensionServer.StartAsync();
@@ -159,21 +167,6 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal(400, (await admin.SendAsync("GET", "queues/mail/failed?after=x")).Code);
         Assert.Equal(400, (await admin.SendAsync("GET", "queues/Mail/failed")).Code);
         Assert.Empty(cluster.Asked);
-    }
-
-    [Theory]
-    [InlineData("POST", "nodes/n1/cordon")]
-    [InlineData("GET", Pod + "/exec")]
-    [InlineData("POST", "schedules/report/run")]
-    [InlineData("POST", "queues/mail/retry")]
-    public async Task A_host_apps_read_only_visitor_cannot_act(string method, string path)
-    {
-        var context = new DefaultHttpContext { Request = { Method = method, Path = Page.Root + path, ContentType = "application/json" } };
-        context.Features.Set(new HostedCaller(Caller.Unsecured, IsReadOnly: true));
-
-        await api.HandleAsync(context);
-
-        Assert.Equal(403, context.Response.StatusCode);
     }
 
     async Task StopAsync()

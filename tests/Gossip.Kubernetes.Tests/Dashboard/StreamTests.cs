@@ -11,6 +11,7 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
     public void Dispose() => admin.Dispose();
 
     [Fact]
+    [SystemTest]
     public async Task The_frames_of_a_rollout_add_up_to_what_a_new_stream_begins_with()
     {
         var ns = await NamespaceAsync();
@@ -103,6 +104,7 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_service_says_why_each_endpoint_is_in_or_out()
     {
         var ns = await NamespaceAsync();
