@@ -14,11 +14,12 @@ namespace Gossip.Bench.Metrics;
 
 /// <summary>
 /// The CPU time of one scrape of <c>/metrics/state</c> over TLS, and what metrics cost between scrapes. The client is curl, so this
-/// process's time is the server's alone. Returns 1 when a goal is missed.
+/// process's time is the server's alone. It keeps its connection for a round of scrapes, as Prometheus does. Returns 1 when a goal is
+/// missed.
 /// </summary>
 static class ScrapeBench
 {
-    const int WarmUp = 15, Scrapes = 15, GoalMilliseconds = 100, GoalBytes = 1_000_000;
+    const int WarmUp = 4, Rounds = 5, Scrapes = 10, GoalMilliseconds = 100, GoalBytes = 1_000_000;
 
     public static Command Create()
     {
@@ -69,15 +70,16 @@ static class ScrapeBench
     static async Task<bool> MeasureAsync(Uri url, string pem, string encoding)
     {
         List<(double Milliseconds, long Allocated, long Sent)> samples = [];
-        for (var i = -WarmUp; i < Scrapes; i++)
+        for (var round = -WarmUp; round < Rounds; round++)
         {
             var (cpu, allocated) = (Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes());
             var sent = await ScrapeAsync(url, pem, encoding);
-            if (i >= 0) samples.Add(((Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds, GC.GetTotalAllocatedBytes() - allocated, sent));
+            (cpu, allocated) = (Environment.CpuUsage.TotalTime - cpu, GC.GetTotalAllocatedBytes() - allocated);
+            if (round >= 0) samples.Add((cpu.TotalMilliseconds / Scrapes, allocated / Scrapes, sent));
         }
         samples.Sort();
-        var median = samples[Scrapes / 2];
-        Console.WriteLine($"{encoding,-8}: median {median.Milliseconds:F0} ms of CPU, max {samples[^1].Milliseconds:F0}; "
+        var median = samples[Rounds / 2];
+        Console.WriteLine($"{encoding,-8}: {median.Milliseconds:F0} ms of CPU ({samples[0].Milliseconds:F0} to {samples[^1].Milliseconds:F0}), "
             + $"{median.Sent / 1e6:F1} MB sent, {median.Allocated / 1e6:F1} MB allocated; goal: at most {GoalMilliseconds} ms");
         return median.Milliseconds <= GoalMilliseconds;
     }
@@ -87,10 +89,10 @@ static class ScrapeBench
         using var curl = Process.Start(new ProcessStartInfo("curl",
         [
             "--silent", "--show-error", "--fail", "--insecure", "--cert", pem, "--header", $"Accept-Encoding: {encoding}",
-            "--output", "/dev/null", "--write-out", "%{size_download}", url.ToString(),
+            "--output", "/dev/null", "--write-out", "%{size_download}\n", $"{url}?scrape=[1-{Scrapes}]",
         ])
         { RedirectStandardOutput = true })!;
-        var size = await curl.StandardOutput.ReadToEndAsync();
+        var size = (await curl.StandardOutput.ReadToEndAsync()).Split('\n')[0];
         await curl.WaitForExitAsync();
         return curl.ExitCode == 0 ? long.Parse(size, CultureInfo.InvariantCulture) : throw new IOException($"curl could not read {url}");
     }

@@ -19,7 +19,10 @@ static class ReportedConditions
     public static ObjectName NameOf(string node) => new(NodeKind.ConditionsKind, "", node);
 
     public static IEnumerable<NodeCondition> Of(string node, ClusterView view) =>
-        from item in JsonTexts.ItemsOf(view.ObjectIndex.Find(NameOf(node))?[Field] ?? default, "conditions")
+        view.ObjectIndex.Find(NameOf(node))?[Field] is { } json ? Read(json) : [];
+
+    static IEnumerable<NodeCondition> Read(ReadOnlyMemory<byte> json) =>
+        from item in JsonTexts.ItemsOf(json, "conditions")
         select new NodeCondition(Text(item, "type"), Text(item, "status"), Text(item, "reason"), Text(item, "message"))
         {
             MissingRuntime = Text(item, "missingRuntime"),

@@ -136,7 +136,8 @@ sealed class NodeKind : ServedKind
         var root = base.Show(held, cluster);
         root["status"] = new JsonObject
         {
-            ["conditions"] = new JsonArray(NodeConditions.Ready("Unknown", "NodeStatusNeverUpdated", "no node with this name has joined")),
+            ["conditions"] = new JsonArray(
+                NodeConditions.ToJson(NodeConditions.Ready("Unknown", "NodeStatusNeverUpdated", "no node with this name has joined"))),
         };
         return root;
     }

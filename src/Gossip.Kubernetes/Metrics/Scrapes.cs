@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
@@ -12,9 +11,6 @@ namespace Gossip.Kubernetes.Metrics;
 /// <summary>Responses in Prometheus' text format.</summary>
 static class Scrapes
 {
-    /// <summary>The compressor writes 8 kB at a time, and each write would be a system call.</summary>
-    const int SendAt = 64 << 10;
-
     public static async Task<ApiAnswer?> OfNodeAsync(HttpContext context, ClusterAccess cluster, Member node, MetricSets sets)
     {
         try
@@ -52,8 +48,8 @@ static class Scrapes
     {
         context.Response.Headers.ContentEncoding = "gzip";
         await context.Response.StartAsync(context.RequestAborted);
-        var sending = new BufferedStream(context.Response.Body, SendAt);
-        await using (var gzip = new GZipStream(sending, CompressionLevel.Fastest, leaveOpen: true)) await write(gzip);
-        await sending.FlushAsync(context.RequestAborted);
+        await using var gzip = new LineGzipStream(context.Response.Body);
+        await write(gzip);
+        await gzip.CompleteAsync(context.RequestAborted);
     }
 }

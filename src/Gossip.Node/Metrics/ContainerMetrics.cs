@@ -75,13 +75,13 @@ static class ContainerMetrics
         await text.WriteAsync(Containers, containers, cancel).ConfigureAwait(false);
         var interfaces = pods.SelectMany(pod => pod.Interfaces.Select(one =>
             ((byte[])[.. LabelsOf(pod.Launch, null, node), (byte)',', .. MetricsText.Encode(("interface", one.Name))], one)));
-        await text.WriteAsync(Interfaces, [.. interfaces], cancel).ConfigureAwait(false);
+        await text.WriteAsync(Interfaces, interfaces, cancel).ConfigureAwait(false);
         var claims = pods.SelectMany(pod => pod.Claims.Select(claim => (pod.Launch.Namespace, Statistics: claim)))
             .DistinctBy(one => (one.Namespace, one.Statistics.Claim))
             .Select(one => (
                 MetricsText.Encode(("namespace", one.Namespace), ("node", node), ("persistentvolumeclaim", one.Statistics.Claim)),
                 one.Statistics));
-        await text.WriteAsync(Claims, [.. claims], cancel).ConfigureAwait(false);
+        await text.WriteAsync(Claims, claims, cancel).ConfigureAwait(false);
     }
 
     /// <summary>The kubelet's <c>/metrics/resource</c>. Its readers take rates from the times of the samples.</summary>
@@ -95,7 +95,7 @@ static class ContainerMetrics
             .SelectMany(pod => pod.Containers.Select(one => new Container(
                 MetricsText.Encode(("container", one.Usage.Container), ("namespace", pod.Launch.Namespace), ("pod", pod.Launch.Name)),
                 one)));
-        await text.WriteAsync(Summary, [.. containers], cancel).ConfigureAwait(false);
+        await text.WriteAsync(Summary, containers, cancel).ConfigureAwait(false);
     }
 
     static IEnumerable<Container> ContainersOf(PodStatistics pod, string node, OomKills kills)

@@ -10,33 +10,42 @@ namespace Gossip.Node.Metrics;
 /// Writes Prometheus' text format 0.0.4 to a stream, a block at a time. A sample is <c>Series().Label(...).Value(...)</c>. Labels that
 /// many samples share are encoded once, by <see cref="Encode"/>. Not thread-safe.
 /// </summary>
-sealed class MetricsText(Stream output) : IDisposable
+sealed class MetricsText(Stream output)
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-    /// <summary>Small enough to stay in the processor's cache until it is compressed.</summary>
-    const int Block = 48 << 10;
+    /// <summary>Small enough to stay in the processor's cache until it is compressed, in one piece.</summary>
+    const int Block = 31 << 10;
 
     /// <summary>The longest number, with the brace and the spaces around it.</summary>
     const int NumberBytes = 40;
 
+    const int RowsAtOnce = 256;
+
     static readonly SearchValues<char> Escaped = SearchValues.Create("\\\"\n");
 
-    byte[] buffer = ArrayPool<byte>.Shared.Rent(Block + Block / 3), name = [];
+    byte[] buffer = new byte[2 * Block], name = [];
     int length;
     string? header;
 
     /// <summary>For the samples that follow; null lets Prometheus use the time of the scrape.</summary>
     public long? UnixMilliseconds { get; set; }
 
+    public Task WriteAsync<T>(IEnumerable<MetricFamily<T>> families, IEnumerable<T> rows, CancellationToken cancel) =>
+        WriteChunksAsync(families, Chunks(rows), cancel);
+
+    /// <summary>One long array would be a large object, and those bring on full garbage collections.</summary>
+    public static T[][] Chunks<T>(IEnumerable<T> rows) => [.. rows.Chunk(RowsAtOnce)];
+
     /// <summary>Writes all samples of one family before the next, as the format demands.</summary>
-    public async Task WriteAsync<T>(IEnumerable<MetricFamily<T>> families, IReadOnlyList<T> rows, CancellationToken cancel)
+    public async Task WriteChunksAsync<T>(IEnumerable<MetricFamily<T>> families, T[][] chunks, CancellationToken cancel)
     {
-        if (rows.Count == 0) return;
+        if (chunks.Length == 0) return;
         foreach (var family in families)
         {
             Family(family.Name, family.Name.EndsWith("_total", StringComparison.Ordinal) ? "counter" : "gauge", family.Help);
-            for (var next = 0; (next = WriteBlock(family, rows, next)) < rows.Count;) await FlushAsync(cancel).ConfigureAwait(false);
+            foreach (var rows in chunks)
+                for (var next = 0; (next = WriteBlock(family, rows, next)) < rows.Length;) await FlushAsync(cancel).ConfigureAwait(false);
         }
     }
 
@@ -71,6 +80,7 @@ sealed class MetricsText(Stream output) : IDisposable
     /// <summary>Adds encoded labels to a series that has some already.</summary>
     public MetricsText With(ReadOnlySpan<byte> labels)
     {
+        if (labels.IsEmpty) return this;
         var free = Reserve(labels.Length + 1);
         free[0] = (byte)',';
         labels.CopyTo(free[1..]);
@@ -96,21 +106,31 @@ sealed class MetricsText(Stream output) : IDisposable
 
     public void Value(bool holds) => Value(holds ? 1 : 0);
 
+    public void Value(long value)
+    {
+        EndLabels();
+        if (value is >= 0 and <= 9) buffer[length++] = (byte)('0' + value);
+        else AppendNumber(value);
+        EndSample();
+    }
+
     public void Value(double value)
     {
-        Reserve(2 * NumberBytes);
-        if (buffer[length - 1] == '{') length--;
-        else buffer[length++] = (byte)'}';
-        buffer[length++] = (byte)' ';
-        if (value is 0 or 1) buffer[length++] = (byte)('0' + (int)value);
-        else if (double.IsInteger(value) && Math.Abs(value) < 1L << 53) AppendNumber((long)value);
+        EndLabels();
+        if (double.IsInteger(value) && Math.Abs(value) < 1L << 53) AppendNumber((long)value);
         else AppendText(Format(value));
-        if (UnixMilliseconds is { } time)
-        {
-            buffer[length++] = (byte)' ';
-            AppendNumber(time);
-        }
-        buffer[length++] = (byte)'\n';
+        EndSample();
+    }
+
+    /// <summary>Such as cores, of millicores. Finding the shortest digits of a double takes five times as long.</summary>
+    public void Thousandths(long value)
+    {
+        EndLabels();
+        AppendNumber(value / 1000);
+        var rest = value % 1000;
+        if (rest > 0) buffer[length++] = (byte)'.';
+        for (; rest > 0; rest = rest % 100 * 10) buffer[length++] = (byte)('0' + rest / 100);
+        EndSample();
     }
 
     /// <summary>A whole sample; none if the value is not known.</summary>
@@ -124,8 +144,6 @@ sealed class MetricsText(Stream output) : IDisposable
         await output.WriteAsync(buffer.AsMemory(0, length), cancel).ConfigureAwait(false);
         length = 0;
     }
-
-    public void Dispose() => ArrayPool<byte>.Shared.Return(buffer);
 
     public static byte[] Encode(params ReadOnlySpan<(string Label, string Value)> labels)
     {
@@ -148,10 +166,30 @@ sealed class MetricsText(Stream output) : IDisposable
         double.IsInfinity(value) ? value > 0 ? "+Inf" : "-Inf" : value.ToString(CultureInfo.InvariantCulture);
 
     /// <returns>The first row that is not written.</returns>
-    int WriteBlock<T>(MetricFamily<T> family, IReadOnlyList<T> rows, int next)
+    int WriteBlock<T>(MetricFamily<T> family, T[] rows, int next)
     {
-        for (var count = rows.Count; next < count && length < Block; next++) family.Write(this, rows[next]);
+        for (; next < rows.Length && length < Block; next++) family.Write(this, rows[next]);
         return next;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    void EndLabels()
+    {
+        Reserve(2 * NumberBytes);
+        if (buffer[length - 1] == '{') length--;
+        else buffer[length++] = (byte)'}';
+        buffer[length++] = (byte)' ';
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    void EndSample()
+    {
+        if (UnixMilliseconds is { } time)
+        {
+            buffer[length++] = (byte)' ';
+            AppendNumber(time);
+        }
+        buffer[length++] = (byte)'\n';
     }
 
     static string Escape(string value) => value.Replace("\\", @"\\", StringComparison.Ordinal)
@@ -169,18 +207,11 @@ sealed class MetricsText(Stream output) : IDisposable
         length += written;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     Span<byte> Reserve(int bytes)
     {
-        if (buffer.Length - length < bytes) Grow(bytes);
+        if (buffer.Length - length < bytes) Array.Resize(ref buffer, 2 * (length + bytes));
         return buffer.AsSpan(length);
-    }
-
-    void Grow(int bytes)
-    {
-        var larger = ArrayPool<byte>.Shared.Rent(2 * (length + bytes));
-        buffer.AsSpan(0, length).CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(buffer);
-        buffer = larger;
     }
 }
 

@@ -28,7 +28,7 @@ sealed class NodeMetrics(
 
     public async Task WriteAsync(MetricSets sets, Stream output, CancellationToken cancel)
     {
-        using var text = new MetricsText(output);
+        var text = new MetricsText(output);
         var view = await look(cancel).ConfigureAwait(false);
         if (sets.HasFlag(MetricSets.Node))
         {

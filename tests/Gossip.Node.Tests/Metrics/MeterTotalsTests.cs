@@ -45,7 +45,7 @@ public sealed class MeterTotalsTests
     static async Task<string[]> ScrapeAsync(NodeMeter meter)
     {
         using var output = new MemoryStream();
-        using var text = new MetricsText(output);
+        var text = new MetricsText(output);
         meter.Totals.Write(text);
         await text.FlushAsync(default);
         return Encoding.UTF8.GetString(output.ToArray()).Split('\n');

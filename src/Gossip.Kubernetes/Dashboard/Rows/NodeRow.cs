@@ -19,7 +19,7 @@ static class NodeRow
         {
             ["name"] = member.Name,
             ["state"] = member.State.ToString().ToLowerInvariant(),
-            ["ready"] = NodeConditions.ReadyCondition(node)["status"].AsText() == "True",
+            ["ready"] = NodeConditions.ReadyCondition(node).Status == "True",
             ["cordoned"] = node.Unschedulable,
             ["voter"] = SeesVoters(visitor) && view.Voters?.Has(member.Id) == true,
             ["version"] = Releases.Of(member),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.Network;
@@ -16,6 +17,9 @@ sealed class ClusterIndex(ClusterView view)
 {
     /// <summary>Pods are listed by name, so those of one workload come together, and a list needs few parsed templates at a time.</summary>
     const int MaxTemplates = 64;
+
+    /// <summary>Reading a template is most of the cost of showing a workload's status, and views share the objects that are unchanged.</summary>
+    static readonly ConditionalWeakTable<ObjectView, StrongBox<ulong?>> Hashes = [];
 
     readonly Dictionary<Uid, (ulong Hash, JsonObject Template)?> templates = [];
     Dictionary<NodeId, NodeView>? nodes;
@@ -85,7 +89,9 @@ sealed class ClusterIndex(ClusterView view)
             : null;
 
     /// <summary>The hash of a workload's present template, to tell updated pods from old ones; null when it cannot be read.</summary>
-    public ulong? TemplateHash(Uid workload) => Template(workload)?.Hash;
+    public ulong? TemplateHash(Uid workload) => Object(workload) is { } held
+        ? Hashes.GetOrAdd(held, static (key, index) => new(index.Template(key.Uid)?.Hash), this).Value
+        : null;
 
     public bool HasNamespace(string name) =>
         name.Length == 0 || NamespaceKind.Initial.Contains(name) || Find(NamespaceKind.Instance.Name("", name)) is { Deleting: false };

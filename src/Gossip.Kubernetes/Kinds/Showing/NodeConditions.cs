@@ -10,41 +10,43 @@ namespace Gossip.Kubernetes.Kinds.Showing;
 /// <summary>A node's conditions: whether it answers, and how its runtimes, its host's rules, its disk and its isolation are.</summary>
 static class NodeConditions
 {
-    public static JsonArray Of(NodeView node, ClusterIndex cluster)
+    public static JsonArray Of(NodeView node, ClusterIndex cluster) => new([.. ListOf(node, cluster).Select(ToJson)]);
+
+    public static List<NodeCondition> ListOf(NodeView node, ClusterIndex cluster)
     {
-        var conditions = new JsonArray(ReadyCondition(node));
+        List<NodeCondition> conditions = [ReadyCondition(node)];
         if (node.Member.Card.Runtimes.Length > 0)
-            conditions.Add((JsonNode)(LostOf(node) is { Length: > 0 } lost
+            conditions.Add(LostOf(node) is { Length: > 0 } lost
                 ? Condition("RuntimeReady", "False", "RuntimeLost",
                     $"the engine of {string.Join(", ", lost)} does not respond; its pods move, other pods keep running")
-                : Condition("RuntimeReady", "True", "RuntimesAnswer", $"{string.Join(", ", node.Member.Card.Runtimes)}: there")));
+                : Condition("RuntimeReady", "True", "RuntimesAnswer", $"{string.Join(", ", node.Member.Card.Runtimes)}: there"));
         if (node.Member.Capacity.HostFault is { Length: > 0 } fault)
-            conditions.Add((JsonNode)Condition("HostRulesAnswer", "False", "HostRuleFailed", fault));
-        conditions.Add((JsonNode)DiskCondition(node.Member.Capacity));
-        conditions.Add((JsonNode)(node.Member.Capacity.Pressures.HasFlag(Pressures.Processes)
+            conditions.Add(Condition("HostRulesAnswer", "False", "HostRuleFailed", fault));
+        conditions.Add(DiskCondition(node.Member.Capacity));
+        conditions.Add(node.Member.Capacity.Pressures.HasFlag(Pressures.Processes)
             ? Condition("PIDPressure", "True", "ProcessesFew", node.Member.Capacity.Unready)
-            : Condition("PIDPressure", "False", "ProcessesAmple", "the machine can start more processes")));
+            : Condition("PIDPressure", "False", "ProcessesAmple", "the machine can start more processes"));
         if (node.Member.Capacity.StoreDamage is { Length: > 0 } damage)
-            conditions.Add((JsonNode)Condition("StoreIntact", "False", "StoreDamaged",
+            conditions.Add(Condition("StoreIntact", "False", "StoreDamaged",
                 $"{damage}; the readable data was kept, and the rest is recovered from peers"));
-        if (ClockOf(node) is { } clock) conditions.Add((JsonNode)Condition("ClockInSync", "False", "ClockOff", clock));
-        if (NewerDataOf(node) is { } newer) conditions.Add((JsonNode)Condition("NewerData", "True", "UpgradeNeeded", newer));
+        if (ClockOf(node) is { } clock) conditions.Add(Condition("ClockInSync", "False", "ClockOff", clock));
+        if (NewerDataOf(node) is { } newer) conditions.Add(Condition("NewerData", "True", "UpgradeNeeded", newer));
         if (node.Labels[IsolationLabel] is { } isolation)
-            conditions.Add((JsonNode)(isolation == "none"
+            conditions.Add(isolation == "none"
                 ? Condition("ProcessIsolation", "False", "PlainProcesses",
                     "process pods share this machine's network, files and process ids")
-                : Condition("ProcessIsolation", "True", "Isolated", $"process pods are isolated by {isolation}")));
+                : Condition("ProcessIsolation", "True", "Isolated", $"process pods are isolated by {isolation}"));
         if (node.Labels[NetworkTerms.PoliciesLabel] is { } isolates)
-            conditions.Add((JsonNode)(isolates == "true"
+            conditions.Add(isolates == "true"
                 ? Condition("NetworkPolicies", "True", "Enforced", "NetworkPolicies are enforced")
                 : Condition("NetworkPolicies", "False", "NoMachineNetwork",
-                    "NetworkPolicies are not enforced on this node: that needs root and --network kernel")));
+                    "NetworkPolicies are not enforced on this node: that needs root and --network kernel"));
         if (cluster.Find(RangeBook.NameOf(node.Member.Name))?[Core.Kinds.PodRangeKind.TroubleField] is { } trouble)
-            conditions.Add((JsonNode)Condition("NetworkUnavailable", "True", "NetworkIncomplete", JsonNode.Parse(trouble.Span).AsText()));
+            conditions.Add(Condition("NetworkUnavailable", "True", "NetworkIncomplete", JsonNode.Parse(trouble.Span).AsText()));
         foreach (var reported in ReportedConditions.Of(node.Member.Name, cluster.View))
         {
-            conditions.RemoveAll(other => other.Below("type").AsText() == reported.Type);
-            conditions.Add((JsonNode)Condition(reported.Type, reported.Status, reported.Reason, reported.Message));
+            conditions.RemoveAll(other => other.Type == reported.Type);
+            conditions.Add(reported);
         }
         return conditions;
     }
@@ -88,12 +90,12 @@ static class NodeConditions
     /// <summary>What a process runtime says of itself.</summary>
     const string IsolationLabel = "gossip.dev/process-isolation";
 
-    static JsonObject DiskCondition(in Capacity capacity) =>
+    static NodeCondition DiskCondition(in Capacity capacity) =>
         capacity.Disk != DiskState.Healthy ? Condition("DiskPressure", "True", $"Disk{capacity.Disk}", capacity.Unready)
         : capacity.Pressures.HasFlag(Pressures.Disk) ? Condition("DiskPressure", "True", "DiskLow", capacity.Unready)
         : Condition("DiskPressure", "False", "DiskHealthy", "the node's disk is healthy and has free space");
 
-    public static JsonObject ReadyCondition(NodeView node) => node.Member switch
+    public static NodeCondition ReadyCondition(NodeView node) => node.Member switch
     {
         { State: MemberState.Dead } => Ready("Unknown", "NodeStatusUnknown", "the node stopped responding"),
         { State: MemberState.Away } =>
@@ -111,13 +113,15 @@ static class NodeConditions
         _ => Ready("True", "NodeReady", "the node responds"),
     };
 
-    public static JsonObject Ready(string status, string reason, string message) => Condition("Ready", status, reason, message);
+    public static NodeCondition Ready(string status, string reason, string message) => Condition("Ready", status, reason, message);
 
-    static JsonObject Condition(string type, string status, string reason, string message) => new()
+    public static JsonObject ToJson(NodeCondition condition) => new()
     {
-        ["type"] = type,
-        ["status"] = status,
-        ["reason"] = reason,
-        ["message"] = message,
+        ["type"] = condition.Type,
+        ["status"] = condition.Status,
+        ["reason"] = condition.Reason,
+        ["message"] = condition.Message,
     };
+
+    static NodeCondition Condition(string type, string status, string reason, string message) => new(type, status, reason, message);
 }

@@ -21,7 +21,7 @@ static class PodInstances
             var awaited = AwaitedBy(pod, cluster);
             if (awaited is not null) yield return awaited with { Name = pod.Name };
             else if (!pod.IsForbidden && !IsAwaited(pod, cluster)) yield return pod;
-            if (pod.Admissions.IsEmpty) continue;
+            if (pod.Admissions.IsEmpty || pod.Admissions is [var only] && ReferenceEquals(only, pod.Standing)) continue;
             foreach (var ending in EndingOf(pod, cluster).DistinctBy(one => one.Name))
                 if (ending.Uid != awaited?.Uid) yield return ending;
         }

@@ -17,10 +17,10 @@ static class ClusterState
 
     public static async Task WriteAsync(ClusterIndex cluster, Stream output, CancellationToken cancel)
     {
-        using var text = new MetricsText(output);
+        var text = new MetricsText(output);
         await text.WriteAsync(NodeSeries.Families, NodeSeries.RowsOf(cluster), cancel);
-        var pods = PodRow.Of(cluster);
-        await text.WriteAsync(PodSeries.Families, pods, cancel);
+        var pods = MetricsText.Chunks(PodRow.Of(cluster));
+        await text.WriteChunksAsync(PodSeries.Families, pods, cancel);
         await text.WriteAsync(ContainerSeries.Main, ContainerSeries.RowsOf(pods, template => template.Containers), cancel);
         await text.WriteAsync(ContainerSeries.Init, ContainerSeries.RowsOf(pods, template => template.InitContainers), cancel);
         foreach (var kind in Kinds) await text.WriteAsync(kind.Families, kind.RowsOf(cluster), cancel);

@@ -94,8 +94,7 @@ sealed class KindSeries(ServedKind kind, string? label = null)
     {
         foreach (var condition in ConditionsOf(row).DistinctBy(one => one.Below("type").AsText()))
             Status.Write(
-                text, StateLabels.Join(row.Labels, MetricsText.Encode(("condition", condition.Below("type").AsText()))),
-                condition.Below("status").AsText());
+                text, row.Labels, condition.Below("status").AsText(), MetricsText.Encode(("condition", condition.Below("type").AsText())));
     });
 
     /// <summary>Only while the object has that condition.</summary>

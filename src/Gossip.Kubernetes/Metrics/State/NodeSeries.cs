@@ -1,7 +1,6 @@
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
-using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Metrics;
 
 namespace Gossip.Kubernetes.Metrics.State;
@@ -38,10 +37,8 @@ static class NodeSeries
         }),
         new("kube_node_status_condition", "The node's conditions.", (text, row) =>
         {
-            foreach (var condition in NodeConditions.Of(row.Node, row.Cluster))
-                Status.Write(
-                    text, StateLabels.Join(row.Labels, MetricsText.Encode(("condition", condition.Below("type").AsText()))),
-                    condition.Below("status").AsText());
+            foreach (var condition in NodeConditions.ListOf(row.Node, row.Cluster))
+                Status.Write(text, row.Labels, condition.Status, MetricsText.Encode(("condition", condition.Type)));
         }),
         new("kube_node_status_capacity", "What the node has.", WriteAllocatable),
         new("kube_node_status_allocatable", "What the node offers to pods.", WriteAllocatable),
@@ -53,7 +50,7 @@ static class NodeSeries
     static void WriteAllocatable(MetricsText text, Row row)
     {
         var offered = row.Node.Member.Card.Allocatable;
-        StateLabels.WriteAmounts(text, row.Labels, [], offered);
+        StateLabels.WriteAmounts(text, offered, row.Labels, [], []);
         text.Series(row.Labels, "resource=\"pods\",unit=\"integer\""u8).Value(offered.Pods);
         foreach (var kind in offered.Devices.Groups.Select(group => group.Kind).Distinct())
             text.Series(row.Labels).Label("resource", StateLabels.NameOf($"gossip.dev/{kind}")).Label("unit", "integer")

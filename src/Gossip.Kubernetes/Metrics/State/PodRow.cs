@@ -11,42 +11,52 @@ using Gossip.Node.Metrics;
 
 namespace Gossip.Kubernetes.Metrics.State;
 
-/// <summary>A pod that kubectl lists, with its labels encoded. Rendering 10,000 pods as JSON would take ten times as long.</summary>
-/// <param name="Status">Null while it has no node.</param>
+/// <summary>
+/// What the metrics need of a pod that kubectl lists. Each family is a pass over all pods, so the values lie side by side: following
+/// the view's references each time would miss the processor's cache at every step.
+/// </summary>
 /// <param name="Labels">Its namespace, name and uid.</param>
 /// <param name="ObjectLabels">Those of its metadata.</param>
-sealed record PodRow(PodView Pod, AdmissionStatus? Status, byte[] Labels, byte[] ObjectLabels, PodRow.Origin From, PodRow.Host At)
+readonly record struct PodRow(PodView Pod, byte[] Labels, byte[] ObjectLabels, PodRow.Origin From, PodRow.Host At)
 {
     /// <summary>What the pods of one owner and template have in common.</summary>
-    public sealed record Origin(byte[] Owner, byte[] Info, string QosClass);
+    public sealed record Origin(byte[] Owner, byte[] Info, byte[] QosClass, PodTemplate Template);
 
     public sealed record Host(byte[] Node, byte[] Address);
 
-    /// <summary>In milliseconds; null while nobody deletes it.</summary>
-    public long? DeletedAt { get; private init; }
+    /// <summary>Null while it has no node.</summary>
+    public AdmissionStatus? Status { get; } = Pod.Standing?.Status;
 
-    public static List<PodRow> Of(ClusterIndex cluster)
+    public PodPhase Phase { get; } = Pod.Phase;
+    public bool IsReady { get; } = Pod.Ready;
+    public bool HasReason { get; } = Pod.Standing is { Status.Reason.Length: > 0 };
+
+    // Unix milliseconds; 0 for not yet.
+    public long CreatedAt { get; } = Pod.CreatedAt.UnixMilliseconds;
+    public long StartedAt { get; } = Pod.Standing?.Status.StartedAt.UnixMilliseconds ?? 0;
+    public long DeletedAt { get; private init; }
+
+    public static IEnumerable<PodRow> Of(ClusterIndex cluster)
     {
-        Dictionary<(Uid, ulong), Origin> origins = [];
         Dictionary<string, Host> hosts = new(StringComparer.Ordinal);
-        Dictionary<Labels, byte[]> encoded = new(ReferenceEqualityComparer.Instance);
-        List<PodRow> rows = new(cluster.View.PodIndex.All.Count);
+        PodRow last = default; // pods are sorted by name, so those that share an origin and labels follow each other
+        Labels? lastLabels = null;
         foreach (var pod in PodInstances.Of(cluster.View.PodIndex.All, cluster))
         {
             var bare = pod.Owner.Kind == PodKind.Instance.Kind ? cluster.Object(pod.OwnerUid) : null;
-            var (key, labels) = ((pod.OwnerUid, pod.Id.Template), bare is null ? pod.Labels : ShownObject.LabelsOf(bare));
-            if (!origins.TryGetValue(key, out var origin)) origins[key] = origin = OriginOf(pod, bare);
-            if (!encoded.TryGetValue(labels, out var own)) encoded[labels] = own = StateLabels.Of(labels);
+            var labels = bare is not null ? ShownObject.LabelsOf(bare) : pod.Edits is null ? pod.InitialLabels : pod.Labels;
             if (!hosts.TryGetValue(pod.NodeName, out var host)) hosts[pod.NodeName] = host = HostOf(pod, cluster);
-            var names = MetricsText.Encode(("namespace", pod.Namespace), ("pod", pod.Name), ("uid", pod.Uid));
-            rows.Add(new PodRow(pod, pod.Standing?.Status, names, own, origin, host)
+            yield return last = new PodRow(
+                pod, MetricsText.Encode(("namespace", pod.Namespace), ("pod", pod.Name), ("uid", pod.Uid)),
+                ReferenceEquals(labels, lastLabels) || labels.Equals(lastLabels) ? last.ObjectLabels : StateLabels.Of(labels),
+                last.Pod?.OwnerUid == pod.OwnerUid && last.Pod.Id.Template == pod.Id.Template ? last.From : OriginOf(pod, bare), host)
             {
-                DeletedAt = !pod.Deleting ? null
+                DeletedAt = !pod.Deleting ? 0
                     : (cluster.Object(pod.OwnerUid)?.Deletion ?? new Deletion(cluster.View.At, pod.Template.TerminationGrace))
                         .Due.UnixMilliseconds,
-            });
+            };
+            lastLabels = labels;
         }
-        return rows;
     }
 
     static Origin OriginOf(PodView pod, ObjectView? bare)
@@ -57,7 +67,8 @@ sealed record PodRow(PodView Pod, AdmissionStatus? Status, byte[] Labels, byte[]
         var info = MetricsText.Encode(
             ("created_by_kind", owner.Below("kind").AsText()), ("created_by_name", owner.Below("name").AsText()),
             ("host_network", pod.Template.HostNetwork ? "true" : "false"), ("priority_class", pod.Template.PriorityClassName));
-        return new Origin(StateLabels.OfOwner(owner), info, PodStatus.Quality(pod.Template));
+        var quality = MetricsText.Encode(("qos_class", PodStatus.Quality(pod.Template)));
+        return new Origin(StateLabels.OfOwner(owner), info, quality, pod.Template);
     }
 
     static Host HostOf(PodView pod, ClusterIndex cluster) => new(
