@@ -40,7 +40,7 @@ sealed class PodStatisticsReader(ProcessContext context)
         };
     }
 
-    /// <summary>Each line of net/dev has the interface, eight numbers of what it received, and eight of what it sent (proc_net(5)).</summary>
+    /// <summary>A line of net/dev has the interface, eight numbers of what it received, and eight of what it sent.</summary>
     static IEnumerable<InterfaceStatistics> InterfacesOf(ProcessPod pod)
     {
         if (pod.Launch.Template.HostNetwork || pod.Sandbox is not { IsAlive: true } sandbox) yield break;

@@ -129,11 +129,13 @@ public sealed class PrometheusTests : IAsyncDisposable
         var chart = ((string[])["/metrics", "/metrics/cadvisor"]).Select(path => $$"""
             - {job_name: direct{{path}}, metrics_path: {{path}}, {{discovered}}}
             - {job_name: proxy{{path}}, {{discovered}}, relabel_configs: [{target_label: __address__, replacement: "{{AddressOf(0)}}"},
-                {source_labels: [__meta_kubernetes_node_name], target_label: __metrics_path__, replacement: /api/v1/nodes/$1/proxy{{path}}}]}
+                {source_labels: [__meta_kubernetes_node_name], target_label: __metrics_path__,
+                 replacement: /api/v1/nodes/$1/proxy{{path}}}]}
 
             """);
         var manual = MetricsManual.Block("Prometheus outside the cluster", "yaml").Replace("30s", "2s", StringComparison.Ordinal)
-            .Replace("10.0.0.5:6443", AddressOf(0), StringComparison.Ordinal).Replace("10.0.0.6:6443", AddressOf(1), StringComparison.Ordinal);
+            .Replace("10.0.0.5:6443", AddressOf(0), StringComparison.Ordinal)
+            .Replace("10.0.0.6:6443", AddressOf(1), StringComparison.Ordinal);
         await File.WriteAllTextAsync(PathOf("prometheus.yml"), manual + string.Concat(chart));
         await File.WriteAllTextAsync(PathOf("rules.yml"), MetricsManual.Block("Alert rules", "yaml"));
         prometheus.BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}");

@@ -51,7 +51,7 @@ static class ScrapeBench
         var pem = Path.GetTempFileName();
         try
         {
-            await File.WriteAllTextAsync(pem, $"{client.ExportCertificatePem()}\n{client.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}");
+            await File.WriteAllLinesAsync(pem, [client.ExportCertificatePem(), client.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()]);
             await ScrapeAsync(new Uri(server.Url, "/api/v1/namespaces"), pem, "identity");
             var before = await MeasureIdleAsync();
             var url = new Uri(server.Url, "/metrics/state");
@@ -79,7 +79,8 @@ static class ScrapeBench
         }
         samples.Sort();
         var median = samples[Rounds / 2];
-        Console.WriteLine($"{encoding,-8}: {median.Milliseconds:F0} ms of CPU ({samples[0].Milliseconds:F0} to {samples[^1].Milliseconds:F0}), "
+        Console.WriteLine($"{encoding,-8}: {median.Milliseconds:F0} ms of CPU "
+            + $"({samples[0].Milliseconds:F0} to {samples[^1].Milliseconds:F0}), "
             + $"{median.Sent / 1e6:F1} MB sent, {median.Allocated / 1e6:F1} MB allocated; goal: at most {GoalMilliseconds} ms");
         return median.Milliseconds <= GoalMilliseconds;
     }

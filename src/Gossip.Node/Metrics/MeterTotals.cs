@@ -131,7 +131,7 @@ sealed class MeterTotals : IDisposable
             text.Sample(one.Labels, count);
         }
 
-        /// <summary>An instrument always has the same tags in the same order, three at most, so their values tell its series apart.</summary>
+        /// <summary>An instrument always has the same tags in the same order, three at most, so their values name a series.</summary>
         Series? Find(ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             var key = (ValueAt(tags, 0), ValueAt(tags, 1), ValueAt(tags, 2));

@@ -6,7 +6,7 @@ namespace Gossip.Kubernetes.Tests.Metrics;
 /// <summary>The alert rules of the manual.</summary>
 public sealed partial class AlertRulesTests
 {
-    /// <summary>All is well for 20 minutes. Then everything goes wrong, and after 20 more the cluster's state is no longer scraped.</summary>
+    /// <summary>All is well for 20 minutes. Then everything goes wrong, and after 20 more the scrapes stop.</summary>
     const string Cases = """
         rule_files: [rules.yml]
         tests:

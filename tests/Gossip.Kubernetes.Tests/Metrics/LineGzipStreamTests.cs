@@ -21,7 +21,8 @@ public sealed class LineGzipStreamTests
         {
             var fresh = new byte[random.Next(maxLine + 1)];
             random.NextBytes(fresh);
-            var line = random.Next(4) == 0 ? [.. fresh.Where(value => value != '\n')] : lines[^random.Next(1, Math.Min(lines.Count, 9) + 1)];
+            var earlier = lines[^random.Next(1, Math.Min(lines.Count, 9) + 1)];
+            var line = random.Next(4) == 0 ? [.. fresh.Where(value => value != '\n')] : earlier;
             var cut = random.Next(line.Length + 1);
             lines.Add([.. line[..cut], .. fresh.Take(random.Next(3)), .. line.Skip(cut + random.Next(3))]);
         }

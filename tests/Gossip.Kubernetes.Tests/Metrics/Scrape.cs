@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Gossip.Kubernetes.Tests.Metrics;
 
-/// <summary>A response in Prometheus' text format. Reading it fails for a malformed line, and for a series or family that comes twice.</summary>
+/// <summary>A response in Prometheus' text format. It fails for a malformed line, and for a series that comes twice.</summary>
 sealed partial class Scrape
 {
     readonly List<(string Name, Dictionary<string, string> Labels, double Value)> samples = [];
@@ -60,6 +60,7 @@ sealed partial class Scrape
         Assert.True(process.ExitCode == 0, $"promtool {string.Join(' ', arguments)}:\n{string.Concat(await said)}");
     }
 
-    [GeneratedRegex("""^(?<series>(?<name>\w+)(\{((?<label>\w+)="(?<text>([^"\\]|\\["\\n])*)"(,(?!\})|(?=\})))+\})?) (?<value>\S+)( \d+)?$""")]
+    [GeneratedRegex(
+        """^(?<series>(?<name>\w+)(\{((?<label>\w+)="(?<text>([^"\\]|\\["\\n])*)"(,(?!\})|(?=\})))+\})?) (?<value>\S+)( \d+)?$""")]
     private static partial Regex Sample();
 }

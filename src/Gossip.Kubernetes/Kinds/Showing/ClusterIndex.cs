@@ -18,7 +18,7 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Pods are listed by name, so those of one workload come together, and a list needs few parsed templates at a time.</summary>
     const int MaxTemplates = 64;
 
-    /// <summary>Reading a template is most of the cost of showing a workload's status, and views share the objects that are unchanged.</summary>
+    /// <summary>Reading the template is most of the cost of a workload's status, and views share unchanged objects.</summary>
     static readonly ConditionalWeakTable<ObjectView, StrongBox<ulong?>> Hashes = [];
 
     readonly Dictionary<Uid, (ulong Hash, JsonObject Template)?> templates = [];

@@ -38,7 +38,7 @@ static class ContainerSeries
         row.Pod, row.Name, row.Node, row.Spec, state.Stage, state.Ready, state.Restarts,
         state.Stage == ContainerStage.Waiting ? PodStatus.WaitingReason(state) : PodStatus.EndReason(state.ExitCode, state.Reason),
         state.Id, state.ImageId,
-        state.Last is { } last ? new(PodStatus.EndReason(last.ExitCode, last.Reason), last.ExitCode, last.At.UnixMilliseconds / 1000) : null);
+        state.Last is { } end ? new(PodStatus.EndReason(end.ExitCode, end.Reason), end.ExitCode, end.At.UnixMilliseconds / 1000) : null);
 
     static MetricFamily<Row>[] Families(string prefix) =>
     [

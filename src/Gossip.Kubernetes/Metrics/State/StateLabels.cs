@@ -6,7 +6,7 @@ using Gossip.Node.Metrics;
 
 namespace Gossip.Kubernetes.Metrics.State;
 
-/// <summary>A label with a fixed set of values, such as a phase. Each value has a series: 1 for the current one, and 0 for the rest.</summary>
+/// <summary>A label with a fixed set of values, such as a phase. Each has a series: 1 for the current one, else 0.</summary>
 sealed class StateSet(string label, params string[] values)
 {
     public static readonly string[] Truth = ["true", "false", "unknown"];

@@ -11,6 +11,8 @@ namespace Gossip.Kubernetes.Metrics.State;
 /// <summary>The metrics of the kinds that make or scale pods.</summary>
 static class WorkloadSeries
 {
+    static readonly (string Field, string Type)[] TargetTypes = [("averageUtilization", "utilization"), ("averageValue", "average")];
+
     public static IEnumerable<KindSeries> All => [Deployments, ReplicaSets, StatefulSets, DaemonSets, Jobs, CronJobs, .. Autoscalers];
 
     static KindSeries Deployments => new KindSeries(DeploymentKind.Instance) { List = DeploymentsWithoutTemplates }
@@ -119,7 +121,7 @@ static class WorkloadSeries
     {
         var resources = (metrics as JsonArray ?? []).Select(metric => metric.Below("resource")).OfType<JsonObject>();
         foreach (var resource in resources.DistinctBy(one => one["name"].AsText()))
-            foreach (var (field, type) in (ReadOnlySpan<(string, string)>)[("averageUtilization", "utilization"), ("averageValue", "average")])
+            foreach (var (field, type) in TargetTypes)
                 if (KindSeries.NumberOf(resource.Below(part, field)) is { } value)
                     text.Series(row.Labels).Label("metric_name", resource["name"].AsText()).Label("metric_target_type", type).Value(value);
     }
