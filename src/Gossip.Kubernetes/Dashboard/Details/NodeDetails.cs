@@ -48,8 +48,6 @@ static class NodeDetails
             ["workload"] = pod.Owner.ToString(),
             ["state"] = row.StateName,
             ["drain"] = Stays(pod) ? "stays" : row.State == PodState.Terminating ? "leaving" : "evict",
-        }
-            .With("unmanaged", pod.Owner.Kind == PodKind.Instance.Kind ? true : null)
-            .With("localData", pod.Template.Volumes.Any(volume => volume is EmptyDirVolume) ? true : null);
+        }.With("localData", pod.Template.Volumes.Any(volume => volume is EmptyDirVolume) ? true : null);
     }
 }
