@@ -62,14 +62,14 @@ sealed class NodeMeter : IDisposable
             "time from pending to placed, for auctions that this node ran", advice: Seconds));
         meter.CreateObservableGauge("gossip.auctions", () => openAuctions, "{pod}", "pods that wait for a node");
         meter.CreateObservableGauge("gossip.replication.rows", () => rows, "{row}", "records in this node's copy of the state");
-        meter.CreateObservableGauge("gossip.replication.synced", () => isSynced ? 1 : 0, null, "1 once it has caught up with a peer");
+        meter.CreateObservableGauge("gossip.replication.synced", () => isSynced ? 1 : 0, "{node}", "1 once it has caught up with a peer");
         meter.CreateObservableCounter("gossip.replication.changes", () => Volatile.Read(ref rowChanges), "{change}", "changes of records");
         meter.CreateObservableCounter("gossip.replication.repairs", () =>
             Volatile.Read(ref repairs), "{change}", "changes that came by anti-entropy, because gossip had not brought them");
         meter.CreateObservableCounter("gossip.replication.unreadable", () => (long)quarantined, "{row}", "records that could not be read");
         storeSync = Totals.FromZero(meter.CreateHistogram("gossip.store.sync.duration", "s", "time to sync the log", advice: Seconds));
         meter.CreateObservableGauge("gossip.store.log.size", () => Volatile.Read(ref logBytes), "By", "the log since the last snapshot");
-        meter.CreateObservableGauge("gossip.store.full", () => isDiskFull ? 1 : 0, null, "1 while the disk has no room for the log");
+        meter.CreateObservableGauge("gossip.store.full", () => isDiskFull ? 1 : 0, "{disk}", "1 while the disk has no room for the log");
         meter.CreateObservableCounter("gossip.store.compactions", () => Volatile.Read(ref compactions), "{snapshot}", "snapshots written");
         requests = meter.CreateCounter<long>("apiserver.request", "{request}", "requests to the API that have ended");
         requestDuration = meter.CreateHistogram("apiserver.request.duration", "s",
