@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
-using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Dashboard.Rows;
 
