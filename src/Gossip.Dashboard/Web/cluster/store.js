@@ -21,6 +21,8 @@ export const cluster = {
   services: new Table(),
   /** @type {Map<string, Table>} The pods of each node that has any. Those without a node are under ''. */
   podsByNode: new Map(),
+  /** @type {Map<string, number>} How many pods each namespace has, if it has any. */
+  podCounts: new Map(),
   /** @type {Map<string, ?[number, number]>} */
   usage: new Map(),
   problems: { total: 0, items: [] },
@@ -47,7 +49,10 @@ export function apply(frame) {
   const pods = update('pods', frame.pods?.map(toPod));
   update('workloads', frame.workloads);
   update('services', frame.services);
-  for (const [before, after] of pods) index(before, after);
+  for (const [before, after] of pods) {
+    index(before, after);
+    if (!before || !after) count(before ?? after, after ? 1 : -1);
+  }
   for (const [node, usage] of Object.entries(frame.usage ?? {})) cluster.usage.set(node, usage);
   cluster.problems = frame.problems ?? cluster.problems;
   updated.emit({ nodes, pods, first, changed: Boolean(frame.changed || frame.reset) });
@@ -82,6 +87,13 @@ function index(before, after) {
   if (!after) return;
   if (!podsByNode.has(after.node)) podsByNode.set(after.node, new Table());
   podsByNode.get(after.node).set(after.key, after);
+}
+
+function count({ key }, change) {
+  const namespace = key.slice(0, key.indexOf('/'));
+  const total = (cluster.podCounts.get(namespace) ?? 0) + change;
+  if (total) cluster.podCounts.set(namespace, total);
+  else cluster.podCounts.delete(namespace);
 }
 
 const none = [];

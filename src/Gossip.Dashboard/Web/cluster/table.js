@@ -1,31 +1,36 @@
-const digits = /\d+/g;
+/** A name with a string that sorts `node-2` before `node-10`, which is much faster than a collator over thousands of names. */
+const ranked = name => ({ name, rank: name.replace(/\d+/g, number => number.padStart(10, '0')) });
 
-/** A string that sorts `node-2` before `node-10`. Much faster than a collator over thousands of names. */
-const rank = key => key.replace(digits, number => number.padStart(10, '0'));
+const byRank = (a, b) => a.rank < b.rank ? -1 : a.rank > b.rank ? 1 : 0;
 
 /** @returns {string[]} The names in natural order. */
-export const sortNames = names =>
-  Array.from(names, name => [rank(name), name]).sort(([a], [b]) => a < b ? -1 : a > b ? 1 : 0).map(([, name]) => name);
+export const sortNames = names => Array.from(names, ranked).sort(byRank).map(({ name }) => name);
 
 /** Rows by key, which are sorted only when they are listed. */
 export class Table extends Map {
-  #keys = null;
+  #order = [];
   #rows = null;
 
   set(key, row) {
-    if (!this.has(key)) this.#keys = null;
     this.#rows = null;
     return super.set(key, row);
   }
 
   delete(key) {
-    this.#keys = this.#rows = null;
+    this.#rows = null;
     return super.delete(key);
   }
 
   /** The rows by key. It is the same array until a row changes, so views can compare it by identity. */
   get rows() {
-    this.#keys ??= sortNames(this.keys());
-    return this.#rows ??= this.#keys.map(key => this.get(key));
+    return this.#rows ??= this.#sorted().map(({ name }) => this.get(name));
+  }
+
+  /** It starts from the last order, because sorting what is nearly sorted takes linear time. */
+  #sorted() {
+    const kept = this.#order.filter(({ name }) => this.has(name));
+    if (kept.length === this.size) return this.#order = kept;
+    const known = new Set(kept.map(({ name }) => name));
+    return this.#order = [...kept, ...[...this.keys()].filter(key => !known.has(key)).map(ranked)].sort(byRank);
   }
 }

@@ -29,13 +29,15 @@ const holders = {
   'Waiting': ({ waiting }) => nodes(waiting),
 };
 
+const took = milliseconds => milliseconds < 1000 ? `${milliseconds} ms` : duration(milliseconds);
+
 function lastRun({ last }) {
   if (!last) return html`<span class="muted">Never</span>`;
   return html`
     <div>
       <${Badge} tone=${last.error ? 'bad' : 'good'} text=${last.error ? 'Failed' : 'Succeeded'} /> ${time(last.startedAt)}
       <p class="message">
-        on ${nodeLink(last.host)}${last.endedAt && `, took ${duration(last.endedAt - last.startedAt)}`}${last.manual && ', run by hand'}
+        on ${nodeLink(last.host)}${last.endedAt && `, took ${took(last.endedAt - last.startedAt)}`}${last.manual && ', on request'}
       </p>
       ${last.error && html`<p class="message error">${last.error}</p>`}
     </div>`;

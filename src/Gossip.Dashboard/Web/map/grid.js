@@ -19,6 +19,8 @@ const densities = [
 ];
 
 const NEAR = '400px';
+// The least that the page has above the map.
+const ABOVE = 250;
 
 /** Pods may name nodes that the user cannot list, or that are gone. Pods without a node come last, so that no card shifts for them. */
 function cardNames() {
@@ -43,7 +45,7 @@ export function NodeGrid({ filter }) {
   const nodes = names.filter(Boolean);
   const pods = names.reduce((total, name) => total + (cluster.podsByNode.get(name)?.size ?? 0), 0);
   const density = densities.find(({ maxNodes, maxPods }) => nodes.length <= maxNodes && pods <= maxPods);
-  const columns = Math.max(1, Math.min(Math.floor(width / density.width), Math.max(2, nodes.length)));
+  const columns = Math.max(1, Math.min(Math.floor(width / density.width), nodes.length > 1 ? nodes.length : names.length));
   const rows = width ? chunks(names, columns) : [];
   return html`
     <section ref=${grid} class="map ${density.name}" style=${{ '--columns': columns }}>
@@ -53,7 +55,7 @@ export function NodeGrid({ filter }) {
           ${rows.map((row, index) => html`
             <${Row} key=${index} names=${row} filter=${filter} height=${density.height} named=${density.name === 'named'}
               always=${density.name !== 'dense' || index === 0 || index === rows.length - 1}
-              atFirst=${index * density.height < innerHeight} />`)}
+              atFirst=${ABOVE + index * density.height < innerHeight} />`)}
         <//>` : html`
         <${Card}>
           ${all.length ? html`<${NoMatch} />` : html`<${Empty} title="Nothing to show">Your role shows no nodes and no pods.<//>`}

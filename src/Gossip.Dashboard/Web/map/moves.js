@@ -9,12 +9,12 @@ const MAX_FLIGHTS = 200;
 
 const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
 
-/** Where the drawn tiles of these pods are. It is relative to the map, which shifts when a problem appears above it. */
+/** Where these pods' tiles are, if they are near the screen. It is relative to the map, which shifts when a problem appears above it. */
 function locate(map, isWanted) {
   const origin = map.getBoundingClientRect();
-  return [...map.querySelectorAll('[data-pod]')].filter(tile => isWanted(tile.dataset.pod)).slice(0, MAX_FLIGHTS).map(tile => {
+  return [...map.querySelectorAll('[data-pod]')].filter(tile => isWanted(tile.dataset.pod)).slice(0, MAX_FLIGHTS).flatMap(tile => {
     const { x, y } = tile.getBoundingClientRect();
-    return { key: tile.dataset.pod, tile, x: x - origin.x, y: y - origin.y };
+    return y < -innerHeight || y > 3 * innerHeight ? [] : [{ key: tile.dataset.pod, tile, x: x - origin.x, y: y - origin.y }];
   });
 }
 

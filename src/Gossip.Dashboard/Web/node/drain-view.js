@@ -10,23 +10,20 @@ import { drain, mustLeave } from './drain.js';
 
 const MAX_NAMES = 5;
 
-function consentTo(name, pods, text) {
-  const names = pods.slice(0, MAX_NAMES).map(pod => nameOf(pod.key)).join(', ') + (pods.length > MAX_NAMES ? ', …' : '');
-  return pods.length > 0 && html`
-    <label class="check"><input type="checkbox" name=${name} required /><span>${text}: ${names}</span></label>`;
-}
+const names = pods => pods.slice(0, MAX_NAMES).map(pod => nameOf(pod.key)).join(', ') + (pods.length > MAX_NAMES ? ', …' : '');
 
 export function askToDrain(node) {
   const pods = (node.pods ?? []).filter(mustLeave);
+  const withData = pods.filter(pod => pod.localData);
   confirm({
     title: `Drain ${node.name}?`,
     body: html`
       <p>This cordons the node and evicts ${count(pods.length, 'pod')}, as fast as their disruption budgets allow. Keep this tab open.</p>
-      ${consentTo('unmanaged', pods.filter(pod => pod.unmanaged), 'Delete the pods that no workload will replace')}
-      ${consentTo('localData', pods.filter(pod => pod.localData), 'Delete the emptyDir data of')}`,
+      ${withData.length > 0 && html`
+        <label class="check"><input type="checkbox" required />Delete the emptyDir data of ${names(withData)}</label>`}`,
     verb: 'Drain',
     danger: true,
-    run: form => drain(node.name, { unmanaged: form.has('unmanaged'), localData: form.has('localData') }),
+    run: () => drain(node.name, withData.length > 0),
   });
 }
 

@@ -26,15 +26,21 @@ export const drainChanged = new Signal();
 
 export const mustLeave = pod => pod.drain !== 'stays';
 
-/** @param {{unmanaged: boolean, localData: boolean}} consent What the user agreed to lose. */
-export async function drain(name, consent) {
+/** Once a pod has a successor, the instance that is still ending is called `NAME-runN`. It counts as the same pod. */
+function evictedAs(pod, progress) {
+  const original = pod.key.replace(/-run\d+$/, '');
+  return pod.drain === 'leaving' && progress.pods.has(original) ? original : pod.key;
+}
+
+/** @param {boolean} mayLoseData Whether the user agreed to evict pods with an emptyDir volume. */
+export async function drain(name, mayLoseData) {
   const path = `nodes/${escapeKey(name)}`;
   await post(`${path}/cordon`);
   const stopped = new AbortController();
   const progress = { state: 'running', pods: new Map(), error: '', stop: () => stopped.abort() };
   drains.set(name, progress);
   drainChanged.emit();
-  evictAll(path, consent, progress, stopped.signal).catch(error => {
+  evictAll(path, mayLoseData, progress, stopped.signal).catch(error => {
     progress.error = error.message;
     return 'failed';
   }).then(state => {
@@ -47,19 +53,19 @@ export async function drain(name, consent) {
 
 const isTransient = error => error.status === 0 || error.status === 409 || error.status === 429 || error.status >= 500;
 
-async function evictAll(path, consent, progress, stopped) {
+async function evictAll(path, mayLoseData, progress, stopped) {
   while (!stopped.aborted) {
     try {
       const node = await get(path);
       if (!node.pods) throw new Error('Your role does not allow you to list its pods.');
       if (!node.cordoned) throw new Error('It was uncordoned.');
-      const left = new Map(node.pods.filter(mustLeave).map(pod => [pod.key, pod]));
-      for (const key of left.keys()) if (!progress.pods.has(key)) progress.pods.set(key, { key, note: '', nextTry: 0 });
+      const left = new Set(node.pods.filter(mustLeave).map(pod => evictedAs(pod, progress)));
+      for (const key of left) if (!progress.pods.has(key)) progress.pods.set(key, { key, note: '', nextTry: 0 });
       for (const [key, entry] of progress.pods) entry.gone = !left.has(key);
       progress.error = '';
       if (!left.size) return 'done';
       if (progress.failure) throw progress.failure;
-      if (!stopped.aborted) startEvictions(node.pods.filter(pod => pod.drain === 'evict'), consent, progress);
+      if (!stopped.aborted) startEvictions(node.pods.filter(pod => pod.drain === 'evict'), mayLoseData, progress);
     } catch (error) {
       if (!isTransient(error)) throw error;
       progress.error = error.message;
@@ -71,9 +77,9 @@ async function evictAll(path, consent, progress, stopped) {
 }
 
 /** Starts the evictions that are due, those that have waited longest first, so that blocked pods do not hold up the others. */
-function startEvictions(pods, consent, progress) {
-  const unagreed = pods.find(pod => pod.unmanaged && !consent.unmanaged || pod.localData && !consent.localData);
-  if (unagreed) throw new Error(`${unagreed.key} arrived meanwhile, and evicting it would lose it or its data. Start the drain again.`);
+function startEvictions(pods, mayLoseData, progress) {
+  const unagreed = pods.find(pod => pod.localData && !mayLoseData);
+  if (unagreed) throw new Error(`${unagreed.key} arrived meanwhile, and evicting it would delete its data. Start the drain again.`);
   const running = [...progress.pods.values()].filter(entry => entry.nextTry === Infinity).length;
   const due = pods.map(({ key }) => progress.pods.get(key)).filter(entry => entry.nextTry <= Date.now());
   for (const entry of due.sort((a, b) => a.nextTry - b.nextTry).slice(0, MAX_EVICTIONS - running)) {

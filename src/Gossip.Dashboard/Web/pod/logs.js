@@ -1,5 +1,6 @@
 import { escapeKey, readText, request } from '../cluster/api.js';
 import { sleep } from '../cluster/signal.js';
+import { capitalize } from '../ui/format.js';
 import { useVisible } from '../ui/hooks.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../ui/html.js';
 import { Notice } from '../ui/parts.js';
@@ -67,7 +68,7 @@ export function Logs({ pod }) {
         ${option('previous', 'Previous run', previous)}${option('timestamps', 'Timestamps', timestamps)}${option('wrap', 'Wrap', wrap)}
         <span class="status" role="status"><${Badge} tone=${states[state][0]} text=${states[state][1]} /></span>
       </div>
-      ${error && html`<${Notice}>${error}<//>`}
+      ${error && html`<${Notice}>${capitalize(error)}<//>`}
       <div ref=${element} class="log ${wrap ? 'wrap' : ''} ${state}" role="log" aria-live="off" aria-label="Log" tabindex="0"
         onScroll=${() => setAtEnd(view.current.isAtEnd)} />
       ${!atEnd && html`<button class="primary to-end" onClick=${() => view.current.scrollToEnd()}>Go to the end</button>`}

@@ -29,7 +29,8 @@ export function PodPage({ id, tab }) {
   return html`
     <${Heading} title=${pod.name} parent=${parent} context=${pod.namespace}
       badges=${gone ? html`<${Badge} state="deleted" />` : html`<${PodBadge} pod=${pod} />`}>
-      ${pod.can.evict && pod.node && !gone && html`<button onClick=${() => askToEvict(pod)}>Evict</button>`}
+      ${pod.can.evict && pod.node && !gone && !['succeeded', 'failed', 'terminating'].includes(pod.state) &&
+        html`<button onClick=${() => askToEvict(pod)}>Evict</button>`}
     <//>
     ${gone ? html`<${Notice}>This pod no longer exists. This is how it last looked.<//>` : html`<${Outdated} error=${error} />`}
     <nav class="tabs" aria-label="Pod">
@@ -45,14 +46,15 @@ export function PodPage({ id, tab }) {
 
 const askToEvict = pod => confirm({
   title: `Evict ${pod.name}?`,
-  body: html`<p>
-    ${kindOf(pod.workload) === 'Pod' ? 'It belongs to no workload, so it will not come back.' : 'It stops, and its workload replaces it.'}
-  </p>`,
+  body: html`<p>It stops, if its disruption budget allows that, and a new auction places it again.</p>`,
   verb: 'Evict',
   danger: true,
   done: `Evicted ${pod.name}.`,
   run: () => evict(pod.key),
 });
+
+const requests = ({ cpu, memory }) =>
+  [cpu && `${cores(cpu)} CPU`, memory && `${bytes(memory)} memory`].filter(Boolean).join(', ') || 'None';
 
 const Overview = ({ pod }) => html`
   <div class="columns">
@@ -67,7 +69,7 @@ const Overview = ({ pod }) => html`
         <${Facts} facts=${{
           Workload: kindOf(pod.workload) !== 'Pod' && workloadLink(pod.workload),
           Node: nodeLink(pod.node), Address: pod.ip, Runtime: pod.runtime,
-          Requests: `${cores(pod.requests.cpu)} CPU, ${bytes(pod.requests.memory)} memory`,
+          Requests: requests(pod.requests),
           Priority: pod.priority || '', Created: time(pod.createdAt), Started: time(pod.startedAt), Labels: labels(pod.labels),
         }} />
       <//>
@@ -79,7 +81,7 @@ const Overview = ({ pod }) => html`
 
 function Container({ name, role, image, state, ready, restarts, reason, message, exitCode }) {
   const ended = state === 'terminated';
-  const tone = ended ? (exitCode ? 'bad' : 'quiet') : ready ? 'good' : 'warn';
+  const tone = ready ? 'good' : exitCode && state !== 'running' ? 'bad' : ended ? 'quiet' : 'warn';
   const text = state === 'running' ? (ready ? 'Ready' : 'Not ready') : reason;
   const notes = [restarts && count(restarts, 'restart'), exitCode !== undefined && `exit code ${exitCode}`, message].filter(Boolean);
   return html`

@@ -16,10 +16,10 @@ export function ServicePage({ id }) {
     <${Heading} title=${service.name} parent=${parent} context=${service.namespace}
       badges=${html`<span class="tag">${service.type}</span>`} />
     <${Outdated} error=${error} />
-    ${service.notes.map(note => html`<${Notice}>${capitalize(note)}<//>`)}
+    ${service.notes.map(note => html`<${Notice} tone=${service.externalName ? 'good' : 'warn'}>${capitalize(note)}<//>`)}
     <div class="columns">
       <div class="stack">
-        <${Endpoints} ...${service} />
+        ${!service.externalName && html`<${Endpoints} ...${service} />`}
         <${Events} events=${service.events} of=${service.name} />
       </div>
       <${Card} title="Details">

@@ -10,7 +10,7 @@ import { route, setQuery } from './route.js';
 
 /**
  * The filter in the URL. It is the same object until the filter changes.
- * @returns {{active: boolean, matches: (text: string) => boolean, has: (key: string) => boolean}}
+ * @returns {{active: boolean, namespace: string, matches: (text: string) => boolean, has: (key: string) => boolean}}
  */
 export function useFilter() {
   const { q = '', ns = '' } = route().query;
@@ -29,10 +29,8 @@ export const matchesPod = (filter, pod) =>
   !filter.active || filter.has(pod.key) && filter.matches(`${pod.key} ${pod.workload} ${pod.node} ${pod.state} ${pod.reason}`);
 
 function namespaces(current) {
-  const names = new Set(current ? [current] : []);
-  for (const key of cluster.pods.keys()) names.add(key.slice(0, key.indexOf('/')));
-  for (const key of [...cluster.workloads.keys(), ...cluster.services.keys()]) names.add(namespaceOf(key));
-  return sortNames(names);
+  const keys = [...cluster.workloads.keys(), ...cluster.services.keys()];
+  return sortNames(new Set([current, ...cluster.podCounts.keys(), ...keys.map(namespaceOf)].filter(Boolean)));
 }
 
 export function FilterBar({ namespaced = true }) {

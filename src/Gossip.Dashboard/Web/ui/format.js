@@ -31,4 +31,5 @@ export function duration(milliseconds) {
 export const relative = (time, now) =>
   Math.abs(time - now) < 1000 ? 'now' : time > now ? `in ${duration(time - now)}` : `${duration(now - time)} ago`;
 
-export const capitalize = text => text.charAt(0).toUpperCase() + text.slice(1);
+/** Leaves a first word such as `node-1` as it is. */
+export const capitalize = text => text.replace(/^[a-z](?=[a-z]*([ :]|$))/, letter => letter.toUpperCase());

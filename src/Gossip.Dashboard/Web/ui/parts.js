@@ -58,7 +58,7 @@ export const workloadLink = key => cluster.workloads.has(key)
   ? html`<a href=${workloadHref(key)}>${swatch(key)}${nameOf(key)}</a>`
   : html`<span>${swatch(key)}${nameOf(key)}</span>`;
 
-export const joined = items => items.flatMap((item, index) => index ? [', ', item] : [item]);
+export const joined = items => html`<span>${items.flatMap((item, index) => index ? [', ', item] : [item])}</span>`;
 
 /** What a detail page shows until it has data. */
 export const Missing = ({ title, parent, error }) => html`
