@@ -39,12 +39,19 @@ sealed class DevTools : IDisposable
 
     async Task ReceiveAsync()
     {
-        while (socket.State == WebSocketState.Open)
+        try
         {
-            await using var stream = WebSocketStream.CreateReadableMessageStream(socket);
-            var message = (await JsonNode.ParseAsync(stream))!;
-            if (message["id"] is { } id && calls.TryRemove((int)id, out var call)) call.SetResult(message);
-            else events.Enqueue(message);
+            while (true)
+            {
+                await using var stream = WebSocketStream.CreateReadableMessageStream(socket);
+                var message = (await JsonNode.ParseAsync(stream))!;
+                if (message["id"] is { } id && calls.TryRemove((int)id, out var call)) call.SetResult(message);
+                else events.Enqueue(message);
+            }
+        }
+        finally
+        {
+            foreach (var unanswered in calls.Values) unanswered.SetResult(new JsonObject()); // A tab may close before it responds.
         }
     }
 

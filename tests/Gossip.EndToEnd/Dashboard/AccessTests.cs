@@ -29,6 +29,29 @@ public sealed class AccessTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.UntilAsync("!window.before && !!document.querySelector('[data-node=node-1]')");
     }
 
+    /// <summary>The API rejects such names and labels, so the test puts them into the responses, as a compromised node could.</summary>
+    [Fact]
+    public async Task Markup_in_names_and_labels_stays_text()
+    {
+        var source = $$"""
+            const parse = JSON.parse;
+            JSON.parse = text => parse(text.replace(/talker|node-2|web|"app"/g, name => name.replace(/[^"]+/, {{Quote(Markup)}})));
+            Response.prototype.json = function () { return this.text().then(JSON.parse); };
+            """;
+        await Tab.Tools.CallAsync("Page.enable");
+        await Tab.Tools.CallAsync("Page.addScriptToEvaluateOnNewDocument", new { source });
+        foreach (var (view, place) in ((string, string)[])
+        [
+            ("", ".node h3"), ("", ".pod"), ("pods", "td a"), ("pods/default/talker", ".tags"), ("pods/default/talker", ".bidder"),
+            ("workloads/Deployment/default/web", "h1"), ("nodes/node-2", ".tags"), ("services/default/talker", ".endpoints"),
+        ])
+        {
+            await OpenAsync($"#/{view}");
+            await Tab.SeeAsync(place, Markup);
+            Assert.Equal(0, (int?)await Tab.EvaluateAsync("document.querySelectorAll('main img').length"));
+        }
+    }
+
     [Fact]
     public async Task A_foreign_page_can_neither_read_nor_act()
     {
@@ -82,7 +105,7 @@ public sealed class AccessTests(DashboardCluster cluster) : BrowserTest(cluster)
             },
             frame: () => loads(add('iframe', { src: base })).then(() => false),
             socket: () => new Promise((onopen, onerror) => Object.assign(
-              new WebSocket(`${base.replace('http', 'ws')}api/${exec}`, ['v5.channel.k8s.io', 'gossip.session.none']), { onopen, onerror })),
+              new WebSocket(`${base}api/${exec}`, ['v5.channel.k8s.io', 'gossip.session.none']), { onopen, onerror })),
           };
           const achieved = [];
           for (const [name, attempt] of Object.entries(attempts)) if (await attempt().catch(() => false)) achieved.push(name);

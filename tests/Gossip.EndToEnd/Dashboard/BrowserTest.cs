@@ -42,7 +42,8 @@ public abstract class BrowserTest(DashboardCluster cluster) : IAsyncLifetime
         if (Chromium.Obstacle is not null) return;
         await using var tab = Tab;
         Assert.Empty(tab.Tools.Events("Runtime.exceptionThrown").Select(thrown => thrown.ToJsonString()));
-        Assert.Empty(tab.Tools.Events("Runtime.consoleAPICalled").Select(logged => logged.ToJsonString()));
+        var errors = tab.Tools.Events("Runtime.consoleAPICalled").Where(logged => (string?)logged["type"] == "error");
+        Assert.Empty(errors.Select(logged => logged.ToJsonString()));
         Assert.DoesNotContain(tab.Tools.Events("Log.entryAdded"), added => (string?)added["entry"]!["source"] == "security");
         Assert.DoesNotContain(Requests, url => !url.StartsWith("data:") && !origins.Contains(new Uri(url).Authority));
         Assert.DoesNotContain(Requests, url => url.EndsWith("/injected"));

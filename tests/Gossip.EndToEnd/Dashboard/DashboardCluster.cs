@@ -43,6 +43,7 @@ public sealed class DashboardCluster : IAsyncLifetime
         await RunAsync("admin", "apply", "-f", PathOf("cluster.yaml"));
         await using var tab = await Browser.OpenTabAsync();
         await tab.GoAsync(await Admin.NewLinkAsync());
+        await tab.SeeAsync($"[data-node={HostApp.Name}].is-ready");
         await tab.SeeAsync(".pod.ready[data-pod='default/talker']");
     }
 

@@ -18,7 +18,7 @@ sealed class HostApp : IAsyncDisposable
     readonly ConcurrentDictionary<HttpContext, bool> streams = new();
     volatile bool isCut;
 
-    /// <param name="markup">Goes into its labels and errors.</param>
+    /// <param name="markup">The error of a failed queue item.</param>
     public HostApp(NodeSetup seed, string markup)
     {
         var builder = WebApplication.CreateSlimBuilder();

@@ -59,6 +59,7 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.SeeAsync(".map :focus", "node-2");
         await Tab.PressAsync("Tab");
         await Tab.UntilGoneAsync(".map:focus-within");
+        await Tab.SeeAsync(".map-rows[tabindex='0']");
         await Tab.PressAsync("Tab", shift: true);
         await Tab.SeeAsync(".map a:focus");
         await Tab.EvaluateAsync("document.querySelector('.map h3 a').focus()");

@@ -21,7 +21,7 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
 
         await File.AppendAllLinesAsync(Cluster.Said, Enumerable.Range(1, 6000).Select(number => $"line {number}"));
         await Tab.SeeAsync(".log div:last-child", "line 6000");
-        Assert.Equal("line 1001", await Tab.TextAsync(".log div"));
+        await Tab.SeeAsync(".log div:first-child", "line 1001");
     }
 
     [Fact]
