@@ -12,7 +12,11 @@ sealed class BrowserTab(DevTools tools) : IAsyncDisposable
 
     static readonly Dictionary<string, int> KeyCodes = new()
     {
-        ["Tab"] = 9, ["Enter"] = 13, ["Escape"] = 27, ["ArrowRight"] = 39, ["ArrowDown"] = 40,
+        ["Tab"] = 9,
+        ["Enter"] = 13,
+        ["Escape"] = 27,
+        ["ArrowRight"] = 39,
+        ["ArrowDown"] = 40,
     };
 
     public DevTools Tools => tools;
