@@ -10,8 +10,8 @@ namespace Gossip.Docs.Tests;
 
 /// <summary>
 /// Compiles each C# block of a page on its own, unchanged, as the Program.cs of a <c>dotnet new web</c> project. Warnings are errors.
-/// Every block may use the variables <c>builder</c> and <c>options</c> without declaring them. A block with no <c>using</c> directive is a
-/// fragment and also gets Gossip's namespaces; one with any must list all that it needs, except what the package adds to
+/// Every block may use the variables <c>builder</c>, <c>app</c> and <c>options</c> without declaring them. A block with no <c>using</c>
+/// directive is a fragment and also gets Gossip's namespaces; one with any must list all that it needs, except what the package adds to
 /// <c>using Gossip;</c>.
 /// </summary>
 static partial class Examples
@@ -35,6 +35,7 @@ static partial class Examples
         static class Given
         {
             public static WebApplicationBuilder builder => null!;
+            public static WebApplication app => null!;
             public static Gossip.Node.GossipOptions options => null!;
         }
         """);

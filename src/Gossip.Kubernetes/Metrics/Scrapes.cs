@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
@@ -32,24 +33,19 @@ static class Scrapes
         response.Headers.CacheControl = "no-cache, private";
         response.Headers.XContentTypeOptions = "nosniff";
         if (HttpMethods.IsHead(context.Request.Method)) return null;
+        var isCompressed = AnswerWriter.TakesGzip(context.Request);
+        if (isCompressed) response.Headers.ContentEncoding = "gzip";
+        await response.StartAsync(context.RequestAborted);
+        await using var gzip = isCompressed ? new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true) : null;
         try
         {
-            await (AnswerWriter.TakesGzip(context.Request) ? CompressAsync(context, write) : write(response.Body));
+            await write(gzip ?? response.Body);
         }
-        catch when (response.HasStarted)
+        catch
         {
             context.Abort(); // or Prometheus would take the part for the whole, and the rest for deleted
             throw;
         }
         return null;
-    }
-
-    static async Task CompressAsync(HttpContext context, Func<Stream, Task> write)
-    {
-        context.Response.Headers.ContentEncoding = "gzip";
-        await context.Response.StartAsync(context.RequestAborted);
-        await using var gzip = new LineGzipStream(context.Response.Body);
-        await write(gzip);
-        await gzip.CompleteAsync(context.RequestAborted);
     }
 }
