@@ -114,6 +114,15 @@ public sealed class AccessTests(DashboardCluster cluster) : BrowserTest(cluster)
         """;
 
     [Fact]
+    public async Task A_user_is_not_told_that_what_the_role_hides_is_healthy()
+    {
+        await OpenAsync(await (await Cluster.StartUiAsync("no-role")).NewLinkAsync());
+        await Tab.SeeAsync(".empty", "Your role shows no nodes and no pods.");
+        Assert.DoesNotContain("No problems", await Tab.TextAsync("main"));
+        Assert.DoesNotContain("No pods yet", await Tab.TextAsync("main"));
+    }
+
+    [Fact]
     public async Task A_user_with_the_view_role_sees_no_Secret_and_can_change_nothing()
     {
         var ann = await Cluster.StartUiAsync("ann");
@@ -122,6 +131,8 @@ public sealed class AccessTests(DashboardCluster cluster) : BrowserTest(cluster)
         await OpenAsync(await ann.NewLinkAsync());
         await Tab.SeeAsync("[data-node=node-2] [data-pod='default/talker']");
         Assert.Equal("#/", (string?)await Tab.EvaluateAsync("location.hash"));
+        await Tab.EvaluateAsync("location.hash = '/?ns=kube-public'");
+        await Tab.SeeAsync(".problems", "No problems in kube-public that your role can see");
 
         foreach (var (view, text) in ((string, string)[])[("workloads/Deployment/default/web", "Rollout"), ("pods/default/talker", "Logs")])
         {

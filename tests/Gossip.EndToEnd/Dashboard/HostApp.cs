@@ -29,6 +29,7 @@ sealed class HostApp : IAsyncDisposable
             (gossip.Name, gossip.Cluster, gossip.Keyring) = (Name, "end-to-end", Keyring.Parse(File.ReadAllText(seed.KeyFile)));
             (gossip.BindAddress, gossip.Port, gossip.LeaveOnStop) = ("127.0.0.1", FreePorts.Take(), false);
             gossip.Seeds.Add($"127.0.0.1:{seed.Port}");
+            gossip.AddWorkload("indexer", copies: 1, (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddSingleton("outbox", (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddShards("tenants", count: 8, (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddSchedule("report", "0 3 29 2 *", (_, _) => Task.FromResult(Reported.TrySetResult()));

@@ -94,6 +94,25 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
     }
 
     [Fact]
+    public async Task A_host_apps_workload_is_restarted_and_its_pod_says_where_its_log_is_and_is_evicted()
+    {
+        await OpenAsync($"{Cluster.Host.Dashboard}#/workloads/Deployment/default/indexer");
+        await Tab.SeeAsync(".revisions tr", "1current1 of 1 ready");
+        await Tab.ClickAsync(".actions button", "Restart");
+        await Tab.ClickAsync("dialog button", "Restart");
+        await Tab.SeeAsync(".revisions tr", "2current1 of 1 ready");
+
+        await Tab.UntilAsync("document.querySelectorAll('td a[href*=indexer-]').length == 1");
+        await Tab.ClickAsync("td a", "indexer-");
+        await Tab.SeeAsync(".why", "run 1");
+        await Tab.ClickAsync(".actions button", "Evict");
+        await Tab.ClickAsync("dialog button", "Evict");
+        await Tab.SeeAsync(".why", "run 2");
+        await Tab.EvaluateAsync("location.hash += '/logs'");
+        await Tab.SeeAsync(".empty", "writes to that app's log");
+    }
+
+    [Fact]
     public async Task In_a_host_app_a_schedule_is_run_and_a_failed_item_retried()
     {
         var host = Cluster.Host;

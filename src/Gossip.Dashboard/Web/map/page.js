@@ -14,13 +14,13 @@ export function MapPage() {
     <${Heading} title="Cluster"><${FilterBar} /><//>
     <div class="map-page">
       <div class="stack">
-        <${Problems} problems=${cluster.problems} filter=${filter} />
+        <${Problems} problems=${cluster.problems} sees=${cluster.sees} filter=${filter} />
         <${Totals} />
         <${NodeGrid} filter=${filter} />
         ${connection.demo && html`<p class="muted">This is a demo. Kill any node, and watch the others take over its pods.</p>`}
       </div>
       <aside class="stack">
-        <${Legend} pods=${cluster.pods} filter=${filter} />
+        ${cluster.sees.pods !== 'none' && html`<${Legend} pods=${cluster.pods} filter=${filter} />`}
         <${Activity} />
       </aside>
     </div>`;

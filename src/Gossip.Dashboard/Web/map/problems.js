@@ -36,15 +36,18 @@ function Problem({ problem }) {
 }
 
 /** Problems of nodes and of the cluster concern every namespace, so no filter hides them. */
-export function Problems({ problems, filter }) {
+export function Problems({ problems, sees, filter }) {
   const items = problems.items.filter(({ subject }) => subject.type === 'node' || subject.type === 'cluster' || filter.has(subject.key));
   const unlisted = problems.total - problems.items.length;
   const open = route().query.problems === 'all';
   // The button for the rest takes as much room as one more problem.
   const folded = items.length > FOLDED + 1 ? items.length - FOLDED : 0;
   const where = filter.namespace && ` in ${filter.namespace}`;
-  if (!items.length && !unlisted)
-    return html`<p class="card problems problem good"><${Icon} name="good" /><strong>No problems${where}</strong></p>`;
+  if (!items.length && !unlisted) {
+    if (!sees.nodes && sees.pods === 'none') return null;
+    const caveat = !(sees.nodes && sees.pods === 'all') && ' that your role can see';
+    return html`<p class="card problems problem good"><${Icon} name="good" /><strong>No problems${where}${caveat}</strong></p>`;
+  }
   return html`
     <section class="card problems" aria-label="Problems">
       <${ArrowKeys} label="Problems">

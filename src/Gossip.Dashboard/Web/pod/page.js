@@ -37,12 +37,24 @@ export function PodPage({ id, tab }) {
       ${link('', 'Overview')}${pod.can.log && link('logs', 'Logs')}${pod.can.exec && link('terminal', 'Terminal')}
     </nav>
     ${!tab && html`<${Overview} pod=${pod} />`}
-    ${tab === 'logs' && (pod.can.log ? html`<${Logs} pod=${pod} />` : html`<${Card}><${Forbidden} what="its logs" /><//>`)}
+    ${tab === 'logs' && (pod.can.log ? html`<${Logs} pod=${pod} />` : html`<${Card}><${NoLogs} pod=${pod} /><//>`)}
     ${pod.can.exec
       ? html`<${Terminal} pod=${pod} shown=${tab === 'terminal'} />`
-      : tab === 'terminal' && html`
-        <${Card}><${Empty} title="No terminal">It needs a running container, and a role that allows <code>pods/exec</code>.<//><//>`}`;
+      : tab === 'terminal' && html`<${Card}><${NoTerminal} pod=${pod} /><//>`}`;
 }
+
+const inHostApp = pod => pod.runtime === 'in-process';
+
+const NoLogs = ({ pod }) => inHostApp(pod)
+  ? html`<${Empty} title="No logs">This pod runs inside a host app, and writes to that app's log.<//>`
+  : html`<${Forbidden} what="its logs" />`;
+
+const NoTerminal = ({ pod }) => html`
+  <${Empty} title="No terminal">
+    ${inHostApp(pod)
+      ? 'This pod runs inside a host app, and has no process of its own.'
+      : html`It needs a running container, and a role that allows <code>pods/exec</code>.`}
+  <//>`;
 
 const askToEvict = pod => confirm({
   title: `Evict ${pod.name}?`,

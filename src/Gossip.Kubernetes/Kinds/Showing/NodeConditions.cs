@@ -19,7 +19,7 @@ static class NodeConditions
             conditions.Add(LostOf(node) is { Length: > 0 } lost
                 ? Condition("RuntimeReady", "False", "RuntimeLost",
                     $"the engine of {string.Join(", ", lost)} does not respond; its pods move, other pods keep running")
-                : Condition("RuntimeReady", "True", "RuntimesAnswer", $"{string.Join(", ", node.Member.Card.Runtimes)}: there"));
+                : Condition("RuntimeReady", "True", "RuntimesAnswer", $"available: {string.Join(", ", node.Member.Card.Runtimes)}"));
         if (node.Member.Capacity.HostFault is { Length: > 0 } fault)
             conditions.Add(Condition("HostRulesAnswer", "False", "HostRuleFailed", fault));
         conditions.Add(DiskCondition(node.Member.Capacity));
