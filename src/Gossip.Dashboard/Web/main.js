@@ -1,9 +1,10 @@
-import { signIn } from './cluster/session.js';
+import { takeLoginCode } from './cluster/session.js';
 import { connect } from './cluster/stream.js';
 
 // A new link from `gossip ui` may be pasted into a tab that is already open.
-addEventListener('hashchange', async () => await signIn() && connect());
+addEventListener('hashchange', () => takeLoginCode() && connect());
 
 // The node prepares the first frame while the views load.
-signIn().then(connect);
+takeLoginCode();
+connect();
 import('./shell/app.js');

@@ -114,6 +114,19 @@ public sealed class AccessTests(DashboardCluster cluster) : BrowserTest(cluster)
         """;
 
     [Fact]
+    public async Task A_login_that_did_not_reach_the_server_is_sent_again()
+    {
+        var ui = await Cluster.StartUiAsync("admin");
+        await Tab.Tools.CallAsync("Network.setBlockedURLs", new { urls = (string[])["*/api/login"] });
+        await OpenAsync(await ui.NewLinkAsync());
+        await Tab.SeeAsync(".gate", "Cannot reach the cluster");
+
+        await Tab.Tools.CallAsync("Network.setBlockedURLs", new { urls = (string[])[] });
+
+        await Tab.SeeAsync("[data-node=node-1]");
+    }
+
+    [Fact]
     public async Task A_user_is_not_told_that_what_the_role_hides_is_healthy()
     {
         await OpenAsync(await (await Cluster.StartUiAsync("no-role")).NewLinkAsync());

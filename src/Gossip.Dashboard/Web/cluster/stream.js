@@ -2,6 +2,7 @@
 // only six connections to an origin.
 
 import { ApiError, get, readText, request } from './api.js';
+import { signIn } from './session.js';
 import { Signal, sleep } from './signal.js';
 import { apply } from './store.js';
 
@@ -64,6 +65,7 @@ async function follow(abort) {
   };
   try {
     watch();
+    await signIn();
     const [session, response] = await Promise.all([get('session', signal), request('stream', { signal })]);
     connection.demo = session.demo;
     let partial = '';
