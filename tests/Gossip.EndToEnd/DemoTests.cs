@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Gossip.Tests.Browsers;
 
 namespace Gossip.EndToEnd;
 
@@ -79,6 +80,29 @@ public class DemoTests
             Assert.Equal(0, await ui.StopAsync());
         }
         leftovers.AssertNone();
+    }
+
+    [Fact]
+    public async Task In_a_browser_one_button_kills_the_node_that_serves_the_page_and_another_starts_it()
+    {
+        Assert.SkipWhen(Chromium.Obstacle is not null, Chromium.Obstacle ?? "");
+        using var leftovers = new Leftovers();
+        // As root its pods would add addresses to the machine, and Chromium would abort its requests.
+        var start = leftovers.Demo("--ui", "--no-open", "--json");
+        foreach (var word in (string[])[start.FileName, "--map-group=1000", "--map-user=1000"]) start.ArgumentList.Insert(0, word);
+        start.FileName = "unshare";
+        await using var demo = await UiProcess.StartAsync(start);
+        await using var browser = await Chromium.StartAsync(Path.Combine(start.Environment["TMPDIR"]!, "browser"));
+        await using var tab = await browser.OpenTabAsync();
+        await tab.GoAsync(await demo.NewLinkAsync());
+        await tab.SeeAsync("[data-node=node-1] .pod.ready");
+
+        await tab.ClickAsync("[aria-label='Kill node-1']");
+        await tab.SeeAsync("[data-node=node-1].is-dead");
+        await tab.SeeAsync(".activity", "moved from node-1");
+
+        await tab.ClickAsync("[aria-label='Start node-1']");
+        await tab.SeeAsync("[data-node=node-1].is-ready");
     }
 
     /// <summary>Plain lines, since this is no terminal.</summary>

@@ -2,8 +2,11 @@ using Gossip.Tests.Browsers;
 
 namespace Gossip.EndToEnd.Dashboard;
 
-/// <summary>Its tests run one after another, on one cluster and in one browser.</summary>
-[CollectionDefinition]
+/// <summary>
+/// Its tests run one after another, on one cluster and in one browser. No other test may run in their network namespace meanwhile:
+/// Chromium aborts its requests, also on loopback, when a bridge or a pod adds an address.
+/// </summary>
+[CollectionDefinition(DisableParallelization = true)]
 public sealed class SharedDashboard : ICollectionFixture<DashboardCluster>;
 
 /// <summary>

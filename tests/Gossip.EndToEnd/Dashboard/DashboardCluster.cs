@@ -62,14 +62,6 @@ public sealed class DashboardCluster : IAsyncLifetime
         return Own(await UiProcess.StartAsync(As(user, "ui", "--no-open", "--json")));
     }
 
-    /// <summary>A cluster of its own, which the caller stops.</summary>
-    internal Task<UiProcess> StartDemoAsync()
-    {
-        var start = As("visitor", "demo", "--ui", "--no-open", "--json");
-        start.Environment["TMPDIR"] = folder.FullName;
-        return UiProcess.StartAsync(start);
-    }
-
     /// <summary>Takes an action behind the browser's back.</summary>
     public async Task PostAsync(string path, JsonObject? body = null)
     {

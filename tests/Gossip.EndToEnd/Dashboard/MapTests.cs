@@ -31,21 +31,6 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
     }
 
     [Fact]
-    public async Task In_the_demo_a_button_kills_the_node_that_serves_the_page_and_another_starts_it()
-    {
-        await using var demo = await Cluster.StartDemoAsync();
-        await OpenAsync(await demo.NewLinkAsync());
-        await Tab.SeeAsync("[data-node=node-1] .pod.ready");
-
-        await Tab.ClickAsync("[aria-label='Kill node-1']");
-        await Tab.SeeAsync("[data-node=node-1].is-dead");
-        await Tab.SeeAsync(".activity", "moved from node-1");
-
-        await Tab.ClickAsync("[aria-label='Start node-1']");
-        await Tab.SeeAsync("[data-node=node-1].is-ready");
-    }
-
-    [Fact]
     public async Task A_problem_leads_to_the_rejections_and_a_placed_pod_to_its_bids()
     {
         await OpenAsync("#/?problems=all");
