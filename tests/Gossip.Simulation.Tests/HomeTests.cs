@@ -25,6 +25,7 @@ public sealed class HomeTests
 
     long NodeCpu => cluster.World.Nodes[0].Config.Card.Allocatable.Cpu.Value;
 
+    [SystemTest]
     [Theory]
     [InlineData(Rebalanced, ""), InlineData(Rebalanced, Claim), InlineData(SpreadFirst, ""), InlineData(SpreadFirst, Claim)]
     public void A_pod_is_not_stopped_for_a_move_that_its_claim_forbids(string annotation, string volumes)
@@ -134,6 +135,7 @@ public sealed class HomeTests
     }
 
     /// <summary>Each side of a partition places one of two pods that may not share a zone. The one with a claim comes later.</summary>
+    [SystemTest]
     [Fact]
     public void Anti_affinity_moves_the_pod_that_can_move_and_not_the_one_with_a_claim()
     {

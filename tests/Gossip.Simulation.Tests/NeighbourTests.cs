@@ -14,6 +14,7 @@ public class NeighbourTests
     public void Pods_that_are_to_be_spread_are(ulong seed) =>
         Cluster.Of(9).Seed(seed).Pods(9).ExpectOneOwnerPerPod().Spread(12).ExpectSpread().For(20.Seconds()).ExpectSpread();
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void Each_side_of_a_partition_keeps_them_apart_and_so_does_the_whole_after_the_heal(ulong seed) =>
         Cluster.Of(12).Seed(seed).Pods(12).ExpectOneOwnerPerPod().Partition(0..6).For(40.Seconds()).Heal().ExpectRest();

@@ -14,6 +14,7 @@ public sealed class VoterChangeTests
 {
     World world = null!;
 
+    [SystemTest]
     [Theory]
     [InlineData(1, true, true), InlineData(1, true, false)]
     [InlineData(2, true, true), InlineData(2, false, true), InlineData(2, false, false)]

@@ -68,6 +68,7 @@ public sealed class SealFuzz
         }
     }
 
+    [SystemTest]
     [Fact]
     public void A_million_hostile_datagrams_are_each_refused_for_their_reason()
     {
