@@ -129,10 +129,13 @@ public sealed class AccessTests(DashboardCluster cluster) : BrowserTest(cluster)
     [Fact]
     public async Task A_user_is_not_told_that_what_the_role_hides_is_healthy()
     {
-        await OpenAsync(await (await Cluster.StartUiAsync("no-role")).NewLinkAsync());
+        await OpenAsync(await (await Cluster.StartUiAsync("deployer")).NewLinkAsync());
         await Tab.SeeAsync(".empty", "Your role shows no nodes and no pods.");
         Assert.DoesNotContain("No problems", await Tab.TextAsync("main"));
         Assert.DoesNotContain("No pods yet", await Tab.TextAsync("main"));
+
+        await Tab.EvaluateAsync("location.hash = '/workloads/Deployment/default/web'");
+        await Tab.SeeAsync(".empty", "No pods that your role can see.");
     }
 
     [Fact]

@@ -10,6 +10,17 @@ metadata: {name: ann-views}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
 subjects: [{kind: User, name: ann}]
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: only-deployments}
+rules: [{apiGroups: [apps], resources: [deployments], verbs: [get, list]}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: only-deployments}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: only-deployments}
+subjects: [{kind: User, name: deployer}]
+---
 # Its log is whatever is appended to the file "said".
 apiVersion: v1
 kind: Pod

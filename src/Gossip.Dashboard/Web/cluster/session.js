@@ -31,7 +31,7 @@ async function redeem(offered) {
     save('token', (await response.json()).token);
     loginError = '';
   } catch (error) {
-    // Browsers abort requests when any address of the machine changes, as when a pod starts. The code is kept for the next attempt.
+    // Chromium aborts requests when any address of the machine changes, as when a pod starts. The code is kept for the next attempt.
     if (!error.status) throw error;
     loginError = error.message;
   }

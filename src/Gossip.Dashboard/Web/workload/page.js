@@ -33,7 +33,8 @@ export function WorkloadPage({ id }) {
         ${workload.kind !== 'CronJob' && html`<${Rollout} ...${workload} />`}
         ${revisions?.length !== 0 && html`<${Revisions} workload=${workload} />`}
         <${Card} title="Pods" aside=${number(pods.length)}>
-          ${pods.length ? html`<${PodTable} rows=${pods} without=${['Workload', 'Namespace']} />` : html`<${Empty}>No pods.<//>`}
+          ${pods.length ? html`<${PodTable} rows=${pods} without=${['Workload', 'Namespace']} />`
+            : html`<${Empty}>${cluster.sees.pods === 'all' ? 'No pods.' : 'No pods that your role can see.'}<//>`}
         <//>
       </div>
       <div class="stack">
