@@ -299,6 +299,14 @@ sealed class NodeMachine
     /// <summary>Everything this node knows, as of now. The same object as long as nothing changed.</summary>
     public ClusterView View(Now now) => views.Build(now);
 
+    /// <summary>The promises that are not being kept now, as far as this node can tell.</summary>
+    public List<HealthProblem> CheckHealth(Now now)
+    {
+        List<HealthProblem> problems = [];
+        foreach (var part in parts.That<INodePart>()) part.CheckHealth(problems, now);
+        return problems;
+    }
+
     /// <summary>Everything that must survive a restart, for <see cref="IStore.Compact"/>.</summary>
     public void WriteSnapshot(IBufferWriter<byte> into) => replicator.WriteSnapshot(into);
 

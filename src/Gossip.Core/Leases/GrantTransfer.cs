@@ -30,7 +30,7 @@ sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, O
 
     /// <summary>Release 0.1.0 copies no grants, and relies on every change of the list waiting for a lease term.</summary>
     public static bool IsPossible(VoterList list, IMemberList members) =>
-        list.Ids.All(id => members.Find(id) is { Release.Length: > 0 });
+        list.Ids.All(id => members.Find(id) is { Level: >= Protocol.GrantTransfer });
 
     public void OnSettled(Turn turn)
     {

@@ -101,7 +101,7 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
     public void OnOutsideLatestList(Instant now)
     {
         foreach (var member in members.All)
-            if (member.Release.Length == 0 && (member.IsLive || now < member.Since + config.Timings.LeaseTerm)) return;
+            if (!member.Supports(Protocol.GrantTransfer) && (member.IsLive || now < member.Since + config.Timings.LeaseTerm)) return;
         silentUntil = default;
     }
 

@@ -57,7 +57,7 @@ sealed class VoterFounder(
 
         // A voter that misses this only stays silent for longer.
         foreach (var name in first)
-            if (members.Find(NodeId.Of(name)) is { Release.Length: > 0 } voter)
+            if (members.Find(NodeId.Of(name)) is { Level: >= Protocol.GrantTransfer } voter)
                 outbox.Send(voter.Address, new ListFounded(changes.Founded, voter.Incarnation.Boot), turn);
     }
 }

@@ -76,7 +76,7 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
         if (move is null || stoppingSince is not null) return;
 
         // A candidate of release 0.1.0 does not add itself.
-        var addsItself = move.Remove is null && plan.Candidates[0].Release.Length > 0;
+        var addsItself = move.Remove is null && plan.Candidates[0].Supports(Protocol.GrantTransfer);
         var rank = addsItself
             ? Array.FindIndex(plan.Candidates, member => member.Id == members.Self)
             : Array.IndexOf(plan.Staying, members.Self);

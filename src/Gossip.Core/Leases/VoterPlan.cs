@@ -35,7 +35,7 @@ sealed class VoterPlan(VoterList list, IMemberList members, NodeId? removed, Ins
             .Where(member => member is { State: MemberState.Alive, Capacity: { IsStopping: false, Disk: DiskState.Healthy } })
             .Where(member => !list.Has(member.Id))
             .Where(member => member.Id != removed || member.LiveSince > changedAt || now >= changedAt + AddBackAfter)
-            .OrderBy(member => member.Release.Length == 0).ThenBy(member => member.Incarnation.Boot),
+            .OrderBy(member => !member.Supports(Protocol.GrantTransfer)).ThenBy(member => member.Incarnation.Boot),
     ];
 
     /// <summary>The voters that are alive and not stopping.</summary>
@@ -50,13 +50,13 @@ sealed class VoterPlan(VoterList list, IMemberList members, NodeId? removed, Ins
     {
         if (list.WhyNoMajority(id => members.Find(id) is { IsLive: true }) is not null) return null;
         var isAtRisk = Staying.Length < list.Majority;
-        if (Staying.Length == 0) return CanAdd && Candidates[0].Release.Length > 0 ? VoterMove.Add : null;
+        if (Staying.Length == 0) return CanAdd && Candidates[0].Supports(Protocol.GrantTransfer) ? VoterMove.Add : null;
 
         // Removing an absent voter never costs a failure that the list could survive before.
         if (First(id => HasLeft(id) || IsAbsent(id) && (isAtRisk || Candidates.Length > 0 && IsLost(id))) is { } absent) return absent;
         if ((changesQuickly || isAtRisk) && First(id => members.Find(id) is { IsLive: true, Capacity.IsStopping: true }) is { } stopping)
         {
-            if (!IsEven && CanAdd && changesQuickly && Candidates[0].Release.Length > 0) return VoterMove.Add;
+            if (!IsEven && CanAdd && changesQuickly && Candidates[0].Supports(Protocol.GrantTransfer)) return VoterMove.Add;
             if (IsEven || isAtRisk) return stopping;
         }
         var desired = VoterList.SizeFor(members.Live.ToArray().Count(Stays));

@@ -24,7 +24,7 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 
     public void Send<T>(NodeId node, in T message, Turn turn) where T : IWireMessage<T>
     {
-        if (members.Find(node) is { Release.Length: > 0 } member) outbox.Send(member.Address, message, turn);
+        if (members.Find(node) is { Level: >= Protocol.Locks } member) outbox.Send(member.Address, message, turn);
     }
 
     public void SendToVoters<T>(in T message, Turn turn) where T : IWireMessage<T>
@@ -32,7 +32,7 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
         foreach (var voter in voters.List?.Ids ?? []) Send(voter, message, turn);
     }
 
-    public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true, Release.Length: > 0 };
+    public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true, Level: >= Protocol.Locks };
 
     /// <summary>For people: why the voters decide nothing, and the remedy.</summary>
     public string WhyNoDecision() => voters.List is not { } list

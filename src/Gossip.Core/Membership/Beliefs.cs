@@ -96,7 +96,8 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         else if (news.Overrides(held)) Replace(held, news, turn);
         else
         {
-            if (held.Release.Length == 0 && record.Release.Length > 0 && held.Incarnation.Boot == record.Incarnation.Boot)
+            if (!Releases.IsReported(held.Release) && Releases.IsReported(record.Release)
+                && held.Incarnation.Boot == record.Incarnation.Boot)
                 Put(held, held with { Release = record.Release });
             Learn(held.Id, record.Capacity);
         }
@@ -244,7 +245,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         var after = new Member(record.Card, record.Incarnation, record.State, since, capacity)
         {
             LiveSince = isSameBoot && before!.IsLive ? before.LiveSince : since,
-            Release = isSameBoot && record.Release.Length == 0 ? before!.Release : record.Release,
+            Release = isSameBoot && !Releases.IsReported(record.Release) ? before!.Release : record.Release,
         };
         Put(before, after);
         HasUrgentNews = true;

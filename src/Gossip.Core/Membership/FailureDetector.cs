@@ -31,7 +31,8 @@ sealed class FailureDetector(NodeConfig config, Beliefs beliefs, ProbeCycle prob
             }
             if (probe.Begin(turn) is { } asked)
             {
-                if (asked.Release.Length == 0 && config.Release.Length > 0) outbox.Send(asked.Address, new ReleaseQuery(), turn);
+                if (!Releases.IsReported(asked.Release) && Releases.IsReported(config.Release))
+                    outbox.Send(asked.Address, new ReleaseQuery(), turn);
                 TellSuspect(asked.Id, turn);
             }
         }

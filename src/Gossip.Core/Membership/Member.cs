@@ -168,6 +168,11 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     /// <summary>The version of Gossip that it runs; empty if it has reported none. See <see cref="Releases.Of"/>.</summary>
     internal string Release { get; init; } = "";
 
+    internal ProtocolLevel Level => Protocol.LevelOf(Release);
+
+    /// <param name="feature">A constant of <see cref="Protocol"/>.</param>
+    internal bool Supports(ProtocolLevel feature) => Level >= feature;
+
     /// <summary>The card's name.</summary>
     public string Name => Card.Name;
 

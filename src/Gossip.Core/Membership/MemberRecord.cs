@@ -66,7 +66,7 @@ readonly record struct MemberRecord(
 
     public static void Write(ref MessagePackWriter writer, in MemberRecord message)
     {
-        writer.WriteArrayHeader(message.Release.Length == 0 ? Fields : Fields + 1);
+        writer.WriteArrayHeader(!Releases.IsReported(message.Release) ? Fields : Fields + 1);
         writer.Write(message.Id.Value);
         writer.Write(message.Incarnation.Boot);
         writer.Write(message.Incarnation.Refutation);
@@ -74,7 +74,7 @@ readonly record struct MemberRecord(
         writer.Write((ulong)(message.Age.Ticks / TimeSpan.TicksPerSecond));
         CardCodec.Write(ref writer, message.Card);
         CapacityNews.WriteFields(ref writer, message.Capacity);
-        if (message.Release.Length > 0) Codec.WriteText(ref writer, message.Release, Releases.MaxLength);
+        if (Releases.IsReported(message.Release)) Codec.WriteText(ref writer, message.Release, Releases.MaxLength);
     }
 
     public static MemberRecord Read(ref MessagePackReader reader)

@@ -90,7 +90,7 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
         {
             outbox.Send(relay.Address, new PingRequest(seq, member.Id, member.Address, OwnAddress), turn);
             // 0.1.0 reports no release and sends no nack.
-            expectsNack |= member.Id == target && relay is { State: MemberState.Alive, Release.Length: > 0 };
+            expectsNack |= member.Id == target && relay is { State: MemberState.Alive, Level: >= Protocol.Nacks };
         }
     }
 

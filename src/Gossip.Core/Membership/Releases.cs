@@ -15,7 +15,9 @@ static class Releases
     public static string Current { get; } =
         typeof(Releases).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
-    public static string Of(Member member) => member.Release.Length > 0 ? member.Release : First;
+    public static bool IsReported(string release) => release != "";
+
+    public static string Of(Member member) => IsReported(member.Release) ? member.Release : First;
 
     /// <summary>Whether the text can be part of a semantic version. Clients parse the node's <c>kubeletVersion</c> as one.</summary>
     public static bool IsValid(string release) =>

@@ -222,7 +222,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         var reader = new MessagePackReader(message.Body);
         var front = MemberRecord.ReadHead(ref reader);
         if (Find(front.Id) is { } held && front.Id != Self && !front.Overrides(held)
-            && (held.Release.Length > 0 || !MemberRecord.MayHaveRelease(new MessagePackReader(message.Body)))) return;
+            && (Releases.IsReported(held.Release) || !MemberRecord.MayHaveRelease(new MessagePackReader(message.Body)))) return;
         reader = new MessagePackReader(message.Body);
         beliefs.Learn(MemberRecord.Read(ref reader), hearsay: false, turn);
         // Whoever still suspects this node gets the refutation directly: it may have missed the rumour.

@@ -61,7 +61,7 @@ sealed class RangesRecorder(
         members.Find(NodeId.Of(claim.Node)) is { IsLive: true } holder && IsFirstRelease(holder)
         && (claim.Born.CompareTo(record.Born) < 0 || (!record.IsExplicit && holder.Card.Labels[NetworkTerms.PoliciesLabel] == "true"));
 
-    bool IsFirstRelease(Member member) => member.Release.Length == 0 && member.Id != members.Self;
+    bool IsFirstRelease(Member member) => !member.Supports(Protocol.ClusterRanges) && member.Id != members.Self;
 
     void Write(RangesRecord record, Turn turn)
     {

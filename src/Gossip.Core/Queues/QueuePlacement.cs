@@ -26,7 +26,7 @@ sealed record QueuePlacement(QueuePeer[] Homes, NodeId[] Nearby)
         var (self, seed) = (host.Members.Self, StableHash.Of(queue));
         List<Member> ranked = [host.Members.Find(self)!];
         foreach (var member in host.Members.Live)
-            if (member.Id != self && member.Release.Length > 0) ranked.Add(member);
+            if (member.Id != self && member.Supports(Protocol.Queues)) ranked.Add(member);
         ranked.Sort((a, b) => StableHash.Mix(seed, b.Id.Value).CompareTo(StableHash.Mix(seed, a.Id.Value)));
         var homes = ranked.OrderBy(member => member.Id == self && host.IsStopping ? Math.Max(1, Tier(member)) : Tier(member)).Take(Copies);
         return new QueuePlacement(

@@ -71,7 +71,8 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
         if (live.Length < 2 || IsReceivingBulk) return;
         var peer = live[random.Below(live.Length)];
         if (peer.Id == members.Self) peer = live[(live.IndexOf(peer) + 1) % live.Length];
-        if (HasSynced && peer.Release.Length > 0) outbox.Send(peer.Address, new TableHash(Table.RootHash, Table.Context.Hash()), turn);
+        if (HasSynced && peer.Supports(Protocol.Sketches))
+            outbox.Send(peer.Address, new TableHash(Table.RootHash, Table.Context.Hash()), turn);
         else SendDigest(peer.Address, wantsAnswer: !HasSynced, turn);
     }
 

@@ -49,7 +49,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     {
         if (!FitsFrame(update.Row)) return false;
         foreach (var member in members.Live)
-            if (member.Release.Length == 0) return false;
+            if (!member.Supports(Protocol.RowPush)) return false;
         Forward(update with { End = members.Self });
         return true;
     }

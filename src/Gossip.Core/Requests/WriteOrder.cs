@@ -100,7 +100,7 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
     }
 
     /// <summary>The one release that reports no version does not know these requests.</summary>
-    static bool IsHome(Member member) => member.Release.Length > 0;
+    static bool IsHome(Member member) => member.Supports(Protocol.OrderedWrites);
 
     /// <summary>A node that was declared dead may be alive behind a partition, with homes of its own.</summary>
     string? UnreachableNodes()

@@ -67,5 +67,5 @@ sealed class ShardReports(IMemberList members, Outbox outbox)
 
     ShardAck? AckOf(Member member) => acks.TryGetValue(member.Id, out var ack) && ack.OwnBoot >= member.Incarnation.Boot ? ack : null;
 
-    bool IsPeer(Member member) => member.Id != members.Self && member.Release.Length > 0;
+    bool IsPeer(Member member) => member.Id != members.Self && member.Supports(Protocol.Shards);
 }

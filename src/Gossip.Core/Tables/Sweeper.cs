@@ -58,8 +58,9 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
         var live = members.Live;
         if (live.Length == 0) return true;
         var at = members.Successor(StableHash.Mix(row.Birth.Writer.Value, row.Birth.Seq));
-        if (members.Find(members.Self) is { IsLive: true, Release.Length: > 0 })
-            for (var skipped = 0; skipped < live.Length && live[at].Release.Length == 0; skipped++) at = (at + 1) % live.Length;
+        if (members.Find(members.Self) is { IsLive: true, Level: >= Protocol.Finalizers })
+            for (var skipped = 0; skipped < live.Length && !live[at].Supports(Protocol.Finalizers); skipped++)
+                at = (at + 1) % live.Length;
         return live[at].Id == members.Self;
     }
 }

@@ -58,6 +58,9 @@ interface INodePart
 
     /// <summary>The node leaves the cluster, gracefully.</summary>
     void OnLeave(Turn turn) { }
+
+    /// <summary>Adds the promises that this part is not keeping now. It changes no state.</summary>
+    void CheckHealth(List<HealthProblem> problems, Now now) { }
 }
 
 /// <summary>A message that came in, opened and with its sender known.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Registers;
@@ -54,15 +55,17 @@ internal sealed class HostAppScenario : IScenario
     {
         StartApps();
         faults.Run();
-        var hasOldNodes = World.Nodes.Any(node => node.IsUp && node.Config.Release.Length == 0);
+        var hasOldNodes = World.Nodes.Any(node => node.IsUp && !HasLibrary(node));
         if (World.Violations.Count == 0 && ConvergedAfter is not null && !hasOldNodes) app.CheckAtRest();
     }
+
+    static bool HasLibrary(SimNode node) => Protocol.LevelOf(node.Config.Release) >= Protocol.Locks;
 
     void StartApps()
     {
         foreach (var node in World.Nodes)
         {
-            if (!node.IsUp || node.IsPaused || lives[node.Index] == node.Life || node.Config.Release.Length == 0) continue;
+            if (!node.IsUp || node.IsPaused || lives[node.Index] == node.Life || !HasLibrary(node)) continue;
             lives[node.Index] = node.Life;
             app.OnStarted(node);
         }

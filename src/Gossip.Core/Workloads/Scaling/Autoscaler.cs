@@ -94,7 +94,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     /// </summary>
     NodeId OwnerOf(Uid autoscaler)
     {
-        bool IsOld(Member member) => member.Release.Length == 0 && member.Id != members.Self;
+        bool IsOld(Member member) => !member.Supports(Protocol.Autoscalers) && member.Id != members.Self;
         Member[] live = [.. members.Live];
         var server = live.Where(member => member.Card.ApiUrl.Length > 0)
             .MinBy(member => StableHash.Mix(member.Id.Value, autoscaler.Birth.Writer.Value ^ autoscaler.Birth.Seq));

@@ -157,7 +157,7 @@ sealed partial class WorkloadDeclarer
 
     /// <summary>Release 0.1.0 sees no host for a workload that is listed only by hash, so it would delete it.</summary>
     static bool NeedsUpgrade(ClusterView view, string workload) =>
-        view.Nodes.Any(node => node.Member.IsLive && node.Member.Release.Length == 0)
+        view.Nodes.Any(node => node.Member.IsLive && !node.Member.Supports(Protocol.HashedWorkloads))
         && !view.Nodes.Any(node => node.Member.IsLive && HostedWorkloads.HasByName(node.Member.Card.Runtimes, workload));
 
     /// <summary>

@@ -1,0 +1,37 @@
+namespace Gossip.Core.Membership;
+
+/// <summary>Which messages and stored fields a node understands. Each level includes the ones before it.</summary>
+enum ProtocolLevel : byte
+{
+    /// <summary>Release 0.1, and any node that has not reported its release yet.</summary>
+    V1,
+
+    /// <summary>Release 0.2.</summary>
+    V2,
+
+    /// <summary>Release 0.3 and later.</summary>
+    V3,
+}
+
+/// <summary>The level that each feature needs from a peer. Test it with <see cref="Member.Supports"/>.</summary>
+static class Protocol
+{
+    public const ProtocolLevel Autoscalers = ProtocolLevel.V2;
+    public const ProtocolLevel ClusterRanges = ProtocolLevel.V2;
+    public const ProtocolLevel Finalizers = ProtocolLevel.V2;
+    public const ProtocolLevel GrantTransfer = ProtocolLevel.V2;
+    public const ProtocolLevel HashedWorkloads = ProtocolLevel.V2;
+    public const ProtocolLevel Locks = ProtocolLevel.V2;
+    public const ProtocolLevel Nacks = ProtocolLevel.V2;
+    public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
+    public const ProtocolLevel Queues = ProtocolLevel.V2;
+    public const ProtocolLevel RowPush = ProtocolLevel.V2;
+    public const ProtocolLevel Shards = ProtocolLevel.V2;
+    public const ProtocolLevel Sketches = ProtocolLevel.V2;
+
+    /// <summary>The level follows from the release, because older nodes pass that on and would drop a new field.</summary>
+    public static ProtocolLevel LevelOf(string release) =>
+        !Releases.IsReported(release) ? ProtocolLevel.V1
+        : release.StartsWith("0.1.", StringComparison.Ordinal) || release.StartsWith("0.2.", StringComparison.Ordinal) ? ProtocolLevel.V2
+        : ProtocolLevel.V3;
+}
