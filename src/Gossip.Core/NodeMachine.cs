@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Gossip.Core.Disk;
 using Gossip.Core.Disruption;
 using Gossip.Core.Leases;
+using Gossip.Core.Links;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Nodes;
@@ -44,6 +45,7 @@ sealed class NodeMachine
 
     readonly Outbox outbox;
     readonly Swim swim;
+    readonly LinkRouter router;
     readonly Replicator replicator;
     readonly SlotTable slots;
     readonly Bidder bidder;
@@ -83,6 +85,7 @@ sealed class NodeMachine
         swim = new Swim(config, boot, random.For("swim"), outbox);
         replicator = new Replicator(config, contents, random.For("replication"), outbox, swim, shared);
         swim.Recall(replicator.Peers);
+        outbox.Router = router = new LinkRouter(swim, swim.Links, outbox);
         outbox.Piggyback = new Rumours(swim, replicator);
         var workloads = new WorkloadReader();
         slots = new SlotTable(replicator, swim, config.Timings, shared, workloads);
@@ -130,7 +133,7 @@ sealed class NodeMachine
             new ServiceKeeper(services, slots.Objects, swim, replicator),
             .. RequestParts(services, workloads), .. Library.All,
             new ContainerAdder(slots, replicator, replicator),
-            new Sweeper(slots, swim, replicator),
+            new Sweeper(slots, swim, replicator), router, new LinkMonitor(config, swim, swim.Links, router, random.For("links")),
         ]);
         memberObservers = parts.That<IMemberObserver>();
         rowObservers = parts.That<IRowObserver>();
@@ -204,7 +207,7 @@ sealed class NodeMachine
                 parts.Start(turn);
                 break;
             case NodeInputKind.DatagramArrived or NodeInputKind.FrameArrived:
-                Read(input.Peer, input.Bytes, turn);
+                Receive(input, turn);
                 break;
             case NodeInputKind.StreamFailed:
                 swim.OnStreamFailed(input.Peer, input.Failure, turn);
@@ -290,7 +293,7 @@ sealed class NodeMachine
     INodePart[] RequestParts(ServiceBook services, WorkloadReader workloads)
     {
         var sync = new ObjectSync(slots.Objects, replicator);
-        var homes = new HomeClient(sync, outbox);
+        var homes = new HomeClient(sync, swim, outbox);
         var order = new WriteOrder(swim, homes);
         var handler = new RequestHandler(slots, Gangs, services, replicator, replicator, workloads, views, order);
         return [new HomeServer(sync, swim, outbox), homes, order, handler, new ConflictReporter(replicator, slots.Objects)];
@@ -314,6 +317,17 @@ sealed class NodeMachine
     bool KnowsOthers(NodeConfig config) => config.Seeds.Any(seed => seed != self.Address) || HasMetOthers(config);
 
     bool HasMetOthers(NodeConfig config) => config.Acquainted.Length > 1 || replicator.MetOthers || slots.TellsOfOthers(self.Id);
+
+    void Receive(in NodeInput input, Turn turn)
+    {
+        if (input.Kind == NodeInputKind.FrameArrived && !router.AcceptFrame(input.Peer, input.Bytes.Span)) return;
+        Read(input.Peer, input.Bytes, turn);
+        while (router.Arrived.TryDequeue(out var inner))
+        {
+            Settle(turn);
+            Read(inner.From, inner.Payload, turn);
+        }
+    }
 
     void Read(NodeAddress from, ReadOnlyMemory<byte> payload, Turn turn)
     {

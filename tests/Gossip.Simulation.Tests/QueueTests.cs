@@ -63,11 +63,28 @@ public sealed class QueueTests
     }
 
     [Fact]
+    public void An_enqueue_is_relayed_when_the_link_between_the_homes_is_down()
+    {
+        var (world, _) = Start(5);
+        Enqueue(world, world.Nodes[0], "first");
+        var homes = Holders(world);
+        world.Network.Sever(homes[0].Index, homes[1].Index);
+        var before = world.Elapsed;
+
+        Assert.IsType<QueueReply>(Call(world, world.Nodes[0], QueueCall.Of(QueueOperation.Enqueue, "second")));
+        Assert.InRange(world.Elapsed - before, 0.Seconds(), 10.Seconds());
+    }
+
+    [Fact]
     public void An_enqueue_fails_after_30_seconds_while_the_homes_cannot_reach_each_other()
     {
         var (world, _) = Start(5);
         Enqueue(world, world.Nodes[0], "first");
         var homes = Holders(world);
+        homes[1].Kill();
+        homes[1].Config = homes[1].Config with { Release = "0.2.0" }; // It cannot be reached through a relay.
+        homes[1].Start();
+        world.RunFor(5.Seconds());
         world.Network.Block(homes[0].Index, homes[1].Index, true);
         world.Network.Block(homes[1].Index, homes[0].Index, true);
         var before = world.Elapsed;

@@ -63,7 +63,7 @@ sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, O
         foreach (var id in list.Ids)
             if (!sources.ContainsKey(id) && members.Find(id) is { IsLive: true } source)
                 outbox.Send(source.Address, new GrantPull(list.Row, list.Version), turn);
-        turn.Wake(new NodeTimer(NodeTimerKind.GrantsDue, round), Retry);
+        turn.Wake(new NodeTimer(NodeTimerKind.GrantsDue, round), members.Timeout(Retry));
     }
 
     void Respond(in GrantPull pull, NodeAddress to, Turn turn)

@@ -46,6 +46,15 @@ sealed class LockLine(ulong hash, Instant since)
 
     public int Failures { get; set; }
 
+    /// <summary>Attempts in a row whose token was out of date when it arrived.</summary>
+    public int StaleTokens { get; set; }
+
+    /// <summary>The last holder gave this node the turn. It keeps it, and the queue, through this many failed attempts.</summary>
+    public int TurnRetries { get; set; }
+
+    /// <summary>This node has passed the lock on, and is in the queue that went with it.</summary>
+    public bool IsQueued { get; set; }
+
     /// <summary>The other node's claim that the last attempt met, and since when it has been met.</summary>
     public (NodeId Node, ulong Attempt, Instant Since)? Blocker { get; set; }
 

@@ -125,7 +125,9 @@ sealed class LockClient(
     {
         var now = turn.Monotonic;
         if (line.Attempt is { Holder: null }) line.Failures++;
-        line.Due = now + (line.Attempt?.Holder is null ? Doubled(FirstResend, line.Failures, term / 10) : term / 30);
+        var resend = line.Attempt?.Holder is null ? Doubled(FirstResend, line.Failures, term / 10) : term / 30;
+        line.Due = now + Timeouts.For(peers.RoundTrip, resend);
+        line.IsQueued = false;
         if (voters.List is not { } list)
         {
             line.Due = now + (5 * FirstResend);
@@ -133,6 +135,7 @@ sealed class LockClient(
         }
         if (line.Attempt is null)
         {
+            SkipTokens(line);
             if (FencingEpochs.EndsEpoch(highestToken))
             {
                 AwaitEpoch(line, turn);
@@ -148,6 +151,13 @@ sealed class LockClient(
         attempt.Grants.Asked(++attempt.Requests, now, list.Version);
         var step = attempt.Holder is null ? LockStep.Acquire : LockStep.Renew;
         peers.SendToVoters(new LockRequest(attempt.Claim, step, attempt.Requests, list.Version, attempt.Token), turn);
+    }
+
+    /// <summary>Nodes near the voters use up tokens while a far node's request is on its way, so that node has to aim ahead.</summary>
+    void SkipTokens(LockLine line)
+    {
+        var count = line.StaleTokens < 2 || highestToken == 0 ? 0 : 1 << Math.Min(2 * line.StaleTokens, 10);
+        while (count-- > 0 && !FencingEpochs.EndsEpoch(highestToken)) highestToken++;
     }
 
     void AwaitEpoch(LockLine line, Turn turn)
@@ -205,6 +215,7 @@ sealed class LockClient(
         line.Waiters.RemoveFirst();
         (attempt.Holder, attempt.HeldFrom, first.Attempt, first.Token) = (first, from, attempt.Claim.Attempt, attempt.Token);
         (line.Due, line.Failures, line.Blocker) = (from + (term / 5), 0, null);
+        line.StaleTokens = line.TurnRetries = 0;
         Reject(line, LockStatus.Busy, turn);
         first.Become(LockStatus.Held, turn);
     }
@@ -214,8 +225,17 @@ sealed class LockClient(
     {
         var now = turn.Monotonic;
         End(attempt, turn);
-        WakeOthers(line, turn);
         (line.Attempt, line.Failures) = (null, line.Failures + 1);
+        var isStale = attempt.Rejections.Exists(one => one.Response.Verdict == LockVerdict.TokenTooLow);
+        line.StaleTokens = isStale ? line.StaleTokens + 1 : 0;
+        if (line.TurnRetries > 0)
+        {
+            // The attempt has met the last holder's grants, or another waiter's poll.
+            line.TurnRetries--;
+            line.Due = now;
+            return;
+        }
+        WakeOthers(line, turn);
         line.Due = now + Backoff(line);
         foreach (var (_, silent) in attempt.Rejections.Where(one => one.Response.Verdict == LockVerdict.Silent))
             if (now + silent.Remaining > line.LastProgress) line.LastProgress = now + silent.Remaining;
@@ -230,7 +250,7 @@ sealed class LockClient(
             peers.Send(other.Holder, new LockWait(new LockClaim(line.Hash, other.HolderAttempt)), turn);
         if (line.Blocker?.Attempt != held.HolderAttempt) line.Blocker = (held.Holder, held.HolderAttempt, now);
         line.LastProgress = now;
-        var poll = Doubled(Handover, line.Failures - 1, term / 5) + Backoff(line);
+        var poll = Doubled(HandoverTo(held.Holder), line.Failures - 1, term / 5) + Backoff(line);
         line.Due = now + (held.Remaining < poll ? held.Remaining + FirstBackoff : poll);
         if (now >= line.Blocker!.Value.Since + Handover) Reject(line, LockStatus.Busy, turn);
         else if (line.Waiters.Any(waiter => !waiter.Waits)) line.Due = now + Handover;
@@ -249,9 +269,14 @@ sealed class LockClient(
         line.OtherNodes.RemoveAll(node => node == members.Self || !peers.CanRespond(node));
         if (line.OtherNodes is not [var next, .. var rest]) return;
         peers.Send(next, new LockFreed(line.Hash, token, [.. rest, members.Self]), turn);
+        var round = line.OtherNodes.Sum(node => HandoverTo(node).Ticks);
+        line.Due += TimeSpan.FromTicks(Math.Min(round, (term / 5).Ticks));
         line.OtherNodes.Clear();
-        line.Due += Handover;
+        line.IsQueued = true;
     }
+
+    /// <summary>How long a node may need to hear of its turn and reach the voters. An earlier poll would take the turn from it.</summary>
+    TimeSpan HandoverTo(NodeId node) => Timeouts.For(members.RoundTrip(node) + peers.RoundTrip, Handover);
 
     void WakeOthers(LockLine line, Turn turn)
     {
@@ -263,12 +288,12 @@ sealed class LockClient(
     {
         // The process that made a claim before this node's start may still run, on a machine that is cut off.
         if (claim.Attempt - firstAttempt >= attemptCount) return;
-        if (!attempts.TryGetValue(claim.Attempt, out var attempt))
-        {
-            peers.SendToVoters(new LockRelease(claim), turn);
-            peers.Send(waiter, new LockFreed(claim.Lock, 0, []), turn);
-        }
-        else if (lines.TryGetValue(claim.Lock, out var line) && line.Attempt == attempt) Enqueue(line, waiter);
+        var hasEnded = !attempts.ContainsKey(claim.Attempt);
+        if (hasEnded) peers.SendToVoters(new LockRelease(claim), turn);
+
+        // A far waiter always names a hold that has ended. It queues behind this node's next one.
+        if (lines.TryGetValue(claim.Lock, out var line) && (line.Attempt is not null || line.IsQueued)) Enqueue(line, waiter);
+        else if (hasEnded) peers.Send(waiter, new LockFreed(claim.Lock, 0, []), turn);
     }
 
     void OnFreed(in LockFreed freed, Turn turn)
@@ -276,12 +301,13 @@ sealed class LockClient(
         highestToken = Math.Max(highestToken, freed.Token);
         if (!lines.TryGetValue(freed.Lock, out var line) || line is { Attempt: null, Waiters.Count: 0 })
         {
-            if (freed.Token > 0) lines.Remove(freed.Lock);
+            if (freed.Token > 0 && line is not null) Remove(line, turn);
             if (freed.Waiters is [var next, ..]) peers.Send(next, freed with { Waiters = freed.Waiters[1..] }, turn);
             return;
         }
         foreach (var waiter in freed.Waiters) Enqueue(line, waiter);
-        if (line.Attempt is not null) return;
+        if (freed.Token > 0 && line.Attempt?.Holder is null) line.TurnRetries = 2;
+        if (line.Attempt is not null || (freed.Token == 0 && line.IsQueued)) return;
         if (freed.Token > 0) line.Failures = 0;
         var retry = freed.Token > 0 ? turn.Monotonic : turn.Monotonic + Backoff(line);
         if (retry < line.Due) line.Due = retry;
@@ -323,8 +349,8 @@ sealed class LockClient(
         : peers.WhyNoDecision();
 
     /// <summary>Random, or contenders that have split the votes would do so again.</summary>
-    TimeSpan Backoff(LockLine line) =>
-        Doubled(FirstBackoff, line.Failures, term / 60) * (0.5 + (StableHash.Mix(firstAttempt, attemptCount) % 1024 / 1024.0));
+    TimeSpan Backoff(LockLine line) => Timeouts.For(peers.RoundTrip / 2, Doubled(FirstBackoff, line.Failures, term / 60))
+        * (0.5 + (StableHash.Mix(firstAttempt, attemptCount) % 1024 / 1024.0));
 
     static TimeSpan Doubled(TimeSpan first, int times, TimeSpan max) =>
         TimeSpan.FromTicks(Math.Min(first.Ticks << Math.Clamp(times, 0, 20), max.Ticks));

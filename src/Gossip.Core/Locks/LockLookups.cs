@@ -51,6 +51,6 @@ sealed class LockLookups(VoterBook voters, IMemberList members, LockPeers peers)
     {
         open.Add(lookup.Claim.Attempt, lookup);
         peers.SendToVoters(new LockRequest(lookup.Claim, LockStep.Query, lookup.Number, voters.List?.Version ?? 0, 0), turn);
-        turn.Wake(new NodeTimer(NodeTimerKind.LockLookupDue, lookup.Claim.Attempt), Round);
+        turn.Wake(new NodeTimer(NodeTimerKind.LockLookupDue, lookup.Claim.Attempt), Timeouts.For(peers.RoundTrip, Round));
     }
 }

@@ -20,6 +20,9 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
         }
     }
 
+    /// <summary>To the farthest live voter.</summary>
+    public TimeSpan RoundTrip => members.MaxRoundTrip((voters.List?.Ids ?? []).AsSpan());
+
     public bool HasMajority => voters.List is { } list && list.Ids.Count(CanRespond) >= list.Majority;
 
     public void Send<T>(NodeId node, in T message, Turn turn) where T : IWireMessage<T>

@@ -19,6 +19,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     Instant namesakeAgain, started;
 
     public MemberTable Table { get; } = new();
+    public LinkTable Links => field ??= new(self, Table, changes);
     public Suspicions Suspicions { get; } = new(config.Timings);
     public RumourQueue Rumours { get; } = new();
     public RememberedAddresses RememberedAddresses { get; } = new();
@@ -247,7 +248,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
             LiveSince = isSameBoot && before!.IsLive ? before.LiveSince : since,
             Release = isSameBoot && !Releases.IsReported(record.Release) ? before!.Release : record.Release,
         };
-        Put(before, after);
+        Put(before, Links.Carry(before, after));
         HasUrgentNews = true;
         Offer(after.Id.Value, MemberRecord.Of(after, turn.Now));
 

@@ -29,6 +29,11 @@ interface IMemberList
     /// </summary>
     bool ReachesNobody => false;
 
+    /// <summary>As measured, or that of other peers if it is not yet. Zero for this node and for one that is not live.</summary>
+    TimeSpan RoundTrip(NodeId node) => TimeSpan.Zero;
+
+    TimeSpan SlowestRoundTrip => TimeSpan.Zero;
+
     FormerMembers? Former => null;
 
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>

@@ -8,11 +8,14 @@ namespace Gossip.Core.Membership;
 /// One question to other nodes, by datagrams that may get lost: it is asked, asked again after each wait, and given up after so many
 /// tries. Whoever asks decides what ends it.
 /// </summary>
-/// <param name="wait">From one try to the next.</param>
+/// <param name="wait">From one try to the next, on a fast network.</param>
 /// <param name="triesMost">After so many it is given up; without a number never.</param>
 sealed class Inquiry(IMemberList members, Outbox outbox, TimeSpan wait, int triesMost = int.MaxValue)
 {
     int tries;
+    TimeSpan roundTrip;
+
+    TimeSpan Wait => Timeouts.For(roundTrip, wait);
 
     /// <summary>From when it is to be asked again. Default before the first try: at once.</summary>
     public Instant NextTry { get; private set; }
@@ -24,7 +27,8 @@ sealed class Inquiry(IMemberList members, Outbox outbox, TimeSpan wait, int trie
     public void Ask<TMessage>(ReadOnlySpan<NodeId> nodes, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage>
     {
         tries++;
-        PutOff(turn.Monotonic + wait);
+        roundTrip = members.MaxRoundTrip(nodes);
+        PutOff(turn.Monotonic + Wait);
         Tell(nodes, message, turn);
     }
 
@@ -42,7 +46,7 @@ sealed class Inquiry(IMemberList members, Outbox outbox, TimeSpan wait, int trie
     }
 
     /// <summary>Has the asker woken when the wait after this try is over, with a timer that the next try makes stale.</summary>
-    public void Wake(NodeTimerKind kind, ulong number, Turn turn) => turn.Wake(new NodeTimer(kind, number, (ulong)tries), wait);
+    public void Wake(NodeTimerKind kind, ulong number, Turn turn) => turn.Wake(new NodeTimer(kind, number, (ulong)tries), Wait);
 
     /// <summary>The timer was set after the last try.</summary>
     public bool IsWokenBy(NodeTimer timer) => timer.Epoch == (ulong)tries;

@@ -123,6 +123,11 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary><see cref="Unready"/> of a node that has not synced yet.</summary>
     internal const string Starting = "starting";
 
+    /// <summary><see cref="Unready"/> while <see cref="LinkTable.IsImpaired"/>. Peers compare the text, so it must not change.</summary>
+    internal const string NetworkImpaired = "the network drops this node's streams or large packets";
+
+    internal bool IsNetworkImpaired => Unready == NetworkImpaired;
+
     /// <summary>What the node's machine is short of.</summary>
     public Pressures Pressures { get; init; }
 
@@ -172,6 +177,12 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
 
     /// <param name="feature">A constant of <see cref="Protocol"/>.</param>
     internal bool Supports(ProtocolLevel feature) => Level >= feature;
+
+    /// <summary>The traffic that does not pass directly between this node and it. Messages take a detour; connections cannot.</summary>
+    internal LinkPaths DownPaths { get; init; }
+
+    /// <summary>A connection to its machine is likely to work. Whoever has a choice of peers or endpoints prefers these.</summary>
+    internal bool IsReachable => State != MemberState.Suspect && (DownPaths & LinkPaths.Streams) == 0;
 
     /// <summary>The card's name.</summary>
     public string Name => Card.Name;

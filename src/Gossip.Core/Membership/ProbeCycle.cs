@@ -11,7 +11,8 @@ namespace Gossip.Core.Membership;
 /// Source: sections 3.1 and 4.3 of Das, Gupta, Motivala, "SWIM", 2002; the stream is memberlist's addition.
 /// </summary>
 /// <remarks>Messages: <see cref="Ping"/>, <see cref="Ack"/>, <see cref="Nack"/>. Timers: ProbeTimeout.</remarks>
-sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers, LocalHealth health, RandomStream random, Outbox outbox)
+sealed class ProbeCycle(
+    NodeConfig config, MemberTable table, LinkTable links, RandomPeers peers, LocalHealth health, RandomStream random, Outbox outbox)
 {
     readonly NodeId self = config.Card.Id;
     readonly List<NodeId> round = [];
@@ -63,10 +64,12 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
         if ((again ?? Next()) is not { } member) return null;
         seq++;
         if (again is null) firstSeq = seq;
-        (target, sentAt, periodsLeft, expectsNack, hasNack) = (member.Id, turn.Monotonic, health.Multiplier, false, false);
+        var forDistance = Timeouts.For(links.RoundTrip(member.Id), config.Timings.ProbeTimeout) / config.Timings.ProbeTimeout;
+        var stretch = Math.Max(health.Multiplier, (int)Math.Round(forDistance));
+        (target, sentAt, periodsLeft, expectsNack, hasNack) = (member.Id, turn.Monotonic, stretch, false, false);
         var ping = new Ping(seq, target, table.Digest, OwnAddress, ByStream: false) { KnownCapacity = Ping.MarkOf(member.Capacity) };
         outbox.Send(member.Address, ping, turn);
-        var timeout = config.Timings.ProbeTimeout * health.Multiplier;
+        var timeout = config.Timings.ProbeTimeout * stretch;
         timeoutDue = sentAt + timeout;
         turn.Wake(TimeoutTimer, timeout);
         return member;
@@ -76,6 +79,7 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
     {
         if (due.Epoch != seq || target == NodeId.None || table.Find(target) is not { IsLive: true } member) return;
         if (!health.Stalls(timeoutDue, turn)) LastMissedAck = turn.Monotonic;
+        if (links.To(member) is { } link) links.Check(link, LinkPaths.Datagrams);
         AskRelays(member, turn);
         AskByStream(member, turn);
     }
@@ -93,6 +97,10 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
             expectsNack |= member.Id == target && relay is { State: MemberState.Alive, Level: >= Protocol.Nacks };
         }
     }
+
+    /// <summary>A firewall may reject streams and let datagrams pass.</summary>
+    public void AskByDatagram(Member member, Turn turn) =>
+        outbox.Send(member.Address, new Ping(seq, member.Id, table.Digest, OwnAddress, ByStream: false), turn);
 
     /// <summary>One ping by stream: the answer counts for the probe under way, a refusal as evidence.</summary>
     public void AskByStream(Member member, Turn turn) =>
@@ -120,6 +128,9 @@ sealed class ProbeCycle(NodeConfig config, MemberTable table, RandomPeers peers,
         health.OnResponse();
         if (ack.Seq < firstSeq || ack.Seq > seq || ack.Node != target) return false;
         turn.Effects.Cancel(TimeoutTimer);
+        // After the timeout, the ack may be that of an indirect probe.
+        if (ack.Seq == seq && turn.Monotonic < timeoutDue && links.To(table.Find(target)) is { } link)
+            links.Measure(link, sentAt, turn.Monotonic);
         target = NodeId.None;
         if (!health.HasStalledSince(sentAt)) health.Improve();
         return ack.Seq == seq && turn.Monotonic - sentAt <= config.Timings.ProbeInterval;

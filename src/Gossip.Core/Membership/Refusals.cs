@@ -19,6 +19,7 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
 
     public void OnRefused(Member member, Turn turn)
     {
+        if (member.DownPaths != LinkPaths.None) return; // a firewall's, and probes of the link keep causing more
         if (!open.TryGetValue(member.Id, out var refusal) || refusal.Of != member.Incarnation)
         {
             open[member.Id] = new Refusal(member.Incarnation, 0);
@@ -29,9 +30,10 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
 
     void AskRelays(Member member, Turn turn)
     {
-        var wait = config.Timings.GossipInterval * 2;
+        var wait = Timeouts.For(beliefs.Links.SlowestRoundTrip, config.Timings.GossipInterval) * 2;
         open[member.Id] = new Refusal(member.Incarnation, ++last, turn.Monotonic + wait);
         probe.AskRelays(member, turn);
+        probe.AskByDatagram(member, turn);
         turn.Wake(new NodeTimer(NodeTimerKind.RefusalEnds, member.Id.Value, last), wait);
     }
 

@@ -56,7 +56,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         beliefs = new Beliefs(config, boot, outbox, Changes);
         peers = new RandomPeers(beliefs.Table, Self, random.For("peers"));
         Health = new LocalHealth(config, beliefs.Table);
-        probe = new ProbeCycle(config, beliefs.Table, peers, Health, random.For("probes"), outbox);
+        probe = new ProbeCycle(config, beliefs.Table, Links, peers, Health, random.For("probes"), outbox);
         relay = new ProbeRelay(config.Timings, beliefs.Table, Health, outbox);
         detector = new FailureDetector(config, beliefs, probe, Health, outbox);
         refusals = new Refusals(config, beliefs, probe, Health);
@@ -74,6 +74,9 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public Member? Find(NodeId node) => beliefs.Table.Find(node);
     public ReadOnlySpan<Member> All => beliefs.Table.All;
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;
+    public LinkTable Links => beliefs.Links;
+    public TimeSpan RoundTrip(NodeId node) => Links.RoundTrip(node);
+    public TimeSpan SlowestRoundTrip => Links.SlowestRoundTrip;
     public int Missed => beliefs.Missed;
     public Instant? LastMissedAck => probe.LastMissedAck;
     public bool ReachesNobody { get; private set; }

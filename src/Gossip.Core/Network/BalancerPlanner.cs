@@ -61,6 +61,7 @@ sealed class BalancerPlanner
             select new NamedHost(one.Hostname.Length > 0 ? one.Hostname : NamedHost.Generated(address.Value), address.Value)
             {
                 Ports = spec.IsHeadless ? [.. spec.Ports.Select(port => one.On(port))] : [],
+                IsAvoided = !IsReachable(one),
             };
         return new ServiceName(
             name.Namespace, name.Name, spec.HasAddress ? spec.Address : null, spec.Type == ServiceType.ExternalName ? spec.Alias : "",
@@ -73,7 +74,7 @@ sealed class BalancerPlanner
     ImmutableArray<Backend> Backends(ServiceSpec spec, ServicePort port, ServiceEndpoint[] endpoints, bool isLocal)
     {
         var usable = Prefer(
-            ServiceEndpoint.Usable(endpoints.Where(one => (!isLocal || IsHere(one)) && one.On(port) != 0)), IsUnsuspected);
+            ServiceEndpoint.Usable(endpoints.Where(one => (!isLocal || IsHere(one)) && one.On(port) != 0)), IsReachable);
         if (spec.PrefersNode) usable = Prefer(usable, IsHere);
         if (spec.PrefersZone && self?.Labels[ZoneLabel] is { } zone)
             usable = Prefer(usable, one => nodes.GetValueOrDefault(one.NodeName)?.Labels[ZoneLabel] == zone);
@@ -94,6 +95,8 @@ sealed class BalancerPlanner
 
     bool IsUnsuspected(ServiceEndpoint one) =>
         one.Pod is null || nodes.GetValueOrDefault(one.NodeName)?.Member.State != MemberState.Suspect;
+
+    bool IsReachable(ServiceEndpoint one) => one.Pod is null || nodes.GetValueOrDefault(one.NodeName)?.Member.IsReachable != false;
 
     FarPod? FarOf(ServiceEndpoint one, Ipv4 address) =>
         address.Value >> 24 == 127 && one.Pod is { } pod && self is not null

@@ -95,7 +95,8 @@ sealed class NameTable
         NameAnswer Answer(IEnumerable<Ipv4> addresses, IEnumerable<NamedHost> hosts) =>
             new([.. addresses.Distinct()], [.. ports.SelectMany((_, port) => Targets(hosts, port)).Distinct()]);
 
-        names[called] = Answer(service.Address is { } own ? [own] : service.Hosts.Select(host => host.Address), service.Hosts);
+        var preferred = service.Hosts.All(host => host.IsAvoided) ? service.Hosts : service.Hosts.RemoveAll(host => host.IsAvoided);
+        names[called] = Answer(service.Address is { } own ? [own] : preferred.Select(host => host.Address), preferred);
         if (service.Address is { } address) names[Turned(address)] = NameAnswer.Nothing with { Pointers = [called] };
         foreach (var host in service.Hosts.GroupBy(host => host.Host, StringComparer.Ordinal))
             names[$"{host.Key}.{called}"] = Answer(host.Select(one => one.Address), host);
@@ -104,7 +105,7 @@ sealed class NameTable
             if (ports[port].Name.Length == 0) continue;
             var protocol = $"_{ports[port].Protocol.ToString().ToLowerInvariant()}.{called}";
             parents.Add(protocol);
-            names[$"_{ports[port].Name}.{protocol}"] = new NameAnswer([], [.. Targets(service.Hosts, port).Distinct()]);
+            names[$"_{ports[port].Name}.{protocol}"] = new NameAnswer([], [.. Targets(preferred, port).Distinct()]);
         }
     }
 

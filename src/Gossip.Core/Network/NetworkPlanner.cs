@@ -70,8 +70,8 @@ sealed class NetworkPlanner
             Isolated = policies.Plan(view),
         };
 
-        static (NodeId, MemberState, NodeAddress, string?) WhereIs(NodeView node) =>
-            (node.Member.Id, node.Member.State, node.Member.Address, node.Labels[BalancerPlanner.ZoneLabel]);
+        static (NodeId, MemberState, bool, NodeAddress, string?) WhereIs(NodeView node) =>
+            (node.Member.Id, node.Member.State, node.Member.IsReachable, node.Member.Address, node.Labels[BalancerPlanner.ZoneLabel]);
     }
 
     /// <summary>The services whose plan may differ from the last one.</summary>
@@ -113,6 +113,8 @@ sealed class NetworkPlanner
     {
         if (PodApiPort is { } port) return [new Backend(ranges.Resolver, port)];
         var apis = SystemServices.ApiServers(view);
+        var avoided = view.Nodes.Where(node => !node.Member.IsReachable).Select(node => node.Member.Id).ToHashSet();
+        if (apis.RemoveAll(api => avoided.Contains(api.Node)) is [_, ..] reachable) apis = reachable;
         return [.. apis.Where(api => api.Node == view.Self || !apis.Any(other => other.Node == view.Self)).Select(api => api.At)];
     }
 

@@ -35,7 +35,8 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
         ObjectView service, EndpointsView? endpoints, ImmutableArray<GivenEndpoint> given, Dictionary<string, Member> nodes)
     {
         var spec = ServiceSpec.Read(path => service[path] ?? default);
-        bool IsSuspected(EndpointView one) => nodes.GetValueOrDefault(one.NodeName)?.State == MemberState.Suspect;
+        bool IsSuspected(EndpointView one) => nodes.GetValueOrDefault(one.NodeName)?.IsReachable == false;
+        string Why(EndpointView one) => $"its node is {(nodes[one.NodeName].State == MemberState.Suspect ? "suspected" : "unreachable")}";
         var isAnySure = endpoints?.Ready.Any(one => !IsSuspected(one)) == true;
         return new ServiceReport(
             service.Name.Namespace, service.Name.Name, spec.Type.ToString(), spec.Address?.ToString() ?? (spec.IsHeadless ? "None" : ""),
@@ -43,7 +44,7 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
             [
                 .. (endpoints?.Ready ?? []).Select(one => new EndpointReport(
                     one.PodName, one.NodeName, one.Ip, !IsSuspected(one) || !isAnySure,
-                    !IsSuspected(one) ? "ready" : isAnySure ? "its node is suspected, and others are ready" : "its node is suspected")),
+                    !IsSuspected(one) ? "ready" : isAnySure ? $"{Why(one)}, and others are ready" : Why(one))),
                 .. (endpoints?.NotReady ?? []).Select(one => new EndpointReport(
                     one.PodName, one.NodeName, one.Ip, spec.ShowsUnready, "not ready")),
                 .. (endpoints?.Terminating ?? []).Select(one => new EndpointReport(

@@ -187,6 +187,9 @@ readonly record struct NamedHost(string Host, Ipv4 Address)
     /// <summary>Its number for each port of the service, or 0. Empty where they are the service's own.</summary>
     public ImmutableArray<ushort> Ports { get; init; } = [];
 
+    /// <summary>This node cannot reach it. It keeps its own name, but the Service's name leads to the others.</summary>
+    public bool IsAvoided { get; init; }
+
     public bool IsNamed => Host != Generated(Address);
 
     /// <summary>The name of an endpoint without a host name.</summary>
@@ -194,7 +197,8 @@ readonly record struct NamedHost(string Host, Ipv4 Address)
 
     /// <inheritdoc/>
     public bool Equals(NamedHost other) =>
-        Host == other.Host && Address == other.Address && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan());
+        Host == other.Host && Address == other.Address && IsAvoided == other.IsAvoided
+        && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan());
 
     /// <inheritdoc/>
     public override int GetHashCode() => (int)Address.Value;

@@ -80,7 +80,7 @@ sealed class QueueClient(string queue, QueueHost host)
             }
             else if (pending.ResendAt is not null)
             {
-                pending.ResendAt = turn.Monotonic + QueueHost.Retry;
+                pending.ResendAt = turn.Monotonic + host.Retry;
                 if (pending.ResendAt < scanAt) scanAt = pending.ResendAt.Value;
             }
         }
@@ -101,7 +101,7 @@ sealed class QueueClient(string queue, QueueHost host)
             foreach (var pending in byTicket.Values)
             {
                 if (pending.ResendAt <= turn.Monotonic) Resend(pending);
-                else if (pending.ResendAt < turn.Monotonic + QueueHost.Retry) scanAt = turn.Monotonic + QueueHost.Retry;
+                else if (pending.ResendAt < turn.Monotonic + host.Retry) scanAt = turn.Monotonic + host.Retry;
             }
         }
         host.FlushAt(scanAt, turn);
@@ -115,7 +115,7 @@ sealed class QueueClient(string queue, QueueHost host)
         while (due.Count > 0)
         {
             var batch = Array.FindAll(QueueLimits.TakeBatch(due, pending => pending.Call.Size), IsOpen);
-            foreach (var pending in batch) pending.ResendAt = turn.Monotonic + (pending.IsWatch ? RenewWatch : QueueHost.Resend);
+            foreach (var pending in batch) pending.ResendAt = turn.Monotonic + (pending.IsWatch ? RenewWatch : host.Resend);
             if (batch.Length > 0) host.Send(owner.Id, new QueueCalls(queue, Array.ConvertAll(batch, pending => pending.Call)), turn);
         }
     }

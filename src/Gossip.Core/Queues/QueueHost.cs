@@ -13,10 +13,10 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(1);
 
     /// <summary>For a peer that does not agree yet on where the queue lives.</summary>
-    public static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(100);
+    public TimeSpan Retry => members.Timeout(TimeSpan.FromMilliseconds(100));
 
     /// <summary>For a message that got no response. Streams lose messages only when they break.</summary>
-    public static readonly TimeSpan Resend = TimeSpan.FromSeconds(2);
+    public TimeSpan Resend => Timeouts.For(3 * members.SlowestRoundTrip, TimeSpan.FromSeconds(2));
 
     const ulong Soon = 0, Later = 1;
 

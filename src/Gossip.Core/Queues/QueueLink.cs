@@ -51,7 +51,7 @@ sealed class QueueLink
     {
         OnTenure(ack.Tenure);
         if (inFlight is not var (push, covers) || push.Number != ack.Number) return;
-        if (ack.Tenure == 0) sendAt = turn.Monotonic + QueueHost.Retry;
+        if (ack.Tenure == 0) sendAt = turn.Monotonic + host.Retry;
         else (inFlight, Confirmed, sendAt) = (null, covers, turn.Monotonic + QueueHost.Heartbeat);
     }
 
@@ -64,7 +64,7 @@ sealed class QueueLink
         if (isDue)
         {
             host.Send(Peer.Id, inFlight!.Value.Push with { Tenure = tenure }, turn);
-            sendAt = turn.Monotonic + QueueHost.Resend;
+            sendAt = turn.Monotonic + host.Resend;
         }
         if (inFlight is not null || store.Index.All.Count > 0) host.FlushAt(sendAt, turn);
     }

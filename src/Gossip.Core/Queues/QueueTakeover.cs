@@ -43,7 +43,7 @@ sealed class QueueTakeover(string queue, QueueHost host)
         if (IsDone) return;
         if (turn.Monotonic >= probeAt)
         {
-            probeAt = turn.Monotonic + QueueHost.Retry;
+            probeAt = turn.Monotonic + host.Retry;
             foreach (var node in nearby)
                 if (!drained.Contains(node)) host.Send(node, new QueueProbe(queue, tenure, number), turn);
         }

@@ -43,7 +43,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host)
         {
             if (!reports.TryGetValue(run.Key, out var report) || report.Version != run.Version) continue;
             reports.Remove(run.Key);
-            resendAt = turn.Monotonic + QueueHost.Resend;
+            resendAt = turn.Monotonic + host.Resend;
         }
         foreach (var item in grant.Items) Take(item, turn);
         foreach (var run in grant.Cancelled)
@@ -60,12 +60,12 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host)
         if (!host.HasSynced) return;
         if (reports.Count > 0 && turn.Monotonic >= resendAt)
         {
-            resendAt = turn.Monotonic + QueueHost.Resend;
+            resendAt = turn.Monotonic + host.Resend;
             unsent.Clear();
             foreach (var report in reports.Values) unsent.Enqueue(report);
         }
         var isHeartbeat = turn.Monotonic >= heartbeatAt;
-        if (isHeartbeat) heartbeatAt = turn.Monotonic + (session == 0 ? QueueHost.Retry : QueueHost.Heartbeat);
+        if (isHeartbeat) heartbeatAt = turn.Monotonic + (session == 0 ? host.Retry : QueueHost.Heartbeat);
         while (isHeartbeat || unsent.Count > 0 || Free != reportedFree || grantedBytes > PullAfterBytes)
         {
             var batch = QueueLimits.TakeBatch(unsent, report => report.Size);
@@ -97,7 +97,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host)
 
     void Report(in RunReport report, Turn turn)
     {
-        if (reports.Count == 0) resendAt = turn.Monotonic + QueueHost.Resend;
+        if (reports.Count == 0) resendAt = turn.Monotonic + host.Resend;
         reports[report.Key] = report;
         unsent.Enqueue(report);
     }

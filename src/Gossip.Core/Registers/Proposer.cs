@@ -106,7 +106,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         // Two who write at one moment are in each other's way once, and then most likely not again.
         var jitter = StableHash.Mix(members.Self.Value, ++numbers) % 1024 / 1024.0;
         var wait = reply.Why.Length > 0 ? 100 : 4 << Math.Min(asked.Failures, 6);
-        PutOff(asked, TimeSpan.FromMilliseconds(wait * (0.5 + jitter)), turn);
+        PutOff(asked, Timeouts.For(members.RoundTrip(sender), TimeSpan.FromMilliseconds(wait)) * (0.5 + jitter), turn);
     }
 
     /// <summary>Most must agree; all of them where something is to be forgotten for ever.</summary>

@@ -175,7 +175,8 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
             push = push with { Seq = ++seq };
             var batch = new SentBatch(push.Seq, updates, push.IsFrame, turn.Monotonic);
             link.Unacknowledged.Add(batch);
-            var frameTimeout = timings.ProbeTimeout + TimeSpan.FromSeconds(bytes.Length / MinBytesPerSecond);
+            var frameTimeout = Timeouts.For(2 * members.RoundTrip(link.Child), timings.ProbeTimeout)
+                + TimeSpan.FromSeconds(bytes.Length / MinBytesPerSecond);
             Await(batch, push.IsFrame ? frameTimeout : Timeout(link), turn);
         }
         Transmit(link, push, turn);
@@ -214,8 +215,8 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     }
 
     /// <summary>40 ms on a local network.</summary>
-    TimeSpan Timeout(PushLink link) =>
-        TimeSpan.FromTicks(Math.Max(timings.GossipInterval.Ticks / 5, Math.Min(2 * link.RoundTrip.Ticks, timings.ProbeTimeout.Ticks)));
+    TimeSpan Timeout(PushLink link) => members.Timeout(link.Child,
+        TimeSpan.FromTicks(Math.Max(timings.GossipInterval.Ticks / 5, Math.Min(2 * link.RoundTrip.Ticks, timings.ProbeTimeout.Ticks))));
 
     void Await(SentBatch batch, TimeSpan timeout, Turn turn)
     {

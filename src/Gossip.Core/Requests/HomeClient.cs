@@ -29,7 +29,7 @@ sealed class HomeCall(ulong number, HomeOperation operation, ObjectName name, Me
 
 /// <summary>Sends requests to home nodes, repeats them until a response comes, and gives up after about a second.</summary>
 /// <remarks>Inputs: <see cref="HomeResponse"/>, the timer HomeRetry. Outputs: <see cref="HomeRequest"/>.</remarks>
-sealed class HomeClient(ObjectSync sync, Outbox outbox) : INodePart, IMemberObserver
+sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : INodePart, IMemberObserver
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
@@ -57,7 +57,7 @@ sealed class HomeClient(ObjectSync sync, Outbox outbox) : INodePart, IMemberObse
         var call = new HomeCall(StableHash.Mix(outbox.Boot, ++sent), operation, name, home, then)
         {
             SentAt = turn.Monotonic,
-            Deadline = turn.Monotonic + (silent.Contains(home.Id) ? ShortTimeout : timeout),
+            Deadline = turn.Monotonic + Timeouts.For(2 * members.RoundTrip(home.Id), silent.Contains(home.Id) ? ShortTimeout : timeout),
             States = sync.StatesOf(name),
         };
         calls.Add(call.Number, call);
@@ -124,7 +124,7 @@ sealed class HomeClient(ObjectSync sync, Outbox outbox) : INodePart, IMemberObse
     {
         var request = new HomeRequest(call.Number, call.Operation, call.Name, ObjectDelta.Empty with { States = call.States });
         outbox.Send(call.Home.Address, request, turn);
-        turn.Wake(new NodeTimer(NodeTimerKind.HomeRetry, call.Number), retryAfter);
+        turn.Wake(new NodeTimer(NodeTimerKind.HomeRetry, call.Number), members.Timeout(call.Home.Id, retryAfter));
     }
 
     void SendUnlock(NodeAddress to, ulong number, ObjectName name, ImmutableArray<RowState> theirs, Turn turn) =>

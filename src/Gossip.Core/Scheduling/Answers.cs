@@ -19,7 +19,7 @@ sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, 
     {
         if (rounds.Find(number) is not { IsAsking: true } round) return;
         if (round.TryExtendWindow(awards.AwaitsBetterNode(round, turn)))
-            turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), context.Timings.AuctionWindow);
+            turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), context.AuctionWindow);
         else awards.AwardAll(round, turn);
     }
 

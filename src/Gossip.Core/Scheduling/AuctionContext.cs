@@ -13,6 +13,8 @@ sealed class AuctionContext(
     RoundPublisher publisher, RandomStream random)
 {
     public NodeTimings Timings { get; } = config.Timings;
+    public TimeSpan AuctionWindow => members.Timeout(Timings.AuctionWindow);
+    public TimeSpan BidValidity => members.BidValidity(Timings);
     public SlotTable Slots => slots;
     public PlacedPods Placed => placed;
     public IMemberList Members => members;

@@ -13,7 +13,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
     ulong steps;
 
     /// <summary>After T an unanswered award cannot be taken up any more; the margin is for its admission to be written and told.</summary>
-    TimeSpan Ends => context.Timings.BidValidity + 2 * context.Timings.AuctionWindow;
+    TimeSpan Ends => context.BidValidity + 2 * context.AuctionWindow;
 
     /// <summary>
     /// Each in order of ordinals has the best bid that is left: a function of the bids, in whatever order they came. A few of the
@@ -109,7 +109,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         auction.Award();
         context.Expect(auction.Pod, best.Node, slot.Template);
         Send(auction, turn);
-        SetDeadline(auction, context.Timings.AuctionWindow, turn);
+        SetDeadline(auction, context.AuctionWindow, turn);
     }
 
     /// <summary>Gives the pod another round if it may be placed already, or if that promises a node with fewer siblings.</summary>
@@ -197,8 +197,8 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         var left = (isLive && context.Timings.Comeback > Ends ? context.Timings.Comeback : Ends) - waited;
         if (left > TimeSpan.Zero)
         {
-            if (isLive || waited < context.Timings.BidValidity) Send(auction, turn);
-            var pause = 2 * context.Timings.AuctionWindow;
+            if (isLive || waited < context.BidValidity) Send(auction, turn);
+            var pause = 2 * context.AuctionWindow;
             SetDeadline(auction, left < pause ? left : pause, turn);
             return;
         }

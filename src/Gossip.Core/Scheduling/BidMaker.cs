@@ -96,7 +96,7 @@ sealed class BidMaker(
             Template = template,
             Auction = ask.Auction,
             Auctioneer = sender,
-            Expires = turn.Monotonic + config.Timings.BidValidity,
+            Expires = turn.Monotonic + reservations.Validity,
             Evicts = plan?.Cost,
         }, turn);
         outbox.Send(from, new Bid(ask.Auction, ask.Run, score, host?.Why ?? "", plan?.Cost, parts), turn);

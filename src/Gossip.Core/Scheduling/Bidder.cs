@@ -35,7 +35,7 @@ sealed class Bidder : INodePart, IReportObserver
         this.slots = slots;
         this.room = room;
         node = new OwnNode(config, slots, placed, typical, room);
-        reservations = new Reservations(config, room, node);
+        reservations = new Reservations(config, room, node, members);
         var objections = new Objections(config, slots, members, room);
         var preemptions = new Preemptions(config, slots, room);
         bids = new BidMaker(config, rules, slots, outbox, room, node, reservations, objections, preemptions);
@@ -50,6 +50,8 @@ sealed class Bidder : INodePart, IReportObserver
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.BidExpires, NodeTimerKind.CapacityDue];
 
     public void Start(Turn turn) => room.Capacity.Announce(turn.Now);
+
+    public void OnSettled(Turn turn) => room.Capacity.FollowLinks(turn.Now);
 
     public void OnReport(PodReport report, Turn turn)
     {

@@ -18,12 +18,13 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     static readonly TimeSpan HostFaultShown = TimeSpan.FromSeconds(10);
 
     Instant announcedAt;
-    bool isDue;
+    bool isDue, isImpaired;
     string hostFault = "";
     Instant hostFaultAt;
 
     /// <summary>Why this node bids for nothing; empty when it bids.</summary>
-    public string Unready => unready.Length > 0 ? unready : alone.Length > 0 ? alone : diskTrouble.Length > 0 ? diskTrouble : pressure.Why;
+    public string Unready => unready.Length > 0 ? unready : alone.Length > 0 ? alone : diskTrouble.Length > 0 ? diskTrouble
+        : isImpaired ? Capacity.NetworkImpaired : pressure.Why;
 
     string unready = Capacity.Starting, alone = "", trouble = "", diskTrouble = "";
     DiskState disk;
@@ -61,6 +62,13 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     public void NoteDisk(DiskState state, string why, Now now)
     {
         (disk, diskTrouble) = (state, why);
+        Announce(now);
+    }
+
+    public void FollowLinks(Now now)
+    {
+        if (isImpaired == members.Links.IsImpaired) return;
+        isImpaired = members.Links.IsImpaired;
         Announce(now);
     }
 
@@ -142,7 +150,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
             Alone = trouble,
             Disk = disk,
             NewerData = NewerData,
-            Pressures = unready.Length + alone.Length + diskTrouble.Length == 0 ? pressure.Now : Pressures.None, // what Unready tells of
+            Pressures = Unready == pressure.Why ? pressure.Now : Pressures.None, // what Unready tells of
         });
     }
 }

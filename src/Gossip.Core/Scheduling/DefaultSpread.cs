@@ -71,7 +71,7 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
         foreach (var other in auction.Round.Asked)
         {
             var maySoonBid = other.State == AnswerState.Silent
-                || other.State == AnswerState.Refused && other.AskAgain > TimeSpan.Zero && other.AskAgain <= context.Timings.BidValidity;
+                || other.State == AnswerState.Refused && other.AskAgain > TimeSpan.Zero && other.AskAgain <= context.BidValidity;
             if (!maySoonBid || other.Crowding >= chosen.Crowding) continue;
             if (context.Members.Find(other.Node) is not { State: MemberState.Alive }) continue;
             if (!SuitsAsWell(slot, other, chosen)) continue;

@@ -309,7 +309,7 @@ sealed class GangAuction(
             auction.Award();
             auction.Round.RenewBids(turn.Monotonic);
             awards.Send(auction, turn);
-            awards.SetDeadline(auction, context.Timings.AuctionWindow, turn);
+            awards.SetDeadline(auction, context.AuctionWindow, turn);
         }
     }
 

@@ -5,11 +5,13 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>The bids in the books while they live: made, held on to, let go of, and ended by the node's own clock.</summary>
-sealed class Reservations(NodeConfig config, OwnRoom room, OwnNode node)
+sealed class Reservations(NodeConfig config, OwnRoom room, OwnNode node, IMemberList members)
 {
     readonly Books books = room.Books;
     readonly CapacityAnnouncer capacity = room.Capacity;
     bool isDue;
+
+    public TimeSpan Validity => members.BidValidity(config.Timings);
 
     public void Add(Claim bid, Turn turn)
     {
@@ -31,7 +33,7 @@ sealed class Reservations(NodeConfig config, OwnRoom room, OwnNode node)
             capacity.Changed(turn); // a pod that was admitted behind its victims may have left less than no room
             return false;
         }
-        books.Reserve(bid.Until(turn.Monotonic + config.Timings.BidValidity));
+        books.Reserve(bid.Until(turn.Monotonic + Validity));
         WakeAtExpiry(turn);
         return true;
     }

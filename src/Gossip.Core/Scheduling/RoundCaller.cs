@@ -96,7 +96,7 @@ sealed class RoundCaller(
         foreach (var one in round.Auctions) Enter(one, round, turn.Now);
         var ask = new Ask(round.Number, round.Lead, round.MayEvict);
         foreach (var candidate in round.Asked) context.Outbox.Send(candidate.Address, ask, turn);
-        var window = round.Asked.Count > 0 ? context.Timings.AuctionWindow : TimeSpan.Zero;
+        var window = round.Asked.Count > 0 ? context.AuctionWindow : TimeSpan.Zero;
         turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), window);
     }
 

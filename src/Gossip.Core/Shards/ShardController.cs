@@ -22,6 +22,10 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     /// <summary>Handlers end in bursts; one plan and one report cover them.</summary>
     static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>Longer than a handover takes.</summary>
+    static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(15);
+
+    readonly SortedDictionary<string, Instant> unownedSince = new(StringComparer.Ordinal);
     readonly ShardReports reports = new(members, outbox);
     readonly SortedDictionary<string, OwnSet> own = new(StringComparer.Ordinal);
     readonly SortedDictionary<string, ShardOwners> published = new(StringComparer.Ordinal);
@@ -34,6 +38,19 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.ShardReport, MessageKind.ShardAck];
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.ShardsDue];
     public ReadOnlySpan<Type> Questions => new[] { typeof(DeclareShards), typeof(ShardEnded) };
+
+    /// <summary>Long enough to find a relay to a host that runs shards behind a broken link.</summary>
+    TimeSpan ExchangeTimeout => config.Timings.SyncWait + (8 * members.Timeout(config.Timings.ProbeInterval));
+
+    public void CheckHealth(List<HealthProblem> problems, Now now)
+    {
+        string[] sets = [.. unownedSince.Where(set => now.Monotonic - set.Value >= ReportAfter).Select(set => set.Key)];
+        if (sets.Length == 0 || isLeaving) return;
+        var cause = sets.Any(name => own[name].Layout.IsExclusive) && !HasMajority()
+            ? "exclusive shards need a majority of the voters. Start the missing hosts"
+            : "a handler may be ignoring its stop token, or hosts cannot reach each other. See the logs of the other hosts";
+        problems.Add(new HealthProblem("ShardsUnowned", $"some shards of {string.Join(", ", sets)} do not run on their owner: {cause}"));
+    }
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
@@ -93,12 +110,12 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         if (isWaiting)
         {
             waitsSince ??= turn.Monotonic;
-            isDirty |= mayStart = reports.AreExchanged() || turn.Monotonic - waitsSince.Value >= config.Timings.SyncWait;
+            isDirty |= mayStart = reports.AreExchanged() || turn.Monotonic - waitsSince.Value >= ExchangeTimeout;
         }
         if (isDirty) Plan(turn);
         isDirty = isPlanDue = false;
         if (own.Count > 0 && reports.Send(OwnReport(), turn) || isWaiting && !mayStart)
-            turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), config.Timings.GossipInterval);
+            turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), members.Timeout(config.Timings.GossipInterval));
     }
 
     /// <summary>The sets of all live hosts, by name.</summary>
@@ -160,6 +177,10 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
                 turn.Signal(new StartShard(name, shard));
             }
         }
+        var reported = takers.ToDictionary(host => host.Id, host => host.Set);
+        bool Runs(int shard) => owners[shard] == members.Self ? set.Shards[shard] == Stage.Running : reported[owners[shard]].Runs(shard);
+        if (owners.Length > 0 && Enumerable.Range(0, owners.Length).All(Runs)) unownedSince.Remove(name);
+        else unownedSince.TryAdd(name, turn.Monotonic);
     }
 
     static bool RunsAnywhere(List<ShardHost> hosts, ShardLayout layout, int shard) =>

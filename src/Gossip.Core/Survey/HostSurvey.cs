@@ -94,7 +94,7 @@ sealed class HostSurvey(
             survey.Turns.Enqueue(node);
             left--;
         }
-        turn.Wake(new NodeTimer(NodeTimerKind.SurveyDue, number, round + 1), Round);
+        turn.Wake(new NodeTimer(NodeTimerKind.SurveyDue, number, round + 1), members.Timeout(Round));
     }
 
     void Finish(ulong number, Turn turn)

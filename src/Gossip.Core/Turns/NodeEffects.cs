@@ -20,6 +20,9 @@ abstract class NodeEffects
     /// </summary>
     public abstract void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame);
 
+    /// <summary>A datagram or frame travels inside other messages. For the simulator's checkers.</summary>
+    public virtual void Rerouted(NodeAddress to, ReadOnlySpan<byte> payload) { }
+
     /// <summary>Hand the timer back, once, when <paramref name="after"/> has passed on the monotonic clock.</summary>
     public abstract void Wake(NodeTimer timer, TimeSpan after);
 

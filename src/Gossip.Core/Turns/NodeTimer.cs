@@ -38,6 +38,8 @@ enum NodeTimerKind : byte
 
     /// <summary>To ask the nodes again that have not responded to a survey.</summary>
     SurveyDue,
+    // Links
+    LinkRound, LinkIdleCheck, TunnelDue,
 }
 
 /// <summary>

@@ -15,6 +15,7 @@ sealed class Outbox(NodeId self)
     readonly WireBuffer messages = new(16 * 1024);
     readonly WireBuffer datagram = new(Limits.DatagramPayload * 2);
     readonly WireBuffer frame = new(4096);
+    readonly WireBuffer single = new(256);
     readonly List<Pending> pending = [];
     WireBuffer looped = new(1024);
     WireBuffer loopedBefore = new(1024);
@@ -27,6 +28,18 @@ sealed class Outbox(NodeId self)
 
     /// <summary>What fills the room that messages leave. Set once by the machine.</summary>
     public IPiggyback? Piggyback { get; set; }
+
+    /// <summary>Set once by the machine. Without one, everything is sent directly.</summary>
+    public IRouter? Router { get; set; }
+
+    /// <summary>A message in an envelope of its own, for the router.</summary>
+    public byte[] Encode<TMessage>(in TMessage message) where TMessage : IWireMessage<TMessage>
+    {
+        single.Clear();
+        Envelope.WriteHeader(single, self, Boot);
+        Envelope.Append(single, message);
+        return single.Written.ToArray();
+    }
 
     /// <summary>Queues a message for a datagram; one that is too long for a datagram goes as a frame of its own.</summary>
     public void Send<TMessage>(NodeAddress to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage>
@@ -47,7 +60,7 @@ sealed class Outbox(NodeId self)
         Envelope.WriteHeader(frame, self, Boot);
         frame.Write(messages.Written.Slice(offset, length));
         messages.Truncate(offset);
-        turn.SendFrame(to, frame.Written);
+        CloseFrame(to, turn);
     }
 
     /// <summary>The messages that this node has said to itself since it was last asked; valid until it is asked again.</summary>
@@ -64,7 +77,7 @@ sealed class Outbox(NodeId self)
         frame.Clear();
         Envelope.WriteHeader(frame, self, Boot);
         Envelope.Append(frame, message);
-        turn.SendFrame(to, frame.Written);
+        CloseFrame(to, turn);
     }
 
     /// <summary>Queues messages that are encoded already, at most a datagram's room of them, to travel together.</summary>
@@ -85,7 +98,7 @@ sealed class Outbox(NodeId self)
         frame.Clear();
         Envelope.WriteHeader(frame, self, Boot);
         if (Piggyback is { } piggyback) frame.Advance(piggyback.Fill(frame.GetSpan(Limits.RumourFrame)[..Limits.RumourFrame]));
-        if (frame.Length > Limits.EnvelopeHeader) turn.SendFrame(to, frame.Written);
+        if (frame.Length > Limits.EnvelopeHeader) CloseFrame(to, turn);
     }
 
     /// <summary>Sends everything that is queued. Messages to one address keep their order.</summary>
@@ -125,8 +138,24 @@ sealed class Outbox(NodeId self)
         var room = Limits.DatagramPayload - datagram.Length;
         if (Piggyback is { } piggyback)
             datagram.Advance(piggyback.Fill(datagram.GetSpan(Limits.DatagramPayload)[..room]));
-        if (datagram.Length > Limits.EnvelopeHeader) turn.Send(to, datagram.Written);
+        if (datagram.Length == Limits.EnvelopeHeader) return;
+        if (Router is { } router) router.Send(to, datagram.Written, turn);
+        else turn.Send(to, datagram.Written);
     }
+
+    void CloseFrame(NodeAddress to, Turn turn)
+    {
+        if (Router is { } router) router.SendFrame(to, frame.Written, turn);
+        else turn.SendFrame(to, frame.Written);
+    }
+}
+
+/// <summary>Chooses the route of each finished datagram and frame.</summary>
+interface IRouter
+{
+    void Send(NodeAddress to, ReadOnlySpan<byte> datagram, Turn turn);
+
+    void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame, Turn turn);
 }
 
 /// <summary>Whoever has rumours to spread.</summary>

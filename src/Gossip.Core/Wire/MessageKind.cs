@@ -34,4 +34,7 @@ enum MessageKind : byte
 
     // Survey of host apps
     HostQuery = 140, HostReport = 141,
+
+    // Links: 160 to 169
+    LinkProbe = 160, Relayed = 161, Fragment = 162, FragmentAck = 163,
 }

@@ -24,7 +24,8 @@ sealed class BlobCopier(ClusterLink cluster, BlobStore blobs, Func<BlobRequest, 
     public async Task<string?> TryCopyAsync(IEnumerable<NodeView> nodes, BlobRequest blob, Action<long>? progress, CancellationToken cancel)
     {
         List<string> errors = [];
-        foreach (var node in nodes.Where(node => node.Member.IsLive && node.Member.Name != cluster.Node).DistinctBy(node => node.Member.Id))
+        var peers = nodes.Where(node => node.Member.IsLive && node.Member.Name != cluster.Node).DistinctBy(node => node.Member.Id);
+        foreach (var node in peers.OrderBy(node => !node.Member.IsReachable))
             try
             {
                 await CopyAsync(node, blob, progress, cancel).ConfigureAwait(false);

@@ -28,7 +28,7 @@ sealed class BlobFetcher(ClusterLink cluster, BlobCopier copier, BlobOrigins ori
         {
             if (origins.Has(blob)) return;
             var nodes = (await cluster.LookAsync(cancel).ConfigureAwait(false)).Nodes;
-            foreach (var tracker in ImageNodes.Ranked(nodes, blob.Key).Take(MaxTrackers))
+            foreach (var tracker in ImageNodes.Ranked(nodes, blob.Key).Where(node => node.Member.IsReachable).Take(MaxTrackers))
                 if (await TryFetchAsync(tracker, blob, fromOrigin, progress, cancel).ConfigureAwait(false)) return;
             await fromOrigin().ConfigureAwait(false);
             origins.Add(blob);
@@ -54,7 +54,8 @@ sealed class BlobFetcher(ClusterLink cluster, BlobCopier copier, BlobOrigins ori
             await using var _ = channel.ConfigureAwait(false);
             while (source.Node is { } name and not BlobTracker.Origin)
             {
-                var peer = (await cluster.LookAsync(cancel).ConfigureAwait(false)).Nodes.Where(node => node.Member.Name == name);
+                var peer = (await cluster.LookAsync(cancel).ConfigureAwait(false)).Nodes
+                    .Where(node => node.Member.Name == name && node.Member.IsReachable);
                 hasBlob = await copier.TryCopyAsync(peer, blob, progress, cancel).ConfigureAwait(false) is null;
                 if (hasBlob) break;
                 await channel.SendAsync(new PeerMessage(PeerVerb.Failed), cancel).ConfigureAwait(false);

@@ -185,6 +185,6 @@ sealed class ImageDownload(DownloadContext node, ImageRequest request, ResolvedI
         var names = view.PodIndex.OfOwner(self.Workload).Where(pod => pod.Phase == PodPhase.Running)
             .OrderBy(pod => !pod.Id.IsLike(self)).Select(pod => pod.NodeName).Where(name => name != node.Cluster.Node).Distinct();
         return names.SelectMany(name => view.Nodes.Where(other => other.Member.Name == name))
-            .Where(other => other.Member.IsLive && ImageNodes.HasStore(other)).Take(MaxSiblings);
+            .Where(other => other.Member is { IsLive: true, IsReachable: true } && ImageNodes.HasStore(other)).Take(MaxSiblings);
     }
 }

@@ -29,7 +29,8 @@ sealed class SecondCopy(ClusterLink cluster, BlobStore blobs, CatalogStore recor
         }
         var copies = catalog.CopiesOf(catalog.Find(manifest.Repository, manifest.Digest) ?? manifest);
         List<string> errors = [];
-        foreach (var node in copies.Live.Concat(copies.Candidates).Where(node => node.Member.Name != cluster.Node).Take(MaxCandidates))
+        var others = copies.Live.Concat(copies.Candidates).Where(node => node.Member.Name != cluster.Node);
+        foreach (var node in others.OrderBy(node => !node.Member.IsReachable).Take(MaxCandidates))
             try
             {
                 await using var channel = await AskToHoldAsync(node, manifest, tags, cancel).ConfigureAwait(false);

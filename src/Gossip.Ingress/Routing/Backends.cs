@@ -5,7 +5,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -110,7 +109,7 @@ sealed class Backends(ClusterView view)
         var usable = ServiceEndpoint.Usable(ServiceEndpoint.Of(name, spec, view, given.Value.GetValueOrDefault(name, []))
             .Where(one => one.On(port) != 0 && (hostname is null || one.Hostname == hostname)));
         if (usable.Length == 0) return Backend.None($"no pod behind the service {wanted} is ready");
-        var suspects = view.Nodes.Where(node => node.Member.State == MemberState.Suspect).Select(node => node.Member.Name).ToHashSet();
+        var suspects = view.Nodes.Where(node => !node.Member.IsReachable).Select(node => node.Member.Name).ToHashSet();
         if (Array.FindAll(usable, one => !suspects.Contains(one.NodeName)) is [_, ..] sure) usable = sure;
         return new Backend(
             [.. usable.Select(one => new Server(new(IPAddress.Parse(one.Ip), one.On(port)), StableHash.Of(one.PodUid + one.Ip)))],

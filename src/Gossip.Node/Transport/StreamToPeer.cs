@@ -107,6 +107,7 @@ sealed class StreamToPeer(
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(FrameWire.Handshake);
         socket = await connect(to, deadline.Token).ConfigureAwait(false);
+        (socket as TcpConnection)?.LimitRetransmission(2 * FrameWire.WholeFrame);
         var challenge = new byte[SealContext.ChallengeLength];
         if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))
             throw new IOException("the stream ended before its challenge");

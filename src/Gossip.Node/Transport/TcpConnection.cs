@@ -27,6 +27,21 @@ sealed class TcpConnection(Socket socket) : IConnection
         while (!bytes.IsEmpty) bytes = bytes[await socket.SendAsync(bytes, SocketFlags.None, cancel).ConfigureAwait(false)..];
     }
 
+    /// <summary>Linux retries for 15 minutes, at last two minutes apart, so a stream would stay stuck long after a repair.</summary>
+    public void LimitRetransmission(TimeSpan timeout)
+    {
+        const int TcpUserTimeout = 18;
+        if (!OperatingSystem.IsLinux()) return;
+        try
+        {
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, BitConverter.GetBytes((int)timeout.TotalMilliseconds));
+        }
+        catch (SocketException)
+        {
+            // Some sandboxes lack the option.
+        }
+    }
+
     public void Dispose() => socket.Dispose();
 
     static async ValueTask<IConnection> PrepareAsync(Socket socket, IPEndPoint? connectTo, CancellationToken cancel)

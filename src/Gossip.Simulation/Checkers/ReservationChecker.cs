@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Scheduling;
 using Gossip.Simulation.Machines;
 
@@ -13,6 +14,7 @@ internal sealed class ReservationChecker(World world) : Checker(world, "A8")
     static readonly TimeSpan Slack = TimeSpan.FromSeconds(1);
 
     readonly TimeSpan[] stoodStill = new TimeSpan[world.Nodes.Length];
+    TimeSpan slowest;
     int seconds;
 
     /// <summary>One node each time, so that large clusters cost no more; those that stood still have much to do first.</summary>
@@ -36,7 +38,12 @@ internal sealed class ReservationChecker(World world) : Checker(world, "A8")
         foreach (var claim in node.Machine!.Room.Books.Reservations)
             if (claim.Expires + Slack < now)
                 Violated(node, $"holds {claim.Run} {(now - claim.Expires).TotalSeconds:0.0} s beyond its time");
-        var timings = World.Timings;
+        if (node.Machine.Members.SlowestRoundTrip > slowest) slowest = node.Machine.Members.SlowestRoundTrip;
+        var timings = World.Timings with
+        {
+            AuctionWindow = Timeouts.For(slowest, World.Timings.AuctionWindow),
+            BidValidity = Timeouts.For(2 * slowest, World.Timings.BidValidity),
+        };
         foreach (var auction in node.Machine.Auctioneer.Auctions)
         {
             TimeSpan? most = auction.Stage switch

@@ -16,6 +16,7 @@ internal sealed class NetworkFaults(World world, Fleet fleet)
         new("two parts reach only a third", 1, Bridge),
         new("a node is deaf or mute", 1, OneWay),
         new("a node's links lose much", 1, Lose),
+        .. new LastingLinkFaults(world).Kinds,
     ];
 
     void Split(RandomStream random)

@@ -2,6 +2,7 @@ using Gossip.Core;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shards;
+using Gossip.Simulation.Faults;
 using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Library;
@@ -83,6 +84,7 @@ internal sealed class ShardUsers : IHostApp
 
     bool SurvivesPartition()
     {
+        world.Network.Heal();
         var (all, size) = (Alive, 1 + random.Below(Alive.Length - 1));
         void Cut() => world.Cut(..all[size].Node.Index); // again and again: the end of an earlier fault may open links
         if (!Settle("in a partition", all[..size], Cut) || !Settle("in a partition", all[size..], Cut)) return false;
@@ -94,6 +96,7 @@ internal sealed class ShardUsers : IHostApp
 
     void RestartOne()
     {
+        LastingLinkFaults.TryBegin(world, chance: 0.6);
         isCalm = true;
         var leaving = Alive[random.Below(Alive.Length)];
         Host[] Others() => [.. Alive.Where(host => host.Node != leaving.Node)];
@@ -108,6 +111,7 @@ internal sealed class ShardUsers : IHostApp
         world.RunFor(20 * Step);
 
         starts = 0;
+        world.Network.Heal(); // Joining needs a stream to a seed.
         leaving.Node.Start();
         world.RunFor(20 * Step);
         if (!Settle("after a host has joined", Alive)) return;

@@ -325,6 +325,8 @@ internal sealed class SimNode : NodeEffects, ISimHost
         World.Sent(this, to, frame);
     }
 
+    public override void Rerouted(NodeAddress to, ReadOnlySpan<byte> payload) => World.Sent(this, to, payload);
+
     public override void Wake(NodeTimer timer, TimeSpan after) =>
         World.Queue.Add(
             World.Queue.Now + Clock.Virtual(after), new SimEvent { Kind = SimEventKind.Timer, Node = Index, Life = Life, Timer = timer });

@@ -19,6 +19,8 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
 
     // By link, most of which carry no fault and no frame: a thousand nodes have a million links.
     readonly bool[] blocked = new bool[nodes * nodes];
+    readonly HashSet<int> severed = [];
+    readonly SortedDictionary<int, List<SimEvent>> stuckStreams = [];
     readonly Dictionary<int, double> extraLoss = [];
     readonly Dictionary<int, long> lastFrame = [];
     readonly Dictionary<int, List<(int From, SimEvent What)>> held = [];
@@ -30,6 +32,15 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
 
     /// <summary>Loss also hits streams, whose frames then wait for TCP's retransmissions. Otherwise only datagrams are lost.</summary>
     public bool DelaysStreams { get; set; }
+
+    /// <summary>What each machine's own link adds to the latency, each way.</summary>
+    public TimeSpan[] Distance { get; } = new TimeSpan[nodes];
+
+    /// <summary>Longer payloads to and from a machine are dropped silently. A stream is then stuck until the heal.</summary>
+    public int?[] MaxPacket { get; } = new int?[nodes];
+
+    /// <summary>A firewall drops connections to the machine. Its own pass.</summary>
+    public bool[] AcceptsNoStreams { get; } = new bool[nodes];
 
     /// <summary>What each machine has sent since the start, lost datagrams included.</summary>
     public Traffic[] Sent { get; } = new Traffic[nodes];
@@ -54,7 +65,10 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
     }
 
     public void Block(int from, int to, bool isBlocked) => blocked[from * nodes + to] = isBlocked;
-    public bool IsBlocked(int from, int to) => blocked[from * nodes + to];
+    public bool IsBlocked(int from, int to) => blocked[from * nodes + to] || severed.Contains(from * nodes + to);
+
+    /// <summary>Blocks one direction until the heal, whatever other faults begin and end.</summary>
+    public void Sever(int from, int to) => severed.Add(from * nodes + to);
     public void Lose(int from, int to, double share) => extraLoss[from * nodes + to] = share;
 
     public void Heal()
@@ -62,6 +76,13 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
         Faults = LinkFaults.None;
         Array.Clear(blocked);
         extraLoss.Clear();
+        severed.Clear();
+        Array.Clear(Distance);
+        Array.Clear(MaxPacket);
+        Array.Clear(AcceptsNoStreams);
+        foreach (var (link, frames) in stuckStreams)
+            foreach (var frame in frames) Carry(link / nodes, lastFrame[link] = Math.Max(queue.Now, lastFrame[link]) + 1, frame);
+        stuckStreams.Clear();
     }
 
     /// <summary>
@@ -92,7 +113,7 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
             return;
         }
         var link = from.Index * nodes + target;
-        if (blocked[link])
+        if (IsBlocked(from.Index, target) || IsTooLong(from.Index, target, length))
         {
             sometimes.Count("a datagram hits a partition");
             return;
@@ -107,11 +128,11 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
         {
             Kind = SimEventKind.Datagram, Node = target, Life = -1, Peer = from.Address, Length = length, Payload = payload,
         };
-        Carry(from.Index, queue.Now + Latency().Ticks, Filled(what, datagram));
+        Carry(from.Index, queue.Now + Latency().Ticks + DistanceOf(link), Filled(what, datagram));
         if (Faults.Duplication > 0 && random.Chance(Faults.Duplication))
         {
             sometimes.Count("a datagram arrives twice");
-            Carry(from.Index, queue.Now + Latency().Ticks, Filled(what, datagram));
+            Carry(from.Index, queue.Now + Latency().Ticks + DistanceOf(link), Filled(what, datagram));
         }
     }
 
@@ -124,7 +145,7 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
 
     void SendFrame(ISimHost from, ISimHost? target, NodeAddress to, ReadOnlySpan<byte> frame, object? payload, int length)
     {
-        if (target is null || target.Index == from.Index && !target.IsUp || !Reaches(from, target))
+        if (target is null || target.Index == from.Index && !target.IsUp || !Reaches(from, target) || AcceptsNoStreams[target.Index])
         {
             Fail(from, to, StreamFailure.Unreachable, ConnectTimeout);
             return;
@@ -136,14 +157,21 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
         }
         Sent[from.Index] += Traffic.OfFrame(length);
         var link = from.Index * nodes + target.Index;
-        var arrives = Math.Max(queue.Now + 2 * Latency().Ticks + Retransmissions(link), lastFrame.GetValueOrDefault(link) + 1);
+        var takes = 2 * Latency().Ticks + Retransmissions(link) + DistanceOf(link);
+        var arrives = Math.Max(queue.Now + takes, lastFrame.GetValueOrDefault(link) + 1);
         lastFrame[link] = arrives;
         var what = new SimEvent
         {
             Kind = SimEventKind.Frame, Node = target.Index, Life = target.Life, Peer = from.Address, Length = length, Payload = payload,
         };
-        Carry(from.Index, arrives, Filled(what, frame));
+        if (IsTooLong(from.Index, target.Index, length)) stuckStreams.TryAdd(link, []);
+        if (stuckStreams.TryGetValue(link, out var stuck)) stuck.Add(Filled(what, frame));
+        else Carry(from.Index, arrives, Filled(what, frame));
     }
+
+    long DistanceOf(int link) => (Distance[link / nodes] + Distance[link % nodes]).Ticks;
+
+    bool IsTooLong(int from, int to, int length) => length > MaxPacket[from] || length > MaxPacket[to];
 
     /// <summary>Ticks that TCP needs to get a segment through a lossy link: Linux waits 200 ms, then twice as long each time.</summary>
     long Retransmissions(int link)

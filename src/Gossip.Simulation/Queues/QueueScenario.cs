@@ -75,6 +75,7 @@ internal sealed class QueueScenario : IScenario
         }
         ConvergedAfter = World.Elapsed - healed;
         if (level == QueueFaultLevel.Deploys) CheckExactlyOnce();
+        if (LastingLinkFaults.TryBegin(World)) CheckEveryHost("LINK1", "during a lasting link fault, a host's items do not run");
     }
 
     SimNode Anyone() => World.Nodes[random.Below(World.Nodes.Length)];
@@ -141,12 +142,16 @@ internal sealed class QueueScenario : IScenario
     {
         World.RunUntil(() => World.Nodes.All(node => node.Machine!.LiveMembers == World.Nodes.Length), SettlesWithin, Seconds(1, 1));
         World.Cut(..1);
+        CheckEveryHost("Q8", "a side of a partition does not run the items that it enqueues");
+    }
+
+    void CheckEveryHost(string rule, string violation)
+    {
         var probes = World.Nodes.Select(_ => users.Create(TimeSpan.Zero, TimeSpan.Zero, failures: 0)).ToArray();
         foreach (var node in World.Nodes) users.Enqueue(node, probes[node.Index]);
         // The lone host can take longer to give up on its peers than this scenario keeps a result, which then ends as expired.
         static bool HasRun(SimItem item) => item.Successes > 0 && item.Outcomes.Values.Any(state => state is null or ItemState.Succeeded);
-        if (!World.RunUntil(() => probes.All(HasRun), 4 * Recovery, Seconds(1, 1)))
-            World.Violate("Q8", null, "a side of a partition does not run the items that it enqueues");
+        if (!World.RunUntil(() => probes.All(HasRun), 4 * Recovery, Seconds(1, 1))) World.Violate(rule, null, violation);
     }
 
     void Heal()

@@ -78,6 +78,13 @@ internal sealed class RegisterScenario : IScenario
             World.Violate("C4", null, $"{SettlesWithin.TotalMinutes:0} minutes after the heal {WhyNot()}");
         else ConvergedAfter = World.Elapsed - healed;
         if (electors.Any(elector => elector.Leads)) World.Sometimes.Count("somebody leads after the heal");
+        if (!LastingLinkFaults.TryBegin(World)) return;
+        var written = 0;
+        foreach (var node in World.Nodes)
+            node.Ask(
+                new CreateObject(new ObjectName(LeaseKind.Kind, "default", node.Config.Card.Name), "coordination.k8s.io/v1", []),
+                reply => written += reply is ObjectStored ? 1 : 0);
+        LastingLinkFaults.Expect(World, () => written < Nodes ? $"only {written} nodes could write a register" : WhyNot());
     }
 
     void StartClients()

@@ -99,6 +99,7 @@ internal sealed class DeploymentScenario : IScenario
         }
         var deployed = World.Elapsed;
         if (Settle("after the deployment")) ConvergedAfter = World.Elapsed - deployed;
+        if (LastingLinkFaults.TryBegin(World)) Settle("into a lasting link fault");
     }
 
     bool Found()

@@ -111,6 +111,9 @@ internal sealed class RandomScenario : IScenario
         World.RunFor(TimeSpan.FromSeconds(3)); // until their last writes have spread
         World.RunFor(Quiet);
         if (World.Violations.Count == 0) World.AtRest();
+        if (!LastingLinkFaults.TryBegin(World)) return;
+        users.Create("late", 2, 1);
+        LastingLinkFaults.Expect(World, () => (ClusterState.RunsWhyNot(World, "late") ?? WhyNot())?.What);
     }
 
     Shortcoming? WhyNot() => ClusterState.WhyNot(World, users) ?? ledger.WhyNot() ?? labellers.WhyNot();

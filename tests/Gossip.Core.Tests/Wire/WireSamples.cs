@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Reflection;
 using Gossip.Core.Disruption;
 using Gossip.Core.Leases;
+using Gossip.Core.Links;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -114,6 +115,10 @@ static class WireSamples
         Of(new LockFreed(21, 7_000_001, [Node])),
         Of(new ShardReport(7, 8, IsLeaving: true, [new HostedShards("tenants", new ShardLayout(12, IsExclusive: true), [0x81, 0x02])])),
         Of(new ShardAck(7, 8, 9, 10)),
+        Of(new LinkProbe(LinkPaths.Streams, new Instant(7), 2, Node) { IsResponse = true, Down = LinkPaths.Datagrams }),
+        Of(new Relayed(Node, "ab"u8.ToArray())),
+        Of(new Fragment(new TunnelId(7, new Instant(8)), 10, 9, IsFirst: true, IsLast: false, "ab"u8.ToArray())),
+        Of(new FragmentAck(new TunnelId(7, new Instant(8)), 10, 9)),
         Of(new HostQuery(7)),
         Of(new HostReport(7, true,
             [new("lock/a", true, 8, 9)], [new("report", "every 5 ms", 10)], [new("mail", true, false, 1, 2, 3, 4)])),

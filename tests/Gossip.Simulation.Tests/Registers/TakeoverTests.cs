@@ -56,9 +56,9 @@ public class TakeoverTests
     [Fact]
     public void Who_lost_its_disk_votes_again_only_when_most_others_have_told_it_what_there_is()
     {
-        var cluster = Written().LoseMachineAndDisk(1).Heal().OneWay(0, 1).Restart(1).For(20.Seconds());
+        var cluster = Written().LoseMachineAndDisk(1).Heal().Partition(0..1).Restart(1).For(20.Seconds());
         Assert.False(cluster.World.Nodes[1].Machine!.Registers.IsSettled(cluster.World.Nodes[1].Machine!.Voters.List!));
-        cluster.Heal().For(10.Seconds()).Kill(0);
+        cluster.Heal().ExpectAllMembersAgree().For(10.Seconds()).Kill(0);
         Assert.IsType<ObjectStored>(Ask(cluster, 2, new ReadObject(lease)));
     }
 

@@ -68,12 +68,13 @@ sealed class ReplicaPicker(GossipNode node)
         return choice[(int)(Interlocked.Increment(ref turn.Value) % choice.Count)];
     }
 
-    /// <summary>Alive if nothing is known against it.</summary>
+    /// <summary>Alive if nothing is known against it. Suspect also if the link to its host is down.</summary>
     public async ValueTask<MemberState> StateOfAsync(Replica replica, CancellationToken cancel)
     {
         if (await LookAsync(cancel).ConfigureAwait(false) is not { } now) return MemberState.Alive;
         foreach (var seen in now.View.Nodes)
-            if (seen.Member.Id == replica.Node) return seen.Member.State == MemberState.Away ? MemberState.Alive : seen.Member.State;
+            if (seen.Member.Id == replica.Node)
+                return !seen.Member.HasPods ? seen.Member.State : seen.Member.IsReachable ? MemberState.Alive : MemberState.Suspect;
         return MemberState.Alive;
     }
 
