@@ -55,6 +55,7 @@ sealed class NodeMachine
     readonly DiskWatch disk;
     readonly AloneWatch alone;
     readonly VoterParts voting;
+    readonly ClusterIdentity identity;
     NodeDeletion deletion;
     readonly NewerDataWatch newer;
     readonly ViewBuilder views;
@@ -81,7 +82,7 @@ sealed class NodeMachine
         var boot = Replicator.NextBoot(config, contents);
         var random = new RandomStream(StableHash.Mix(config.Seed, boot));
         self = config.Card;
-        outbox = new Outbox(self.Id) { Boot = boot, Address = self.Address };
+        outbox = new Outbox(self.Id) { Boot = boot, StartId = random.For("start").Next(), Address = self.Address };
         swim = new Swim(config, boot, random.For("swim"), outbox);
         replicator = new Replicator(config, contents, random.For("replication"), outbox, swim, shared);
         swim.Recall(replicator.Peers);
@@ -119,6 +120,7 @@ sealed class NodeMachine
         voting = new VoterParts(config, HasMetOthers(config), Voters, Registers, strong, slots, swim, replicator, outbox, contents);
         Library = new LibraryParts(config, HasMetOthers(config), voting.Voter, Voters, strong, slots, swim, replicator, outbox);
         parts = new NodeParts([
+            identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
             swim, replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper, Auctioneer, leases, .. voting.All, .. LossParts(config, claims),
@@ -131,8 +133,7 @@ sealed class NodeMachine
             new RangesRecorder(config, Ranges, Ranges.Stored(replicator.Own, IsDamaged), KnowsOthers(config), swim, replicator),
             new RangeKeeper(config, Ranges, slots.Objects, swim, replicator),
             new ServiceKeeper(services, slots.Objects, swim, replicator),
-            .. RequestParts(services, workloads), .. Library.All,
-            new ContainerAdder(slots, replicator, replicator),
+            .. RequestParts(services, workloads), .. Library.All, new ContainerAdder(slots, replicator, replicator),
             new Sweeper(slots, swim, replicator), router, new LinkMonitor(config, swim, swim.Links, router, random.For("links")),
         ]);
         memberObservers = parts.That<IMemberObserver>();
@@ -336,6 +337,7 @@ sealed class NodeMachine
             turn.Rejected(from, Reject.Truncated);
             return;
         }
+        if (!identity.Screen(payload[Limits.EnvelopeHeader..], sender, boot, from, turn)) return;
         var verdict = swim.Admit(sender, boot, from, turn);
         if (verdict != Reject.None) turn.Rejected(from, verdict);
         if (verdict is not (Reject.None or Reject.StaleBoot)) return;

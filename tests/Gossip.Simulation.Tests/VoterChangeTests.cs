@@ -69,12 +69,12 @@ public sealed class VoterChangeTests
         Assert.Same(before, Voters);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public void Two_of_three_voters_that_stop_at_the_same_moment_leave_the_third_a_majority(bool leaves)
+    [Fact]
+    public void Two_of_three_voters_that_leave_at_the_same_moment_leave_the_third_a_majority()
     {
         Start(3, keepsVoters: true);
 
-        foreach (var node in world.Nodes[..2]) SimShutdown.Begin(node, leaves);
+        foreach (var node in world.Nodes[..2]) SimShutdown.Begin(node, leaves: true);
         Run(10.Seconds());
 
         Assert.Equal(["n02"], Voters.Names.ToArray());

@@ -134,7 +134,7 @@ static class DoctorVerb
     static string Words(NextStart next) => next switch
     {
         NextStart.GoesOn => "continues where it stopped",
-        NextStart.NewWriter => "continues with a new writer id: the node did not stop cleanly, or the directory is a copy",
+        NextStart.NewWriter => "continues from its last synced write: the node did not stop cleanly, or the directory is a copy",
         NextStart.Resyncs => "keeps the readable data and waits for another node to supply the rest",
         _ => "fails, unless you name a node that has the missing data (gossip run --join HOST:PORT) or accept the loss "
             + "(gossip run --accept-loss)",

@@ -1,3 +1,5 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Registers;
 using Gossip.Core.Replication;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
@@ -10,9 +12,11 @@ namespace Gossip.Core.Leases;
 /// would leave no majority that grants.
 /// </summary>
 /// <param name="lastBoot">The last start that the data directory records; 0 if it is damaged.</param>
-sealed class SavedGrants(Voter voter, OwnRecords own, Outbox outbox, ulong lastBoot) : INodePart
+sealed class SavedGrants(Voter voter, RegisterBook registers, OwnRecords own, Outbox outbox, ulong lastBoot) : INodePart
 {
     const string Key = "grants";
+
+    Instant? silentUntil;
 
     public void Start(Turn turn)
     {
@@ -26,8 +30,16 @@ sealed class SavedGrants(Voter voter, OwnRecords own, Outbox outbox, ulong lastB
             var now = later.Monotonic;
             foreach (var sent in known.Grants)
                 voter.Inherit(new Grant(sent.Holder, sent.Run, sent.Place, sent.Number, now + sent.Remaining));
-            voter.ShortenSilence(now + known.Silence);
+            silentUntil = now + known.Silence;
         });
+    }
+
+    /// <summary>A restored disk has the record again, without what was granted since.</summary>
+    public void OnSettled(Turn turn)
+    {
+        if (silentUntil is not { } until || registers.IsUnchecked) return;
+        silentUntil = null;
+        if (registers.RolledBackAt is null) voter.ShortenSilence(until);
     }
 
     /// <summary>The process is about to end. The voter grants nothing more, so that the record stays complete.</summary>

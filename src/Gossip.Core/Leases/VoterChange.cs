@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -175,7 +176,7 @@ sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRo
     /// <summary>
     /// The first list needs nobody's consent. Say it once, while the cluster is whole: two partitions could each make one.
     /// </summary>
-    void Found(RequestId? id, ChangeVoters change, Turn turn)
+    public void Found(RequestId? id, ChangeVoters change, Turn turn)
     {
         ImmutableArray<string> names = [.. change.Add.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         if (names.Length is 0 or > VotersKind.Most || !change.Remove.IsEmpty)
@@ -188,6 +189,8 @@ sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRo
         foreach (var replaced in voters.Rows.ToArray()) writer.Remove(replaced, turn);
         var row = writer.Create(RowKind.Object, [(Fields.Birth, new ObjectBirth(VotersKind.Name, "gossip.dev/v1").ToBytes())], turn);
         Founded = row;
+        if (voters.List is { Cluster: var cluster })
+            writer.Raise(row, Fields.ClusterId, 1, Encoding.UTF8.GetBytes(cluster.ToString(CultureInfo.InvariantCulture)), turn);
         writer.Raise(row, Fields.Voters, version, VoterList.Write(names), turn,
             (_, later) => Reply(id, new VotersAre(version, names), later));
     }
@@ -218,7 +221,7 @@ sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRo
         if (asker is { } id) turn.Reply(id, reply);
     }
 
-    Ballot NewBallot(ulong after) => new(rounds = Math.Max(rounds, after) + 1, members.Self, outbox.Boot);
+    Ballot NewBallot(ulong after) => new(rounds = Math.Max(rounds, after) + 1, members.Self, outbox.StartId);
 
     void Ask(Turn turn)
     {

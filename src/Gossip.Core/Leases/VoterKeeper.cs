@@ -4,6 +4,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
+using Gossip.Core.Wire;
 
 namespace Gossip.Core.Leases;
 
@@ -12,7 +13,8 @@ namespace Gossip.Core.Leases;
 /// proves that it works. A voter that stays makes the removals, so a stopping voter that sees itself removed is not the only one to know.
 /// </summary>
 /// <remarks>Inputs: <see cref="HandOverVote"/>, the timer HandoverDue. Outputs: changes through <see cref="VoterChange"/>.</remarks>
-sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList members, VoterChange changes) : INodePart, IMemberObserver
+sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList members, NodeBook nodes, VoterChange changes, Outbox outbox)
+    : INodePart, IMemberObserver
 {
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), HandoverPause = TimeSpan.FromMilliseconds(50);
 
@@ -20,12 +22,15 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
     static readonly TimeSpan Stagger = TimeSpan.FromSeconds(2);
 
     readonly List<RequestId> waiting = [];
+    readonly HashSet<(NodeId Voter, ulong Boot)> leaving = []; // its order never matters
     Instant next, started, changedAt, pendingSince;
     Instant? stoppingSince;
-    bool hasSynced;
+    bool hasSynced, leaves;
     VoterList? seen;
     NodeId? removed;
     VoterMove? pending;
+
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.VoterLeaving];
 
     public ReadOnlySpan<Type> Questions => new[] { typeof(HandOverVote) };
 
@@ -42,9 +47,15 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
         if (change.ChangesLiveness || change.Before?.Capacity.IsStopping != change.After?.Capacity.IsStopping) next = default;
     }
 
+    public void OnMessage(in Message message, Turn turn)
+    {
+        if (leaving.Add((message.Sender, Codec.Read<VoterLeaving>(message.Body).Boot))) next = default;
+    }
+
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
         waiting.Add(id);
+        leaves = ((HandOverVote)question).Leaves;
         OnTimer(default, turn);
     }
 
@@ -52,6 +63,7 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
     {
         if (!IsHandedOver(turn.Monotonic))
         {
+            if (leaves) AnnounceLeaving(turn);
             turn.Wake(new NodeTimer(NodeTimerKind.HandoverDue), HandoverPause);
             return;
         }
@@ -66,6 +78,7 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
         if (!ReferenceEquals(seen, list))
         {
             removed = seen?.Ids.Where(id => !list.Has(id)).Select(id => (NodeId?)id).FirstOrDefault();
+            leaving.RemoveWhere(one => !list.Has(one.Voter) && one.Voter != removed);
             (seen, changedAt, pending, next) = (list, now, null, default);
         }
         if (!hasSynced || now < next || changes.IsBusy) return;
@@ -80,14 +93,26 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
         var rank = addsItself
             ? Array.FindIndex(plan.Candidates, member => member.Id == members.Self)
             : Array.IndexOf(plan.Staying, members.Self);
-        if (rank < 0 || now < pendingSince + rank * Stagger) return;
+        if (rank < 0 || addsItself && rank >= move.Eligible || now < pendingSince + rank * Stagger) return;
         var change = move.Remove is { } name
             ? new ChangeVoters([], [name])
             : new ChangeVoters([addsItself ? config.Card.Name : plan.Candidates[0].Name], []);
         changes.Change(change, null, turn);
     }
 
-    VoterPlan Plan(VoterList list, Instant now) => new(list, members, removed, changedAt, started, now);
+    VoterPlan Plan(VoterList list, Instant now) => new(list, members, nodes, IsLeaving, removed, changedAt, started, now);
+
+    /// <summary>An older release does not say, and waits to be removed in either case.</summary>
+    bool IsLeaving(Member stopping) => stopping.Id == members.Self
+        ? leaves
+        : !stopping.Supports(Protocol.VoterLeaving) || leaving.Contains((stopping.Id, stopping.Incarnation.Boot));
+
+    void AnnounceLeaving(Turn turn)
+    {
+        foreach (var id in voters.List?.Ids ?? [])
+            if (id != members.Self && members.Find(id) is { IsLive: true, Level: >= Protocol.VoterLeaving } voter)
+                outbox.Send(voter.Address, new VoterLeaving(outbox.Boot), turn);
+    }
 
     bool IsHandedOver(Instant now)
     {
@@ -105,4 +130,5 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
 /// Follows the input StopRequested. Answered by <see cref="VotersAre"/> when the node is no voter any more, or when no
 /// change of the list would help.
 /// </summary>
-sealed record HandOverVote : Request;
+/// <param name="Leaves">The node leaves the cluster. Otherwise it is expected back.</param>
+sealed record HandOverVote(bool Leaves) : Request;

@@ -18,9 +18,12 @@ sealed class VoterParts
         var grants = new GrantTransfer(Voter, voters, members, outbox);
         var changes = new VoterChange(Voter, voters, members, tables, outbox);
         Founder = new VoterFounder(config, hasMetOthers, voters, members, tables, changes, outbox);
-        Saved = new SavedGrants(Voter, tables.Own, outbox, tables.IsDamaged ? 0 : Recovery.BootOf(contents));
+        var lastBoot = tables.IsDamaged ? 0 : Recovery.BootOf(contents);
+        Saved = new SavedGrants(Voter, registers, tables.Own, outbox, lastBoot);
         All =
         [
+            new VoteWitness(voters, tables.Own, outbox),
+            new RollbackCheck(config, registers, voters, members, tables.Own, outbox, isEmpty: lastBoot == 0),
             Voter, Saved, grants,
             new Takeover(registers, voters, slots.Objects, tables, members, outbox),
             new Acceptor(registers, voters, members, outbox),
@@ -28,7 +31,9 @@ sealed class VoterParts
             new RegisterKeeper(registers, slots, voters, members, proposer),
             new Consent(config, voters, registers, members, tables, tables, outbox, grants),
             changes, Founder,
-            new VoterKeeper(config, voters, members, changes),
+            new VoterKeeper(config, voters, members, slots.Nodes, changes, outbox),
+            new VoterRecovery(config, voters, members, tables, proposer, changes),
+            new VoterHealth(voters, members),
         ];
     }
 

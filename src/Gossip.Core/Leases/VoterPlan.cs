@@ -11,14 +11,23 @@ namespace Gossip.Core.Leases;
 sealed record VoterMove(string? Remove)
 {
     public static readonly VoterMove Add = new(Remove: null);
+
+    /// <summary>How many of the first candidates may be added.</summary>
+    public int Eligible { get; init; } = int.MaxValue;
 }
 
 /// <summary>Decides the next change of the voter list from what one node knows of the members.</summary>
+/// <param name="isLeaving">Whether a stopping member goes for good.</param>
 /// <param name="removed">The voter that the last change removed, if this node saw that.</param>
 /// <param name="changedAt">When this node first saw the list.</param>
 /// <param name="started">When this node began to look for the voters.</param>
-sealed class VoterPlan(VoterList list, IMemberList members, NodeId? removed, Instant changedAt, Instant started, Instant now)
+sealed class VoterPlan(
+    VoterList list, IMemberList members, NodeBook nodes, Func<Member, bool> isLeaving, NodeId? removed, Instant changedAt, Instant started,
+    Instant now)
 {
+    /// <summary>The smallest list that survives a loss, and in which no voter is a majority by itself.</summary>
+    const int SafeSize = 3;
+
     /// <summary>With the seconds that it takes to detect a failure, a dead voter is replaced in about half a minute.</summary>
     static readonly TimeSpan GoneAfter = TimeSpan.FromSeconds(20);
 
@@ -29,17 +38,28 @@ sealed class VoterPlan(VoterList list, IMemberList members, NodeId? removed, Ins
     readonly bool changesQuickly = GrantTransfer.IsPossible(list, members);
 
     /// <summary>Members that could become voters, the best first.</summary>
-    public Member[] Candidates { get; } =
+    public Member[] Candidates => field ??=
     [
         .. members.Live.ToArray()
-            .Where(member => member is { State: MemberState.Alive, Capacity: { IsStopping: false, Disk: DiskState.Healthy } })
+            .Where(CanVote)
             .Where(member => !list.Has(member.Id))
             .Where(member => member.Id != removed || member.LiveSince > changedAt || now >= changedAt + AddBackAfter)
-            .OrderBy(member => !member.Supports(Protocol.GrantTransfer)).ThenBy(member => member.Incarnation.Boot),
+            .OrderBy(member => !member.Supports(Protocol.GrantTransfer))
+            .ThenBy(member => Zones.VotersBeside(member.Id)).ThenBy(member => member.Incarnation.Boot),
     ];
 
     /// <summary>The voters that are alive and not stopping.</summary>
     public NodeId[] Staying { get; } = [.. list.Ids.Where(id => Stays(members.Find(id)))];
+
+    VoterZones Zones => field ??= new(Staying, nodes);
+
+    /// <summary>
+    /// Voters that are expected back stay on a list of three. Otherwise the last node to stop would be the only voter, and so would
+    /// every copy of its disk. A list of two shrinks unless it is a list of three in the middle of a replacement.
+    /// </summary>
+    bool MayShrink => list.Names.Length > SafeSize
+        || list.Names.Length == 2 && (removed is not { } last || GoesForGood(last))
+        || list.Ids.Any(GoesForGood);
 
     bool IsEven => list.Names.Length % 2 == 0;
 
@@ -49,24 +69,48 @@ sealed class VoterPlan(VoterList list, IMemberList members, NodeId? removed, Ins
     public VoterMove? Next()
     {
         if (list.WhyNoMajority(id => members.Find(id) is { IsLive: true }) is not null) return null;
-        var isAtRisk = Staying.Length < list.Majority;
+        var isAtRisk = Staying.Length < list.Majority && MayShrink;
         if (Staying.Length == 0) return CanAdd && Candidates[0].Supports(Protocol.GrantTransfer) ? VoterMove.Add : null;
 
         // Removing an absent voter never costs a failure that the list could survive before.
-        if (First(id => HasLeft(id) || IsAbsent(id) && (isAtRisk || Candidates.Length > 0 && IsLost(id))) is { } absent) return absent;
+        if (First(id => HasLeft(id) || IsAbsent(id) && (isAtRisk || LosesVote(id))) is { } absent) return absent;
         if ((changesQuickly || isAtRisk) && First(id => members.Find(id) is { IsLive: true, Capacity.IsStopping: true }) is { } stopping)
         {
-            if (!IsEven && CanAdd && changesQuickly && Candidates[0].Supports(Protocol.GrantTransfer)) return VoterMove.Add;
-            if (IsEven || isAtRisk) return stopping;
+            var isSpare = IsEven && MayShrink;
+            if (!isSpare && CanAdd && changesQuickly && Candidates[0].Supports(Protocol.GrantTransfer)) return VoterMove.Add;
+            if (isSpare || isAtRisk) return stopping;
         }
         var desired = VoterList.SizeFor(members.Live.ToArray().Count(Stays));
         if (CanAdd && list.Names.Length < desired) return VoterMove.Add;
 
+        if (Spread(desired) is { } spreading) return spreading;
         // An even list survives no more failures than the odd one below it. One that an operator made is left alone.
         if (!IsEven || removed is not { } last || Stays(members.Find(last))) return null;
         if (CanAdd) return VoterMove.Add;
-        return HasLeft(last) && list.Names.Length > desired ? First(IsAbsent) ?? First(id => id == Oldest()) : null;
+        var shrinks = (HasLeft(last) || list.Names.Length > SafeSize) && list.Names.Length > desired;
+        return shrinks ? First(IsAbsent) ?? First(id => id == Oldest()) : null;
     }
+
+    public static bool CanVote(Member member) =>
+        member is { State: MemberState.Alive, Capacity: { IsStopping: false, Disk: DiskState.Healthy } };
+
+    /// <summary>Moves a vote out of a crowded zone: it adds first, so the list survives as many losses throughout.</summary>
+    VoterMove? Spread(int desired)
+    {
+        if (!changesQuickly || desired < SafeSize || Staying.Length < list.Names.Length) return null;
+        if (list.Names.Length == desired + 1 && Zones.Crowded.Length < Staying.Length) return First(id => id == Oldest());
+        if (list.Names.Length != desired) return null;
+        var eligible = Candidates.TakeWhile(member => member.Supports(Protocol.GrantTransfer) && Zones.IsImprovedBy(member)).Count();
+        return eligible > 0 ? VoterMove.Add with { Eligible = eligible } : null;
+    }
+
+    /// <summary>Without a replacement, a restart changes the list only if the rest could not survive another loss.</summary>
+    bool LosesVote(NodeId absent) => Candidates.Length > 0
+        ? IsLost(absent)
+        : list.Names.Length > SafeSize && (Staying.Length <= list.Majority ? IsLost(absent) : IsGone(absent));
+
+    bool GoesForGood(NodeId id) =>
+        HasLeft(id) || members.Find(id) is { IsLive: true, Capacity.IsStopping: true } member && isLeaving(member);
 
     static bool Stays(Member? member) => member is { IsLive: true, Capacity.IsStopping: false };
 
@@ -74,12 +118,12 @@ sealed class VoterPlan(VoterList list, IMemberList members, NodeId? removed, Ins
 
     bool HasLeft(NodeId id) => members.Find(id) is { State: MemberState.Left } || members.IsDeleted(id);
 
-    bool IsLost(NodeId id) => members.Find(id) is { } member
-        ? member.State == MemberState.Away && changesQuickly || now >= member.Since + GoneAfter
-        : now >= started + GoneAfter;
+    bool IsLost(NodeId id) => members.Find(id) is { State: MemberState.Away } && changesQuickly || IsGone(id);
+
+    bool IsGone(NodeId id) => now >= (members.Find(id)?.Since ?? started) + GoneAfter;
 
     /// <summary>A rolling deployment replaces it next.</summary>
-    NodeId Oldest() => Staying.MinBy(id => members.Find(id)!.Incarnation.Boot);
+    NodeId Oldest() => Zones.Crowded.MinBy(id => members.Find(id)!.Incarnation.Boot);
 
     VoterMove? First(Func<NodeId, bool> matches) =>
         list.Names.Where((_, at) => matches(list.Ids[at])).Select(name => new VoterMove(name)).FirstOrDefault();

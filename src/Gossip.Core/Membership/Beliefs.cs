@@ -138,8 +138,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     {
         if (Table.Find(node) is not { } held || !capacity.IsNewerThan(held.Capacity)) return;
         if (node != self) Put(held, held with { Capacity = capacity });
-        else if (capacity.Boot > held.Incarnation.Boot) StepPast(capacity.Boot);
-        else Put(held, held with { Capacity = held.Capacity with { Version = capacity.Version + 1 } }); // of a life that this node forgot
+        else StepPast(capacity.Boot); // of a life that this node forgot
         Spread(node);
     }
 
@@ -201,7 +200,8 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
                 Learn(self, record.Capacity);
                 return;
             }
-            if (record.State != MemberState.Alive)
+            // Only a node itself says that it is away, so an earlier start had this boot number.
+            if (record.State is not (MemberState.Alive or MemberState.Away))
             {
                 turn.Note(new NodeNote(NoteLevel.Information, "Refuted", own.Name, $"was reported as {record.State}"));
                 Restate(own with { Incarnation = own.Incarnation with { Refutation = own.Incarnation.Refutation + 1 } }, turn.Now);

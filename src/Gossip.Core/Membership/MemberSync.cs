@@ -24,6 +24,9 @@ readonly record struct MemberSync(
 
     public static MessageKind Kind => MessageKind.MemberSync;
 
+    /// <summary>Null from releases before 0.3.</summary>
+    public SyncOrigin? Origin { get; init; }
+
     public static void Write(ref MessagePackWriter writer, in MemberSync message)
     {
         writer.WriteArrayHeader(Fields);
@@ -37,6 +40,7 @@ readonly record struct MemberSync(
             writer.Write(remembered.Node.Value);
             Codec.WriteAddress(ref writer, remembered.Address);
         }
+        message.Origin?.Write(ref writer);
     }
 
     public static MemberSync Read(ref MessagePackReader reader)
@@ -55,6 +59,6 @@ readonly record struct MemberSync(
         for (var i = 0; i < addresses.Length; i++)
             addresses[i] = new RememberedAddress(new NodeId(reader.ReadUInt64()), Codec.ReadAddress(ref reader));
         Codec.SkipRest(ref reader, fields - Fields);
-        return new MemberSync(replyTo, asks, members, addresses);
+        return new MemberSync(replyTo, asks, members, addresses) { Origin = SyncOrigin.Read(ref reader) };
     }
 }

@@ -22,6 +22,9 @@ sealed record NodeConfig(
     /// <summary>How many nodes must have met before they create the first voter list; 0 if a node without seeds creates it.</summary>
     public int ExpectedHosts { get; init; }
 
+    /// <summary>The recovery code of a voter list that this node replaces if it has no majority; empty for none.</summary>
+    public string RecoverVoters { get; init; } = "";
+
     /// <summary>Some seed's name did not resolve, so <see cref="Seeds"/> lacks its addresses.</summary>
     public bool HasUnresolvedSeeds { get; init; }
 

@@ -17,6 +17,7 @@ enum ProtocolLevel : byte
 static class Protocol
 {
     public const ProtocolLevel Autoscalers = ProtocolLevel.V2;
+    public const ProtocolLevel ClusterIds = ProtocolLevel.V3;
     public const ProtocolLevel ClusterRanges = ProtocolLevel.V2;
     public const ProtocolLevel Finalizers = ProtocolLevel.V2;
     public const ProtocolLevel GrantTransfer = ProtocolLevel.V2;
@@ -29,6 +30,8 @@ static class Protocol
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
+    public const ProtocolLevel VoteCounts = ProtocolLevel.V3;
+    public const ProtocolLevel VoterLeaving = ProtocolLevel.V3;
 
     /// <summary>The level follows from the release, because older nodes pass that on and would drop a new field.</summary>
     public static ProtocolLevel LevelOf(string release) =>

@@ -10,7 +10,7 @@ namespace Gossip.Core.Membership;
 /// somebody answers, both sides exchange their whole lists.
 /// </summary>
 /// <remarks>Messages: <see cref="MemberSync"/>. Timers: JoinRetry, DeadRetry.</remarks>
-sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Outbox outbox)
+sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, RandomStream random, Outbox outbox)
 {
     /// <summary>Remembered addresses that a lone node asks at each try, beside all its seeds; the next time it asks the next.</summary>
     const int AskedAtOnce = 4;
@@ -24,7 +24,6 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     /// <summary>The first wait after a seed refused, as a share of the join retry (25 ms by default), and how it grows.</summary>
     const double FirstRetry = 0.025, RetryGrowth = 1.25;
 
-    ImmutableArray<NodeAddress> seeds = config.Seeds;
     double retryShare = FirstRetry;
     bool hasHurried, awaitsList;
     ulong joins;
@@ -41,15 +40,15 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     /// <summary>The seeds' names stand for other addresses now.</summary>
     public void Take(ImmutableArray<NodeAddress> found, Turn turn)
     {
-        if (found.IsEmpty || found.SequenceEqual(seeds)) return; // a name that cannot be resolved now may still be where it was
-        seeds = found;
+        if (found.IsEmpty || found.SequenceEqual(gate.Seeds)) return; // a name that cannot be resolved now may still be where it was
+        gate.Seeds = found;
         if (beliefs.IsAlone) Join(turn);
     }
 
     /// <summary>Asks the seeds and some of those known before, and again until somebody is there.</summary>
     public void Join(Turn turn)
     {
-        var doors = new List<NodeAddress>(seeds);
+        var doors = new List<NodeAddress>(gate.Seeds);
         var known = beliefs.RememberedAddresses;
         for (var i = Math.Min(AskedAtOnce, known.Count); i > 0; i--) doors.Add(known[known.Count - 1 - asked++ % known.Count].Address);
         var isAnybody = false;
@@ -68,7 +67,7 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     /// <summary>A seed's machine is up and its process is not. When both were started together, it listens in a moment.</summary>
     public void OnRefused(NodeAddress by, Turn turn)
     {
-        if (hasHurried || retryShare >= 1 || !beliefs.IsAlone || !seeds.Contains(by)) return;
+        if (hasHurried || retryShare >= 1 || !beliefs.IsAlone || !gate.Seeds.Contains(by)) return;
         hasHurried = true;
         turn.Wake(new NodeTimer(NodeTimerKind.JoinRetry, 0, ++joins), config.Timings.JoinRetry * retryShare);
         retryShare *= RetryGrowth;
@@ -85,21 +84,21 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     public void RetryLostSeeds(Turn turn)
     {
         if (!config.KeepsVoters || beliefs.IsAlone) return;
-        foreach (var seed in seeds)
+        foreach (var seed in gate.Seeds)
             if (seed != Address && beliefs.Table.LiveAt(seed) is null && random.Below(beliefs.Table.Live.Length) < SeedRetries)
                 Exchange(seed, asks: true, turn);
     }
 
     public void OnDeadRetry(Turn turn)
     {
-        var doors = beliefs.RememberedAddresses.Count + seeds.Length;
+        var doors = beliefs.RememberedAddresses.Count + gate.Seeds.Length;
         var first = doors == 0 ? 0 : random.Below(doors);
         for (var i = 0; i < doors; i++)
         {
             var door = (first + i) % doors;
             var to = door < beliefs.RememberedAddresses.Count
                 ? beliefs.RememberedAddresses[door].Address
-                : seeds[door - beliefs.RememberedAddresses.Count];
+                : gate.Seeds[door - beliefs.RememberedAddresses.Count];
             if (to == Address || beliefs.Table.LiveAt(to) is not null) continue;
             Exchange(to, asks: true, turn);
             break;
@@ -108,27 +107,35 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     }
 
     /// <summary>Sends the whole list, in as many frames as it takes; only the last asks for the other's.</summary>
-    public void Exchange(NodeAddress to, bool asks, Turn turn)
+    public void Exchange(NodeAddress to, bool asks, Turn turn, SyncReason? reason = null)
     {
         var records = new MemberRecord[beliefs.Table.All.Length];
         for (var i = 0; i < records.Length; i++) records[i] = MemberRecord.Of(beliefs.Table.All[i], turn.Now);
         var remembered = beliefs.RememberedAddresses.ToArray();
+        var origin = new SyncOrigin(gate.Cluster, reason ?? gate.ReasonFor(to));
         for (var start = 0; start < records.Length; start += MemberSync.RecordsMost)
         {
             var isLast = start + MemberSync.RecordsMost >= records.Length;
             var part = records.AsMemory(start, Math.Min(MemberSync.RecordsMost, records.Length - start));
-            outbox.SendFrame(to, new MemberSync(Address, asks && isLast, part, isLast ? remembered : default), turn);
+            outbox.SendFrame(to, new MemberSync(Address, asks && isLast, part, isLast ? remembered : default) { Origin = origin }, turn);
         }
     }
 
-    public void OnSync(in MemberSync sync, Turn turn)
+    public void OnSync(in MemberSync sync, NodeId sender, Turn turn)
     {
+        var response = gate.Decide(sync, sender, turn);
+        if (response == SyncReason.Rejected)
+        {
+            var rejection = new MemberSync(Address, Asks: false, default, default) { Origin = new SyncOrigin(gate.Cluster, response) };
+            if (sync is { Asks: true, Origin: not null }) outbox.SendFrame(sync.ReplyTo, rejection, turn);
+            return;
+        }
         foreach (ref readonly var record in sync.Members.Span) beliefs.Learn(record, hearsay: true, turn);
         foreach (var remembered in sync.RememberedAddresses.Span)
             if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node)
                 && !beliefs.Deleted.Contains(remembered.Node))
                 beliefs.RememberedAddresses.Add(remembered);
-        if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn);
+        if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn, response);
         if (awaitsList && beliefs.Table.Live.Length <= MaxGreeted) Greet(turn);
         awaitsList = false;
     }
@@ -138,7 +145,11 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, RandomStream random, Ou
     {
         var own = MemberRecord.Of(beliefs.Own, turn.Now);
         foreach (var member in beliefs.Table.Live)
-            if (member.Id != own.Id) outbox.Send(member.Address, own, turn);
+        {
+            if (member.Id == own.Id) continue;
+            if (member.Supports(Protocol.ClusterIds)) outbox.Send(member.Address, new Greeting(member.Id, gate.Cluster), turn);
+            outbox.Send(member.Address, own, turn);
+        }
     }
 
     void WakeForTheDead(Turn turn)

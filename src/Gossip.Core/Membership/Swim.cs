@@ -61,7 +61,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         detector = new FailureDetector(config, beliefs, probe, Health, outbox);
         refusals = new Refusals(config, beliefs, probe, Health);
         clock = new ClockWatch(beliefs.Table);
-        reunion = new Reunion(config, beliefs, random.For("reunion"), outbox);
+        reunion = new Reunion(config, beliefs, Gate = new ClusterGate(config, beliefs, Former), random.For("reunion"), outbox);
         beliefs.Begin();
     }
 
@@ -69,6 +69,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public List<MemberChange> Changes { get; } = [];
 
     public LocalHealth Health { get; }
+    public ClusterGate Gate { get; }
+    public Reunion Reunion => reunion;
 
     public NodeId Self => config.Card.Id;
     public Member? Find(NodeId node) => beliefs.Table.Find(node);
@@ -213,7 +215,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
                 beliefs.Learn(node, CapacityNews.Read(ref reader).Capacity);
                 break;
             case MessageKind.MemberSync:
-                reunion.OnSync(MemberSync.Read(ref reader), turn);
+                reunion.OnSync(MemberSync.Read(ref reader), message.Sender, turn);
                 break;
         }
         if (beliefs.Own.Incarnation.Refutation > refutations) Health.Worsen(); // others could not reach this node

@@ -56,7 +56,7 @@ public sealed class DiskFull(string message, Exception? cause = null) : IOExcept
 
 /// <param name="Snapshot">Null when there is none.</param>
 /// <param name="Records">In order of appending, after the snapshot.</param>
-/// <param name="IsClean">The last owner closed cleanly and nothing was damaged: its writer id may go on.</param>
+/// <param name="IsClean">The last owner closed cleanly and nothing was damaged.</param>
 sealed record StoreContents(ReadOnlyMemory<byte>? Snapshot, IReadOnlyList<ReadOnlyMemory<byte>> Records, bool IsClean)
 {
     /// <summary>

@@ -50,6 +50,7 @@ sealed class Acceptor(RegisterBook book, VoterBook voters, IMemberList members, 
         if (voters.List is not { } list || !list.Has(members.Self)) return "does not know that it is a voter";
         if (list.Version != ask.List)
             return string.Create(CultureInfo.InvariantCulture, $"knows version {list.Version} of the voter list, not {ask.List}");
+        if (book.IsUnchecked) return "has restarted and is waiting for the other voters";
         if (!book.IsSettled(list)) return "is a new voter and is still catching up";
         return book.IsFull && ask.Step == RegisterStep.Promise && !book.All.ContainsKey(ask.Name)
             ? string.Create(CultureInfo.InvariantCulture, $"has {RegisterBook.Most} strongly consistent objects already: delete some")

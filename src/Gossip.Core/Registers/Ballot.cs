@@ -4,6 +4,7 @@ using MessagePack;
 namespace Gossip.Core.Registers;
 
 /// <summary>Orders tries to have something decided by voters; no two tries have the same. Default: none.</summary>
+/// <param name="Boot">Tells the starts of a node apart. It need not grow.</param>
 readonly record struct Ballot(ulong Round, NodeId Node, ulong Boot) : IComparable<Ballot>
 {
     /// <summary>

@@ -66,7 +66,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         var asked = new RegisterTry
         {
             Id = id, What = question, Name = name, Deadline = turn.Monotonic + Patience, At = writer.Tick(turn.Now), Then = then,
-            Change = StableHash.Mix(StableHash.Mix(members.Self.Value, outbox.Boot), ++numbers),
+            Change = StableHash.Mix(StableHash.Mix(members.Self.Value, outbox.StartId), ++numbers),
         };
         if (!busy.TryGetValue(name, out var waiting))
         {
@@ -144,7 +144,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
     Ballot NewBallot(RegisterTry asked)
     {
         rounds = Math.Max(rounds, asked.GreatestRound) + 1;
-        return Ballot.Of(asked.List!.Version, rounds, members.Self, outbox.Boot);
+        return Ballot.Of(asked.List!.Version, rounds, members.Self, outbox.StartId);
     }
 
     void Step(RegisterTry asked, RegisterStep step, Turn turn)

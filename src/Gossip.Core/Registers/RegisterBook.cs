@@ -16,7 +16,7 @@ sealed class RegisterBook
     /// <summary>Of 32 kB at most: 128 MB at the worst, and a few with leases of less than 1 kB.</summary>
     public const int Most = 4096;
 
-    const string TermsKey = "registers", Prefix = "register/";
+    const string TermsKey = "registers", Prefix = "register/", RolledBackKey = "rolled-back";
 
     /// <param name="Row">Which voters' list it counts by.</param>
     /// <param name="Closed">It takes part in no earlier version of the list, for ever.</param>
@@ -47,12 +47,25 @@ sealed class RegisterBook
         {
             isDamaged = true;
         }
+        IsRolledBack = own.Held.ContainsKey(RolledBackKey);
         if (isDamaged) terms = default;
         if (terms.Settled == 0) held.Clear(); // what is left of an earlier list
     }
 
     /// <summary>What this node said as a voter is on no disk any more, though it is one. So others must say what there is.</summary>
     public bool HasForgotten { get; private set; }
+
+    /// <summary>It does not know yet whether its disk went back, so it neither votes nor passes its registers on.</summary>
+    public bool IsUnchecked { get; set; }
+
+    /// <summary>Its disk went back, and it has not copied the other voters' registers since.</summary>
+    public bool IsRolledBack { get; private set; }
+
+    /// <summary>When this process learnt that its disk went back; null if it has not.</summary>
+    public Instant? RolledBackAt { get; private set; }
+
+    /// <summary>Counts this process's writes of registers and terms.</summary>
+    public long Changes { get; private set; }
 
     public Terms Now => terms;
 
@@ -61,7 +74,18 @@ sealed class RegisterBook
 
     public bool IsFull => held.Count >= Most;
 
-    public bool IsSettled(VoterList list) => terms.Row == list.Row && terms.Closed == list.Version && terms.Settled == list.Version;
+    public bool IsSettled(VoterList list) => !IsUnchecked && HasTakenOver(list);
+
+    public bool HasTakenOver(VoterList list) =>
+        !IsRolledBack && terms.Row == list.Row && terms.Closed == list.Version && terms.Settled == list.Version;
+
+    /// <summary>The registers are kept: if most voters were restored, they are the best that is left.</summary>
+    public void OnRolledBack(Turn turn)
+    {
+        IsRolledBack = HasForgotten = true;
+        RolledBackAt = turn.Monotonic;
+        own.KeepNumber(RolledBackKey, 1, turn);
+    }
 
     /// <summary>What does not count any more goes out of the log, too, so that no later life believes it.</summary>
     public void Start(Turn turn)
@@ -76,7 +100,7 @@ sealed class RegisterBook
     /// <param name="isNew">It has said nothing as a voter by this list, as it knows without its disk.</param>
     public void Enter(VoterList list, bool isNew, Turn turn)
     {
-        HasForgotten = terms.Row != list.Row && !isNew;
+        HasForgotten = IsRolledBack || terms.Row != list.Row && !isNew;
         if (terms.Row != list.Row && (!HasForgotten || terms != default)) Clear(HasForgotten ? Uid.None : list.Row, turn);
         if (!HasForgotten && terms.Closed < list.Version) Set(terms with { Closed = list.Version }, turn);
     }
@@ -88,6 +112,7 @@ sealed class RegisterBook
     public void Save(in Register register, Turn turn)
     {
         held[register.Name] = register;
+        Changes++;
         Keep(register, turn);
     }
 
@@ -108,15 +133,22 @@ sealed class RegisterBook
         foreach (var name in held.Keys.Where(name => !registers.ContainsKey(name)).ToArray()) Drop(name, turn);
         foreach (var register in registers.Values)
             if (!held.TryGetValue(register.Name, out var before) || before.Accepted != register.Accepted
-                || before.Promised != register.Promised)
+                || before.Promised != register.Promised || before.State.Version != register.State.Version)
                 Save(register, turn);
         Set(new Terms(list.Row, list.Version, list.Version, floor, leastVersion), turn); // after all that it speaks of
-        HasForgotten = false;
+        if (IsRolledBack) own.Keep(RolledBackKey, default, turn);
+        IsRolledBack = HasForgotten = false;
     }
 
     /// <summary>It is no voter any more, and need not remember what it said as one.</summary>
     public void Retire(VoterList list, Turn turn)
     {
+        if (IsRolledBack)
+        {
+            Clear(Uid.None, turn); // from here on it is like an empty disk
+            own.Keep(RolledBackKey, default, turn);
+            IsRolledBack = false;
+        }
         if (held.Count == 0 && terms.Settled == 0) return;
         Clear(list.Row, turn);
         Set(terms with { Closed = list.Version }, turn);
@@ -149,6 +181,7 @@ sealed class RegisterBook
     void Set(in Terms next, Turn turn)
     {
         terms = next;
+        Changes++;
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
         writer.WriteArrayHeader(8);

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -46,6 +47,7 @@ sealed class Takeover(
     Inquiry? inquiry;
     ulong number;
     Instant startedAt;
+    (bool IsUnchecked, Instant? RolledBackAt) trust;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.RegisterPull, MessageKind.RegisterPage];
 
@@ -55,12 +57,13 @@ sealed class Takeover(
 
     public void OnSettled(Turn turn)
     {
-        if (voters.List is not { } list || ReferenceEquals(before, list)) return;
+        if (voters.List is not { } list || ReferenceEquals(before, list) && trust == (book.IsUnchecked, book.RolledBackAt)) return;
+        trust = (book.IsUnchecked, book.RolledBackAt);
         taking = null;
         if (!list.Has(members.Self)) book.Retire(list, turn);
-        else if (!book.IsSettled(list))
+        else if (!book.HasTakenOver(list))
         {
-            var isNew = list.Row.Birth.Writer == tables.Writer // it founded it
+            var isNew = tables.HasCreated(list.Row)
                 || before is not null && before.Row == list.Row && before.Version + 1 == list.Version && !before.Has(members.Self);
             book.Enter(list, isNew, turn);
             taking = list;
@@ -70,6 +73,15 @@ sealed class Takeover(
             book.WhenDurable(turn, later => Ask(list, later));
         }
         before = list;
+    }
+
+    public void CheckHealth(List<HealthProblem> problems, Now now)
+    {
+        if (taking is not { } list || !book.HasForgotten || now.Monotonic < (book.RolledBackAt ?? startedAt) + (2 * Forgiven)) return;
+        string[] down = [.. list.Names.Where((_, at) => members.Find(list.Ids[at]) is not { IsLive: true })];
+        if (down.Length > 0)
+            problems.Add(new HealthProblem(
+                "VoterStateLost", $"this voter's data was lost or restored, and it must copy the others' to vote: {list.Remedy(down)}"));
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)
@@ -88,6 +100,7 @@ sealed class Takeover(
     {
         if (voters.List is not { } list || list.Row != pull.Row || list.Version != pull.List || !list.Has(members.Self)) return;
         if (!book.HasForgotten && (book.Now.Row != list.Row || book.Now.Closed != list.Version)) return; // in a moment
+        if (book.IsUnchecked) return;
         var after = pull.After;
         Register[] next = [.. book.All.Values.SkipWhile(held => held.Name.CompareTo(after) <= 0).Take(RegisterPage.Most + 1)];
         var page = new RegisterPage(
@@ -121,7 +134,7 @@ sealed class Takeover(
             return;
         }
         NodeId[] asked = [.. list.Ids.Where(voter => voter != members.Self && !(sources.TryGetValue(voter, out var source)
-            && source.IsWhole && source.Settled == list.Version))];
+            && source.IsWhole && source.IsSound && source.Settled == list.Version))];
         foreach (var voter in asked) sources[voter] = new Source(); // from the start: it may have taken over meanwhile
         inquiry!.Ask(asked, new RegisterPull(list.Row, list.Version, new ObjectName("", "", "")), turn);
         inquiry.Wake(NodeTimerKind.TakeoverDue, number, turn);
@@ -130,13 +143,15 @@ sealed class Takeover(
     /// <summary>What this node and those who have answered know is all that was ever decided under earlier lists.</summary>
     bool Suffices(VoterList list, Instant now)
     {
+        // Its promises about the next voter list are in the tables.
+        if (book.IsUnchecked || book.IsRolledBack && list.Ids.Length > 1 && !tables.HasSynced) return false;
         int whole = 1, sound = book.HasForgotten ? 0 : 1, settled = 0;
         foreach (var source in sources.Values)
         {
             if (!source.IsWhole) continue;
             whole++;
             if (source.IsSound) sound++;
-            if (source.Settled == list.Version) settled++;
+            if (source.IsSound && source.Settled == list.Version) settled++;
         }
         if (book.HasForgotten && now < startedAt + Forgiven) return false;
         if (whole == list.Names.Length) return true; // nobody is left who could know more
@@ -147,9 +162,13 @@ sealed class Takeover(
     void Take(VoterList list, Turn turn)
     {
         var own = new Source { Settled = book.Now.Settled, Floor = book.Now.Floor, LeastVersion = book.Now.LeastVersion };
+        own.IsSound = !book.HasForgotten;
         own.Registers.AddRange(book.All.Values);
         Source[] all = [own, .. sources.Values.Where(source => source.IsWhole)];
         var latest = all.Max(source => source.Settled);
+        // A restored disk has registers that were deleted since. It is left out if the sound ones include a part of every majority.
+        if (all.Count(source => source.IsSound && source.Settled == latest) > list.Ids.Length - list.Majority)
+            all = [.. all.Where(source => source.IsSound)];
         var registers = new SortedDictionary<ObjectName, Register>();
         // Who had taken over less may have what was deleted and forgotten since.
         foreach (var register in all.Where(source => source.Settled == latest).SelectMany(source => source.Registers))
@@ -165,8 +184,19 @@ sealed class Takeover(
         var least = all.Max(source => source.LeastVersion);
         // The copies may be of registers that went with all their voters.
         if (latest == 0) least = objects.All.Select(held => held.Count).Append(least).Max() + (list.Version > 1 ? UnseenWrites : 0);
+        if (book.IsRolledBack && list.Ids.Length == 1) least = SkipLostVersions(registers, least);
         book.Settle(list, registers, floor, least, turn);
         sources.Clear();
         taking = null;
+    }
+
+    /// <summary>Nobody has the later writes of a sole voter. Their versions must not be used again.</summary>
+    uint SkipLostVersions(SortedDictionary<ObjectName, Register> registers, uint least)
+    {
+        var stored = registers.Values.ToArray();
+        var next = objects.All.Select(held => held.Count).Concat(stored.Select(held => held.State.Version)).Append(least).Max()
+            + UnseenWrites;
+        foreach (var held in stored) registers[held.Name] = held with { State = held.State with { Version = next } };
+        return next;
     }
 }

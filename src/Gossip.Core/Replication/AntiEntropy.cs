@@ -17,7 +17,7 @@ namespace Gossip.Core.Replication;
 /// Source: Gonçalves et al., "DottedDB", 2017, with shard hashes in place of its per-key clocks. Messages: TableHash, Digest,
 /// ShardList, Repair. Timers: DigestTick, SessionEnds.
 /// </remarks>
-sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMemberList members, RandomStream random)
+sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges, Outbox outbox, IMemberList members, RandomStream random)
 {
     /// <summary>A session that is silent for so many digest periods has lost a frame.</summary>
     const int SessionPeriods = 5;
@@ -78,11 +78,17 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
 
     public void OnHash(TableHash theirs, NodeId sender, NodeAddress from, Turn turn)
     {
-        HasSynced |= theirs.Rows == Table.RootHash;
+        if (theirs.Rows == Table.RootHash) OnEqual(sender, turn);
         if (theirs == new TableHash(Table.RootHash, Table.Context.Hash())) return;
         if (opened.ContainsKey(sender) || IsReceivingBulk) return;
         if (HasSynced) sketches.SendSketch(AddressOf(sender, from), turn);
         else SendDigest(AddressOf(sender, from), wantsAnswer: true, turn);
+    }
+
+    void OnEqual(NodeId peer, Turn turn)
+    {
+        HasSynced = true;
+        ranges.OnEqual(peer, turn);
     }
 
     public void OnSketch(in TableSketch theirs, NodeId sender, NodeAddress from, Turn turn)
@@ -106,7 +112,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, Outbox outbox, IMem
     public void OnDigest(in Digest digest, NodeId sender, NodeAddress from, Turn turn)
     {
         var isEqual = digest.Hashes.Span.SequenceEqual(Hashes());
-        HasSynced |= isEqual;
+        if (isEqual) OnEqual(sender, turn);
         if (isEqual && digest.Context == Table.Context.Hash())
         {
             if (digest.WantsAnswer) SendDigest(AddressOf(sender, from), wantsAnswer: false, turn);

@@ -40,6 +40,20 @@ sealed class CausalContext
     /// <summary>The greatest seq seen of a writer; 0 for none.</summary>
     public ulong Greatest(WriterId writer) => writers.TryGetValue(writer, out var seen) ? seen.Greatest : 0;
 
+    /// <summary>The runs of a writer's dots that stand apart from its base, ascending.</summary>
+    public IReadOnlyList<Run> IslandsOf(WriterId writer) => writers.TryGetValue(writer, out var seen) ? seen.Islands : Array.Empty<Run>();
+
+    /// <summary>Drops islands. Rows that were born in them and removed could return, unless no other node ever had them.</summary>
+    public void Forget(WriterId writer, Predicate<Run> matches) => hashIsStale |= writers[writer].Islands.RemoveAll(matches) > 0;
+
+    /// <summary>A context of one dot and all that its writer issued before.</summary>
+    public static CausalContext UpTo(Dot last)
+    {
+        var context = new CausalContext();
+        context.Add(last.Writer, 1, last.Seq);
+        return context;
+    }
+
     /// <summary>True when the dot is news.</summary>
     public bool Add(Dot dot) => Add(dot.Writer, dot.Seq, dot.Seq);
 
@@ -135,7 +149,7 @@ sealed class CausalContext
         return true;
     }
 
-    readonly record struct Run(ulong First, ulong Last);
+    public readonly record struct Run(ulong First, ulong Last);
 
     sealed class Seen
     {

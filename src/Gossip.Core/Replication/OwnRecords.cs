@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Replication;
@@ -21,6 +22,17 @@ sealed class OwnRecords(Journal journal, SortedDictionary<string, ReadOnlyMemory
         if (value.IsEmpty) held.Remove(key);
         else held[key] = value;
         waiting.Enqueue((journal.Own(key, value, turn), then));
+    }
+
+    /// <summary>The number that <see cref="KeepNumber"/> stored; 0 for none.</summary>
+    public ulong Number(string key) =>
+        BinaryPrimitives.TryReadUInt64LittleEndian(held.GetValueOrDefault(key).Span, out var number) ? number : 0;
+
+    public void KeepNumber(string key, ulong number, Turn turn, Action<Turn>? then = null)
+    {
+        var value = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(value, number);
+        Keep(key, value, turn, then);
     }
 
     /// <summary>Runs that once everything kept so far is durable: at once where it is.</summary>

@@ -23,8 +23,6 @@ sealed class Replica
 
     readonly RowGossip gossip;
     readonly RowPusher pusher;
-    readonly RandomStream random;
-    readonly bool writerIsNew;
     readonly List<Row> changed = [];
     readonly List<string> damage;
     readonly string name;
@@ -36,7 +34,6 @@ sealed class Replica
         Table = new RowTable { Shared = shared };
         this.gossip = gossip;
         this.pusher = pusher;
-        this.random = random;
         var recovery = new Recovery(Table, Clock);
         recovery.Read(contents);
         Quarantined = recovery.Quarantined;
@@ -47,8 +44,7 @@ sealed class Replica
         if (Quarantined > 0)
             damage.Add(Quarantined.ToString(CultureInfo.InvariantCulture)
                 + " records or rows cannot be read: did a newer version write them?");
-        writerIsNew = !contents.IsClean || IsDamaged || recovery.Writer == default;
-        Writer = writerIsNew ? new Writer(Writer.Draw(random), 0) : new Writer(recovery.Writer, recovery.Minted);
+        Writer = new Writer(IsDamaged ? default : new Dot(recovery.Writer, recovery.Minted), config.BootAtLeast, random);
         Boot = boot;
         Table.Version = boot << 20; // a version of this life is greater than any of an earlier one
     }
@@ -90,7 +86,7 @@ sealed class Replica
     {
         if (IsDamaged) turn.Note(new NodeNote(NoteLevel.Warning, "StoreDamaged", name, $"{Damage}. {WhatNow}"));
         Journal.Boot(Boot, turn);
-        if (writerIsNew) Journal.Writer(Writer.Id, turn);
+        if (Writer.RangeStart == 0) Journal.Writer(Writer.Id, turn);
     }
 
     /// <summary>Writes down a greater boot, when peers made this node step past its own.</summary>
@@ -191,7 +187,7 @@ sealed class Replica
     void DoubtWriter(Turn turn)
     {
         if (!Writer.IsDoubted(Table.Context)) return;
-        Writer.Renew(random);
+        Writer.Renew();
         Journal.Writer(Writer.Id, turn);
     }
 }

@@ -22,6 +22,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     readonly LocalWrites writes;
     readonly AntiEntropy repairs;
     readonly PeerLog peers;
+    readonly WriterRanges ranges;
     readonly Row[] one = new Row[1];
     readonly bool acceptsLoss;
 
@@ -36,7 +37,8 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
         replica = new Replica(config, contents, NextBoot(config, contents), gossip, pusher, random.For("writer"), shared);
         writes = new LocalWrites(replica);
         peers = new PeerLog(config, replica, members);
-        repairs = new AntiEntropy(config, replica, outbox, members, random.For("repairs"));
+        ranges = new WriterRanges(replica, members);
+        repairs = new AntiEntropy(config, replica, ranges, outbox, members, random.For("repairs"));
     }
 
     /// <summary>
@@ -87,9 +89,13 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     internal RowTable Table => replica.Table;
     internal WriterId Writer => replica.Writer.Id;
 
+    /// <summary>Whether this process created the row.</summary>
+    public bool HasCreated(Uid row) => replica.Writer.HasMinted(row.Birth);
+
     public void Start(Turn turn)
     {
         replica.Start(turn);
+        ranges.Start(turn);
         peers.Start(turn);
         repairs.Start(turn);
     }
@@ -221,7 +227,11 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     /// <summary>Everything that must survive, for <see cref="IStore.Compact"/>. Includes writes not yet confirmed.</summary>
     public void WriteSnapshot(IBufferWriter<byte> into) => replica.WriteSnapshot(into, writes.Pending);
 
-    public void OnSettled(Turn turn) => pusher.Flush(turn);
+    public void OnSettled(Turn turn)
+    {
+        ranges.OnSettled(turn);
+        pusher.Flush(turn);
+    }
 
     /// <summary>See <see cref="RowGossip.Keep"/>.</summary>
     public void OnSent(Turn turn) => gossip.Keep(turn);

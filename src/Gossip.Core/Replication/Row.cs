@@ -120,6 +120,12 @@ static class Fields
 
     /// <summary>Of the same object, followed by # and a voter's position (its name in 0.1.0): what it promised and consented to.</summary>
     public const string VoterPrefix = "voter.";
+
+    /// <summary>Of the same object, if it replaces a lost list: the cluster's id.</summary>
+    public const string ClusterId = "gossip.cluster";
+
+    /// <summary>Of the same object: its generation counts the recovery codes that were withdrawn.</summary>
+    public const string WithdrawnCodes = "gossip.recovery";
     public const string Skip = "gossip.skip";
 
     /// <summary>Of an object that is in a register of the voters: a copy, whose generation is the register's version.</summary>

@@ -54,7 +54,7 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     public void Call(HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then)
     {
         // The boot number keeps a response to an earlier process from matching.
-        var call = new HomeCall(StableHash.Mix(outbox.Boot, ++sent), operation, name, home, then)
+        var call = new HomeCall(StableHash.Mix(outbox.StartId, ++sent), operation, name, home, then)
         {
             SentAt = turn.Monotonic,
             Deadline = turn.Monotonic + Timeouts.For(2 * members.RoundTrip(home.Id), silent.Contains(home.Id) ? ShortTimeout : timeout),

@@ -24,7 +24,7 @@ sealed class VoterBook(Catalog objects, SlotSet<PodId> slots) : ITableObserver
         if (change.Role != KindRole.Voters) return;
         var had = List is not null;
         var read = VoterList.Read(objects);
-        if (List is null || read is null || !List.Says(read)) List = read;
+        if (List is null || read is null || !List.Says(read) || List.WithdrawnCodes != read.WithdrawnCodes) List = read;
         if (had == List is not null) return;
         foreach (var slot in slots) Mark(slot);
     }

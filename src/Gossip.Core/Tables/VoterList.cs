@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
@@ -22,6 +23,15 @@ sealed record VoterList(Uid Row, uint Version, ImmutableArray<string> Names)
     /// <summary>In the order of the names.</summary>
     internal ImmutableArray<NodeId> Ids { get; } = [.. Names.Select(NodeId.Of)];
 
+    /// <summary>The cluster's id, never 0. It comes from the row of the first list, so upgraded nodes agree on it already.</summary>
+    internal ulong Cluster { get; init; }
+
+    internal uint WithdrawnCodes { get; init; }
+
+    /// <summary>Names this version of the list in <c>RecoverVoters</c>, so a setting that stays in place replaces no other.</summary>
+    internal string RecoveryCode => string.Create(
+        CultureInfo.InvariantCulture, $"v{Version}-{(uint)StableHash.Mix(Keepership.PointOf(Row), WithdrawnCodes):x8}");
+
     internal bool Has(NodeId node) => Ids.Contains(node);
 
     /// <summary>How many voters a cluster of that many live nodes should have.</summary>
@@ -31,11 +41,12 @@ sealed record VoterList(Uid Row, uint Version, ImmutableArray<string> Names)
     internal string? WhyNoMajority(Func<NodeId, bool> isAlive)
     {
         string[] lost = [.. Names.Where((_, at) => !isAlive(Ids[at]))];
-        return Names.Length - lost.Length >= Majority
-            ? null
-            : $"no majority of the voters is alive: start or reconnect {string.Join(", ", lost)}; "
-                + "if that is impossible, run 'gossip voters found NODE'";
+        return Names.Length - lost.Length >= Majority ? null : $"no majority of the voters is alive: {Remedy(lost)}";
     }
+
+    internal string Remedy(string[] lost) =>
+        $"start or reconnect {string.Join(", ", lost)}; if that is impossible, run 'gossip voters found NODE', or in a host app "
+        + $"call GossipNode.RecoverVotersAsync or start a host with Gossip:RecoverVoters={RecoveryCode}";
 
     internal bool Says(VoterList other) =>
         Version == other.Version && Row == other.Row && Names.AsSpan().SequenceEqual(other.Names.AsSpan());
@@ -52,6 +63,12 @@ sealed record VoterList(Uid Row, uint Version, ImmutableArray<string> Names)
     static VoterList? Read(CatalogObject held) =>
         held.Row[Fields.Voters] is { IsNull: false } cell && VotersKind.TryReadNames(cell.Value) is { } names
             ? new VoterList(held.Uid, cell.Generation, names)
+            {
+                Cluster = ulong.TryParse(held.Json(Fields.ClusterId).Span, CultureInfo.InvariantCulture, out var id)
+                    ? id
+                    : Keepership.PointOf(held.Uid) | 1,
+                WithdrawnCodes = held.Row[Fields.WithdrawnCodes]?.Generation ?? 0,
+            }
             : null;
 
     /// <summary>They differ by one name.</summary>

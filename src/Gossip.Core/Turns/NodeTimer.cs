@@ -16,7 +16,7 @@ enum NodeTimerKind : byte
     // Order of writes
     HomeRetry, HomeLockExpires,
     // Singletons
-    VoteDue, GrantsDue, HandoverDue,
+    VoteDue, GrantsDue, HandoverDue, VoteCountDue,
     /// <summary>To see whether pods that spread first are even.</summary>
     SpreadDue,
     /// <summary>The grace of a partition is over.</summary>

@@ -23,6 +23,9 @@ sealed class Outbox(NodeId self)
     /// <summary>This life of this node; every envelope carries it.</summary>
     public ulong Boot { get; set; }
 
+    /// <summary>Random for each start. A restored disk and a clock that is behind can repeat <see cref="Boot"/>, but not this.</summary>
+    public ulong StartId { get; init; }
+
     /// <summary>Where this node listens: what it says to itself never leaves, see <see cref="TakeLooped"/>.</summary>
     public NodeAddress Address { get; set; }
 

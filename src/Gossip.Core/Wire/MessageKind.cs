@@ -35,6 +35,9 @@ enum MessageKind : byte
     // Survey of host apps
     HostQuery = 140, HostReport = 141,
 
+    // Identity of clusters and voters
+    Greeting = 150, VoteCount = 151, VoteCountAck = 152, VoterLeaving = 153,
+
     // Links: 160 to 169
     LinkProbe = 160, Relayed = 161, Fragment = 162, FragmentAck = 163,
 }

@@ -39,7 +39,7 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
     async Task HandOverVoteAsync(CancellationToken hurry)
     {
         using var timeout = app.Timeout(Left * 0.75, hurry);
-        Task handover = loop.AskAsync(new HandOverVote(), timeout.Token);
+        Task handover = loop.AskAsync(new HandOverVote(options.LeavesOnStop), timeout.Token);
         await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

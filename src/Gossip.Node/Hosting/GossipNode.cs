@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Threading.Channels;
+using Gossip.Core.Leases;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
@@ -169,6 +170,19 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     /// <exception cref="InvalidOperationException">The node has stopped.</exception>
     public async Task<ClusterView> LookAsync(CancellationToken cancel = default) =>
         await AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen seen ? Show(seen.View) : throw NotRunning();
+
+    /// <summary>
+    /// Makes the live hosts the voters after a majority was lost for good, so that locks, singletons and schedules work again. It first
+    /// tries the old voters for a lease term, and changes nothing if they respond. Otherwise their Leases are lost. Call it only when the
+    /// missing hosts are not running: behind a partition they would keep granting the same locks.
+    /// </summary>
+    /// <returns>The names of the voters, once a majority of them responds.</returns>
+    /// <exception cref="InvalidOperationException">The node has stopped, cannot write, or knows no voters.</exception>
+    public async Task<IReadOnlyList<string>> RecoverVotersAsync(CancellationToken cancel = default)
+    {
+        var reply = await AskAsync(new RecoverVoters(), cancel).ConfigureAwait(false);
+        return reply is VotersAre voters ? voters.Names : throw new InvalidOperationException(((Refused)reply).Message);
+    }
 
     /// <summary>The version of the last view that the app was given. A cached view must be no older.</summary>
     internal ulong ShownVersion => Volatile.Read(ref shownVersion);

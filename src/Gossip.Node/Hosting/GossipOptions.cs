@@ -73,6 +73,13 @@ public sealed class GossipOptions
     public int ExpectedHosts { get; set; }
 
     /// <summary>
+    /// The code from the health check's message about a lost majority, such as <c>v3-1a2b3c4d</c>. The host then does what
+    /// <see cref="GossipNode.RecoverVotersAsync"/> does, once <see cref="ExpectedHosts"/> hosts are connected, or without that option
+    /// as many as the lost majority. A code works only once, so it may be set on every host and stay in place.
+    /// </summary>
+    public string? RecoverVoters { get; set; }
+
+    /// <summary>
     /// The addresses of pods, such as <c>10.48.0.0/12</c>, from /8 to /22. Each node takes a /23. The first node sets the range for the
     /// cluster's whole life, and a node that names another does not start. Null: the cluster's, or a default for a new cluster.
     /// </summary>
@@ -162,6 +169,8 @@ public sealed class GossipOptions
     /// folder leaves, since its next start would know nothing.
     /// </summary>
     public bool? LeaveOnStop { get; set; }
+
+    internal bool LeavesOnStop => LeaveOnStop ?? DataFolder is null;
 
     /// <summary>
     /// How long stopping may take before what still runs here is killed, or given up where that is the host app's own code.

@@ -37,6 +37,8 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
             yield return $"BindAddress: {noAddress}";
         if (options.Advertise is { } advertise && !AddressReader.TryReadAdvertised(advertise, out _, out var unreachable))
             yield return $"Advertise: {unreachable}";
+        if (options.RecoverVoters is { Length: > 0 } code && code.Split('-') is not [['v', _, ..], { Length: 8 }])
+            yield return $"RecoverVoters: '{code}' is not a code such as v3-1a2b3c4d; copy it from the health check's message";
         if (options.ExpectedHosts < 0)
             yield return $"ExpectedHosts: {options.ExpectedHosts} must not be negative";
         if (options.Seeds.Count > MostSeeds)

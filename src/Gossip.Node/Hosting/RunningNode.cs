@@ -249,7 +249,7 @@ sealed class RunningNode
 
     void Begin(Func<CancellationToken, Task> work) => background.Add(Task.Run(() => work(stop.Token), CancellationToken.None));
 
-    public Task StopAsync(CancellationToken hurry) => StopAsync(options.LeaveOnStop ?? options.DataFolder is null, hurry);
+    public Task StopAsync(CancellationToken hurry) => StopAsync(options.LeavesOnStop, hurry);
 
     async Task StopAsync(bool leaves, CancellationToken hurry)
     {
@@ -319,6 +319,7 @@ sealed class RunningNode
             AcceptsLoss = options.AcceptLoss,
             KeepsVoters = true,
             ExpectedHosts = options.ExpectedHosts,
+            RecoverVoters = options.RecoverVoters ?? "",
             Release = Releases.Current,
             Network = network?.Terms,
             Ranges = ranges.Propose(network),

@@ -9,10 +9,10 @@ namespace Gossip.Node.Store;
 /// <summary>What a node would do on a data folder, from the best to the worst.</summary>
 enum NextStart
 {
-    /// <summary>It goes on under its writer id: the last end was clean.</summary>
+    /// <summary>It goes on: the last end was clean.</summary>
     GoesOn,
 
-    /// <summary>It goes on under a new writer id: it was killed, or the folder was brought back from a copy.</summary>
+    /// <summary>It goes on from its last synced write: it was killed, or the folder was brought back from a copy.</summary>
     NewWriter,
 
     /// <summary>It keeps what can be read, believes no causal context, and waits for a node that has the rest.</summary>

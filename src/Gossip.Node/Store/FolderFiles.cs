@@ -56,7 +56,7 @@ sealed record FolderFiles(string Folder)
         if (marker is not { Length: MarkerSize } || !File.Exists(Log)) return null;
         var (identity, change) = Posix.IdentityOf(Log);
         if (BinaryPrimitives.ReadUInt64LittleEndian(marker.AsSpan(16)) != identity) return null;
-        // Elsewhere a restored copy can have the same times. Such a start counts as unclean, which only costs a new writer id.
+        // Elsewhere a restored copy can have the same times. Such a start counts as unclean.
         return new CleanEnd(
             BinaryPrimitives.ReadUInt64LittleEndian(marker), BinaryPrimitives.ReadInt64LittleEndian(marker.AsSpan(8)),
             OperatingSystem.IsLinux() && BinaryPrimitives.ReadUInt64LittleEndian(marker.AsSpan(24)) == change);

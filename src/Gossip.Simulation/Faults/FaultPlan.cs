@@ -33,6 +33,7 @@ internal sealed class FaultPlan
         var machines = new MachineFaults(world, fleet, ledger);
         kinds =
         [
+            .. new BootFaults(world, world.Nodes, node => rot is null && fleet.MayForget(node)).Kinds,
             .. machines.Kinds,
             .. new NetworkFaults(world, fleet).Kinds,
             .. rot is null ? disks.Kinds : [], // a cluster whose every disk forgets has nobody who has the rest

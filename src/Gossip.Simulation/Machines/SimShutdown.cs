@@ -15,7 +15,7 @@ internal static class SimShutdown
         var (world, life, isHandedOver) = (node.World, node.Life, false);
         node.Resume();
         world.Handle(node, NodeInput.StopRequested());
-        node.Ask(new HandOverVote(), _ => world.After(TimeSpan.Zero, SayGoodbye));
+        node.Ask(new HandOverVote(leaves), _ => world.After(TimeSpan.Zero, SayGoodbye));
         world.After(HandoverTimeout, SayGoodbye);
 
         void SayGoodbye()

@@ -5,7 +5,7 @@ using Gossip.Core.Wire;
 namespace Gossip.Simulation.Machines;
 
 /// <summary>All that a disk held at some time.</summary>
-internal sealed record SimDisk(byte[]? Snapshot, byte[] Log, StoreCard? Card, ulong Generation);
+internal sealed record SimDisk(byte[]? Snapshot, byte[] Log, StoreCard? Card, ulong Generation, CleanEnd? Closed = null);
 
 /// <summary>
 /// A machine's disk. What was appended and not synced may be lost, wholly or from somewhere in the middle of a
@@ -193,7 +193,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     }
 
     /// <summary>Everything on it as of now, to be brought back later: a backup, or a snapshot of the machine.</summary>
-    public SimDisk Copy() => new(snapshot, log.Written.ToArray(), card, generation);
+    public SimDisk Copy() => new(snapshot, log.Written.ToArray(), card, generation, closed);
 
     /// <summary>Somebody brought an older state back, the whole of it: false when there was none.</summary>
     public bool Restore(SimDisk older)
@@ -201,6 +201,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
         if (older.Log.Length == 0) return false;
         RestoreLog(older.Log);
         (snapshot, card, generation) = (older.Snapshot, older.Card, older.Generation);
+        closed = older.Closed;
         sometimes.Count("an older disk is brought back");
         return true;
     }

@@ -112,6 +112,8 @@ internal sealed class QueueScenario : IScenario
             Heal();
             World.RunFor(Recovery);
         }
+        new BootFaults(World, World.Nodes, _ => true) { MayPartition = false }.RollBack.Happens(random);
+        World.RunFor(2 * Recovery);
     }
 
     void Disturb()
@@ -127,6 +129,7 @@ internal sealed class QueueScenario : IScenario
             else if (fault == 1) node.LosePower();
             else if (fault == 2) node.Pause();
             else if (fault == 3) node.FillDisk(true);
+            else if (fault == 4) new BootFaults(World, World.Nodes, _ => false).LateNetwork.Happens(random);
             else network[random.Below(network.Length)].Happens(random);
             World.After(Seconds(0.1, 20), () => Revive(node));
             World.RunFor(Seconds(0, 8));

@@ -111,6 +111,7 @@ internal sealed class RegisterScenario : IScenario
             .. new NetworkFaults(World, fleet).Kinds,
             new("a process is killed", 3, own => Down(fleet.Anyone(own), own, hasPower: true)),
             new("a machine loses power", 3, own => Down(fleet.Anyone(own), own, hasPower: false)),
+            .. new BootFaults(World, World.Nodes, _ => MayLoseData()).Kinds,
             new("a process is given no time", 3, own =>
             {
                 var node = fleet.Anyone(own);
@@ -133,13 +134,16 @@ internal sealed class RegisterScenario : IScenario
     {
         if (hasPower) node.Kill();
         else node.LosePower();
-        // One disk a minute: by then the node has what the others know.
-        if (!keepsVoters && !hasPower && own.Chance(0.5) && World.Elapsed > diskLostAt + TimeSpan.FromMinutes(1))
-        {
-            diskLostAt = World.Elapsed;
-            node.LoseDisk();
-        }
+        if (!keepsVoters && !hasPower && own.Chance(0.5) && MayLoseData()) node.LoseDisk();
         fleet.StartAfter(node, own.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(15)));
+    }
+
+    /// <summary>One disk a minute: by then the node has what the others know.</summary>
+    bool MayLoseData()
+    {
+        if (World.Elapsed <= diskLostAt + TimeSpan.FromMinutes(1)) return false;
+        diskLostAt = World.Elapsed;
+        return true;
     }
 
     void CheckLeaders()

@@ -189,6 +189,7 @@ internal sealed class DeploymentScenario : IScenario
             .. new NetworkFaults(World, new Fleet(World, null)).LinkKinds,
             new("a host is paused during a deployment", 1, own => Interrupt(own, host => host.Pause(), host => host.Resume())),
             new("a host crashes during a deployment", 1, own => Interrupt(own, host => host.Kill(), host => host.Start())),
+            .. new BootFaults(World, hosts, _ => true).Kinds,
         ];
         var faults = World.RandomStream.For("faults");
         void Next() => World.After(faults.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30)), () =>
@@ -220,8 +221,10 @@ internal sealed class DeploymentScenario : IScenario
             World.Violate("S3", null, $"{witness.Name} wrote a version of the Lease that was not above the last");
     }
 
+    /// <summary>A voter whose disk was rolled back counts only when it has caught up.</summary>
     bool HasMajority(SimNode host) =>
-        host.Machine?.Voters.List is { } list && list.WhyNoMajority(id => hosts.Exists(other => other.Id == id)) is null;
+        host.Machine?.Voters.List is { } list && (list.Ids.All(id => hosts.Exists(other => other.Id == id))
+            || list.WhyNoMajority(id => hosts.Exists(other => other.Id == id && other.Machine?.Registers.IsRolledBack != true)) is null);
 
     bool Settle(string when)
     {

@@ -212,6 +212,7 @@ public sealed class ConvergenceTests
         var (a, b) = (cluster.Peers[0], cluster.Peers[1]);
         a.Create();
         var copy = a.Stored(isClean: true);
+        a.Restart(copy, bootAtLeast: 1000);
         var later = a.Create();
         cluster.UntilConverged();
         a.Restart(copy, bootAtLeast: 9);

@@ -24,17 +24,17 @@ public sealed class RecoveryTests
         Assert.True(peer.Rows.Covers(removed));
         var next = peer.Create();
         Assert.Equal(kept.Birth.Writer, next.Birth.Writer);
-        Assert.Equal(4ul, next.Birth.Seq); // two births and an edit before
+        Assert.True(next.Birth.Seq > 1_000_000);
     }
 
     [Fact]
-    public void An_unclean_restart_keeps_the_rows_and_takes_a_new_writer()
+    public void An_unclean_restart_keeps_the_rows_and_takes_a_new_range_of_dots()
     {
         var peer = Alone();
         var kept = peer.Create();
         peer.Restart(peer.Stored(isClean: false), bootAtLeast: 1);
         Assert.NotNull(peer.Rows.Find(kept));
-        Assert.NotEqual(kept.Birth.Writer, peer.Create().Birth.Writer);
+        Assert.True(peer.Create().Birth.Seq > 1_000_000);
     }
 
     /// <summary>One broken clock once spread at restarts: every cell of an own row counted, others' cells too.</summary>
@@ -258,17 +258,6 @@ public sealed class RecoveryTests
         cluster.UntilConverged();
         b.Restart(b.Stored(isClean: true), bootAtLeast: 1);
         Assert.Null(b.Rows.Find(uid));
-    }
-
-    [Fact]
-    public void After_a_snapshot_the_writer_goes_on_with_its_next_dot()
-    {
-        var peer = Alone();
-        var first = peer.Create().Birth;
-        var snapshot = new ArrayBufferWriter<byte>();
-        peer.Rows.WriteSnapshot(snapshot);
-        peer.Restart(new StoreContents(snapshot.WrittenMemory, [], IsClean: true), bootAtLeast: 1);
-        Assert.Equal(first with { Seq = first.Seq + 1 }, peer.Create().Birth);
     }
 
     /// <summary>R11.</summary>

@@ -66,6 +66,7 @@ static class WireSamples
         Of(Member),
         Of(new CapacityNews(Node, Capacity)),
         Of(new MemberSync(Address, true, new[] { Member }, new[] { new RememberedAddress(Node, Address) })),
+        Of(new Greeting(Node, 9)),
         Of(new Accusation(Node, new Incarnation(5, 1), new NodeId(3))),
         Of(new NameQuery(Node, 7)),
         Of(new NameAnswer(Node, Address, false, 7)),
@@ -105,6 +106,9 @@ static class WireSamples
         Of(new HomeRequest(9, HomeOperation.Unlock, Lease, new ObjectDelta([new RowState(Row.Uid, 5)], [Row], [new Uid(0x11, 7)]))),
         Of(new HomeResponse(9, HomeResult.Granted, Lease, ObjectDelta.Empty with { IsComplete = false })),
         Of(new ListFounded(new Uid(0x11, 1), 5)),
+        Of(new VoteCount(5, 2)),
+        Of(new VoteCountAck(5, 2, 3)),
+        Of(new VoterLeaving(5)),
         Of(new LockRequest(new LockClaim(21, 22), LockStep.Renew, 3, 4, 7_000_001)),
         Of(new LockResponse(new LockClaim(21, 22), 3, LockVerdict.Held, 7_000_002)
         {

@@ -5,11 +5,10 @@ internal static class RecoveryMutants
 {
     public static readonly Mutant[] List =
     [
-        new("a writer's id lives on after a crash", "Replication/Replica.Replica",
-            "!contents.IsClean || IsDamaged || recovery.Writer == default", "recovery.Writer == default"),
+        new("a writer's id lives on after damage", "Replication/Replica.Replica",
+            "IsDamaged", "false"),
         new("a lost disk goes on with the writer of the node's name", "Replication/Replica.Replica",
-            "writerIsNew ? new Writer(Writer.Draw(random), 0) : new Writer(recovery.Writer, recovery.Minted)",
-            "new Writer(new WriterId(config.Card.Id.Value), recovery.Minted)"),
+            "new Dot(recovery.Writer, recovery.Minted)", "new Dot(new WriterId(config.Card.Id.Value), recovery.Minted)"),
         new("contexts of a damaged store are believed", "Replication/Recovery.Read", "contents.Damage.Count == 0", "true"),
         new("a row that cannot be read leaves the contexts believed", "Replication/Recovery.Quarantine", "believesContexts = false;", ""),
         new("a snapshot's context is read before its rows", "Replication/Recovery.ReadSnapshot",
