@@ -81,6 +81,7 @@ internal sealed class DeploymentScenario : IScenario
     {
         if (!Found()) return;
         if (plan.Hosts > 1 && random.Chance(0.5)) RestartWithoutDisk(hosts[random.Below(hosts.Count)]);
+        if (plan is { Hosts: >= 3, HasFaults: true }) RollBackDisk();
         if (plan.HasFaults) StartFaults();
         var lostBefore = World.Sometimes[PodReasons.LeaseLost];
         for (var round = 0; round < Rounds; round++)
@@ -148,6 +149,14 @@ internal sealed class DeploymentScenario : IScenario
         host.Start();
         World.RunFor(TimeSpan.FromSeconds(20));
         Settle("after a restart without a disk");
+    }
+
+    /// <summary>During the deployment, a host is often replaced before its disk can go back.</summary>
+    void RollBackDisk()
+    {
+        new BootFaults(World, hosts, _ => true).RollBack.Happens(World.RandomStream.For("rollback"));
+        World.RunFor(TimeSpan.FromSeconds(35));
+        Settle("after a disk was rolled back");
     }
 
     void Replace(SimNode old)
