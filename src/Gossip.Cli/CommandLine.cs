@@ -23,7 +23,9 @@ static class CommandLine
             return await parsed.InvokeAsync(new InvocationConfiguration
             {
                 EnableDefaultExceptionHandler = false,
-                ProcessTerminationTimeout = TimeSpan.FromSeconds(20), // a node may take ten to leave
+                ProcessTerminationTimeout = parsed.CommandResult.Command.Name is "run" or "boot"
+                    ? NodeHost.ShutdownTimeout + TimeSpan.FromSeconds(5)
+                    : TimeSpan.FromSeconds(20),
             });
         }
         catch (CliFailure failure)

@@ -29,6 +29,9 @@ static class NodeHost
     /// <summary>The exit code of a node whose data is damaged, and that knows nobody who has the rest: an operator decides.</summary>
     const int DamagedAndAlone = 3;
 
+    /// <summary>Only a handover of queue items takes this long. The systemd unit allows 60 s.</summary>
+    public static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(50);
+
     /// <param name="Api">Where the API listens; on loopback when it has no users.</param>
     public sealed record Settings(IPEndPoint Api, GossipOptions Options)
     {
@@ -90,6 +93,7 @@ static class NodeHost
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;
         if (input is not null) stop = input.Token;
         using var logs = Logs();
+        if (!await Predecessor.WaitAsync(options, settings.Api, logs, stop)) return 0;
         using var memory = new IdleMemory();
         GossipNode? node = null;
         var keys = new ApiSecurity(() => node?.Keyring ?? options.Keyring!)
@@ -133,7 +137,8 @@ static class NodeHost
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             if (options.DataFolder is { } own && File.Exists(NodePaths.LeaveMarker(own))) options.LeaveOnStop = true;
-            await started.StopAsync(CancellationToken.None);
+            using var timeout = new CancellationTokenSource(ShutdownTimeout);
+            await started.StopAsync(timeout.Token);
             if (input is { HasEnded: true } && options.DataFolder is { } data) await ProcessRuntime.EndAllAsync(data);
             return 0;
         }

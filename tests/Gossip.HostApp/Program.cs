@@ -2,6 +2,7 @@
 using System.Globalization;
 using System.Threading.Channels;
 using Gossip;
+using Gossip.HostApp;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -13,6 +14,7 @@ builder.Configuration.AddCommandLine(args);
 builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
 builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 {
+    if (builder.Configuration["Gossip:Name"] == "blocked") BlockedPool.Declare(gossip);
     // The token is checked only between increments, as a process that is paused in the middle of one would do.
     gossip.AddSingleton("counter", async (context, stop) =>
     {
@@ -29,6 +31,11 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
         Console.WriteLine($"tick {tick.ScheduledAt.ToUnixTimeMilliseconds()} {tick.Attempt}");
         return Task.CompletedTask;
     }, schedule => schedule.MissedTicks = MissedTicks.RunAll);
+    gossip.AddShards("parts", 6, async (shard, stop) =>
+    {
+        Console.WriteLine($"shard {shard.Index} {shard.FencingToken}");
+        await Task.Delay(Timeout.Infinite, stop);
+    }, set => set.Exclusive = true);
     gossip.AddQueue<int>("items", async (item, _, stop) =>
     {
         await Task.Delay(5, stop);
@@ -50,6 +57,9 @@ void ReadCommands()
     {
         var number = int.Parse(argument, CultureInfo.InvariantCulture);
         if (command == "value") values.Writer.TryWrite(number);
+        else if (command == "lead") _ = BlockedPool.LeadAsync(host.Services.GetRequiredService<IGossipLocks>());
+        else if (command == "block") BlockedPool.Block();
+        else if (command == "stop") host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         else _ = EnqueueAsync(queues, number);
     }
 

@@ -224,7 +224,7 @@ public sealed class QueueTests
 
         public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
         {
-            if (kind is < MessageKind.QueueCalls or > MessageKind.QueueDrained) return;
+            if (kind is < MessageKind.QueueCalls or > MessageKind.QueueInventory) return;
             Receivers.Add(World.NodeAt(to)!.Index);
             if (body.Length > 10_000) ReceiversOfPayloads.Add(World.NodeAt(to)!.Index);
         }

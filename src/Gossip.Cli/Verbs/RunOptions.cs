@@ -20,7 +20,10 @@ sealed class RunOptions
     const int DefaultPort = 7373;
     const string DockerSocket = "/var/run/docker.sock";
 
-    readonly Option<string?> name = new("--name") { Description = "The node's name, unique in the cluster; default: the host name" };
+    readonly Option<string?> name = new("--name")
+    {
+        Description = "The node's name, unique in the cluster; default: the name stored in --data, or the host name",
+    };
     readonly Option<string> cluster = Text("--cluster", "The cluster label. Nodes with different labels ignore each other", "gossip");
     readonly Option<string> bind = Text("--bind", "The IP address to gossip on. Other machines cannot reach loopback", "127.0.0.1");
     readonly Option<int> port = PortOption.Create("The gossip port, UDP and TCP; 0 picks a free one", DefaultPort, least: 0);

@@ -7,6 +7,9 @@ namespace Gossip.Core.Queues;
 /// <summary>The keys from <paramref name="First"/> to the sequence number <paramref name="Last"/> of the same owner.</summary>
 readonly record struct KeyRange(Dot First, ulong Last) : IQueueElement<KeyRange>
 {
+    public static KeyRange[] Covering(IEnumerable<QueueEntry> entries) =>
+        ExpiredKeys.Of(entries.Select(entry => new KeyRange(entry.Item.Key, entry.Item.Key.Seq))).Ranges;
+
     public void Write(ref MessagePackWriter writer)
     {
         writer.WriteArrayHeader(3);
@@ -34,6 +37,14 @@ sealed class ExpiredKeys
 
     /// <summary>Sorted, with gaps between them.</summary>
     public KeyRange[] Ranges { get; private set; } = [];
+
+    /// <summary>Joins ranges in the same way for other uses. It may leave keys out, and never adds one.</summary>
+    public static ExpiredKeys Of(IEnumerable<KeyRange> ranges)
+    {
+        var keys = new ExpiredKeys();
+        keys.Add(ranges);
+        return keys;
+    }
 
     public bool Contains(Dot key)
     {

@@ -16,7 +16,8 @@ sealed class LocalQueue(string name, QueueHost host)
 
     public QueueWorker? Worker { get; set; }
 
-    public bool IsUnused => Worker is null && Client.IsIdle && Replica.Store.IsEmpty && Replica.Owner is not { IsIdle: false };
+    public bool IsUnused => Worker is null && Client.IsIdle && Replica.Store.IsEmpty && Replica.Owner is not { IsIdle: false }
+        && Client.WaitsSince is null && Replica.Offered.IsEmpty;
 
     public bool IsHandedOver => Replica.IsHandedOver && Worker is not { HasReported: false } && !Client.HasWrites;
 

@@ -11,7 +11,7 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <summary>Long enough for a dead owner to be detected and replaced several times. A watch has no timeout.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    static readonly TimeSpan RenewWatch = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan RenewWatch = TimeSpan.FromSeconds(5), RetryWindow = TimeSpan.FromSeconds(5);
 
     /// <summary>Calls beyond this wait here, so that a burst does not overflow the stream to the owner.</summary>
     const int WindowBytes = 1 << 20;
@@ -35,13 +35,18 @@ sealed class QueueClient(string queue, QueueHost host)
     readonly ulong idPrefix = host.NewToken();
     QueuePeer owner;
     ulong ids;
-    int windowBytes;
-    Instant scanAt, respondedAt;
+    int windowBytes, watches;
+    Instant scanAt, respondedAt, waitedAt;
 
     public bool IsIdle => byTicket.Count == 0;
 
     /// <summary>Whether a call other than a watch is open.</summary>
     public bool HasWrites => windowBytes > 0 || waiting.Count > 0;
+
+    public bool HasWatches => watches > 0;
+
+    /// <summary>Since when calls get no response. It outlasts a call, because callers give up early and try again.</summary>
+    public Instant? WaitsSince { get; private set; }
 
     public void Place(QueuePlacement placement)
     {
@@ -60,7 +65,8 @@ sealed class QueueClient(string queue, QueueHost host)
         byTicket.Add(call.Ticket, pending);
         byRequest.Add(request, pending);
         (pending.IsWatch ? due : waiting).Enqueue(pending);
-        if (!pending.IsWatch) deadlines.Enqueue((pending, turn.Monotonic + Timeout));
+        if (pending.IsWatch) watches++;
+        else deadlines.Enqueue((pending, turn.Monotonic + Timeout));
     }
 
     public void Abandon(CallQueue request, Turn turn)
@@ -76,6 +82,7 @@ sealed class QueueClient(string queue, QueueHost host)
             if (result.Status != QueueStatus.NotOwner)
             {
                 if (!pending.IsWatch) respondedAt = turn.Monotonic;
+                WaitsSince = null;
                 End(pending, new QueueReply(pending.Call.Id, result), turn);
             }
             else if (pending.ResendAt is not null)
@@ -89,6 +96,7 @@ sealed class QueueClient(string queue, QueueHost host)
     public void Flush(Turn turn)
     {
         TimeOut(turn);
+        TrackWait(turn);
         if (IsIdle)
         {
             waiting.Clear();
@@ -135,6 +143,17 @@ sealed class QueueClient(string queue, QueueHost host)
         }
     }
 
+    void TrackWait(Turn turn)
+    {
+        if (HasWrites)
+        {
+            WaitsSince ??= turn.Monotonic;
+            waitedAt = turn.Monotonic;
+        }
+        else if (turn.Monotonic >= waitedAt + RetryWindow) WaitsSince = null;
+        else if (WaitsSince is not null) host.FlushAt(waitedAt + RetryWindow, turn);
+    }
+
     bool IsOpen(Pending pending) => byTicket.ContainsKey(pending.Call.Ticket);
 
     void Resend(Pending pending)
@@ -147,6 +166,7 @@ sealed class QueueClient(string queue, QueueHost host)
     {
         byTicket.Remove(pending.Call.Ticket);
         byRequest.Remove(pending.Request);
+        if (pending.IsWatch) watches--;
         if (pending.IsInWindow) windowBytes -= pending.Call.Size;
         turn.Reply(pending.Id, reply);
     }

@@ -36,6 +36,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public bool IsStopping { get; set; }
 
+    /// <inheritdoc cref="ServeWaitingCallers"/>
+    public bool ServesWaitingCallers { get; set; }
+
     /// <summary>A random number that is not 0.</summary>
     public ulong NewToken() => random.Next() | 1;
 
@@ -45,6 +48,8 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
         if (to == members.Self) outbox.Send(outbox.Address, message, turn);
         else if (members.Find(to) is { } member) outbox.SendFrame(member.Address, message, turn);
     }
+
+    public void SendDatagram(Member to, in QueueOffer offer, Turn turn) => outbox.Send(to.Address, offer, turn);
 
     /// <summary>Gossip can take seconds to reach the last host, which would meanwhile wait for an owner that has resigned.</summary>
     public void Announce(in Capacity capacity, Turn turn)

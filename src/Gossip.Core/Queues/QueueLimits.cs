@@ -35,13 +35,13 @@ static class QueueLimits
     public const int BatchCount = 4096;
 
     /// <summary>Removes as many elements as one message carries.</summary>
-    public static T[] TakeBatch<T>(Queue<T> from, Func<T, int> size)
+    public static T[] TakeBatch<T>(Queue<T> from, Func<T, int> size, int maxBytes = BatchBytes)
     {
         var batch = new List<T>(Math.Min(from.Count, BatchCount));
         for (var bytes = 0; batch.Count < BatchCount && from.TryPeek(out var next);)
         {
             bytes += size(next);
-            if (bytes > BatchBytes && batch.Count > 0) break;
+            if (bytes > maxBytes && batch.Count > 0) break;
             batch.Add(from.Dequeue());
         }
         return [.. batch];

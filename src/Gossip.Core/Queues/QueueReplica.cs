@@ -17,9 +17,14 @@ sealed class QueueReplica
     {
         (this.queue, this.host, Store) = (queue, host, new QueueStore(queue, host));
         Store.Changed = OnChanged;
+        Offered = new OfferedItems(host, Store);
     }
 
     public QueueStore Store { get; }
+
+    public OfferedItems Offered { get; }
+
+    public IReadOnlyList<QueueLink> Links => links;
 
     /// <inheritdoc cref="QueuePush.Tenure"/>
     public ulong Tenure { get; private set; }
@@ -37,11 +42,13 @@ sealed class QueueReplica
     public void Place(QueuePlacement placement, Turn turn)
     {
         var self = host.Members.Self;
+        var earlier = links;
         if (placement.IsHome(self) != (Tenure != 0)) (Tenure, links) = (Tenure == 0 ? host.NewToken() : 0, []);
         links =
         [
             .. placement.Homes.Where(home => home.Id != self)
-                .Select(home => Array.Find(links, link => link.Peer == home) ?? new QueueLink(queue, home, host, Store)),
+                .Select(home => Array.Find(links, link => link.Peer == home)
+                    ?? new QueueLink(queue, home, host, Store, Array.Find(earlier, link => link.Peer == home))),
         ];
         if (placement.Owner.Id == self) (Owner ??= new QueueOwner(queue, host, this)).Takeover.Place(placement, turn);
         else Owner = null;
@@ -61,9 +68,30 @@ sealed class QueueReplica
             foreach (var link in links)
                 if (link.Peer.Id != source) link.OnKeysExpired();
         foreach (var item in push.Items) Store.Merge(item, turn.Wall, source);
+        Offered.OnPush(push, turn);
         if (Store.Changes > changes) Owner?.Takeover.OnProgress(turn);
         Store.Save(turn);
         host.Records.WhenDurable(turn, later => host.Send(sender, ack, later));
+    }
+
+    public void OnOffer(NodeId sender, in QueueOffer offer, Turn turn)
+    {
+        if (Tenure == 0) return;
+        Offered.OnOffer(sender, offer.Keys, turn);
+        var inventory = new QueueInventory(queue, Tenure, offer.Number, KeyRange.Covering(Store.Index.All));
+        if (inventory.Keys.Length == 0) return;
+        Store.Save(turn);
+        host.Records.WhenDurable(turn, later => host.Send(sender, inventory, later));
+    }
+
+    public void OnInventory(NodeId sender, in QueueInventory inventory) => LinkTo(sender)?.OnInventory(inventory);
+
+    public ItemsLeft CountLeft()
+    {
+        var staying = Array.FindAll(links, link => host.Members.Find(link.Peer.Id) is { IsLive: true, Capacity.IsStopping: false });
+        return staying.Length == 0
+            ? new ItemsLeft(0, Store.Index.Backlog)
+            : new ItemsLeft(staying.Select(link => link.Missing).Aggregate(Enumerable.Intersect).Count(), 0);
     }
 
     public void OnAck(NodeId sender, in QueuePushAck ack, Turn turn) => LinkTo(sender)?.OnAck(ack, turn);
@@ -79,6 +107,7 @@ sealed class QueueReplica
     public void Flush(Turn turn)
     {
         Owner?.Decide(turn);
+        Offered.Flush(isHome: Tenure != 0, turn);
         if (Tenure == 0 && links.Length > 0 && IsHandedOver) Store.Clear();
         Store.Expire(turn);
         Store.Save(turn);
@@ -88,10 +117,10 @@ sealed class QueueReplica
         if (Store.Index.All.Count > 0) host.FlushAt(turn.Monotonic + QueueHost.Heartbeat, turn);
     }
 
-    void OnChanged(QueueEntry entry, NodeId source)
+    void OnChanged(QueueEntry entry, NodeId source, bool isNew)
     {
         foreach (var link in links)
-            if (link.Peer.Id != source) link.OnChanged(entry);
+            if (link.Peer.Id != source) link.OnChanged(entry, isNew);
         Owner?.OnChanged(entry.Item);
     }
 

@@ -15,8 +15,14 @@ sealed record CallQueue(string Queue, QueueCall Call) : DisklessRequest;
 /// <summary>The caller no longer waits for that very request.</summary>
 sealed record AbandonCall(CallQueue Request) : DisklessRequest;
 
-/// <summary>Answered by <see cref="QueuesHandedOver"/> when a stopping node has nothing that other live hosts still need.</summary>
+/// <summary>Answered when a stopping node has nothing that other live hosts still need.</summary>
 sealed record HandOverQueues : DisklessRequest;
+
+/// <summary>Answered at once by <see cref="ItemsLeft"/>.</summary>
+sealed record CountItemsLeft : DisklessRequest;
+
+/// <summary>Lets a stopping host run a queue's items while its own app waits for a result. It may have the only handler.</summary>
+sealed record ServeWaitingCallers(bool IsOn) : DisklessRequest;
 
 sealed record QueueAccepted : Reply
 {
@@ -25,8 +31,10 @@ sealed record QueueAccepted : Reply
 
 sealed record QueueReply(string Id, QueueResult Result) : Reply;
 
-/// <param name="OnlyHere">Unfinished items that no other host has, because there is none.</param>
-sealed record QueuesHandedOver(int OnlyHere) : Reply;
+/// <summary>Unfinished items of which no host that stays is known to have a copy.</summary>
+/// <param name="Unsent">Their handover is under way.</param>
+/// <param name="WithoutHost">No such host exists.</param>
+sealed record ItemsLeft(int Unsent, int WithoutHost) : Reply;
 
 sealed record RunItem(string Queue, QueueItem Item) : HostEvent;
 

@@ -13,7 +13,11 @@ namespace Gossip.Core.Queues;
 /// </summary>
 sealed class QueueRouter : INodePart, IMemberObserver
 {
-    static readonly Type[] requests = [typeof(ServeQueue), typeof(EndRun), typeof(CallQueue), typeof(AbandonCall), typeof(HandOverQueues)];
+    static readonly Type[] requests =
+    [
+        typeof(ServeQueue), typeof(EndRun), typeof(CallQueue), typeof(AbandonCall), typeof(HandOverQueues), typeof(CountItemsLeft),
+        typeof(ServeWaitingCallers),
+    ];
 
     readonly QueueHost host;
     readonly Dictionary<string, LocalQueue> queues = new(StringComparer.Ordinal);
@@ -27,6 +31,7 @@ sealed class QueueRouter : INodePart, IMemberObserver
     [
         MessageKind.QueueCalls, MessageKind.QueueResults, MessageKind.QueuePull, MessageKind.QueueGrant,
         MessageKind.QueuePush, MessageKind.QueuePushAck, MessageKind.QueueProbe, MessageKind.QueueDrained,
+        MessageKind.QueueOffer, MessageKind.QueueInventory,
     ];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.QueueDue];
@@ -116,9 +121,16 @@ sealed class QueueRouter : INodePart, IMemberObserver
                 handovers.Add(id);
                 FinishHandover(turn);
                 break;
+            case CountItemsLeft:
+                var left = queues.Values.Select(one => one.Replica.CountLeft()).ToArray();
+                turn.Reply(id, new ItemsLeft(left.Sum(one => one.Unsent), left.Sum(one => one.WithoutHost)));
+                return;
+            case ServeWaitingCallers callers:
+                host.ServesWaitingCallers = callers.IsOn;
+                break;
             case ServeQueue serve:
                 var queue = Open(serve.Queue, turn);
-                queue.Worker ??= new QueueWorker(serve, host);
+                queue.Worker ??= new QueueWorker(serve, host, queue.Client);
                 queue.Place(turn);
                 break;
             case EndRun end:
@@ -168,12 +180,25 @@ sealed class QueueRouter : INodePart, IMemberObserver
                 if (queues.GetValueOrDefault(probe.Queue)?.Replica.OnProbe(sender, probe) != false)
                     host.Send(sender, new QueueDrained(probe.Queue, probe.Number), turn);
                 break;
+            case MessageKind.QueueOffer:
+                var offer = Codec.Read<QueueOffer>(message.Body);
+                Open(offer.Queue, turn).Replica.OnOffer(sender, offer, turn);
+                break;
+            case MessageKind.QueueInventory:
+                var inventory = Codec.Read<QueueInventory>(message.Body);
+                queues.GetValueOrDefault(inventory.Queue)?.Replica.OnInventory(sender, inventory);
+                break;
             case MessageKind.QueueDrained:
                 var drained = Codec.Read<QueueDrained>(message.Body);
                 queues.GetValueOrDefault(drained.Queue)?.Replica.Owner?.Takeover.OnDrained(sender, drained);
                 break;
         }
         if (queues.Count > 0) host.FlushSoon(turn);
+    }
+
+    public void CheckHealth(List<HealthProblem> problems, Now now)
+    {
+        if (queues.Count > 0) QueueHealth.Check(queues.Values, host.Members, now.Monotonic, problems);
     }
 
     static QueueResult NotOwner(QueueCall call) => QueueResult.Of(call.Ticket, QueueStatus.NotOwner);
@@ -197,7 +222,7 @@ sealed class QueueRouter : INodePart, IMemberObserver
         if (!queues.Values.All(queue => queue.IsHandedOver)) return;
         var onlyHere = queues.Values.Where(queue => queue.Replica.IsAlone).Sum(queue => queue.Replica.Store.Index.Backlog);
         if (onlyHere > 0 && host.Members.ExpectsNewcomer(turn.Monotonic)) return;
-        foreach (var id in handovers) turn.Reply(id, new QueuesHandedOver(onlyHere));
+        foreach (var id in handovers) turn.Reply(id, QueueAccepted.Instance);
         handovers.Clear();
     }
 

@@ -32,8 +32,8 @@ sealed class QueueStore(string queue, QueueHost host)
     /// <summary>How many of the <see cref="Changes"/> are on disk.</summary>
     public long Durable { get; private set; }
 
-    /// <summary>An entry has a new version, from the given peer or from this host.</summary>
-    public Action<QueueEntry, NodeId>? Changed { get; set; }
+    /// <summary>An entry has a new version, from the given peer or from this host. True if the entry itself is new.</summary>
+    public Action<QueueEntry, NodeId, bool>? Changed { get; set; }
 
     public bool IsEmpty => Index.All.Count == 0 && Expired.Ranges.Length == 0 && unsaved.Count == 0 && !areKeysUnsaved;
 
@@ -49,11 +49,14 @@ sealed class QueueStore(string queue, QueueHost host)
         Index.Add(new QueueEntry(record.Span.EndsWith(item.Body.Span) ? Sharing(item, record) : item, recordKey), now);
     }
 
+    public bool Knows(Dot key) => Index.Find(key) is not null || Expired.Contains(key);
+
     /// <summary>Keeps a version unless this host knows a later one.</summary>
     /// <param name="source">The peer that has it already, if any.</param>
     public void Merge(QueueItem item, WallTime now, NodeId source = default)
     {
-        if (Index.Find(item.Key) is { } entry)
+        var known = Index.Find(item.Key);
+        if (known is { } entry)
         {
             if (!item.Supersedes(entry.Item)) return;
             Index.Update(entry, item, now);
@@ -62,7 +65,7 @@ sealed class QueueStore(string queue, QueueHost host)
         else Index.Add(entry = new QueueEntry(item, RecordKey(item.Key.ToString())), now);
         Changes++;
         MarkUnsaved(entry);
-        Changed?.Invoke(entry, source);
+        Changed?.Invoke(entry, source, known is null);
     }
 
     /// <returns>Whether any of the keys was new.</returns>

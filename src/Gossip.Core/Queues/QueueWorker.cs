@@ -7,7 +7,7 @@ namespace Gossip.Core.Queues;
 /// Pulls items for this host's handler. It keeps each report until both homes have stored it, so a finished item does not run again when
 /// the owner dies.
 /// </summary>
-sealed class QueueWorker(ServeQueue handler, QueueHost host)
+sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
 {
     /// <summary>With the running items, the heartbeat can still list them all.</summary>
     const int MaxReports = QueueLimits.BatchCount - (2 * QueueLimits.MaxConcurrency);
@@ -25,7 +25,12 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host)
 
     public bool HasReported => reports.Count == 0;
 
-    int Free => host.IsStopping || reports.Count >= MaxReports ? 0 : Math.Max(0, handler.Concurrency - running.Count);
+    /// <summary>Since when the owner has not opened a session or confirmed a report.</summary>
+    public Instant? WaitsSince { get; private set; }
+
+    bool TakesItems => !host.IsStopping || (host.ServesWaitingCallers && client.HasWatches);
+
+    int Free => !TakesItems || reports.Count >= MaxReports ? 0 : Math.Max(0, handler.Concurrency - running.Count);
 
     public void Place(QueuePlacement placement, Turn turn)
     {
@@ -43,6 +48,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host)
         {
             if (!reports.TryGetValue(run.Key, out var report) || report.Version != run.Version) continue;
             reports.Remove(run.Key);
+            WaitsSince = null;
             resendAt = turn.Monotonic + host.Resend;
         }
         foreach (var item in grant.Items) Take(item, turn);
@@ -58,6 +64,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host)
     public void Flush(Turn turn)
     {
         if (!host.HasSynced) return;
+        WaitsSince = session == 0 || reports.Count > 0 ? WaitsSince ?? turn.Monotonic : null;
         if (reports.Count > 0 && turn.Monotonic >= resendAt)
         {
             resendAt = turn.Monotonic + host.Resend;

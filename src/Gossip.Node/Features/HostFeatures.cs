@@ -36,12 +36,18 @@ sealed class HostFeatures
         loop.ContinueWith(_ => OnLoopEnded(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    /// <summary>A quarter of the shutdown timeout is kept for the node to leave.</summary>
+    public void BeginStop()
+    {
+        foreach (var feature in all) feature.BeginStop();
+    }
+
+    /// <summary>A quarter of LeaveWithin is kept for the node to leave. Only items that would be lost may take longer.</summary>
     public async Task StopAsync(CancellationToken hurry)
     {
         using var timeout = new CancellationTokenSource(context.Options.LeaveWithin * 0.75, context.App.Time);
         using var link = hurry.Register(timeout.Cancel);
         await Task.WhenAll(all.Select(feature => feature.StopAsync(timeout.Token)));
+        await Get<QueueFeature>().Handover.FinishAsync(hurry);
     }
 
     void OnEvent(HostEvent hostEvent)

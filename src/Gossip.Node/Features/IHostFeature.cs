@@ -11,7 +11,10 @@ interface IHostFeature
     /// <summary>Every feature sees every event. Called within a turn of the loop, so it must not wait or run the app's code.</summary>
     void OnEvent(HostEvent hostEvent) { }
 
-    /// <summary>Ends the app's code and hands its work over. The node is still a member.</summary>
+    /// <summary>The app begins to stop: declared code moves to other hosts, while the app's calls keep working. Must not wait.</summary>
+    void BeginStop() { }
+
+    /// <summary>Follows <see cref="BeginStop"/>, and waits until the app's code has ended. The node is still a member.</summary>
     /// <param name="timeout">Cancelled when the shutdown has no more time for this.</param>
     Task StopAsync(CancellationToken timeout) => Task.CompletedTask;
 

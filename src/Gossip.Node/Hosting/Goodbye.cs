@@ -29,11 +29,7 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
     TimeSpan Left => end - app.Now.Monotonic is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
     /// <summary>Hands over the node's vote and its host app's workloads, at the same time.</summary>
-    public Task HandOverAsync(CancellationToken hurry)
-    {
-        loop.Leave(NodeInput.StopRequested());
-        return Task.WhenAll(HandOverVoteAsync(hurry), HandOverWorkloadsAsync(hurry));
-    }
+    public Task HandOverAsync(CancellationToken hurry) => Task.WhenAll(HandOverVoteAsync(hurry), HandOverWorkloadsAsync(hurry));
 
     /// <summary>A quarter of the time is kept for the node's other pods to stop in.</summary>
     async Task HandOverVoteAsync(CancellationToken hurry)
@@ -62,7 +58,8 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
     public async Task LeaveAsync(CancellationToken hurry)
     {
         loop.Leave(NodeInput.LeaveRequested());
-        await UntilAsync(HasLeft, Left, hurry).ConfigureAwait(false);
+        var reserve = options.LeaveWithin / 4; // Pods get it even after a long handover of queues.
+        await UntilAsync(HasLeft, Left > reserve ? Left : reserve, hurry).ConfigureAwait(false);
         await BeHeardAsync(hurry).ConfigureAwait(false);
     }
 

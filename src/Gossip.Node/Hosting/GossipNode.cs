@@ -60,7 +60,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     internal RunningNode? Current => running;
 
     /// <summary>The node's name in the cluster: as set, or the one that it took when it started.</summary>
-    public string Name => running?.Name ?? options.Name ?? MachineFacts.Name();
+    public string Name => running?.Name ?? Node.DataFolder.NodeName(options) ?? MachineFacts.Name();
 
     /// <summary>The name's hash, by which the protocol knows the node.</summary>
     public NodeId Id => NodeId.Of(Name);
@@ -121,6 +121,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         {
             var verdict = new GossipOptionsCheck().Validate(null, options);
             if (verdict.Failed) throw new OptionsValidationException(nameof(GossipOptions), typeof(GossipOptions), verdict.Failures);
+            if (App.Sandbox is null) await Node.DataFolder.WaitUntilFreeAsync(options, logger, cancel).ConfigureAwait(false);
             started = running = await RunningNode.StartAsync(options, App, cancel).ConfigureAwait(false);
         }
         catch (Exception error)
@@ -258,6 +259,8 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
 
     async Task WatchAsync(RunningNode started)
     {
+        // The web server stops before this service does, and one open response makes it use up the whole shutdown timeout.
+        using var stopping = host?.ApplicationStopping.Register(started.BeginStop);
         try
         {
             await started.Completion.ConfigureAwait(false);

@@ -28,8 +28,8 @@ public sealed class GossipOptions
     static GossipOptions() => OptionConverters.Register();
 
     /// <summary>
-    /// The node's name, a DNS label, its own in the cluster. Null for the machine's name, with the port behind it where another node
-    /// has the default port of this machine.
+    /// The node's name, a DNS label, its own in the cluster. Null for the name stored in <see cref="DataFolder"/>, or else the
+    /// machine's, with the port behind it where another node has the default port of this machine.
     /// </summary>
     public string? Name { get; set; }
 
@@ -174,6 +174,7 @@ public sealed class GossipOptions
 
     /// <summary>
     /// How long stopping may take before what still runs here is killed, or given up where that is the host app's own code.
+    /// Queue items that no other host has yet are handed over beyond it, until the host's shutdown timeout.
     /// </summary>
     public TimeSpan LeaveWithin { get; set; } = TimeSpan.FromSeconds(10);
 
@@ -188,6 +189,9 @@ public sealed class GossipOptions
 
     /// <summary>What stands for <see cref="DefaultPort"/> in tests, which share a machine.</summary>
     internal int UsualPort { get; set; } = DefaultPort;
+
+    /// <summary>How long a start waits for a data directory in use: twice the default shutdown timeout of a host.</summary>
+    internal TimeSpan DataFolderTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Set by <c>UseLidgren</c>, together with <see cref="CreateTransport"/>.</summary>
     internal TransportKind Transport { get; set; } = TransportKind.Sockets;

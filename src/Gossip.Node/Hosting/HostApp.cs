@@ -10,6 +10,8 @@ namespace Gossip.Node;
 /// <summary>What a node uses of its host app. A node without one has no loggers and no services.</summary>
 sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services = null)
 {
+    readonly TokenCanceller canceller = new(Loggers?.CreateLogger("Gossip.Node") ?? NullLogger.Instance);
+
     public ILogger Logger { get; } = Loggers?.CreateLogger("Gossip.Node") ?? NullLogger.Instance;
 
     /// <summary>Null outside of a test cluster.</summary>
@@ -36,6 +38,18 @@ sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services
     public Task Run(Func<Task> work)
     {
         using (ExecutionContext.SuppressFlow()) return Task.Run(work);
+    }
+
+    /// <summary>
+    /// Cancels a token that the app's code sees. Callbacks, and so linked tokens, wait neither for the thread pool nor for another
+    /// token's callbacks, and never run on the caller's thread.
+    /// </summary>
+    public void Cancel(CancellationTokenSource source)
+    {
+        if (source.IsCancellationRequested) return;
+        // A test cluster advances its clock when the pool is idle, and would not see another thread.
+        if (Sandbox is not null) _ = source.CancelAsync();
+        else canceller.Cancel(source);
     }
 
     /// <summary>Runs the app's code in a dependency injection scope that ends with it.</summary>

@@ -8,7 +8,7 @@ using Gossip.Node.Transport;
 namespace Gossip.Node;
 
 /// <summary>Where a node listens, under which name, and whom of its own machine it asks first (docs/embedding.md).</summary>
-/// <param name="Name">As set, or the machine's.</param>
+/// <param name="Name">As set, or the data directory's, or the machine's.</param>
 /// <param name="Neighbour">The node that has the default port of this machine; null when this one has it, or its port was set.</param>
 /// <param name="IsClosed">Only this machine reaches it, though nobody asked for that.</param>
 sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Neighbour, bool IsClosed)
@@ -20,7 +20,8 @@ sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Ne
         var address = isClosed ? IPAddress.Loopback : IPAddress.Any;
         if (options.BindAddress is { } given && !AddressReader.TryReadIp(given, out address, out var wrong))
             throw new FormatException(wrong);
-        var name = options.Name ?? MachineFacts.Name();
+        var known = DataFolder.NodeName(options);
+        var name = known ?? MachineFacts.Name();
         if (options.Port is { } port) return new Listening(Bind(options, address, port), name, null, isClosed);
         try
         {
@@ -33,7 +34,7 @@ sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Ne
             var first = Addresses.ToNodeAddress(
                 address.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Loopback : IPAddress.Loopback,
                     (ushort)options.UsualPort);
-            return new Listening(transport, options.Name ?? Numbered(name, transport.Address.Port), first, isClosed);
+            return new Listening(transport, known ?? Numbered(name, transport.Address.Port), first, isClosed);
         }
     }
 

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Gossip.Core;
 using Gossip.Core.Images;
+using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -49,7 +50,9 @@ sealed class RunningNode
     readonly CancellationTokenSource stop = new();
     readonly List<Task> background = [];
     readonly ImmutableArray<NodeAddress> known; // where others were in an earlier life
+    readonly Lock stopGate = new();
     LanDiscovery? discovery;
+    bool isStopping;
 
     RunningNode(GossipOptions options, HostApp app, Listening? listening, ImmutableArray<Seed> seeds)
     {
@@ -93,7 +96,7 @@ sealed class RunningNode
             CheckData(machine, config);
             known = [.. machine.KnownAddresses.Reverse()];
             Loop = new NodeLoop(
-                machine, Transport, store, options.CompactAt, command => runtimes!.Perform(command), OnCall,
+                machine, Transport, store, options.CompactAt, Perform, OnCall,
                 meter, new RejectLog(app.Logger), notes, app.Sandbox);
             Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
@@ -206,6 +209,12 @@ sealed class RunningNode
         if (discovery is not null) Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
     }
 
+    void Perform(PodCommand command)
+    {
+        inProcess?.CancelAhead(command);
+        runtimes.Perform(command);
+    }
+
     void OnCall(HostCall call)
     {
         if (call is UsageCall usage) _ = Task.Run(() => MeasureAsync(usage));
@@ -249,6 +258,19 @@ sealed class RunningNode
 
     void Begin(Func<CancellationToken, Task> work) => background.Add(Task.Run(() => work(stop.Token), CancellationToken.None));
 
+    /// <summary>Begins to hand over the vote, queue items and declared code. The node keeps serving the app's calls.</summary>
+    public void BeginStop()
+    {
+        lock (stopGate)
+        {
+            if (isStopping) return;
+            isStopping = true;
+            Loop.Leave(NodeInput.StopRequested());
+            _ = Loop.AskAsync(new HandOverVote(options.LeavesOnStop), CancellationToken.None);
+            Features.BeginStop();
+        }
+    }
+
     public Task StopAsync(CancellationToken hurry) => StopAsync(options.LeavesOnStop, hurry);
 
     async Task StopAsync(bool leaves, CancellationToken hurry)
@@ -256,6 +278,7 @@ sealed class RunningNode
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         discovery?.Dispose();
+        BeginStop();
         var goodbye = new Goodbye(Loop, options, inProcess, app);
         await Task.WhenAll(goodbye.HandOverAsync(hurry), Features.StopAsync(hurry)).ConfigureAwait(false);
         if (leaves)

@@ -40,7 +40,7 @@ sealed class GossipLocks(GossipNode node) : IGossipLocks
             try
             {
                 await lead(held, stop.Token).ConfigureAwait(false);
-                if (!stop.IsCancellationRequested) return;
+                if (!stop.IsCancellationRequested && !held.Lost.IsCancellationRequested) return;
             }
             catch (OperationCanceledException) when (held.Lost.IsCancellationRequested)
             {

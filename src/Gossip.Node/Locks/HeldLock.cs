@@ -21,8 +21,7 @@ sealed class HeldLock(long id, LockScope scope, string name, Func<HeldLock, Task
     /// <summary>The end of the wait.</summary>
     public TaskCompletionSource<LockChanged> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The token changes at once. The app's callbacks run on the thread pool.</summary>
-    public void Lose() => _ = lost.CancelAsync();
+    public void Lose(HostApp app) => app.Cancel(lost);
 
     public async ValueTask DisposeAsync()
     {

@@ -103,7 +103,7 @@ sealed partial class LockFeature : IHostFeature
             held.Outcome.TrySetResult(change);
             return;
         }
-        held.Lose();
+        held.Lose(context.App);
         losses.Add(1);
         LogLost(FullName(held.Scope, held.Name), change.Why);
     }
@@ -112,7 +112,7 @@ sealed partial class LockFeature : IHostFeature
     {
         isStopping = true;
         HeldLock[] held = [.. open.Values.Where(one => one is { Scope: LockScope.Lock, Outcome.Task.IsCompletedSuccessfully: true })];
-        foreach (var one in held) one.Lose();
+        foreach (var one in held) one.Lose(context.App);
         await Task.WhenAll(held.Select(one => one.Released)).WaitAsync(DisposeTimeout, context.App.Time, timeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -122,7 +122,7 @@ sealed partial class LockFeature : IHostFeature
         (isStopping, hasEnded) = (true, true);
         foreach (var held in open.Values)
         {
-            held.Lose();
+            held.Lose(context.App);
             held.Outcome.TrySetCanceled();
         }
     }

@@ -1,23 +1,24 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Queues;
 using Gossip.Node.Features;
-using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Queues;
 
 /// <summary>Connects the host app's handlers and calls to the node's queues. Every node has it, because any node may hold items.</summary>
-sealed partial class QueueFeature : IHostFeature
+sealed class QueueFeature : IHostFeature
 {
     readonly FeatureContext context;
     readonly Lazy<QueueJson> json;
     readonly Dictionary<string, QueueRunner> runners;
     volatile bool hasEnded;
+    int watches;
 
     public QueueFeature(FeatureContext context)
     {
         this.context = context;
         json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json));
         Metrics = new QueueMetrics(context.Meter.Meter);
+        Handover = new QueueHandover(context);
         runners = context.Options.Queues.Handlers.ToDictionary(
             queue => queue.Key, queue => new QueueRunner(queue.Key, queue.Value, context, Json, Metrics), StringComparer.Ordinal);
     }
@@ -26,7 +27,11 @@ sealed partial class QueueFeature : IHostFeature
 
     public QueueMetrics Metrics { get; }
 
+    public QueueHandover Handover { get; }
+
     public bool HasEnded => hasEnded;
+
+    TimeSpan Grace => context.Options.LeaveWithin / 4;
 
     public void Start()
     {
@@ -40,15 +45,27 @@ sealed partial class QueueFeature : IHostFeature
         else if (hostEvent is QueueCounted count) Metrics.Set(count);
     }
 
-    /// <summary>The node hands its items over meanwhile: it began when it was told to stop.</summary>
+    public void BeginStop()
+    {
+        _ = context.Loop.AskAsync(new ServeWaitingCallers(IsOn: true), CancellationToken.None);
+        _ = ReleaseRunsAsync();
+        _ = Handover.WarnWhileSlowAsync();
+    }
+
+    /// <summary>Frees running items for other hosts, unless a request in flight may be waiting for one of them.</summary>
+    async Task ReleaseRunsAsync()
+    {
+        await Task.Delay(Grace, context.App.Time).ConfigureAwait(false);
+        if (Volatile.Read(ref watches) > 0) return;
+        foreach (var runner in runners.Values) runner.CancelRunning();
+    }
+
     public async Task StopAsync(CancellationToken timeout)
     {
-        await Task.WhenAll(runners.Values.Select(runner => runner.StopAsync(context.Options.LeaveWithin / 4, timeout)));
-        var handover = context.Loop.AskAsync(new HandOverQueues(), timeout);
-        await ((Task)handover).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (handover.IsCompletedSuccessfully && await handover is QueuesHandedOver { OnlyHere: > 0 and var count }
-            && context.Options.DataFolder is null)
-            LogDiscarded(context.App.Logger, count);
+        await context.Loop.AskAsync(new ServeWaitingCallers(IsOn: false), CancellationToken.None).ConfigureAwait(false);
+        await Task.WhenAll(runners.Values.Select(runner => runner.StopAsync(Grace, timeout))).ConfigureAwait(false);
+        Task handover = context.Loop.AskAsync(new HandOverQueues(), timeout);
+        await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void OnLoopEnded()
@@ -62,6 +79,7 @@ sealed partial class QueueFeature : IHostFeature
     {
         cancel.ThrowIfCancellationRequested();
         var request = new CallQueue(queue, call);
+        if (call.Operation == QueueOperation.Watch) Interlocked.Increment(ref watches);
         try
         {
             var reply = await context.Loop.AskAsync(request, cancel).ConfigureAwait(false);
@@ -72,9 +90,9 @@ sealed partial class QueueFeature : IHostFeature
             _ = context.Loop.AskAsync(new AbandonCall(request), CancellationToken.None);
             throw;
         }
+        finally
+        {
+            if (call.Operation == QueueOperation.Watch) Interlocked.Decrement(ref watches);
+        }
     }
-
-    [LoggerMessage(125, LogLevel.Warning,
-        "{Count} unfinished queue items are lost: there is no other host to take them. Set DataFolder to keep them across a restart")]
-    static partial void LogDiscarded(ILogger logger, int count);
 }

@@ -40,13 +40,18 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
     public void Cancel(Dot key)
     {
         foreach (var (run, its) in unreported)
-            if (its == key) _ = run.Stop.CancelAsync();
+            if (its == key) context.App.Cancel(run.Stop);
     }
 
     public void CancelAll()
     {
         isStopping = true;
-        foreach (var (run, _) in unreported) _ = run.Stop.CancelAsync();
+        CancelRunning();
+    }
+
+    public void CancelRunning()
+    {
+        foreach (var (run, _) in unreported) context.App.Cancel(run.Stop);
     }
 
     /// <summary>Gives the running items <paramref name="grace"/> to finish, and as long again after their tokens are cancelled.</summary>

@@ -97,6 +97,15 @@ sealed class InProcessRuntime(WorkloadHost host, string ip) : IPodRuntime
             await run.EndAsync(Grace(grace), hurry.Token).WaitAsync(cancel).ConfigureAwait(false);
     }
 
+    /// <summary>Cancels the tokens that a stop command is about. The command itself waits for the thread pool.</summary>
+    public void CancelAhead(PodCommand command)
+    {
+        if (command is not (StopPod or StopContainer) || !pods.TryGetValue(command.Pod, out var running)) return;
+        lock (running.Containers)
+            foreach (var (name, run) in running.Containers)
+                if (command is not StopContainer one || (one.Container == name && one.Attempt == run.Report.Attempt)) run.Cancel();
+    }
+
     /// <summary>The process is about to end: every grace, of those that wait too, is over in a moment.</summary>
     public void EndGraces() => hurry.CancelAfter(LeastGrace);
 

@@ -19,7 +19,8 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     readonly CancellationTokenSource stop = new();
     readonly ILogger logger = host.App.LoggerOf($"Gossip.Workload.{workload.Name}");
     Task running = Task.CompletedTask;
-    int isTold;
+    Activity? stopActivity;
+    int isTold, isCancelled;
 
     public ContainerStarted Report => report;
 
@@ -51,8 +52,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     public async Task EndAsync(TimeSpan grace, CancellationToken hurry)
     {
         if (running.IsCompleted) return;
-        using var activity = GossipActivity.Stop(workload.Name, launch.Name);
-        _ = CancelAsync();
+        Cancel();
         try
         {
             await running.WaitAsync(grace, host.App.Time, hurry).ConfigureAwait(false);
@@ -60,22 +60,18 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         catch (Exception over) when (over is TimeoutException or OperationCanceledException)
         {
             GivenUp(launch.Name, grace.TotalSeconds);
-            activity?.SetStatus(ActivityStatusCode.Error, "ignored its token");
+            stopActivity?.SetStatus(ActivityStatusCode.Error, "ignored its token");
             Tell(Killed, "Error", "it did not stop within its grace period and was abandoned");
         }
     }
 
-    /// <summary>What the host app registered on the token is its own code too: it may throw, or take its time.</summary>
-    async Task CancelAsync()
+    public void Cancel()
     {
-        try
-        {
-            await stop.CancelAsync().ConfigureAwait(false);
-        }
-        catch (Exception thrown)
-        {
-            Failed(launch.Name, thrown);
-        }
+        if (HasEnded || Interlocked.Exchange(ref isCancelled, 1) == 1) return;
+        var caller = Activity.Current;
+        stopActivity = GossipActivity.Stop(workload.Name, launch.Name);
+        Activity.Current = caller; // The span ends with the run, on another thread.
+        host.App.Cancel(stop);
     }
 
     async Task RunAsync(WorkloadContext context, long since)
@@ -114,9 +110,9 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     /// <summary>Once: of code that was given up nobody waits for the end.</summary>
     void Tell(int code, string reason, string message)
     {
-        if (Interlocked.Exchange(ref isTold, 1) == 0)
-            reports.Report(
-                new ContainerExited(report.Pod, report.Container, report.Attempt, code, reason, message, host.App.Now.Wall));
+        if (Interlocked.Exchange(ref isTold, 1) == 1) return;
+        stopActivity?.Dispose();
+        reports.Report(new ContainerExited(report.Pod, report.Container, report.Attempt, code, reason, message, host.App.Now.Wall));
     }
 
     [LoggerMessage(60, LogLevel.Information, "{Pod} starting: run {Run}, restarts {Restarts}")]

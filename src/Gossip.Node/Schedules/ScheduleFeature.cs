@@ -19,6 +19,8 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
     readonly Histogram<double> delay = context.Meter.Meter.CreateHistogram(
         "gossip.schedule.delay", "s", "time from when a tick was due until it started", advice: NodeMeter.Seconds);
 
+    Task stopped = Task.CompletedTask;
+
     public Task Declared { get; private set; } = Task.CompletedTask;
 
     public static string IdOf(string schedule, TickId tick) => FormattableString.Invariant(
@@ -29,7 +31,7 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
 
     public void OnEvent(HostEvent hostEvent)
     {
-        if (hostEvent is CancelTick cancel && runs.TryGetValue(cancel.Id, out var cancelled)) _ = cancelled.Stop.CancelAsync();
+        if (hostEvent is CancelTick cancel && runs.TryGetValue(cancel.Id, out var cancelled)) context.App.Cancel(cancelled.Stop);
         if (hostEvent is not RunTick tick) return;
         var (stop, ended) = runs[tick.Id] = (new(), new(TaskCreationOptions.RunContinuationsAsynchronously));
         context.App.Run(async () =>
@@ -40,22 +42,30 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
         });
     }
 
+    public void BeginStop() => stopped = EndRunsAsync();
+
     public async Task StopAsync(CancellationToken timeout)
     {
+        await stopped.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        CancelAll();
+    }
+
+    async Task EndRunsAsync()
+    {
         if (context.Options.Schedules.Count == 0) return;
-        await context.Loop.AskAsync(new StopSchedules(), CancellationToken.None);
+        await context.Loop.AskAsync(new StopSchedules(), CancellationToken.None).ConfigureAwait(false);
         var ended = Task.WhenAll(runs.Values.Select(run => run.Ended.Task));
         var grace = StopGrace < context.Options.LeaveWithin / 4 ? StopGrace : context.Options.LeaveWithin / 4;
-        await ended.WaitAsync(grace, context.App.Time, timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.WaitAsync(grace, context.App.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         CancelAll();
-        await ended.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.ConfigureAwait(false);
     }
 
     public void OnLoopEnded() => CancelAll();
 
     void CancelAll()
     {
-        foreach (var (stop, _) in runs.Values) _ = stop.CancelAsync();
+        foreach (var (stop, _) in runs.Values) context.App.Cancel(stop);
     }
 
     async Task<EndTick> RunAsync(RunTick tick, CancellationToken stop)

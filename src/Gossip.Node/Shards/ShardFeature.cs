@@ -54,9 +54,10 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks) : IHostFeat
         }
     }
 
+    public void BeginStop() => context.App.Cancel(stopping);
+
     public async Task StopAsync(CancellationToken timeout)
     {
-        _ = stopping.CancelAsync();
         var ended = Task.WhenAll(runs.Values.Select(one => one.Ended));
         await ended.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var (run, _) in runs.Values.Where(one => !one.Ended.IsCompleted)) run.LogAbandoned();
@@ -64,7 +65,7 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks) : IHostFeat
 
     public void OnLoopEnded()
     {
-        _ = stopping.CancelAsync();
+        BeginStop();
         owners.Clear();
     }
 

@@ -14,7 +14,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, ShardSe
     readonly ILogger logger = context.App.LoggerOf($"Gossip.Shard.{set.Name}");
 
     /// <summary>Runs none of the app's code on the caller's thread.</summary>
-    public void Stop() => _ = moved.CancelAsync();
+    public void Stop() => context.App.Cancel(moved);
 
     public void LogAbandoned() => LogAbandoned(set.Name, index);
 

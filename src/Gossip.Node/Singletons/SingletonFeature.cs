@@ -15,14 +15,15 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks)
         foreach (var (name, run) in context.Options.Singletons) loops.Add((name, context.App.Run(() => ContendAsync(name, run))));
     }
 
+    public void BeginStop() => context.App.Cancel(stopping);
+
     public async Task StopAsync(CancellationToken timeout)
     {
-        _ = stopping.CancelAsync();
         await Task.WhenAll(loops.Select(one => one.Loop)).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var (name, _) in loops.Where(one => !one.Loop.IsCompleted)) LogAbandoned(LoggerOf(name), name);
     }
 
-    public void OnLoopEnded() => _ = stopping.CancelAsync();
+    public void OnLoopEnded() => BeginStop();
 
     ILogger LoggerOf(string name) => context.App.LoggerOf($"Gossip.Singleton.{name}");
 

@@ -7,6 +7,7 @@ sealed class FolderLock : IDisposable
 {
     const int TakenOnLinux = 11, TakenOnMac = 35, TakenOnWindows = unchecked((int)0x80070020); // EWOULDBLOCK, ERROR_SHARING_VIOLATION
 
+    const string FileName = "lock";
     const string OwnerSuffix = ".pid"; // beside it: a locked file cannot be read by others
 
     readonly FileStream held;
@@ -16,7 +17,7 @@ sealed class FolderLock : IDisposable
     /// <exception cref="StoreFault">Another node has the folder, or it cannot be written.</exception>
     public static FolderLock Take(string folder)
     {
-        var path = Path.Combine(folder, "lock");
+        var path = Path.Combine(folder, FileName);
         FileStream? file = null;
         try
         {
@@ -27,8 +28,7 @@ sealed class FolderLock : IDisposable
         }
         catch (IOException fault) when (file is null && fault.HResult is TakenOnLinux or TakenOnMac or TakenOnWindows)
         {
-            throw new StoreFault(
-                $"another node is using the data directory {folder} (pid {OwnerOf(path)}). Stop it, or choose another directory", fault);
+            throw InUse(folder, path, fault);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
@@ -37,7 +37,25 @@ sealed class FolderLock : IDisposable
         }
     }
 
+    /// <summary>The error for a directory that another node has; otherwise null. It writes nothing.</summary>
+    public static StoreFault? Conflict(string folder)
+    {
+        var path = Path.Combine(folder, FileName);
+        try
+        {
+            if (File.Exists(path)) File.OpenHandle(path, share: FileShare.None).Dispose();
+            return null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return error.HResult is TakenOnLinux or TakenOnMac or TakenOnWindows ? InUse(folder, path, error) : null;
+        }
+    }
+
     public void Dispose() => held.Dispose();
+
+    static StoreFault InUse(string folder, string path, Exception cause) =>
+        new($"another node is using the data directory {folder} (pid {OwnerOf(path)}). Stop it, or choose another directory", cause);
 
     static string OwnerOf(string path)
     {

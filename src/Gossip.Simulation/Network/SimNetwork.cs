@@ -42,6 +42,9 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
     /// <summary>A firewall drops connections to the machine. Its own pass.</summary>
     public bool[] AcceptsNoStreams { get; } = new bool[nodes];
 
+    /// <summary>The bandwidth of each stream; null for no limit.</summary>
+    public int? StreamBytesPerSecond { get; set; }
+
     /// <summary>What each machine has sent since the start, lost datagrams included.</summary>
     public Traffic[] Sent { get; } = new Traffic[nodes];
 
@@ -159,6 +162,7 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
         var link = from.Index * nodes + target.Index;
         var takes = 2 * Latency().Ticks + Retransmissions(link) + DistanceOf(link);
         var arrives = Math.Max(queue.Now + takes, lastFrame.GetValueOrDefault(link) + 1);
+        if (StreamBytesPerSecond is { } rate) arrives += length * TimeSpan.TicksPerSecond / rate;
         lastFrame[link] = arrives;
         var what = new SimEvent
         {

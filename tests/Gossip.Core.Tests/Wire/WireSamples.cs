@@ -136,6 +136,8 @@ static class WireSamples
         Of(new QueuePushAck("mail", 9, 4)),
         Of(new QueueProbe("mail", 9, 5)),
         Of(new QueueDrained("mail", 5)),
+        Of(new QueueOffer("mail", 6, [new KeyRange(new Dot(new WriterId(7), 1), 3)])),
+        Of(new QueueInventory("mail", 9, 6, [new KeyRange(new Dot(new WriterId(7), 1), 2)])),
     ];
 
     static QueueItem Item => new(new Dot(new WriterId(0x11), 7), "order-7")

@@ -1,0 +1,57 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>Finds the queues that have lost items, have only one copy, or do not respond.</summary>
+static class QueueHealth
+{
+    public const string ItemsLost = "QueueItemsLost", SingleCopy = "QueueSingleCopy", Unavailable = "QueueUnavailable";
+
+    const int MaxNames = 3;
+
+    /// <summary>Longer than an ordinary failover.</summary>
+    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    public static void Check(IReadOnlyCollection<LocalQueue> queues, IMemberList members, Instant now, List<HealthProblem> problems)
+    {
+        if (Names(queue => queue.Replica.Offered.Lost > 0) is { } incomplete)
+            problems.Add(new HealthProblem(ItemsLost,
+                $"{queues.Sum(queue => queue.Replica.Offered.Lost)} items of queue {incomplete} are lost: they were not handed over by "
+                + $"{List(queues.SelectMany(queue => queue.Replica.Offered.LostWith))}. "
+                + "Start such a host on its data directory, or enqueue the items again"));
+        if (Names(HasOneCopy) is { } single)
+            problems.Add(new HealthProblem(SingleCopy,
+                $"items of queue {single} have only one copy. Start a second host, or check its network and disk"));
+        if (Names(IsStalled) is { } stalled)
+            problems.Add(new HealthProblem(Unavailable,
+                $"queue {stalled} has confirmed nothing for {MaxWait.TotalSeconds:0} s. "
+                + "Check the hosts' network and disks, or wait until a large backlog has moved"));
+
+        string? Names(Func<LocalQueue, bool> hasProblem) => List(queues.Where(hasProblem).Select(queue => queue.Name));
+
+        bool IsLate(Instant? since) => since is { } start && now - start >= MaxWait;
+
+        bool HasOneCopy(LocalQueue queue) => queue.Replica.IsAlone
+            ? queue.Replica.Store.Index.Backlog > 0 && MissesHosts(members)
+            : queue.Replica.Links.All(link => IsLate(link.WaitsSince) && link.Missing.Any());
+
+        bool IsStalled(LocalQueue queue) => IsLate(queue.Client.WaitsSince) || IsLate(queue.Worker?.WaitsSince)
+            || (queue.Replica.Owner is not null && queue.Replica.Links.Any(link => IsLate(link.WaitsSince)));
+    }
+
+    /// <summary>A host that is alone by design is promised no second copy.</summary>
+    static bool MissesHosts(IMemberList members)
+    {
+        foreach (var member in members.All)
+            if (member.Id != members.Self && member.State != MemberState.Left && !members.IsDeleted(member.Id)) return true;
+        return members.Missed > 0;
+    }
+
+    static string? List(IEnumerable<string> names)
+    {
+        var sorted = new SortedSet<string>(names, StringComparer.Ordinal);
+        return sorted.Count == 0 ? null : string.Join(", ", sorted.Take(MaxNames)) + (sorted.Count > MaxNames ? " and others" : "");
+    }
+}

@@ -1,0 +1,47 @@
+using Gossip.Node.Store;
+
+namespace Gossip.Node.Tests.Hosting;
+
+public sealed class DataFolderTests : IDisposable
+{
+    readonly string directory = Directory.CreateTempSubdirectory("gossip-volume-").FullName;
+
+    public void Dispose() => Directory.Delete(directory, recursive: true);
+
+    [Fact]
+    public async Task A_second_node_waits_for_the_directory_and_takes_the_name_and_port_of_the_first()
+    {
+        await using var cluster = new TestCluster();
+        var old = await cluster.StartAsync("container-1", options => options.DataFolder = directory);
+        var address = old.Address;
+
+        var starting = cluster.StartAsync("", options =>
+        {
+            options.Name = null;
+            options.DataFolder = directory;
+            options.Port = address.Port;
+        });
+        await cluster.Log.AwaitAsync(line => line.Text.Contains("waiting up to", StringComparison.Ordinal));
+        Assert.False(starting.IsCompleted);
+        await old.StopAsync(default);
+
+        var next = await starting;
+        Assert.Equal("container-1", next.Name);
+        Assert.Equal(address, next.Address);
+    }
+
+    [Fact]
+    public async Task The_wait_ends_with_an_error_that_names_the_other_process()
+    {
+        await using var cluster = new TestCluster();
+        using var held = FolderLock.Take(directory);
+
+        var error = await Assert.ThrowsAsync<StoreFault>(() => cluster.StartAsync("a", options =>
+        {
+            options.DataFolder = directory;
+            options.DataFolderTimeout = TimeSpan.Zero;
+        }));
+
+        Assert.Contains($"pid {Environment.ProcessId}", error.Message, StringComparison.Ordinal);
+    }
+}
