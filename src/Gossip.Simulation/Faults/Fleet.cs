@@ -38,6 +38,14 @@ internal sealed class Fleet(World world, DiskRot? rot)
         return lost.Add(node.Index);
     }
 
+    public FaultKind ShortenedShutdown => new("a shutdown is cut short", 2, random =>
+    {
+        var node = Anyone(random);
+        if (!node.IsUp) return;
+        SimShutdown.Begin(node, leaves: false);
+        StartAfter(node, SimShutdown.CutShort(node, random) + random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)));
+    });
+
     public void StartAfter(SimNode node, TimeSpan time) => world.After(time, () => Start(node));
 
     /// <summary>Unless it is up, or gone for good.</summary>

@@ -12,6 +12,7 @@ internal sealed class MachineFaults(World world, Fleet fleet, Ledger ledger)
     public FaultKind[] Kinds =>
     [
         new("processes are killed", 3, Kill),
+        fleet.ShortenedShutdown,
         new("machines lose power", 3, LosePower),
         new("a machine is lost for good", 1, LoseForGood),
         new("processes are given no time", 3, Pause),

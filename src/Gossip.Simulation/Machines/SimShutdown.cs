@@ -1,5 +1,6 @@
 using Gossip.Core;
 using Gossip.Core.Leases;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Simulation.Machines;
 
@@ -7,6 +8,21 @@ namespace Gossip.Simulation.Machines;
 internal static class SimShutdown
 {
     static readonly TimeSpan HandoverTimeout = TimeSpan.FromSeconds(7.5);
+
+    /// <summary>Kills the process before its shutdown is over. Most handovers take milliseconds, so most kills come early.</summary>
+    /// <returns>The time until the kill.</returns>
+    public static TimeSpan CutShort(SimNode node, RandomStream random)
+    {
+        var life = node.Life;
+        var grace = TimeSpan.FromMilliseconds(Math.Pow(2000, random.Unit()));
+        node.World.After(grace, () =>
+        {
+            if (!node.IsUp || node.Life != life) return;
+            node.World.Sometimes.Count("a process is killed during its shutdown");
+            node.Kill();
+        });
+        return grace;
+    }
 
     /// <param name="leaves">It leaves the cluster, as a host without a data directory does. Otherwise it says that it is away.</param>
     public static void Begin(SimNode node, bool leaves)

@@ -21,7 +21,7 @@ internal enum QueueFaultLevel
     Chaos,
 }
 
-/// <summary>One seed's run of two queues on three to five hosts. ALGORITHM.md states the invariants Q1 to Q8.</summary>
+/// <summary>One seed's run of two queues on three to five hosts. ALGORITHM.md states the invariants Q1 to Q9.</summary>
 internal sealed class QueueScenario : IScenario
 {
     static readonly TimeSpan Recovery = TimeSpan.FromSeconds(15), SettlesWithin = TimeSpan.FromMinutes(3);
@@ -76,6 +76,7 @@ internal sealed class QueueScenario : IScenario
         ConvergedAfter = World.Elapsed - healed;
         if (level == QueueFaultLevel.Deploys) CheckExactlyOnce();
         if (LastingLinkFaults.TryBegin(World)) CheckEveryHost("LINK1", "during a lasting link fault, a host's items do not run");
+        else if (level == QueueFaultLevel.Deploys) InterruptedHandover.Check(World, random);
     }
 
     SimNode Anyone() => World.Nodes[random.Below(World.Nodes.Length)];
@@ -103,6 +104,7 @@ internal sealed class QueueScenario : IScenario
             var (node, fault, isAcknowledged) = (Anyone(), random.Below(5), false);
             users.WhenAcknowledged = () => isAcknowledged = true;
             World.RunUntil(() => isAcknowledged, Recovery, TimeSpan.FromMilliseconds(1));
+            if (fault != 0 && random.Chance(0.4)) CutShutdownShort(node);
             if (fault == 0) node.Pause();
             else if (fault == 1) node.Kill();
             else if (fault == 2) Array.ForEach(World.Nodes, each => each.LosePower());
@@ -116,6 +118,12 @@ internal sealed class QueueScenario : IScenario
         World.RunFor(2 * Recovery);
     }
 
+    void CutShutdownShort(SimNode node)
+    {
+        hosts.Stop(node, losesDisk: false, () => { });
+        World.RunFor(SimShutdown.CutShort(node, random) + TimeSpan.FromMilliseconds(2));
+    }
+
     void Disturb()
     {
         World.Network.Faults = new LinkFaults(
@@ -125,6 +133,7 @@ internal sealed class QueueScenario : IScenario
         for (var left = 6 + random.Below(8); left > 0; left--)
         {
             var (node, fault) = (Anyone(), random.Below(8));
+            if (fault == 0 && hosts.IsServing(node) && random.Chance(0.5)) CutShutdownShort(node);
             if (fault == 0) node.Kill();
             else if (fault == 1) node.LosePower();
             else if (fault == 2) node.Pause();

@@ -48,6 +48,7 @@ internal sealed class SimHandlers
 
         void Drain()
         {
+            if (!node.IsUp || node.Life != life) return;
             var own = RunsOn(node).ToArray();
             if (own.Length > 0 && world.Elapsed < cancelAt)
             {
@@ -60,12 +61,13 @@ internal sealed class SimHandlers
 
         void Leave()
         {
-            if (isLeaving || node.Life != life) return;
+            if (isLeaving || !node.IsUp || node.Life != life) return;
             isLeaving = true;
             world.Handle(node, losesDisk ? NodeInput.LeaveRequested() : NodeInput.AwayRequested());
             // Sooner than a real host, whose goodbye would hide a handover that ended too early.
             world.After(TimeSpan.FromMilliseconds(1), () =>
             {
+                if (!node.IsUp) return;
                 node.Store.CloseCleanly();
                 node.LosePower();
                 if (losesDisk) node.LoseDisk();

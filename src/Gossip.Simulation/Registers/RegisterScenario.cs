@@ -110,6 +110,7 @@ internal sealed class RegisterScenario : IScenario
         [
             .. new NetworkFaults(World, fleet).Kinds,
             new("a process is killed", 3, own => Down(fleet.Anyone(own), own, hasPower: true)),
+            fleet.ShortenedShutdown,
             new("a machine loses power", 3, own => Down(fleet.Anyone(own), own, hasPower: false)),
             .. new BootFaults(World, World.Nodes, _ => MayLoseData()).Kinds,
             new("a process is given no time", 3, own =>

@@ -163,6 +163,7 @@ internal sealed class DeploymentScenario : IScenario
     {
         World.Sometimes.Count("a host is replaced");
         if (plan.StartsFirst) StartAndPause();
+        if (plan.HasFaults && random.Chance(0.15)) SimShutdown.CutShort(old, random);
         Stop(old);
         hosts.Remove(old);
         World.RunFor(random.Between(TimeSpan.Zero, plan.MaxPause));
