@@ -13,7 +13,12 @@ sealed class DataFixture : IDisposable
     /// <param name="name">Such as <c>format-1/node</c>.</param>
     public DataFixture(string name)
     {
-        foreach (var file in Directory.GetFiles(Original(name))) File.Copy(file, this[Path.GetFileName(file)]);
+        foreach (var file in Directory.GetFiles(Original(name), "*", SearchOption.AllDirectories))
+        {
+            var copy = this[Path.GetRelativePath(Original(name), file)];
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
     }
 
     public static Keyring Keyring => Keyring.Parse(Key);

@@ -19,6 +19,10 @@ sealed class ServedNode : IAsyncDisposable
 
     public NodeClient Client { get; }
 
+    public GossipNode Node => node;
+
+    public Uri Url => server.Url;
+
     /// <param name="data">Null for an empty node.</param>
     public static async Task<ServedNode> StartAsync(DataFixture? data = null, Action<GossipOptions>? configure = null)
     {

@@ -6,7 +6,10 @@ namespace Gossip.EndToEnd;
 static class Releases
 {
     /// <summary>The commit whose API, flags and routes every later build must keep.</summary>
-    public const string Latest = "b0fb3bb";
+    public const string Latest = "cf45a33";
+
+    /// <summary>Release 0.1.0, whose promises still hold too.</summary>
+    public const string First = "b0fb3bb";
 
     public static string Repository { get; } = FindRepository();
 

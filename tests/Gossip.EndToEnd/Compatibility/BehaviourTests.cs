@@ -63,10 +63,13 @@ public sealed class BehaviourTests
         "backup --to backup --key-file key --json", "restore --from backup --key-file key", "drain one --json", "uncordon one",
     ];
 
-    [Fact]
-    public async Task Every_released_route_and_command_returns_what_it_did()
+    static readonly Lazy<Task<List<string>>> Current = new(() => RecordAsync(AppContext.BaseDirectory, hasOci: true));
+
+    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
+    public async Task Every_released_route_and_command_returns_what_it_did(string commit)
     {
-        var facts = await Task.WhenAll(RecordAsync(await Releases.DirectoryAsync(Releases.Latest)), RecordAsync(AppContext.BaseDirectory));
+        var released = await Releases.DirectoryAsync(commit);
+        var facts = await Task.WhenAll(RecordAsync(released, hasOci: commit != Releases.First), Current.Value);
 
         ReleasedFacts.AssertKept(facts[0], facts[1]);
         Assert.Contains("GET /api/v1/nodes/one .metadata.labels.disk = \"ssd\"", facts[0]);
@@ -75,10 +78,10 @@ public sealed class BehaviourTests
     }
 
     /// <summary>Covers what only an API with TLS has: certificates derived from the key, and the route that rotates it.</summary>
-    [Fact]
-    public async Task The_released_client_signs_in_to_this_build_and_rotates_its_key()
+    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
+    public async Task The_released_client_signs_in_to_this_build_and_rotates_its_key(string commit)
     {
-        var released = await Releases.DirectoryAsync(Releases.Latest);
+        var released = await Releases.DirectoryAsync(commit);
         await using var session = await NodeSession.StartAsync(AppContext.BaseDirectory, Flags.Replace(" --insecure-api", "").Split(' '));
         await session.Node.UntilReadyAsync();
         var key = await File.ReadAllTextAsync(session.PathOf("key"));
@@ -99,10 +102,10 @@ public sealed class BehaviourTests
     public void A_response_may_gain_fields_but_not_lose_or_change_them(string changed, bool isCompatible) => Assert.Equal(
         isCompatible, ReleasedFacts.Lost(JsonFacts.Of("GET", """{"items":[{"name":"a","size":1}]}"""), JsonFacts.Of("GET", changed)) is []);
 
-    static async Task<List<string>> RecordAsync(string build)
+    static async Task<List<string>> RecordAsync(string build, bool hasOci)
     {
         // Both get the same runtimes, which a node lists in its status.
-        var flags = build == AppContext.BaseDirectory ? $"{Flags} --oci off" : Flags;
+        var flags = hasOci ? $"{Flags} --oci off" : Flags;
         await using var session = await NodeSession.StartAsync(build, flags.Split(' '));
         await session.Node.UntilReadyAsync();
         await File.WriteAllTextAsync(session.PathOf("manifests.yaml"), Manifests);

@@ -6,10 +6,10 @@ namespace Gossip.EndToEnd.Compatibility;
 [SystemTest]
 public sealed class CommandLineTests
 {
-    [Fact]
-    public async Task Every_released_command_flag_and_argument_is_kept()
+    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
+    public async Task Every_released_command_flag_and_argument_is_kept(string commit)
     {
-        var (released, current) = (RootOf(await Releases.DirectoryAsync(Releases.Latest)), RootOf(AppContext.BaseDirectory));
+        var (released, current) = (RootOf(await Releases.DirectoryAsync(commit)), RootOf(AppContext.BaseDirectory));
 
         ReleasedFacts.AssertKept(Describe(released, released, "gossip"), Describe(current, released, "gossip"));
         Assert.Contains("gossip run --cluster defaults to gossip", Describe(released, released, "gossip"));

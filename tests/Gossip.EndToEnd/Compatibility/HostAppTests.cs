@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace Gossip.EndToEnd.Compatibility;
 
-/// <summary>A host app of this build in a cluster with a node of the last release.</summary>
+/// <summary>A host app of this build in a cluster with a node of release 0.1.0.</summary>
 [SystemTest]
 public sealed class HostAppTests
 {
@@ -28,7 +28,7 @@ public sealed class HostAppTests
 
         await using (var old = NodeProcess.Launch(new NodeSetup("old", Path.Combine(directory.FullName, "old"), keyFile, port, port, [])
         {
-            Release = await Releases.DirectoryAsync(Releases.Latest),
+            Release = await Releases.DirectoryAsync(Releases.First),
         }))
         {
             await old.UntilReadyAsync();

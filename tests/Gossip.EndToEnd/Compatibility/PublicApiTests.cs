@@ -13,38 +13,41 @@ public sealed class PublicApiTests
     static readonly string[] Libraries =
     [
         "Gossip.Core", "Gossip.Node", "Gossip.Kubernetes", "Gossip.Networking", "Gossip.Runtimes", "Gossip.Runtimes.Docker",
-        "Gossip.Runtimes.Processes",
+        "Gossip.Runtimes.Processes", "Gossip.Dashboard", "Gossip.Images", "Gossip.Ingress", "Gossip.Manifests", "Gossip.Registry",
+        "Gossip.Runtimes.Oci", "Gossip.Transports.Lidgren",
     ];
 
     /// <summary>The build fails unless these files match the code. They also hold constants, default arguments and nullability.</summary>
-    [Fact]
-    public async Task Every_released_declaration_is_still_declared()
+    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
+    public async Task Every_released_declaration_is_still_declared(string commit)
     {
-        var released = await DeclarationsAsync(Releases.Latest);
+        var released = await DeclarationsAsync(commit);
         var current = await DeclarationsAsync();
 
         ReleasedFacts.AssertKept(released, current);
+        if (commit != Releases.First) return;
         Assert.Contains(ReleasedFacts.Lost(current, released), added => added.Contains("GossipOptions.RunProcesses"));
     }
 
     /// <summary>Finds what the declarations do not show: a new abstract member, a sealed type, a lost base type.</summary>
-    [Fact]
-    public async Task Code_compiled_against_the_release_still_binds()
+    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
+    public async Task Code_compiled_against_the_release_still_binds(string commit)
     {
-        var released = await Releases.DirectoryAsync(Releases.Latest);
+        var released = await Releases.DirectoryAsync(commit);
 
         var forward = await CompareAsync(released, AppContext.BaseDirectory);
         Assert.True(forward.ExitCode == 0, forward.Output + forward.Error);
 
+        if (commit != Releases.First) return;
         var backward = await CompareAsync(AppContext.BaseDirectory, released);
         Assert.NotEqual(0, backward.ExitCode);
         Assert.Contains("GossipOptions.RunProcesses", backward.Output + backward.Error);
     }
 
-    [Fact]
-    public async Task Options_keep_their_defaults()
+    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
+    public async Task Options_keep_their_defaults(string commit)
     {
-        var released = Defaults(await Releases.DirectoryAsync(Releases.Latest));
+        var released = Defaults(await Releases.DirectoryAsync(commit));
 
         ReleasedFacts.AssertKept(released, Defaults(AppContext.BaseDirectory));
         Assert.Contains("GossipOptions.Cluster = gossip", released);
@@ -59,9 +62,13 @@ public sealed class PublicApiTests
         return [.. lines[false].Except(lines[true].Select(line => line[Removed.Length..]))];
     }
 
+    static IEnumerable<string> LibrariesIn(string directory) =>
+        Libraries.Where(name => directory == AppContext.BaseDirectory || File.Exists(Path.Combine(directory, $"{name}.dll")));
+
     static Task<GossipOutcome> CompareAsync(string contract, string implementation)
     {
-        string Assemblies(string directory) => string.Join(',', Libraries.Select(name => Path.Combine(directory, $"{name}.dll")));
+        var common = LibrariesIn(contract).Intersect(LibrariesIn(implementation));
+        string Assemblies(string directory) => string.Join(',', common.Select(name => Path.Combine(directory, $"{name}.dll")));
         return RunAsync(
             "dotnet",
             ["tool", "exec", ApiCompat, "--yes", "--", "--left", Assemblies(contract), "--right", Assemblies(implementation)]);
@@ -81,7 +88,7 @@ public sealed class PublicApiTests
         var build = new BuildAssemblies(directory);
         return
         [
-            .. from type in Libraries.SelectMany(name => build[name].GetExportedTypes())
+            .. from type in LibrariesIn(directory).SelectMany(name => build[name].GetExportedTypes())
                where type.Name.EndsWith("Options", StringComparison.Ordinal) && type.GetConstructor([]) is not null
                let options = Activator.CreateInstance(type)
                from property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance)

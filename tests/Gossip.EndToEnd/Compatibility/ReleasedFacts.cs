@@ -20,7 +20,7 @@ static class ReleasedFacts
     {
         var lost = Lost(released, current);
         Assert.True(lost.Length == 0, $"""
-            {lost.Length} things that were true of release {Releases.Latest} are gone or changed. Programs may rely on them:
+            {lost.Length} things that were true of the release are gone or changed. Programs may rely on them:
             {string.Join('\n', lost.Take(Shown))}
             """);
     }

@@ -60,10 +60,10 @@ public sealed class HostNetworkTests
     }
 
     [Fact]
-    public async Task A_new_cluster_moves_to_the_legacy_range_when_a_node_of_the_last_release_joins()
+    public async Task A_new_cluster_moves_to_the_legacy_range_when_a_node_of_the_first_release_joins()
     {
         Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
-        var release = await Releases.DirectoryAsync(Releases.Latest);
+        var release = await Releases.DirectoryAsync(Releases.First);
         await using var link = await Link.CreateAsync(2);
         await using var cluster = await MachineCluster.StartAsync(
             link, earlier: setup => setup.Name == "node-2" ? setup with { Release = release } : setup);

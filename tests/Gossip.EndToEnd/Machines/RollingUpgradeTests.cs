@@ -3,11 +3,11 @@ using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd.Machines;
 
-/// <summary>Three nodes of the latest release are upgraded one at a time, and their users notice nothing.</summary>
+/// <summary>Three nodes of an earlier release are upgraded one at a time, and their users notice nothing.</summary>
 [SystemTest]
 public sealed class RollingUpgradeTests
 {
-    const string Address = "10.96.7.1", OldVersion = "0.1.0";
+    const string Address = "10.96.7.1";
 
     const string Web = $$"""
         apiVersion: v1
@@ -36,12 +36,12 @@ public sealed class RollingUpgradeTests
                 readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
         """;
 
-    [Fact]
-    public async Task No_write_is_lost_no_call_fails_and_no_pod_restarts()
+    [Theory, InlineData(Releases.First, "0.1.0"), InlineData(Releases.Latest, "0.2.0")]
+    public async Task No_write_is_lost_no_call_fails_and_no_pod_restarts(string commit, string oldVersion)
     {
         var obstacle = Link.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent);
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
-        var release = await Releases.DirectoryAsync(Releases.Latest);
+        var release = await Releases.DirectoryAsync(commit);
         await using var link = await Link.CreateAsync(3);
         await using var cluster = await MachineCluster.StartAsync(link, earlier: setup => setup with { Release = release });
         await cluster.CreateAsync(Web);
@@ -57,7 +57,7 @@ public sealed class RollingUpgradeTests
         for (var node = 0; node < 3; node++)
         {
             await cluster.UpgradeAsync(node);
-            await UntilVersionsAsync(cluster, upgraded: node + 1);
+            await UntilVersionsAsync(cluster, upgraded: node + 1, oldVersion);
             await writers.UntilReplicatedAsync();
             await Task.WhenAll(first.MoreAsync(40), second.MoreAsync(40), third.MoreAsync(40));
         }
@@ -108,12 +108,13 @@ public sealed class RollingUpgradeTests
     ];
 
     /// <summary>Every node sees all three alive and ready. The upgraded ones also see who runs which version.</summary>
-    static async Task UntilVersionsAsync(MachineCluster cluster, int upgraded)
+    static async Task UntilVersionsAsync(MachineCluster cluster, int upgraded, string oldVersion)
     {
         for (var observer = 0; observer < 3; observer++)
         {
+            var showsVersions = observer < upgraded || oldVersion != "0.1.0";
             var expected = Enumerable.Range(0, 3)
-                .Select(node => $"Alive [] {(observer >= upgraded ? "" : node < upgraded ? CurrentVersion : OldVersion)}").ToArray();
+                .Select(node => $"Alive [] {(!showsVersions ? "" : node < upgraded ? CurrentVersion : oldVersion)}").ToArray();
             await LocalCluster.UntilAsync($"node {observer + 1} sees {string.Join(", ", expected)}", async () =>
                 (await cluster.GetAsync(observer, "gossip/v1/members"))["members"]!.AsArray()
                 .Select(member => $"{member!["state"]} {member["conditions"]!.ToJsonString()} {member["version"]}")

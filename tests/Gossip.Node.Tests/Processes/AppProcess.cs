@@ -13,10 +13,11 @@ sealed class AppProcess : IDisposable
     readonly TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="onReport">Given the first word of each line, and the numbers after it.</param>
-    public AppProcess(string name, IEnumerable<string> settings, Action<AppProcess, string, long[]> onReport)
+    /// <param name="directory">Holds the app; null for this build.</param>
+    public AppProcess(string name, IEnumerable<string> settings, Action<AppProcess, string, long[]> onReport, string? directory = null)
     {
         Name = name;
-        var directory = AppContext.BaseDirectory.Replace("Gossip.Node.Tests", "Gossip.HostApp", StringComparison.Ordinal);
+        directory ??= AppContext.BaseDirectory.Replace("Gossip.Node.Tests", "Gossip.HostApp", StringComparison.Ordinal);
         var arguments = settings.Append($"Name={name}").Select(setting => $"--Gossip:{setting}");
         process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(directory, "Gossip.HostApp.dll"), .. arguments])
         {
@@ -42,6 +43,8 @@ sealed class AppProcess : IDisposable
     public Task Joined => joined.Task;
     public bool HasExited => process.HasExited;
     public string Log => $"== {Name}\n{string.Join('\n', log.TakeLast(30))}";
+
+    public bool HasLogged(string text) => log.Any(line => line.Contains(text, StringComparison.Ordinal));
 
     public void Send(string command, long number)
     {

@@ -6,7 +6,7 @@ namespace Gossip.Node.Tests.Processes;
 [SystemTest]
 public sealed class RealProcessTests : IDisposable
 {
-    const int Items = 10_000, Ticks = 100, TickInterval = 250, Phases = 5;
+    const int Items = 10_000, Ticks = 100, TickInterval = 250, Phases = 5, Shards = 6;
 
     readonly DirectoryInfo data = Directory.CreateTempSubdirectory("gossip-hosts-");
     readonly string key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
@@ -16,6 +16,7 @@ public sealed class RealProcessTests : IDisposable
     readonly HashSet<long> acknowledged = [], done = [];
     readonly HashSet<(long At, long Attempt)> ticks = [];
     readonly Dictionary<long, AppProcess> holders = [], enqueuing = [];
+    readonly Dictionary<long, (AppProcess Host, long Token)> shards = [];
     long highestToken, writerToken, counter, staleWrites;
 
     AppProcess[] Live => [.. all.Where(host => !host.HasExited)];
@@ -47,7 +48,39 @@ public sealed class RealProcessTests : IDisposable
                 await StartAsync($"new-{old.Name}");
                 await old.SignalAsync("TERM");
             });
+        await CheckHistoryAsync();
+    }
 
+    [Fact]
+    public async Task A_rolling_upgrade_from_the_latest_release_keeps_the_same_promises()
+    {
+        var released = await ReleasedApp.BuildAsync(data.CreateSubdirectory("released").FullName);
+        foreach (var name in new[] { "a", "b", "c" }) await StartAsync(name, released, leaves: false);
+        await UntilAsync("the first write", () => counter > 0);
+
+        await DuringAsync(1, _ => RestartAsync("a", "TERM"));
+        await DuringAsync(2, _ => RestartAsync("b", "KILL", released));
+        await DuringAsync(3, _ => RestartAsync("b", "TERM"));
+        await DuringAsync(4, _ => RestartAsync("a", "TERM"));
+        await DuringAsync(5, _ => RestartAsync("c", "TERM"));
+
+        await CheckHistoryAsync();
+        Assert.All(all, host => Assert.False(host.HasLogged("NewerData"), host.Log));
+
+        async Task RestartAsync(string name, string signal, string? build = null)
+        {
+            await Live.Single(host => host.Name == name).SignalAsync(signal);
+            await StartAsync(name, build, leaves: false);
+            await UntilShardsAreSpreadAsync();
+        }
+    }
+
+    Task UntilShardsAreSpreadAsync() => UntilAsync("an equal share of the shards on each host",
+        () => Live.All(host => shards.Values.Count(shard => shard.Host == host) == Shards / Live.Length));
+
+    async Task CheckHistoryAsync()
+    {
+        await UntilShardsAreSpreadAsync();
         var written = counter;
         await UntilAsync("a write after the deployment", () => counter > written && !Writer.HasExited);
         await UntilAsync("all items", () => done.IsSupersetOf(acknowledged));
@@ -91,16 +124,16 @@ public sealed class RealProcessTests : IDisposable
         return acknowledged.Count;
     }
 
-    async Task StartAsync(string name)
+    async Task StartAsync(string name, string? build = null, bool leaves = true)
     {
         List<string> settings =
         [
             $"Keyring={key}", "BindAddress=127.0.0.1", "Port=0", "Timings:Profile=Local", "Timings:LeaseTerm=00:00:03",
             .. (await Task.WhenAll(Live.Select(host => host.Port))).Select((port, index) => $"Seeds:{index}=127.0.0.1:{port}"),
             all.Count < 3 ? "ExpectedHosts=3" : "ExpectedHosts=0",
-            $"DataFolder={Path.Combine(data.FullName, name)}", "LeaveOnStop=true",
+            $"DataFolder={Path.Combine(data.FullName, name)}", $"LeaveOnStop={leaves}",
         ];
-        var started = new AppProcess(name, settings, OnReport);
+        var started = new AppProcess(name, settings, OnReport, build);
         lock (gate) all.Add(started);
         await UntilAsync($"the start of {name}", () => started.Joined.IsCompleted);
     }
@@ -113,6 +146,7 @@ public sealed class RealProcessTests : IDisposable
             if (what == "read") value = Read(host, numbers[0]);
             else if (what == "write") Write(host, numbers[0], numbers[1]);
             else if (what == "tick" && !ticks.Add((numbers[0], numbers[1]))) violations.Add($"tick {numbers[0]} started twice");
+            else if (what == "shard" && numbers[1] > shards.GetValueOrDefault(numbers[0]).Token) shards[numbers[0]] = (host, numbers[1]);
             else if (what == "done") done.Add(numbers[0]);
             else if (what == "acknowledged") acknowledged.Add(numbers[0]);
             else if (what == "failed") enqueuing.Remove(numbers[0]);
