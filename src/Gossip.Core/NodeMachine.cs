@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Core.Disk;
 using Gossip.Core.Disruption;
+using Gossip.Core.Images;
 using Gossip.Core.Leases;
 using Gossip.Core.Links;
 using Gossip.Core.Membership;
@@ -289,6 +290,7 @@ sealed class NodeMachine
         new MemberMemory(config.Timings, replicator.Own, swim, swim.Former),
         deletion = new NodeDeletion(swim, slots.Objects, replicator),
         new ClaimFilesWatch(self.Id, claims, slots.Objects, keeper, replicator),
+        new ImageHealth(slots, swim),
     ];
 
     INodePart[] RequestParts(ServiceBook services, WorkloadReader workloads)

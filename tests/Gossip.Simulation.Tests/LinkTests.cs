@@ -5,6 +5,10 @@ using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Shards;
+using Gossip.Core.Survey;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Scenarios;
 using Gossip.Simulation.Time;
@@ -83,6 +87,64 @@ public class LinkTests
     }
 
     [Fact]
+    public void A_frame_that_was_stuck_in_a_stream_is_not_read_after_later_ones()
+    {
+        Start(3);
+        world.Network.MaxPacket[2] = 1350;
+        var sender = world.Nodes[0];
+        var receiver = world.Nodes[2];
+        var queries = new QueryLog(world);
+        world.Add(queries);
+        void Send(ulong number) => sender.SendFrame(
+            receiver.Address, new Outbox(sender.Id) { Boot = sender.Machine!.Boot }.Encode(new HostQuery(number)));
+        Write(0, "blocks-the-stream");
+        AwaitProblems("", "", "NetworkImpaired");
+        Send(1);
+        Write(0, "takes-the-tunnel");
+        world.Network.Heal();
+        world.RunFor(10.Seconds());
+        Send(2);
+        world.RunFor(1.Seconds());
+        Assert.Equal([2UL], queries.Numbers);
+    }
+
+    [Fact]
+    public void Both_ends_stay_ready_when_only_their_link_drops_streams()
+    {
+        Start(3);
+        world.Network.BlockStreams(0, 2);
+        Write(0, "large");
+        AwaitProblems("LinkDegraded", "", "LinkDegraded");
+        for (var i = 0; i < 60; i++)
+        {
+            world.RunFor(TimeSpan.FromSeconds(0.5));
+            Assert.Equal(["LinkDegraded", "", "LinkDegraded"], Problems());
+        }
+    }
+
+    [Fact]
+    public void A_far_host_gets_a_lock_that_a_near_one_takes_often_and_briefly()
+    {
+        Start(3);
+        Await(() => world.Nodes.All(node => node.Machine!.Voters.List?.Ids.Length == 3));
+        SetDistances(0, 0, 80);
+        var near = world.Nodes[0];
+        var far = world.Nodes[2];
+        near.Signalled = (_, signal) =>
+        {
+            if (signal is not LockChanged { Id: var id }) return;
+            world.After(TimeSpan.Zero, () => near.Ask(new ReleaseLock(id), _ => { }));
+            world.After(TimeSpan.FromSeconds(0.1), () => near.Ask(new AcquireLock(id + 1, "account", Waits: true), _ => { }));
+        };
+        near.Ask(new AcquireLock(1, "account", Waits: true), _ => { });
+        world.RunFor(3.Seconds());
+        var holds = false;
+        far.Signalled = (_, signal) => holds |= signal is LockChanged { Status: LockStatus.Held };
+        far.Ask(new AcquireLock(1, "account", Waits: true), _ => { });
+        Await(() => holds, seconds: 2);
+    }
+
+    [Fact]
     public void Of_two_nodes_without_streams_one_stays_ready()
     {
         Start(2);
@@ -115,6 +177,12 @@ public class LinkTests
         Await(() => Backends().SequenceEqual([3, 3, 3]));
         Sever(0, 2);
         Await(() => Backends().SequenceEqual([2, 3, 2]), seconds: 6);
+
+        // The name of a headless Service leaves the pod out, and the pod's own name stays.
+        var service = planners[0].Plan(world.Nodes[0].Machine!.View(world.Nodes[0].Now)).Names.Single();
+        var dns = new NameTable([service with { Address = null }]);
+        Assert.Equal(2, dns.Find("served.default.svc.cluster.local")!.Addresses.Length);
+        Assert.Equal(3, service.Hosts.Count(host => dns.Find($"{host.Host}.served.default.svc.cluster.local") is not null));
         world.Network.Heal();
         Await(() => Backends().SequenceEqual([3, 3, 3]));
     }
@@ -215,4 +283,14 @@ public class LinkTests
     void Await(Func<bool> holds, int seconds = 30) => Assert.True(
         world.RunUntil(holds, seconds.Seconds(), TimeSpan.FromMilliseconds(200)),
         $"problems: {string.Join('|', Problems())}; violations: {string.Join('\n', world.Violations)}");
+
+    sealed class QueryLog(World world) : Checker(world, "")
+    {
+        public List<ulong> Numbers { get; } = [];
+
+        public override void MessageArrives(SimNode node, NodeId sender, MessageKind kind, ReadOnlyMemory<byte> body)
+        {
+            if (kind == MessageKind.HostQuery) Numbers.Add(Codec.Read<HostQuery>(body).Number);
+        }
+    }
 }

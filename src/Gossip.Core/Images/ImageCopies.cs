@@ -34,11 +34,13 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
     /// <summary>How long after it first saw the shortage a node takes a copy; null if it does not.</summary>
     public TimeSpan? TakesAfter(string self)
     {
-        // A node that only restarts is expected back.
-        var missing = Wanted - Holding.Count(node => node.Member.HasPods && Counts(node));
+        var missing = Wanted - Holding.Count(node => node.Member.IsLive && Counts(node));
         if (missing <= 0) return null;
         var place = Candidates.Where(Counts).Select(node => node.Member.Name).ToList().IndexOf(self);
-        return place < 0 ? null : Math.Max(0, place - missing + 1) * Turn;
+
+        // A stopped holder has the first turn, so a restart copies nothing.
+        var mayReturn = Holding.Any(node => node.Member.State == MemberState.Away && Counts(node));
+        return place < 0 ? null : (Math.Max(0, place - missing + 1) + (mayReturn ? 1 : 0)) * Turn;
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
@@ -9,7 +10,10 @@ static class ImageNodes
     /// <summary>A node with a store sets it to <c>true</c>. An operator who overrides it relieves the node of work for others.</summary>
     public const string Label = "gossip.dev/images";
 
-    public static bool HasStore(NodeView node) => node.Labels[Label] == "true" && node.Member.Card.Labels[Label] == "true";
+    public static bool HasStore(NodeView node) => HasStore(node.Member, node.Labels);
+
+    /// <param name="labels">Overlaid with the operator's.</param>
+    public static bool HasStore(Member member, Labels labels) => labels[Label] == "true" && member.Card.Labels[Label] == "true";
 
     /// <summary>The live ones, in an order that every node derives alike, and that a join or a failure otherwise leaves alone.</summary>
     public static IEnumerable<NodeView> Ranked(IEnumerable<NodeView> nodes, string key) =>

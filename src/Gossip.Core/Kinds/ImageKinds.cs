@@ -8,6 +8,9 @@ static class ImageKinds
     /// <summary>A manifest that was pushed to a repository, with the nodes that hold its blobs.</summary>
     public const string Manifest = "ImageManifest.gossip.dev";
 
+    /// <summary>Of a manifest's fields, followed by a node's name.</summary>
+    public const string HolderPrefix = "holders.";
+
     public const string Tag = "ImageTag.gossip.dev";
 
     /// <summary>The digest that all pods of one template run for one image name.</summary>

@@ -37,7 +37,7 @@ sealed class LinkHealth(IMemberList members, LinkTable links)
     /// <returns>The paths to test with another peer.</returns>
     public LinkPaths Update(Instant now)
     {
-        var doubted = Update(LinkPaths.Streams, now) | Update(LinkPaths.LargeDatagrams, now);
+        var doubted = UpdatePath(LinkPaths.Streams, now) | UpdatePath(LinkPaths.LargeDatagrams, now);
         links.IsImpaired = impaired != LinkPaths.None;
         return doubted;
     }
@@ -61,7 +61,7 @@ sealed class LinkHealth(IMemberList members, LinkTable links)
                 + "Check the MTU and the firewalls between them"));
     }
 
-    LinkPaths Update(LinkPaths path, Instant now)
+    LinkPaths UpdatePath(LinkPaths path, Instant now)
     {
         var failing = Failing(path);
         var passing = passes.Count(pass => pass.Path == path && now - pass.At < PassCountsFor);

@@ -53,6 +53,9 @@ interface ITables
     /// <summary>The tables have been compared with a peer's since this node started.</summary>
     bool HasSynced => false;
 
+    /// <summary>See <see cref="ForgottenKeys.For"/>. Null also while a member may not understand that cell.</summary>
+    (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget) => null;
+
     /// <summary>Every live row of a kind, in order of uid.</summary>
     IEnumerable<Row> Rows(RowKind kind);
 

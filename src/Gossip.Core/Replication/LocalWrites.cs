@@ -75,6 +75,7 @@ sealed class LocalWrites(Replica replica) : IRowWriter
             var (field, value) = cells[i];
             // An element has the generation of its map or set, so that all cells of the winning write win.
             var generation = (before?[Fields.FieldOfElement(field) ?? field]?.Generation ?? 0) + 1;
+            if (ForgottenKeys.IsCell(field)) generation = ForgottenKeys.Read(value)!.Generation;
             minted[i] = new Cell(field, dot, generation, stamp, value);
         }
         Array.Sort(minted, static (a, b) => string.CompareOrdinal(a.Field, b.Field));

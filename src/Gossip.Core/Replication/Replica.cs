@@ -108,7 +108,7 @@ sealed class Replica
         for (var i = 0; i < rows.Count; i++)
         {
             if (rows[i].Kind == RowKind.Object && Table.Find(rows[i].Uid) is { } stored)
-                WriterCells.FindConflicts(stored, rows[i], Conflicts);
+                WriterCells.FindConflicts(ForgottenKeys.Drop(stored, rows[i]), ForgottenKeys.Drop(rows[i], stored), Conflicts);
             var outcome = Table.Merge(rows[i], out var change);
             if (outcome == MergeOutcome.Dead) dead?.Add(rows[i].Uid);
             if (outcome != MergeOutcome.Changed) continue;

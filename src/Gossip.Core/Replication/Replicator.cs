@@ -16,6 +16,7 @@ namespace Gossip.Core.Replication;
 sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObserver
 {
     readonly Outbox outbox;
+    readonly IMemberList members;
     readonly RowGossip gossip;
     readonly RowPusher pusher;
     readonly Replica replica;
@@ -31,6 +32,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
         NodeConfig config, StoreContents contents, RandomStream random, Outbox outbox, IMemberList members, SharedRows? shared = null)
     {
         this.outbox = outbox;
+        this.members = members;
         acceptsLoss = config.AcceptsLoss;
         gossip = new RowGossip(config.Timings, outbox, members, random.For("rumours"));
         pusher = new RowPusher(config.Timings, outbox, members, random.For("pushes"));
@@ -55,6 +57,14 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
 
     /// <summary>True once this node has finished a session with a peer since it started: its tables are as good as theirs.</summary>
     public bool HasSynced => repairs.HasSynced;
+
+    public (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget)
+    {
+        if (Find(uid) is not { Count: >= ForgottenKeys.MinRemoved } row || members.Missed > 0) return null;
+        foreach (var member in members.All)
+            if (member.State != MemberState.Left && !member.Supports(Protocol.ForgottenKeys)) return null;
+        return ForgottenKeys.For(row, Table.Context, mayForget);
+    }
 
     /// <inheritdoc cref="AntiEntropy.Repaired"/>
     public long Repaired => repairs.Repaired;

@@ -6,7 +6,9 @@ namespace Gossip.Core.Replication;
 static class RowJoin
 {
     /// <summary><paramref name="held"/> itself when the other brings nothing new.</summary>
-    public static Row Join(Row held, Row other)
+    public static Row Join(Row held, Row other) => JoinCells(ForgottenKeys.Drop(held, other), ForgottenKeys.Drop(other, held));
+
+    static Row JoinCells(Row held, Row other)
     {
         if (!BringsNews(held, other)) return held;
         var mine = held.Cells;

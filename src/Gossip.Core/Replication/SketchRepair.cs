@@ -50,8 +50,8 @@ sealed class SketchRepair(Replica replica, Outbox outbox)
                 step.Removed.Add(uid);
                 continue;
             }
-            // Equal progress means concurrent writes, and both states travel.
-            if (own > 0 && own >= theirs) step.Rows.Add(uid);
+            // Equal progress means concurrent writes, and both states travel. After keys were forgotten, a later state may have less.
+            if (own > 0 && (own >= theirs || ForgottenKeys.AreIn(Table.Find(uid)!))) step.Rows.Add(uid);
             if (theirs > 0 && theirs >= own) step.States.Add(new RowProgress(uid, 0));
         }
         if (diff.IsFirst || step.Rows.Count + step.Removed.Count + step.States.Count > 0)

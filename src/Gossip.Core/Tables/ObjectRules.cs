@@ -57,6 +57,13 @@ static class ObjectRules
     /// <summary>Cells that are Gossip's own, and no part of what the user sent.</summary>
     public static bool IsReserved(string path) => path is Fields.Birth or Fields.Deleting || Fields.IsInternal(path);
 
+    /// <summary>
+    /// Whether a removed field's cell may be dropped: the keys of maps, and all of a custom resource but its metadata. The other fields
+    /// are few, and their generations order element cells and rollouts.
+    /// </summary>
+    public static bool MayForget(ObjectName name, string path) => !path.StartsWith("metadata.", StringComparison.Ordinal)
+        && (name.Kind.Contains('.') || (path.Contains('.') && !path.StartsWith("spec.", StringComparison.Ordinal)));
+
     /// <summary>Empty for a field that is not there, or is null.</summary>
     public static ReadOnlyMemory<byte> Json(ImmutableArray<ObjectField> fields, string path)
     {

@@ -104,9 +104,11 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (held.Strong is { } strong) return View(held.Name, strong, held.Count, held.Version) with { NameConflict = held.NameConflict };
         var fields = ImmutableArray.CreateBuilder<ObjectField>(held.Row.Count);
         var generation = 0UL;
+        var forgotten = 0U;
         foreach (var cell in held.Row)
         {
             if (IsDesiredState(held.Name, cell.Field)) generation += cell.Generation;
+            else if (held.Name.Kind.Contains('.') && ForgottenKeys.IsCell(cell.Field)) forgotten = Math.Max(forgotten, cell.Generation);
             if (!ObjectRules.IsReserved(cell.Field) && held.ValueOf(cell) is { IsEmpty: false } json)
                 fields.Add(new ObjectField(cell.Field, json));
         }
@@ -117,7 +119,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             fields.Sort((one, other) => string.CompareOrdinal(one.Path, other.Path));
         }
         return new ObjectView(
-            held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, generation, held.Version, held.Deletion, held.NameConflict,
+            held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, generation + forgotten, held.Version, held.Deletion, held.NameConflict,
             fields.DrainToImmutable())
         {
             SharedVersion = SharedVersion.Of(held.Row),

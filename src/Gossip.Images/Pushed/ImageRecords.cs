@@ -14,7 +14,7 @@ sealed record PushedTag(string Repository, string Tag, Digest Digest);
 /// <summary>How pushed manifests and tags are stored as objects. Each holder is a field, so two partitions' lists merge.</summary>
 static class ImageRecords
 {
-    const string ContentField = "content", HolderPrefix = "holders.";
+    const string ContentField = "content", HolderPrefix = ImageKinds.HolderPrefix;
 
     public static ObjectName ManifestName(string repository, Digest digest) => NameOf(ImageKinds.Manifest, $"{repository}@{digest}");
 

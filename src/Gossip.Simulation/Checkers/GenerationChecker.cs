@@ -12,7 +12,7 @@ internal sealed class GenerationChecker(World world) : Checker(world, "R7")
     public override void RowChanged(SimNode node, in RowChange change)
     {
         if (change is not { Before: { } before, After: { } after }) return;
-        foreach (var cell in before)
+        foreach (var cell in ForgottenKeys.Drop(before, after))
             if (after[cell.Field] is not { } now || now.Generation < cell.Generation)
                 Violated(node, $"{change.Kind} {change.Uid}: {cell.Field} falls back from generation {cell.Generation}");
     }

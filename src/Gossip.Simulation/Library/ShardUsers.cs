@@ -106,12 +106,12 @@ internal sealed class ShardUsers : IHostApp
         world.Handle(leaving.Node, NodeInput.StopRequested());
         if (!Settle("after a host has stopped", Others())) return;
         if (keepsCount && starts != share) world.Violate("H3", leaving.Node, $"had {share} shards when it stopped, but {starts} moved");
-        world.RunFor(5 * Step);
+        world.Network.Heal(); // The host may be the only relay.
+        world.RunFor(10 * Step);
         SimShutdown.Begin(leaving.Node, leaves: false);
         world.RunFor(20 * Step);
 
         starts = 0;
-        world.Network.Heal(); // Joining needs a stream to a seed.
         leaving.Node.Start();
         world.RunFor(20 * Step);
         if (!Settle("after a host has joined", Alive)) return;

@@ -72,6 +72,10 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
 
     /// <summary>Blocks one direction until the heal, whatever other faults begin and end.</summary>
     public void Sever(int from, int to) => severed.Add(from * nodes + to);
+
+    /// <summary>Frames in this direction are stuck until the heal.</summary>
+    public void BlockStreams(int from, int to) => stuckStreams.TryAdd(from * nodes + to, []);
+
     public void Lose(int from, int to, double share) => extraLoss[from * nodes + to] = share;
 
     public void Heal()
@@ -168,7 +172,7 @@ internal sealed class SimNetwork(int nodes, RandomStream random, EventQueue queu
         {
             Kind = SimEventKind.Frame, Node = target.Index, Life = target.Life, Peer = from.Address, Length = length, Payload = payload,
         };
-        if (IsTooLong(from.Index, target.Index, length)) stuckStreams.TryAdd(link, []);
+        if (IsTooLong(from.Index, target.Index, length)) BlockStreams(from.Index, target.Index);
         if (stuckStreams.TryGetValue(link, out var stuck)) stuck.Add(Filled(what, frame));
         else Carry(from.Index, arrives, Filled(what, frame));
     }

@@ -23,10 +23,13 @@ public sealed class ImageCopiesTests
     static ImageCopies Copies(NodeView first, params string[] holders) =>
         new([first, .. Names[1..].Select(n => Node(n))], Repository, holders);
 
+    [Fact]
+    public void The_copy_of_a_stopped_node_is_replaced_unless_it_restarts_soon() =>
+        Assert.Equal(ImageCopies.Turn, Copies(Node(Names[0], MemberState.Away), Names[0], Names[5]).TakesAfter(Names[1]));
+
     [Theory]
     [InlineData(MemberState.Alive, false)]
     [InlineData(MemberState.Suspect, false)]
-    [InlineData(MemberState.Away, false)]
     [InlineData(MemberState.Dead, true)]
     [InlineData(MemberState.Left, true)]
     public void A_copy_is_replaced_only_when_its_node_is_gone(MemberState state, bool isReplaced) =>

@@ -115,6 +115,26 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
     }
 
     [Fact]
+    public async Task Callers_avoid_a_node_whose_large_packets_are_dropped_and_it_is_not_ready()
+    {
+        Task ReadyAsync(params string[] expected) => LocalCluster.UntilAsync($"Ready is {string.Join(' ', expected)}", async () =>
+            (await Cluster.GetAsync(0, "/api/v1/nodes"))["items"]!.AsArray()
+                .Select(node => node!["status"]!["conditions"]!.AsArray().First(one => (string?)one!["type"] == "Ready"))
+                .Select(ready => (string?)ready!["status"]).SequenceEqual(expected));
+
+        await machines[2].RunAsync("nft", "add table inet mtu; add chain inet mtu c { type filter hook prerouting priority -400; }; "
+            + $"add rule inet mtu c ip saddr {{ {machines[0].Address}, {machines[1].Address} }} meta length > 1420 drop");
+        await Cluster.KubectlAsync(0, "create", "configmap", "large", $"--from-literal=v={new string('x', 5000)}");
+        await machines.UntilLedToAsync(2, 0, 1);
+        await ReadyAsync("True", "True", "False");
+        await LocalCluster.UntilAsync("the write arrives all the same", async () =>
+            (await Cluster.KubectlAsync(2, "get", "configmaps", "-o", "name")).Contains("large", StringComparison.Ordinal));
+        await machines[2].RunAsync("nft", "delete table inet mtu");
+        await ReadyAsync("True", "True", "True");
+        await machines.UntilWholeAsync();
+    }
+
+    [Fact]
     public async Task Partitions_and_hands_that_meddle_leave_no_rule_route_or_name_that_the_tables_do_not_have()
     {
         // What somebody does to a machine by hand, and a program that is killed whenever it is to write rules.
