@@ -144,6 +144,22 @@ public class LinkTests
         Await(() => holds, seconds: 2);
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    [InlineData(3, true)]
+    public void A_node_that_starts_without_streams_joins_and_says_so(int running, bool blocksOutbound)
+    {
+        Start(3, running);
+        world.Nodes[2].Kill();
+        world.RunFor(5.Seconds());
+        world.Network.AcceptsNoStreams[2] = true;
+        for (var peer = 0; peer < 2 && blocksOutbound; peer++) world.Network.BlockStreams(2, peer);
+        world.Nodes[2].Start();
+        AwaitProblems("", "", "NetworkImpaired");
+        Write(0, "large");
+    }
+
     [Fact]
     public void Of_two_nodes_without_streams_one_stays_ready()
     {

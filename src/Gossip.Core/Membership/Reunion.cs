@@ -24,6 +24,11 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Rando
     /// <summary>The first wait after a seed refused, as a share of the join retry (25 ms by default), and how it grows.</summary>
     const double FirstRetry = 0.025, RetryGrowth = 1.25;
 
+    /// <summary>A node that has not joined by then may have no streams. It joins by datagram, so that its links can be tested.</summary>
+    static readonly TimeSpan StreamTimeout = TimeSpan.FromSeconds(5);
+
+    readonly List<(NodeId Node, Incarnation Of, Instant At)> loneRequests = [];
+    Instant joiningSince;
     double retryShare = FirstRetry;
     bool hasHurried, awaitsList;
     ulong joins;
@@ -51,11 +56,14 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Rando
         var doors = new List<NodeAddress>(gate.Seeds);
         var known = beliefs.RememberedAddresses;
         for (var i = Math.Min(AskedAtOnce, known.Count); i > 0; i--) doors.Add(known[known.Count - 1 - asked++ % known.Count].Address);
+        if (!awaitsList) joiningSince = turn.Monotonic;
+        var mayLackStreams = turn.Monotonic - joiningSince >= StreamTimeout && beliefs.Own.Supports(Protocol.Links);
         var isAnybody = false;
         foreach (var door in doors.Distinct())
         {
             if (door == Address) continue;
             Exchange(door, asks: true, turn);
+            if (mayLackStreams) SendOwnRecord(door, asks: true, gate.ReasonFor(door), turn);
             isAnybody = true;
         }
         if (!isAnybody) return;
@@ -136,6 +144,12 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Rando
                 && !beliefs.Deleted.Contains(remembered.Node))
                 beliefs.RememberedAddresses.Add(remembered);
         if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn, response);
+        if (sync.Asks && IsStillAlone(sender, sync, turn.Monotonic))
+        {
+            SendOwnRecord(sync.ReplyTo, asks: false, response, turn);
+            foreach (var member in beliefs.Table.Live[..Math.Min(MaxGreeted, beliefs.Table.Live.Length)])
+                outbox.Send(sync.ReplyTo, MemberRecord.Of(member, turn.Now), turn);
+        }
         if (awaitsList && beliefs.Table.Live.Length <= MaxGreeted) Greet(turn);
         awaitsList = false;
     }
@@ -150,6 +164,23 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Rando
             if (member.Supports(Protocol.ClusterIds)) outbox.Send(member.Address, new Greeting(member.Id, gate.Cluster), turn);
             outbox.Send(member.Address, own, turn);
         }
+    }
+
+    /// <summary>The sender was sent the list a moment ago, and asks again by itself: the stream has not delivered it.</summary>
+    bool IsStillAlone(NodeId sender, in MemberSync sync, Instant now)
+    {
+        if (sync.Members.Span is not [var only] || beliefs.Table.Find(sender)?.Supports(Protocol.Links) != true) return false;
+        loneRequests.RemoveAll(request => now - request.At > 2 * StreamTimeout);
+        var at = loneRequests.FindIndex(request => request.Node == sender && request.Of == only.Incarnation);
+        if (at < 0) loneRequests.Add((sender, only.Incarnation, now));
+        return at >= 0 && now - loneRequests[at].At >= StreamTimeout / 2;
+    }
+
+    /// <summary>A list that fits a datagram. No gossip goes with it, because the receiver may be of another cluster.</summary>
+    void SendOwnRecord(NodeAddress to, bool asks, SyncReason reason, Turn turn)
+    {
+        MemberRecord[] own = [MemberRecord.Of(beliefs.Own, turn.Now)];
+        outbox.SendAlone(to, new MemberSync(Address, asks, own, default) { Origin = new SyncOrigin(gate.Cluster, reason) }, turn);
     }
 
     void WakeForTheDead(Turn turn)

@@ -83,6 +83,12 @@ sealed class Outbox(NodeId self)
         CloseFrame(to, turn);
     }
 
+    /// <summary>Sends a message at once and directly, in a datagram without rumours, if it fits one.</summary>
+    public void SendAlone<TMessage>(NodeAddress to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage>
+    {
+        if (Encode(message) is { Length: <= Limits.DatagramPayload } payload) turn.Send(to, payload);
+    }
+
     /// <summary>Queues messages that are encoded already, at most a datagram's room of them, to travel together.</summary>
     public void Relay(NodeAddress to, ReadOnlySpan<byte> wholeMessages)
     {

@@ -21,6 +21,7 @@ internal static class LinkMutants
         new("link: shards start before a relay is found", "Shards/ShardController.ExchangeTimeout", "8", "0", Scenarios),
         new("link: unowned shards are not reported", "Shards/ShardController.PlanSet", "unownedSince.TryAdd(name, turn.Monotonic);", ";",
             Scenarios),
+        new("link: joining needs a stream", "Membership/Reunion.IsStillAlone", "at >= 0", "false", Scenarios),
         new("link: timeouts ignore the round trip", "Membership/Timeouts.For", "2 * roundTrip > min", "false", Scenarios),
         new("link: a far waiter is never queued", "Locks/LockClient.OnWait", "line.Attempt is not null || line.IsQueued", "!hasEnded",
             Scenarios),
