@@ -112,7 +112,7 @@ internal sealed class RandomScenario : IScenario
         World.RunFor(Quiet);
         if (World.Violations.Count == 0) World.AtRest();
         if (!LastingLinkFaults.TryBegin(World)) return;
-        users.Create("late", 2, 1);
+        users.Create("late", 2, 0); // The nodes may have no CPU left.
         LastingLinkFaults.Expect(World, () => (ClusterState.RunsWhyNot(World, "late") ?? WhyNot())?.What);
     }
 
