@@ -19,7 +19,7 @@ internal static class VoterMutants
             "!IsPossible(list, members)", "false", "VoterChangeTests"),
         new("a stopping voter keeps its vote", "Leases/VoterKeeper.IsHandedOver", "!config.KeepsVoters", "true", "VoterChangeTests"),
         new("voters that stop together count on each other", "Leases/VoterKeeper.IsHandedOver", "!hasPeers", "true", "VoterChangeTests"),
-        new("a dead voter stays", "Leases/VoterPlan.IsLost", "now >= member.Since + GoneAfter", "false", "VoterChangeTests"),
+        new("a dead voter stays", "Leases/VoterPlan.IsLost", "IsGone(id)", "false", "VoterChangeTests"),
         new("a deleted node is waited for", "Membership/Beliefs.Delete",
             "held is { State: MemberState.Dead or MemberState.Away }", "held is { State: MemberState.Dead }", "NodeDeletionTests"),
         new("a node that came back stays deleted", "Nodes/NodeDeletion.IsBack", "node == members.Self", "false", "NodeDeletionTests"),
