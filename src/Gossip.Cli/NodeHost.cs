@@ -79,6 +79,8 @@ static class NodeHost
 
         /// <summary>The node ends with its standard input, and its pods with it: see <see cref="InputEnd"/>.</summary>
         public bool UntilInputEnds { get; init; }
+
+        public Action<GossipNode>? OnStarted { get; init; }
     }
 
     /// <summary>Announces itself on standard output (<see cref="RunAnnouncement"/>), logs to standard error.</summary>
@@ -129,6 +131,7 @@ static class NodeHost
             ? $"kubectl: kubectl -s {options.ApiUrl} get nodes"
             : $"kubectl: gossip kubeconfig --merge --server {options.ApiUrl}{settings.KeyArguments}");
         foreach (var warning in settings.Warnings) Output.Note($"warning: {warning}");
+        settings.OnStarted?.Invoke(started);
         _ = ServiceManager.TellAsync(started, stop);
         try
         {

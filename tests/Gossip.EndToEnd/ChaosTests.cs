@@ -18,5 +18,6 @@ public class ChaosTests
         Assert.Equal(6, report.RootElement.GetProperty("copies").GetProperty("wanted").GetInt32());
         Assert.NotEqual(0, report.RootElement.GetProperty("faults").GetArrayLength());
         Assert.NotEqual(0, report.RootElement.GetProperty("writes").GetProperty("acknowledged").GetInt32());
+        Assert.Equal(5, report.RootElement.GetProperty("library").EnumerateArray().Count(one => one.GetProperty("runs").GetInt32() > 0));
     }
 }

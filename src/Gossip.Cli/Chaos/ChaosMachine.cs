@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
@@ -9,23 +10,36 @@ namespace Gossip.Cli.Chaos;
 /// One machine: namespaces of its own for network and processes, a card on the switch, a data folder that outlives it, and a node. When
 /// this program ends, however it ends, the machine's first process reads the end of its input, and the kernel ends all others with it.
 /// </summary>
-sealed class ChaosMachine(int index, ChaosSwitch network, string folder, string keyFile) : IAsyncDisposable
+sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistory history, string folder, string keyFile)
+    : IAsyncDisposable
 {
-    const int Port = 7373;
-    const string Api = "127.0.0.1:8080";
-    static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(10);
+    /// <summary>Makes <c>gossip chaos</c> run a <see cref="ChaosApp"/>. Its value is the node's command, a word a line.</summary>
+    public const string NodeOption = "--as-node";
 
+    const int Port = 7373, LogLines = 15;
+    const string Api = "127.0.0.1:8080";
+    static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(10), RequestTimeout = TimeSpan.FromSeconds(3);
+
+    readonly ConcurrentQueue<string> log = [];
     Process? machine, node;
     NodeClient? client;
     int first;
+    volatile bool isStopping;
 
     public string Name => $"n{index + 1}";
 
     /// <summary>The node's process was told to run, and nobody has ended it since.</summary>
-    public bool IsUp => node is not null;
+    public bool IsUp => node is not null && !isStopping;
+
+    /// <summary>The last lines that its nodes have logged.</summary>
+    public IEnumerable<string> Log => log;
+
+    string Data => Path.Combine(folder, Name);
+
+    string Snapshot => Data + ".snapshot";
 
     /// <summary>Asks this machine's node, through the machine's own loopback.</summary>
-    public NodeClient Client => client ??= new NodeClient($"http://{Api}", TimeSpan.FromSeconds(3), connect: async (context, cancel) =>
+    public NodeClient Client => client ??= new NodeClient($"http://{Api}", RequestTimeout, connect: async (context, cancel) =>
     {
         var socket = Kernel.InNetworkOf(first, () => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
         try
@@ -63,27 +77,59 @@ sealed class ChaosMachine(int index, ChaosSwitch network, string folder, string 
 
     public void StartNode()
     {
-        var self = SelfProcess.With(
-            "run", "--name", Name, "--data", Path.Combine(folder, Name), "--key-file", keyFile, "--cluster", "chaos", "--profile", "local",
+        var self = SelfProcess.With("chaos", NodeOption, string.Join('\n',
+            "run", "--name", Name, "--data", Data, "--key-file", keyFile, "--cluster", "chaos", "--profile", "local",
             "--bind", AddressOf(index), "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", Api, "--insecure-api",
-            "--join", $"{AddressOf(0)}:{Port}", "--join", $"{AddressOf(1)}:{Port}",
-            "--cpu", "4", "--memory", "8Gi", "--process-isolation", "none", "--docker", "none", "--oci", "off");
-        node = Start("nsenter", redirectInput: false,
+            "--join", $"{AddressOf(0)}:{Port}", "--join", $"{AddressOf(1)}:{Port}", "--expect", $"{nodes}",
+            "--cpu", "4", "--memory", "8Gi", "--process-isolation", "none", "--docker", "none", "--oci", "off"));
+        node = Start("nsenter", redirectInput: true,
         [
             "--target", first.ToString(CultureInfo.InvariantCulture), "--net", "--pid", "--mount", "--",
             self.FileName, .. self.ArgumentList,
         ]);
-        Drop(node);
+        isStopping = false;
+        Follow(node);
     }
 
     /// <summary>SIGKILL to the node's process; its pods run on.</summary>
     public async Task KillNodeAsync()
     {
         if (node is null) return;
-        using (var process = Process.GetProcessById(ChildOf(node.Id))) process.Kill();
+        Signal(Kernel.Kill);
         await EndedAsync(node);
         node = null;
         Forget();
+    }
+
+    /// <summary>SIGTERM, and SIGKILL after the grace period.</summary>
+    public async Task StopNodeAsync(TimeSpan grace)
+    {
+        Signal(Kernel.Terminate);
+        await node!.WaitForExitAsync().WaitAsync(grace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await KillNodeAsync();
+    }
+
+    /// <summary>Stops cleanly, copies the disk, and boots again.</summary>
+    public async Task SnapshotDiskAsync()
+    {
+        await ShutDownAsync();
+        await RunAsync("cp", "-a", Data, Snapshot);
+        await PowerOnAsync();
+    }
+
+    /// <summary>Stops cleanly, and boots from the last snapshot.</summary>
+    public async Task RollBackDiskAsync()
+    {
+        await ShutDownAsync();
+        Directory.Delete(Data, recursive: true);
+        Directory.Move(Snapshot, Data);
+        await PowerOnAsync();
+    }
+
+    /// <summary>Sets how far the wall clock of the node's process is off.</summary>
+    public void SetClock(TimeSpan offset)
+    {
+        if (!node!.HasExited) node.StandardInput.WriteLine(offset.ToString("c"));
     }
 
     /// <summary>The node's process gets no time, as in a stopped virtual machine.</summary>
@@ -91,6 +137,7 @@ sealed class ChaosMachine(int index, ChaosSwitch network, string folder, string 
 
     public void Resume()
     {
+        history.Add(new ChaosEvent(ChaosEventKind.Resumed, Name, "", 0, ChaosEvent.Now));
         Kernel.Resume(ChildOf(node!.Id));
         Kernel.Resume(node.Id); // it stops itself with its child
     }
@@ -134,6 +181,7 @@ sealed class ChaosMachine(int index, ChaosSwitch network, string folder, string 
     static int ChildOf(int process)
     {
         var children = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/task/{process}/children"));
+        if (children.Length == 0) throw new IOException($"the child of process {process} has ended");
         return int.Parse(children.Split(' ', StringSplitOptions.RemoveEmptyEntries)[0], CultureInfo.InvariantCulture);
     }
 
@@ -151,10 +199,38 @@ sealed class ChaosMachine(int index, ChaosSwitch network, string folder, string 
         if (process.ExitCode != 0) throw new CliFailure($"{program} {string.Join(' ', arguments)}: {said.Trim()}");
     }
 
-    static void Drop(Process process)
+    async Task ShutDownAsync()
     {
-        process.OutputDataReceived += (_, _) => { };
-        process.ErrorDataReceived += (_, _) => { };
+        // A write is acknowledged by one disk, so the last ones must reach a peer before that disk is replaced.
+        isStopping = true;
+        await Task.Delay(RequestTimeout);
+        await StopNodeAsync(NodeHost.ShutdownTimeout);
+        await PowerOffAsync();
+    }
+
+    void Signal(int signal)
+    {
+        try
+        {
+            if (!node!.HasExited) _ = Kernel.Signal(ChildOf(node.Id), signal);
+        }
+        catch (IOException)
+        {
+            // It has just ended.
+        }
+    }
+
+    void Follow(Process process)
+    {
+        process.OutputDataReceived += (_, line) =>
+        {
+            if (ChaosEvent.Parse(line.Data ?? "") is { } one) history.Add(one);
+        };
+        process.ErrorDataReceived += (_, line) =>
+        {
+            if (line.Data is { } text) log.Enqueue(text);
+            if (log.Count > LogLines) log.TryDequeue(out var _);
+        };
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
     }

@@ -2,7 +2,17 @@ namespace Gossip.Cli.Chaos;
 
 /// <summary>One fault of the run.</summary>
 /// <param name="HealedAfter">Seconds from its end until all knew each other and each copy ran once; null when that did not come.</param>
-sealed record ChaosFault(string What, double Lasted, double? HealedAfter);
+sealed record ChaosFault(string What, double Lasted, double? HealedAfter)
+{
+    /// <summary>What did not work although it should have, during the fault or after it.</summary>
+    public IReadOnlyList<string> Stalled { get; set; } = [];
+}
+
+/// <summary>The history of one feature of the library.</summary>
+/// <param name="Doubled">Includes what the feature allows under faults, such as a second run of a queue item.</param>
+/// <param name="Late">Runs that began over two seconds after they were due, or after the last holder's end.</param>
+/// <param name="Violations">Broken promises.</param>
+sealed record ChaosFeature(string Name, int Runs, int Lost, int Doubled, int Late, double MaxDelay, IReadOnlyList<string> Violations);
 
 /// <summary>What really ran, counted on the machine whatever the nodes believed.</summary>
 /// <param name="SecondsTooFew">Time with fewer copies than wanted.</param>
@@ -17,7 +27,9 @@ sealed record CopyCount(double At, int Copies);
 sealed record ChaosWrites(int Acknowledged, int Unanswered, IReadOnlyList<string> Lost);
 
 /// <summary>The whole run, as <c>--json</c> prints it.</summary>
-sealed record ChaosReport(int Seed, double Seconds, IReadOnlyList<ChaosFault> Faults, ChaosCopies Copies, ChaosWrites Writes)
+sealed record ChaosReport(
+    int Seed, double Seconds, IReadOnlyList<ChaosFault> Faults, ChaosCopies Copies, ChaosWrites Writes, IReadOnlyList<ChaosFeature> Library)
 {
-    public bool Held => Writes.Lost.Count == 0 && Faults.All(fault => fault.HealedAfter is not null);
+    public bool Held => Writes.Lost.Count == 0 && Faults.All(fault => fault.HealedAfter is not null && fault.Stalled.Count == 0)
+        && Library.All(feature => feature.Violations.Count == 0);
 }

@@ -16,7 +16,7 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
     static readonly TimeSpan StartsWithin = TimeSpan.FromMinutes(1), HealsWithin = TimeSpan.FromMinutes(1);
     static readonly TimeSpan SettlesWithin = TimeSpan.FromSeconds(20);
 
-    readonly Random random = new(seed);
+    readonly ChaosHistory history = new();
     readonly ChaosSwitch network = new(nodes);
     readonly List<ChaosFault> faults = [];
     readonly CopyWatch copies = new(nodes * CopiesOfEach);
@@ -31,13 +31,14 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
         {
             var keyFile = Path.Combine(folder, "key");
             OwnerOnly.Write(keyFile, Keyring.Generate().Reveal());
-            machines = [.. Enumerable.Range(0, nodes).Select(index => new ChaosMachine(index, network, folder, keyFile))];
+            machines = [.. Enumerable.Range(0, nodes).Select(index => new ChaosMachine(index, nodes, network, history, folder, keyFile))];
             tell($"{nodes} machines on an emulated network");
             await Task.WhenAll(machines.Select(machine => machine.PowerOnAsync()));
             if (!await UntilAsync(KnowEachOtherAsync, StartsWithin, cancel))
                 throw new CliFailure($"the nodes did not all join within {StartsWithin.TotalSeconds:0} s: is this machine very busy?");
             if (!await UntilAsync(DeclareAsync, StartsWithin, cancel) || !await UntilAsync(IsWholeAsync, StartsWithin, cancel))
                 throw new CliFailure($"{copies.Count()} of {Wanted} replicas ran within {StartsWithin.TotalSeconds:0} s");
+            if (await StalledAsync(cancel) is [_, ..] stalled) throw new CliFailure("the library stalls without faults:", 1, stalled);
             return await DisturbAsync(length, cancel);
         }
         finally
@@ -51,11 +52,12 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var writer = new ChaosWriter(machines, seed);
+        var picker = new FaultPicker(machines, network, new Random(seed), () => UntilAsync(IsWholeAsync, HealsWithin, cancel));
         Task[] beside = [copies.WatchAsync(end.Token), writer.WriteAsync(end.Token)];
         var clock = Stopwatch.StartNew();
         try
         {
-            do await HurtAsync(cancel);
+            do await HurtAsync(picker.Next(), picker.NextDuration(), cancel);
             while (clock.Elapsed < length && faults[^1].HealedAfter is not null);
         }
         finally
@@ -64,6 +66,7 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
             await Task.WhenAll(beside);
         }
         var lasted = clock.Elapsed.TotalSeconds;
+        var ended = ChaosEvent.Now;
         List<string> lost = [];
         await UntilAsync(async stop => // the last writes are still on their way
         {
@@ -71,45 +74,40 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
             foreach (var machine in machines) lost.AddRange(await writer.LostAsync(machine, stop));
             return lost.Count == 0;
         }, SettlesWithin, cancel);
+        await UntilAsync(_ => Task.FromResult(history.Check(ended).All(feature => feature.Lost == 0)), HealsWithin, cancel);
         return new ChaosReport(
-            seed, lasted, faults, copies.Report, new ChaosWrites(writer.Acknowledged, writer.Unanswered, lost));
+            seed, lasted, faults, copies.Report, new ChaosWrites(writer.Acknowledged, writer.Unanswered, lost), history.Check(ended));
     }
 
-    async Task HurtAsync(CancellationToken cancel)
+    async Task HurtAsync(Injection fault, TimeSpan lasts, CancellationToken cancel)
     {
-        var one = random.Next(nodes);
-        var machine = machines[one];
-        var lasts = TimeSpan.FromSeconds(1 + 4 * random.NextDouble());
-        var part = Enumerable.Range(0, nodes).Select(_ => random.Next(3)).ToArray();
-        (string What, Func<Task> Begin, Func<Task> End) fault = random.Next(7) switch
-        {
-            0 => ($"the process of {machine.Name} is killed", machine.KillNodeAsync, Now(machine.StartNode)),
-            1 => ($"{machine.Name} loses power", machine.PowerOffAsync, machine.PowerOnAsync),
-            2 => ($"the process of {machine.Name} is paused", Now(machine.Pause), Now(machine.Resume)),
-            3 => ("the network splits", Links((from, to) => from < nodes / 2 != to < nodes / 2 ? Link.Cut : Link.Good), Mended()),
-            4 => ("two sides reach only a third side",
-                Links((from, to) => Math.Abs(part[from] - part[to]) == 2 ? Link.Cut : Link.Good), Mended()),
-            5 => ($"{machine.Name} receives no packets", Links((_, to) => to == one ? Link.Cut : Link.Good), Mended()),
-            _ => ("packets are lost and delayed", Links((_, _) => new Link(0.2, TimeSpan.FromMilliseconds(random.Next(100)))), Mended()),
-        };
         tell($"{fault.What}, for {lasts.TotalSeconds:0.0} s");
         await fault.Begin();
-        await Task.Delay(lasts, cancel);
-        await fault.End();
         var clock = Stopwatch.StartNew();
-        var healed = await UntilAsync(IsWholeAsync, HealsWithin, cancel);
-        faults.Add(new ChaosFault(fault.What, lasts.TotalSeconds, healed ? clock.Elapsed.TotalSeconds : null));
+        await Task.Delay(lasts, cancel);
+        var during = fault.IsTolerated ? await StalledAsync(cancel) : [];
+        var lasted = clock.Elapsed.TotalSeconds;
+        await fault.End();
+        clock.Restart();
+        double? healedAfter = await UntilAsync(IsWholeAsync, HealsWithin, cancel) ? clock.Elapsed.TotalSeconds : null;
+        var after = await StalledAsync(cancel);
+        faults.Add(new ChaosFault(fault.What, lasted, after.Count == 0 ? healedAfter : null)
+        {
+            Stalled = [.. during.Select(what => $"during the fault, {what}"), .. after],
+        });
+        if (faults[^1] is { HealedAfter: not null, Stalled: [] }) return;
+        foreach (var machine in machines)
+            foreach (var line in machine.Log) tell($"  {machine.Name}: {line}");
     }
 
-    Func<Task> Links(Func<int, int, Link> link) => Now(() => network.Set(link));
-
-    Func<Task> Mended() => Links((_, _) => Link.Good);
-
-    static Func<Task> Now(Action what) => () =>
+    /// <summary>Waits until every feature of the library has made progress, and returns what has not.</summary>
+    async Task<List<string>> StalledAsync(CancellationToken cancel)
     {
-        what();
-        return Task.CompletedTask;
-    };
+        var since = ChaosEvent.Now;
+        List<string> stalled = [];
+        await UntilAsync(_ => Task.FromResult((stalled = history.Stalled(since, ChaosEvent.Now)).Count == 0), HealsWithin, cancel);
+        return stalled;
+    }
 
     async Task<bool> IsWholeAsync(CancellationToken cancel) => copies.Count() == Wanted && await KnowEachOtherAsync(cancel);
 

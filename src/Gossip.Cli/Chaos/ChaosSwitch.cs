@@ -2,7 +2,7 @@ namespace Gossip.Cli.Chaos;
 
 /// <summary>How one way between two machines behaves.</summary>
 /// <param name="Loss">The share of frames that is lost; 1 cuts the way.</param>
-readonly record struct Link(double Loss, TimeSpan Delay)
+readonly record struct Link(double Loss, TimeSpan Delay, bool DropsTcp = false)
 {
     public static readonly Link Good = default, Cut = new(1, TimeSpan.Zero);
 }
@@ -50,11 +50,13 @@ sealed class ChaosSwitch(int machines)
     void Carry(int from, byte[] frame, int length)
     {
         var isForAll = (frame[0] & 1) == 1;
+        var isTcp = frame[12] == 0x08 && frame[13] == 0x00 && frame[23] == 6; // The EtherType of IPv4, and its protocol field.
         for (var to = 0; to < machines; to++)
         {
             if (to == from || !isForAll && frame[5] != to + 1) continue;
             Link link;
             lock (gate) link = links[from, to];
+            if (link.DropsTcp && isTcp) continue;
             if (link.Loss > 0 && Random.Shared.NextDouble() < link.Loss) continue;
             if (link.Delay == TimeSpan.Zero) Deliver(to, frame, length);
             else _ = DeliverLaterAsync(to, frame[..length], link.Delay);

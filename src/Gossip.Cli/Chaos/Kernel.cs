@@ -6,6 +6,7 @@ namespace Gossip.Cli.Chaos;
 /// <summary>The calls of Linux that .NET has no word for.</summary>
 static partial class Kernel
 {
+    public const int Kill = 9, Terminate = 15;
     const int Stop = 19, Continue = 18, NetworkNamespace = 0x40000000;
 
     public static void Pause(int process) => Check(Signal(process, Stop), "SIGSTOP");

@@ -8,7 +8,7 @@ namespace Gossip.Cli.Verbs;
 /// <summary>Real nodes under real faults, and what became of them.</summary>
 static class ChaosVerb
 {
-    const int NodesMost = 50;
+    const int NodesMost = 50, ShownViolations = 20;
 
     public static Command Create()
     {
@@ -16,19 +16,28 @@ static class ChaosVerb
         var nodes = new Option<int>("--nodes") { Description = "The number of nodes", DefaultValueFactory = _ => 5 };
         var seed = new Option<int>("--seed") { Description = "The seed that picks the faults; default: random" };
         var json = ServerOption.Json();
+        var asNode = new Option<string?>(ChaosMachine.NodeOption) { Hidden = true };
         var command = new Command("chaos", """
             Run real nodes under injected faults, and check that they recover.
 
             Each node runs in its own namespaces on an emulated network. While clients
-            write, it drops and delays packets, cuts links, kills and pauses processes, and
-            cuts power. Exits with 0 if the cluster recovered from every fault and lost no
-            acknowledged write. Needs Linux and root, and leaves nothing behind.
+            write objects and use locks, schedules, shards and queues, it drops and delays
+            packets, cuts links and streams, kills and pauses processes, shortens shutdowns,
+            cuts power, rolls disks back, and steps the clocks of single nodes. It reports
+            what was lost, doubled or over 2 s late. Exits with 0 if the cluster recovered
+            from every fault, lost nothing, ran nothing early, and never gave a lock to two
+            hosts. Needs Linux and root, and leaves nothing behind.
 
             Examples:
               gossip chaos --minutes 10 --nodes 5
-            """) { minutes, nodes, seed, json };
+            """) { minutes, nodes, seed, json, asNode };
         command.SetAction(async (parsed, cancel) =>
         {
+            if (parsed.GetValue(asNode) is { } words)
+            {
+                var (options, flags) = RunOptions.Parse(words.Split('\n')[1..]);
+                return await new ChaosApp(options.Read(flags)).RunAsync(cancel);
+            }
             var (count, length) = (parsed.GetValue(nodes), parsed.GetValue(minutes));
             if (count is < 2 or > NodesMost) throw new CliFailure($"--nodes {count}: must be 2 to {NodesMost}", 2);
             if (length is not (> 0 and <= 1440)) throw new CliFailure($"--minutes {length}: must be above 0 and at most 1440", 2);
@@ -56,6 +65,7 @@ static class ChaosVerb
         {
             var healed = fault.HealedAfter is { } after ? string.Create(culture, $"healed after {after:0.0} s") : "NOT HEALED";
             Output.Line($"{fault.What,-36} {healed}");
+            foreach (var stalled in fault.Stalled) Output.Line($"  STALLED: {stalled}");
         }
         var copies = report.Copies;
         Output.Line(string.Create(culture,
@@ -66,6 +76,13 @@ static class ChaosVerb
         Output.Line(string.Create(culture,
             $"writes: {report.Writes.Acknowledged} acknowledged, {report.Writes.Unanswered} unanswered, {report.Writes.Lost.Count} LOST"));
         foreach (var lost in report.Writes.Lost) Output.Line($"  {lost}");
+        foreach (var feature in report.Library)
+        {
+            Output.Line(string.Create(culture,
+                $"{feature.Name}: {feature.Runs} runs, {feature.Lost} lost, {feature.Doubled} doubled, {feature.Late} late, "
+                + $"longest delay {feature.MaxDelay:0.0} s, {feature.Violations.Count} VIOLATIONS"));
+            foreach (var violation in feature.Violations.Take(ShownViolations)) Output.Line($"  {violation}");
+        }
         Output.Line(string.Create(culture, $"{report.Seconds:0} s, seed {report.Seed}"));
     }
 }
