@@ -3,6 +3,7 @@ using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
+using Gossip.Core.Registers;
 using Gossip.Core.Requests;
 using Gossip.Core.Shards;
 using Gossip.Core.Survey;
@@ -243,6 +244,18 @@ public class LinkTests
         world.Nodes[0].Ask(Manifests.Deployment("web", 9, 100), _ => { });
         Await(() => world.Nodes.Sum(node => node.Runtime.Pods.Count) == 9);
         Assert.Equal(["", "", ""], Problems());
+    }
+
+    [Fact]
+    public void A_far_voter_copies_many_pages_of_registers()
+    {
+        Start(3, running: 1);
+        for (var i = 0; i < 5 * RegisterPage.Most; i++)
+            world.Nodes[0].Ask(new CreateObject(new ObjectName("Lease", "default", $"lease-{i}"), "coordination.k8s.io/v1", []), _ => { });
+        SetDistances(0, 80, 80);
+        foreach (var node in world.Nodes) node.Start();
+        Await(() => world.Nodes.All(node => node.Machine!.Voters.List is { Ids.Length: 3 } list && node.Machine.Registers.IsSettled(list)));
+        Assert.Equal(5 * RegisterPage.Most, world.Nodes[2].Machine!.Registers.All.Count);
     }
 
     void Start(int nodes, int? running = null)

@@ -27,7 +27,8 @@ sealed class Inquiry(IMemberList members, Outbox outbox, TimeSpan wait, int trie
     public void Ask<TMessage>(ReadOnlySpan<NodeId> nodes, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage>
     {
         tries++;
-        roundTrip = members.MaxRoundTrip(nodes);
+        // An earlier try at a farther node may still be open.
+        if (members.MaxRoundTrip(nodes) is var farthest && (farthest > roundTrip || turn.Monotonic >= NextTry)) roundTrip = farthest;
         PutOff(turn.Monotonic + Wait);
         Tell(nodes, message, turn);
     }

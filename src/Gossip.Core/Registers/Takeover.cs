@@ -120,7 +120,9 @@ sealed class Takeover(
         if (!source.IsWhole)
         {
             source.Last = page.Registers[^1].Name;
-            inquiry!.Tell([sender], new RegisterPull(list.Row, list.Version, source.Last), turn);
+            // Each page postpones the retry, which starts over. All of them take many round trips.
+            inquiry!.Ask([sender], new RegisterPull(list.Row, list.Version, source.Last), turn);
+            inquiry.Wake(NodeTimerKind.TakeoverDue, number, turn);
         }
         else if (Suffices(list, turn.Monotonic)) Take(list, turn);
     }

@@ -33,11 +33,17 @@ sealed record ForgottenKeys(uint Generation, CausalContext Seen, HashSet<ulong> 
 
     /// <summary>The cell to add to an edit; null while the row has few removed keys. It also replaces earlier cells of its kind.</summary>
     /// <param name="context">Of the table that holds the row.</param>
-    public static (string Field, ReadOnlyMemory<byte> Value)? For(Row row, CausalContext context, Predicate<string> mayForget)
+    /// <param name="elements">The cell names of the elements that the row's maps and sets have now, with a cell or without.</param>
+    public static (string Field, ReadOnlyMemory<byte> Value)? For(
+        Row row, CausalContext context, Predicate<string> mayForget, IEnumerable<string> elements)
     {
         if (row.Count < MinRemoved) return null;
         var cells = row.Cells;
-        var byRemoval = cells.Where(cell => IsUsers(cell.Field)).ToLookup(cell => cell.IsNull && mayForget(cell.Field));
+
+        // The element cells of a field's last write show that it was written by element.
+        var dots = cells.ToDictionary(cell => cell.Field, cell => cell.Dot, StringComparer.Ordinal);
+        var byRemoval = cells.Where(cell => IsUsers(cell.Field)).ToLookup(cell => cell.IsNull
+            && (Fields.FieldOfElement(cell.Field) is { } whole ? dots.GetValueOrDefault(whole) != cell.Dot : mayForget(cell.Field)));
         var removed = byRemoval[true].Count();
         if (removed < Math.Max(MinRemoved, cells.Length / 4)) return null;
 
@@ -49,8 +55,11 @@ sealed record ForgottenKeys(uint Generation, CausalContext Seen, HashSet<ulong> 
         foreach (var one in earlier) seen.Join(one.Seen);
         if (removed < MinRemovedWithGaps && writers.Exists(writer => HasGap(seen.IslandsOf(writer)))) return null;
 
-        var generation = earlier.Select(one => one.Generation).DefaultIfEmpty().Max() + byRemoval[true].Sum(cell => cell.Generation + 1L);
-        var value = new ForgottenKeys((uint)Math.Min(generation, uint.MaxValue), seen, [.. byRemoval[false].Select(HashOf)]).ToBytes();
+        // From the first such cell on, versions leave out element cells: their generations would add up too fast.
+        var generation = (earlier.Count > 0 ? earlier.Max(one => one.Generation) : cells.Where(IsElement).Sum(cell => cell.Generation))
+            + byRemoval[true].Where(cell => !IsElement(cell)).Sum(cell => cell.Generation + 1L);
+        HashSet<ulong> kept = [.. byRemoval[false].Select(HashOf), .. elements.Select(name => StableHash.Of(name))];
+        var value = new ForgottenKeys((uint)Math.Min(generation, uint.MaxValue), seen, kept).ToBytes();
         return (string.Create(CultureInfo.InvariantCulture, $"{Prefix}{StableHash.Of(value):x16}"), value);
     }
 
@@ -81,6 +90,8 @@ sealed record ForgottenKeys(uint Generation, CausalContext Seen, HashSet<ulong> 
         }
     }
 
+    public bool ListsElement(string cellName) => Kept.Contains(StableHash.Of(cellName));
+
     bool Covers(Cell cell) => (IsUsers(cell.Field) || IsCell(cell.Field)) && Seen.Covers(cell.Dot) && !Kept.Contains(HashOf(cell));
 
     byte[] ToBytes()
@@ -96,14 +107,17 @@ sealed record ForgottenKeys(uint Generation, CausalContext Seen, HashSet<ulong> 
         return bytes.Written.ToArray();
     }
 
-    static IEnumerable<ForgottenKeys> In(Row row) =>
+    public static IEnumerable<ForgottenKeys> In(Row row) =>
         row.Cells.Where(cell => IsCell(cell.Field)).Select(cell => Read(cell.Value)).OfType<ForgottenKeys>();
 
     /// <summary>The ranges of a writer's starts are billions apart, and no writes lie between them.</summary>
     static bool HasGap(IReadOnlyList<CausalContext.Run> runs) =>
         runs.Where((run, at) => run.First - (at == 0 ? 0 : runs[at - 1].Last) < 1 << 24).Any();
 
-    static bool IsUsers(string field) => field is not (Fields.Birth or Fields.Deleting) && !Fields.IsInternal(field);
+    static bool IsUsers(string field) =>
+        Fields.FieldOfElement(field) is not null || (field is not (Fields.Birth or Fields.Deleting) && !Fields.IsInternal(field));
+
+    static bool IsElement(Cell cell) => Fields.FieldOfElement(cell.Field) is not null;
 
     /// <summary>With the dot, because a key that is added again starts at generation 1, and would lose to its own old value.</summary>
     static ulong HashOf(Cell cell) => StableHash.Mix(StableHash.Of(cell.Field), StableHash.Mix(cell.Dot.Writer.Value, cell.Dot.Seq));

@@ -54,7 +54,7 @@ interface ITables
     bool HasSynced => false;
 
     /// <summary>See <see cref="ForgottenKeys.For"/>. Null also while a member may not understand that cell.</summary>
-    (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget) => null;
+    (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget, IEnumerable<string> elements) => null;
 
     /// <summary>Every live row of a kind, in order of uid.</summary>
     IEnumerable<Row> Rows(RowKind kind);

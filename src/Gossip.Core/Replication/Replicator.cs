@@ -58,12 +58,12 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     /// <summary>True once this node has finished a session with a peer since it started: its tables are as good as theirs.</summary>
     public bool HasSynced => repairs.HasSynced;
 
-    public (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget)
+    public (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget, IEnumerable<string> elements)
     {
         if (Find(uid) is not { Count: >= ForgottenKeys.MinRemoved } row || members.Missed > 0) return null;
         foreach (var member in members.All)
             if (member.State != MemberState.Left && !member.Supports(Protocol.ForgottenKeys)) return null;
-        return ForgottenKeys.For(row, Table.Context, mayForget);
+        return ForgottenKeys.For(row, Table.Context, mayForget, elements);
     }
 
     /// <inheritdoc cref="AntiEntropy.Repaired"/>

@@ -152,7 +152,8 @@ sealed class RequestHandler(
         var replicas = WorkloadSpec.ReadReplicas(ObjectRules.Json(replace.Fields, Fields.Replicas));
         cells.AddRange(ScaleChoice.CellsFor(held, replicas, slots, turn.Monotonic));
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
-        if (tables.CellToForget(held.Uid, path => ObjectRules.MayForget(held.Name, path)) is { } forgotten) cells.Add(forgotten);
+        if (tables.CellToForget(held.Uid, path => ObjectRules.MayForget(held.Name, path), ElementMerge.NamesIn(held)) is { } forgotten)
+            cells.Add(forgotten);
         workloads.Expect(replace.Template);
         writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
         return null;

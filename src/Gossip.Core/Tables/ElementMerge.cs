@@ -14,7 +14,7 @@ namespace Gossip.Core.Tables;
 /// </summary>
 static class ElementMerge
 {
-    /// <summary>A cell is never dropped from its row. Past this many, an edit of a new element replaces the whole field instead.</summary>
+    /// <summary>Past this many cells, an edit of a new element replaces the whole field instead.</summary>
     public const int MaxCells = 512;
 
     /// <param name="Json">For a map, <c>"key":value</c>.</param>
@@ -51,6 +51,8 @@ static class ElementMerge
         var changed = old.Keys.Union(wanted.Keys).Union(recorded.Keys).Where(name =>
             old.GetValueOrDefault(name) != wanted.GetValueOrDefault(name)
             || (recorded.TryGetValue(name, out var said) && said != wanted.GetValueOrDefault(name))).ToList();
+        // Elements that came with a whole value need a cell now, or they would look removed.
+        changed.AddRange(Forgotten(stored.Row, field, wanted.Keys).Except(changed).ToList());
         // Even a write that only reorders needs a cell: see IsByElement.
         if (changed.Count == 0) changed.Add(CellName(field, 0));
         var added = changed.Count(name => !recorded.ContainsKey(name));
@@ -77,6 +79,14 @@ static class ElementMerge
     public static bool IsByElement(Row row, string field) =>
         row[field] is { } whole && ElementCells(row, field).Any(cell => cell.Dot == whole.Dot);
 
+    /// <summary>The cell name of each element that the object has.</summary>
+    public static IEnumerable<string> NamesIn(CatalogObject stored)
+    {
+        foreach (var cell in stored.Row.Cells)
+            if (ShapeOf(stored.Name.Kind, cell.Field) is { } shape)
+                foreach (var element in Parse(shape, stored.ValueOf(cell)) ?? []) yield return CellName(cell.Field, element);
+    }
+
     /// <summary>The key of the element in a cell, such as a label's name. Null if the cell records a removal.</summary>
     public static string? KeyOf(string kind, Cell cell) =>
         Fields.FieldOfElement(cell.Field) is { } field && ShapeOf(kind, field) is { } shape ? Read(shape, cell)?.Key : null;
@@ -88,7 +98,8 @@ static class ElementMerge
         // A write of only the whole value overrides the element cells that came before it.
         var minGeneration = IsByElement(row, field) ? 0 : whole.Generation;
         var current = ByCell(field, elements);
-        var isChanged = false;
+        var forgotten = minGeneration == 0 ? Forgotten(row, field, current.Keys).ToHashSet() : [];
+        var isChanged = forgotten.Count > 0 && elements.RemoveAll(element => forgotten.Contains(CellName(field, element))) > 0;
         foreach (var cell in ElementCells(row, field))
         {
             var element = Read(shape, cell);
@@ -100,6 +111,15 @@ static class ElementMerge
         }
         if (!isChanged) return null;
         return elements.Count == 0 ? ReadOnlyMemory<byte>.Empty : Write(shape, elements.Select(element => element.Json));
+    }
+
+    /// <summary>Those that have no cell, and did not exist when removals were forgotten. A concurrent write has carried them.</summary>
+    static IEnumerable<string> Forgotten(Row row, string field, IEnumerable<string> names)
+    {
+        if (!ForgottenKeys.AreIn(row)) return [];
+        var lists = ForgottenKeys.In(row).ToList();
+        return names.Except(ElementCells(row, field).Select(cell => cell.Field))
+            .Where(name => lists.Exists(one => !one.ListsElement(name)));
     }
 
     static IEnumerable<Cell> ElementCells(Row row, string field) => row.Cells.Where(cell => Fields.FieldOfElement(cell.Field) == field);

@@ -19,10 +19,11 @@ static class SharedVersion
     public static ulong Of(Row row)
     {
         var (latest, writes) = (0L, 0UL);
+        var countsElements = !ForgottenKeys.AreIn(row);
         for (var cells = row.GetEnumerator(); cells.MoveNext();)
         {
             latest = Math.Max(latest, cells.Stamp.UnixMilliseconds);
-            writes += cells.Generation;
+            if (countsElements || Fields.FieldOfElement(cells.Current.Field) is null) writes += cells.Generation;
         }
         return At(latest, 0) + (writes << HashBits) + (StableHash.Mix(row.Mark()) & HashMask);
     }

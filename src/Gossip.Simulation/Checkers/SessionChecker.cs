@@ -58,7 +58,7 @@ internal sealed class SessionChecker(World world) : Checker(world, "R6")
     {
         if (tables.Find(row.Uid) is not { } held) return !tables.Covers(row.Uid);
         if (held.Mark() == row.Mark()) return false;
-        foreach (var cell in row)
+        foreach (var cell in ForgottenKeys.Drop(row, held))
             if (held[cell.Field] is not { } own || (own.Generation, own.Stamp).CompareTo((cell.Generation, cell.Stamp)) < 0) return true;
         return false;
     }

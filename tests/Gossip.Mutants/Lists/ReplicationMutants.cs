@@ -81,6 +81,8 @@ internal static class ReplicationMutants
             "Seen.Covers(cell.Dot) || Seen.Greatest(cell.Dot.Writer) > 0 && IsUsers(cell.Field)", "ForgottenKeyTests"),
         new("forgotten keys are sent to old nodes", "Replication/Replicator.CellToForget", "member.Supports(Protocol.ForgottenKeys)",
             "true", "ForgottenKeyTests"),
+        new("forgotten keys return with a whole map", "Tables/ElementMerge.Forgotten", "!one.ListsElement(name)", "false",
+            "ForgottenKeyTests"),
         new("labels are merged as a whole", "Tables/ElementMerge.CellsFor", "added > 0", "added > 0 || true", "ConcurrentWriteTests"),
         new("stale elements override a whole write", "Tables/ElementMerge.Resolve",
             "cell.Generation < minGeneration", "false", "ConcurrentWriteTests"),
