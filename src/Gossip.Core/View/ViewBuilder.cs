@@ -119,8 +119,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             fields.Sort((one, other) => string.CompareOrdinal(one.Path, other.Path));
         }
         return new ObjectView(
-            held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, generation + forgotten, held.Version, held.Deletion, held.NameConflict,
-            fields.DrainToImmutable())
+            held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, generation + forgotten, held.Version, held.Deletion,
+            held.NameConflict, fields.DrainToImmutable())
         {
             SharedVersion = SharedVersion.Of(held.Row),
             Revisions = held.Revisions.IsEmpty

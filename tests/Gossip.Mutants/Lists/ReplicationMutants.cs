@@ -16,7 +16,7 @@ internal static class ReplicationMutants
             "Pending.Find(uid) ?? replica.Table.Find(uid)", "replica.Table.Find(uid) ?? Pending.Find(uid)"),
         new("a write is in the table before it is durable", "Replication/PendingWrites.TryTake",
             "write.At.Value > confirmed.Value", "write.At.Value > confirmed.Value + 1"),
-        new("a join takes the whole other row", "Replication/RowJoin.Join",
+        new("a join takes the whole other row", "Replication/RowJoin.JoinCells",
             "theirs[j].Overrides(mine[i]) ? theirs[j] : mine[i]", "theirs[j]"),
         new("a new field is no news", "Replication/RowJoin.BringsNews",
             "held[cell.Field] is not { } mine || cell.Overrides(mine)", "held[cell.Field] is { } mine && cell.Overrides(mine)"),
