@@ -15,7 +15,7 @@ internal static class LockMutants
         new("a holder learns too late that its lock is lost", "Locks/LockClient.LostAfter", "term * 2 / 3", "term * 2",
             "RestartedVoterTests"),
         new("a waiter takes the lock from its holder", "Locks/LockClient.OnWait",
-            "!attempts.ContainsKey(claim.Attempt)", "attempts.TryGetValue(claim.Attempt, out var attempt)", Scenarios),
+            "!attempts.ContainsKey(claim.Attempt)", "attempts.ContainsKey(claim.Attempt)", Scenarios),
         new("a released lock stays in memory", "Locks/LockClient.Remove", "lines.Remove(line.Hash);", "line.Due += term;", Scenarios),
         new("a started tick is not settled", "Schedules/ScheduleState.Start", "Math.Max(Settled, tick.At)", "Settled", Scenarios),
         new("an interrupted tick is forgotten", "Schedules/ScheduleRecord.Pending",

@@ -48,7 +48,7 @@ internal static class MembershipMutants
         new("Lifeguard: a probe without nacks accuses", "Membership/ProbeCycle.Conclude",
             "!health.IsSilent && (hasNack || !expectsNack || health.IsCutOff)", "true"),
         new("Lifeguard: nacks are expected of 0.1.0", "Membership/ProbeCycle.AskRelays",
-            "relay is { State: MemberState.Alive, Release.Length: > 0 }", "relay.State == MemberState.Alive"),
+            "relay is { State: MemberState.Alive, Level: >= Protocol.Nacks }", "relay.State == MemberState.Alive"),
         new("Lifeguard: all relays are drawn at random", "Membership/ProbeCycle.AskRelays", "relays[0] = heard;", ";"),
         new("Lifeguard: a relay sends no nack", "Membership/ProbeRelay.OnNackDue", "!health.Stalls(due, turn)", "health.Stalls(due, turn)"),
         new("Lifeguard: a suspicion expires during a pause", "Membership/FailureDetector.OnSuspicionEnds",

@@ -58,7 +58,7 @@ internal static class ReplicationMutants
             "if (update.End == members.Self) BroadcastTree.Split(members, update.End, branches);"),
         new("a silent child is not bypassed", "Replication/RowPusher.OnOverdue", "Bypass(link, batch.Updates);", ""),
         new("a repeated push is forwarded again", "Replication/RowPusher.Accept", "!received.Add((message.Sender, push.Seq))", "false"),
-        new("a write is pushed past a node of 0.1.0", "Replication/RowPusher.TryPush", "member.Release.Length == 0", "false"),
+        new("a write is pushed past a node of 0.1.0", "Replication/RowPusher.TryPush", "!member.Supports(Protocol.RowPush)", "false"),
         new("a context is joined although rows differ", "Replication/SketchRepair.OnDiff", "diff.Rows == Table.RootHash", "true"),
         new("a sketch that cannot be read counts as a repair", "Replication/AntiEntropy.OnSketch",
             "sketches.TryRepair(theirs, to, turn)", "sketches.TryRepair(theirs, to, turn) | true"),
