@@ -60,6 +60,30 @@ public class ShutdownTests
         Assert.Equal(2, errors.Count(line => line.StartsWith("7 unfinished queue items are lost", StringComparison.Ordinal)));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_handover_outlasts_LeaveWithin_and_ends_with_success_or_an_error(bool successorResumes)
+    {
+        // The successor stands for a slow link, so it must not be declared dead.
+        await using var cluster = await StartAsync(3, gossip => gossip.Timings = gossip.Timings with { SuspicionFactor = 1000 });
+        TestHost[] old = [cluster.Hosts[0], cluster.Hosts[1]];
+        var successor = cluster.Hosts[2];
+        string[] queues = [.. Enumerable.Range(0, 12).Select(index => $"queue-{index}")];
+        var options = new EnqueueOptions { Id = "only" };
+        foreach (var queue in queues) await cluster.RunAsync(old[0].Get<IGossipQueues>().EnqueueAsync(queue, 1, options));
+        await successor.PauseAsync();
+
+        foreach (var host in old) host.Get<IHostApplicationLifetime>().StopApplication();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(45));
+        Assert.All(old, host => Assert.Equal(TestHostState.Running, host.State));
+        if (successorResumes) await successor.ResumeAsync();
+        await cluster.AdvanceUntilAsync(() => old.All(host => host.State == TestHostState.Stopped), TimeSpan.FromMinutes(5));
+
+        Assert.Equal(successorResumes ? 0 : 2, errors.Count);
+        Assert.All(errors, line => Assert.Matches("^[1-9][0-9]? unfinished queue items were not handed over", line));
+        foreach (var queue in successorResumes ? queues : [])
+            Assert.True(await cluster.RunAsync(successor.Get<IGossipQueues>().CancelAsync(queue, "only")));
+    }
+
     Task<TestCluster> StartAsync(int hosts, Action<GossipOptions> configure) => TestCluster.StartAsync(hosts, (_, services) => services
         .AddSingleton<ILoggerProvider>(new ErrorLog(errors)).AddGossip(configure).AddHostedService<OpenResponse>());
 

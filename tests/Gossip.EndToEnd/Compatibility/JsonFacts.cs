@@ -29,6 +29,7 @@ static partial class JsonFacts
         (uid|ID|[tT]ime|[tT]imestamp|At|IP)$
         | \.(resourceVersion|generation|id|ip|address|apiUrl|incarnation|gitVersion|kubeletVersion|score)$
         | \.(window|milliseconds|usage\.\w+)$ | ^gossip\ top\ .*\.(milliCpu|memory)$ | Pressure\]\.(status|reason)$
+        | kubeletEndpoint\.Port$ | members\b.*\]\.version$
         | \.(message|problem|headline|why|remarks\[\]|lines\[\]|outlook\[\])$
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Varies();
