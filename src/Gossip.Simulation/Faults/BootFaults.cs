@@ -35,8 +35,7 @@ internal sealed class BootFaults(World world, IReadOnlyList<SimNode> hosts, Func
 
     void TakeSnapshot(RandomStream random)
     {
-        // Nobody can make up for the disk of a sole voter.
-        if (Running(random) is not { } node || node.Machine!.Voters.List is { Names.Length: < 3 }) return;
+        if (Running(random) is not { } node || HasFewVoters(node)) return;
         node.StopCleanly();
         node.LosePower();
         var snapshot = node.Store.Copy();
@@ -51,7 +50,7 @@ internal sealed class BootFaults(World world, IReadOnlyList<SimNode> hosts, Func
             if (world.IsHealed || node.Life != life || node.Machine is not { Members.OwnCapacity.IsStopping: false }) return;
             if (!AreWell([node, .. VotersOf(node)])) Wait(steps);
             else if (left > 0) Wait(left - 1);
-            else if (mayForget(node)) Restore(node, snapshot, random);
+            else if (!HasFewVoters(node) && mayForget(node)) Restore(node, snapshot, random);
         });
     }
 
@@ -96,6 +95,9 @@ internal sealed class BootFaults(World world, IReadOnlyList<SimNode> hosts, Func
             world.After(Step, Read);
         }
     }
+
+    /// <summary>Nobody can make up for the disk of a sole voter, and a list of two may be about to shrink to one.</summary>
+    static bool HasFewVoters(SimNode node) => node.Machine!.Voters.List is { Names.Length: < 3 };
 
     IEnumerable<SimNode> VotersOf(SimNode node) => world.Nodes.Where(other => node.Machine?.Voters.List?.Has(other.Id) == true);
 
