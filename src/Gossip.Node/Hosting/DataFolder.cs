@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using Gossip.Node.Store;
 using Microsoft.Extensions.Logging;
 
@@ -51,6 +52,9 @@ sealed partial class DataFolder : IDisposable
             if (Stopwatch.GetElapsedTime(started) >= options.DataFolderTimeout) throw conflict;
             await Task.Delay(PollInterval, cancel).ConfigureAwait(false);
         }
+        // Sockets can outlive the lock: in a process that is still dying, or in a child between its fork and its exec.
+        var address = IPAddress.TryParse(options.BindAddress, out var bind) ? bind : IPAddress.Loopback;
+        await PortWait.UntilFreeAsync(new IPEndPoint(address, options.Port ?? options.UsualPort), cancel).ConfigureAwait(false);
         return true;
     }
 

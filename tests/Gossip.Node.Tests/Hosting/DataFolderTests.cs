@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Gossip.Node.Store;
 
 namespace Gossip.Node.Tests.Hosting;
@@ -28,6 +30,18 @@ public sealed class DataFolderTests : IDisposable
         var next = await starting;
         Assert.Equal("container-1", next.Name);
         Assert.Equal(address, next.Address);
+    }
+
+    [Fact]
+    public async Task A_port_that_outlives_the_lock_is_waited_for()
+    {
+        using var lingering = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+
+        var wait = PortWait.UntilFreeAsync((IPEndPoint)lingering.Client.LocalEndPoint!, default);
+        Assert.False(wait.IsCompleted);
+        lingering.Close();
+
+        await wait;
     }
 
     [Fact]
