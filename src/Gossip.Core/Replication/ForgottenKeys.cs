@@ -102,7 +102,7 @@ sealed record ForgottenKeys(uint Generation, CausalContext Seen, HashSet<ulong> 
         writer.Write(Generation);
         Seen.Write(ref writer);
         writer.WriteArrayHeader(Kept.Count);
-        foreach (var hash in Kept.Order()) writer.Write(hash);
+        foreach (var hash in Kept.Order(Comparer<ulong>.Default)) writer.Write(hash);
         writer.Flush();
         return bytes.Written.ToArray();
     }

@@ -15,7 +15,7 @@ internal static class LinkMutants
         new("link: a silent peer counts as a broken link", "Links/LinkMonitor.Judge", "link.HeardAt >= link.ProbedAt", "true", Scenarios),
         new("link: a useless relay is kept", "Links/LinkMonitor.ProbeRelays", "link.RelayAge >= MissesUntilDown", "false", Scenarios),
         new("link: an idle node never tests its streams", "Links/LinkMonitor.OnTimer", "timer.Epoch == idleChecks", "false", Scenarios),
-        new("link: a node blames itself for one peer's streams", "Links/LinkHealth.UpdatePath", "pass.Path == path", "false", Scenarios),
+        new("link: neither of two nodes takes the blame", "Links/LinkHealth.UpdatePath", "IsOlder(only)", "false", Scenarios),
         new("link: a Service calls unreachable pods", "Membership/Member.IsReachable", "(DownPaths & LinkPaths.Streams) == 0", "true",
             Scenarios),
         new("link: shards start before a relay is found", "Shards/ShardController.ExchangeTimeout", "8", "0", Scenarios),
