@@ -24,7 +24,6 @@ using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
 using Gossip.Core.Upgrades;
 using Gossip.Core.View;
-using Gossip.Core.Wire;
 using Gossip.Core.Workloads;
 using Gossip.Core.Workloads.Scaling;
 
@@ -209,7 +208,7 @@ sealed class NodeMachine
                 parts.Start(turn);
                 break;
             case NodeInputKind.DatagramArrived or NodeInputKind.FrameArrived:
-                Receive(input, turn);
+                Inbox.Receive(input, turn);
                 break;
             case NodeInputKind.StreamFailed:
                 swim.OnStreamFailed(input.Peer, input.Failure, turn);
@@ -222,6 +221,9 @@ sealed class NodeMachine
                 break;
             case NodeInputKind.PodReported:
                 foreach (var part in reportObservers) part.OnReport(input.Report!, turn);
+                break;
+            case NodeInputKind.Asked when input.Question is ReadHealth:
+                turn.Reply(input.Request, new HealthProblems(CheckHealth(now)));
                 break;
             case NodeInputKind.Asked when replicator.IsDamaged && !keeper.HasSynced && input.Question is not (Look or DisklessRequest):
                 turn.Reply(input.Request, new Refused(RefusedBecause.Unavailable, DamagedWait));
@@ -261,10 +263,15 @@ sealed class NodeMachine
                 parts.Leave(turn);
                 break;
         }
+        EndTurn(turn);
+    }
+
+    void EndTurn(Turn turn)
+    {
         Settle(turn);
         while (outbox.TakeLooped() is { IsEmpty: false } toSelf)
         {
-            ReadMessages(toSelf, self.Id, outbox.Address, isStale: false, turn);
+            Inbox.ReadMessages(toSelf, self.Id, outbox.Address, isStale: false, turn);
             Settle(turn);
         }
         outbox.Flush(turn);
@@ -321,55 +328,7 @@ sealed class NodeMachine
 
     bool HasMetOthers(NodeConfig config) => config.Acquainted.Length > 1 || replicator.MetOthers || slots.TellsOfOthers(self.Id);
 
-    void Receive(in NodeInput input, Turn turn)
-    {
-        if (input.Kind == NodeInputKind.FrameArrived && !router.AcceptFrame(input.Peer, input.Bytes.Span)) return;
-        Read(input.Peer, input.Bytes, turn);
-        while (router.Arrived.TryDequeue(out var inner))
-        {
-            Settle(turn);
-            Read(inner.From, inner.Payload, turn);
-        }
-    }
-
-    void Read(NodeAddress from, ReadOnlyMemory<byte> payload, Turn turn)
-    {
-        if (!Envelope.TryReadHeader(payload.Span, out var sender, out var boot))
-        {
-            turn.Rejected(from, Reject.Truncated);
-            return;
-        }
-        if (!identity.Screen(payload[Limits.EnvelopeHeader..], sender, boot, from, turn)) return;
-        var verdict = swim.Admit(sender, boot, from, turn);
-        if (verdict != Reject.None) turn.Rejected(from, verdict);
-        if (verdict is not (Reject.None or Reject.StaleBoot)) return;
-        ReadMessages(payload[Limits.EnvelopeHeader..], sender, from, verdict == Reject.StaleBoot, turn);
-    }
-
-    /// <param name="isStale">From an earlier life of its sender, which may speak of membership only: so it learns of its later one.</param>
-    void ReadMessages(ReadOnlyMemory<byte> rest, NodeId sender, NodeAddress from, bool isStale, Turn turn)
-    {
-        Reject verdict;
-        while (Envelope.TryNext(ref rest, out var kind, out var body, out verdict))
-        {
-            var message = new Message(kind, body, sender, from);
-            trace?.OnMessage(message);
-            // The reply to a name query is read before the node starts; a late one is no news.
-            if (!parts.Reads(kind) && kind != MessageKind.NameAnswer) newer.OnSkipped(message, NewerData.Messages, turn);
-            try
-            {
-                var skipped = Unknown.SkippedFields;
-                parts.Deliver(message, turn, only: isStale ? swim : null);
-                if (Unknown.SkippedFields != skipped) newer.OnSkipped(message, NewerData.Fields, turn);
-            }
-            catch (Exception malformed) when (Codec.IsMalformed(malformed))
-            {
-                turn.Rejected(from, Reject.Malformed); // this message is lost; those beside it are not
-                newer.OnMalformed(message, turn);
-            }
-        }
-        if (verdict != Reject.None) turn.Rejected(from, verdict);
-    }
+    Inbox Inbox => field ??= new Inbox(router, identity, swim, parts, newer, trace, Settle);
 
     /// <summary>Runs until nothing changes any more. Each part reads only those before it, so it ends.</summary>
     void Settle(Turn turn)

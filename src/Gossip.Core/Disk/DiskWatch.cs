@@ -52,6 +52,11 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
             : new NodeNote(NoteLevel.Warning, $"Disk{shown}", node, Why));
     }
 
+    public void CheckHealth(List<HealthProblem> problems, Now now)
+    {
+        if (State != DiskState.Healthy) problems.Add(new HealthProblem($"Disk{State}", Why));
+    }
+
     /// <summary>Why the disk does not allow what a user asks; null when it does. What frees room is taken while there is some.</summary>
     public string? Objection(Request question)
     {

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Gossip.Core.Ports;
 using Gossip.Core.View;
 using Gossip.Node;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -7,9 +8,10 @@ namespace Gossip.Node
 {
     /// <summary>
     /// Whether this host is a working part of the cluster. Unhealthy: its node does not run or does not answer. Degraded: it has seeds, and
-    /// found nobody; or no majority of the voters exists, so that Leases and singletons wait.
+    /// found nobody; or no majority of the voters exists, so that Leases and singletons wait; or it has a <see cref="HealthProblem"/>.
     /// </summary>
-    sealed class GossipHealthCheck(GossipNode node) : IHealthCheck
+    /// <param name="isReadiness">Checks only whether this host should get requests.</param>
+    sealed class GossipHealthCheck(GossipNode node, bool isReadiness = false) : IHealthCheck
     {
         /// <summary>A node answers within milliseconds; one that takes longer is no use to those who wait for it.</summary>
         static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(2);
@@ -28,7 +30,13 @@ namespace Gossip.Node
                     ["members"] = members,
                     ["pods"] = view.PodIndex.Placed.Count(pod => pod.Standing?.Node == view.Self),
                 };
-                if (VoterProblem(view, members) is { } problem) return HealthCheckResult.Degraded(problem, data: data);
+                if (await node.AskAsync(new ReadHealth(), patience.Token).ConfigureAwait(false) is not HealthProblems { All: var problems })
+                    return Bad(context, "the node is not running");
+                if (isReadiness)
+                    return WhyNotReady(view, members, problems) is { } why ? Bad(context, why) : HealthCheckResult.Healthy("ready", data);
+                var causes = problems.Select(problem => $"{problem.Type}: {problem.Message}").ToList();
+                if (VoterProblem(view, members) is { } noMajority) causes.Insert(0, noMajority);
+                if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
                 return node.HasSeeds ? HealthCheckResult.Degraded("alone: no seed responds", data: data)
                     : HealthCheckResult.Healthy("alone, without seeds", data);
@@ -41,6 +49,14 @@ namespace Gossip.Node
             {
                 return Bad(context, stopped.Message);
             }
+        }
+
+        string? WhyNotReady(ClusterView view, int members, IReadOnlyList<HealthProblem> problems)
+        {
+            // A lone host that has a voter list founded the cluster, or outlived its peers.
+            if (members <= 1 && view.Voters is null) return "this host has not joined a cluster yet: check Seeds and the network";
+            if (!node.IsSynced) return "this host has not caught up with its peers yet";
+            return problems.FirstOrDefault(problem => problem.FailsReadiness)?.Message;
         }
 
         static string? VoterProblem(ClusterView view, int members) =>
@@ -62,11 +78,20 @@ namespace Microsoft.Extensions.DependencyInjection
     {
         /// <summary>
         /// Adds the check <c>gossip</c>: unhealthy while the node does not run or answer, degraded while it has seeds and is alone,
-        /// or while no majority of the voters exists.
+        /// while no majority of the voters exists, or while it has a problem such as a full disk.
         /// </summary>
         public static IHealthChecksBuilder AddGossip(this IHealthChecksBuilder checks, IEnumerable<string>? tags = null) =>
             checks.Add(
                 new HealthCheckRegistration("gossip", provider =>
                     new GossipHealthCheck(provider.GetRequiredService<GossipNode>()), null, tags));
+
+        /// <summary>
+        /// Adds the check <c>gossip-ready</c>, for load balancers and deployments. It is unhealthy until the host has joined or founded
+        /// its cluster, and while its own network drops streams or large packets.
+        /// </summary>
+        public static IHealthChecksBuilder AddGossipReadiness(this IHealthChecksBuilder checks, IEnumerable<string>? tags = null) =>
+            checks.Add(
+                new HealthCheckRegistration("gossip-ready", provider =>
+                    new GossipHealthCheck(provider.GetRequiredService<GossipNode>(), isReadiness: true), null, tags));
     }
 }

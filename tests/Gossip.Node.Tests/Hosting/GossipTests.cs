@@ -104,6 +104,37 @@ public sealed class GossipTests
     }
 
     [Fact]
+    public async Task A_host_is_ready_only_once_it_has_reached_its_seed()
+    {
+        var port = FreePorts.Take();
+        var key = Gossip.Node.Sealing.Keyring.Generate();
+        var builder = Builder(options =>
+        {
+            options.Name = "joiner";
+            options.Keyring = key;
+            options.Seeds.Add($"127.0.0.1:{port}");
+        });
+        builder.Services.AddHealthChecks().AddGossipReadiness();
+        using var host = builder.Build();
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        await host.StartAsync();
+        var unjoined = (await checks.CheckHealthAsync()).Entries["gossip-ready"];
+        Assert.Equal(HealthStatus.Unhealthy, unjoined.Status);
+        Assert.Contains("has not joined", unjoined.Description);
+
+        using var seed = Builder(options =>
+        {
+            options.Keyring = key;
+            options.Port = port;
+        }).Build();
+        await seed.StartAsync();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while ((await checks.CheckHealthAsync()).Status != HealthStatus.Healthy) await Task.Delay(20, timeout.Token);
+        await host.StopAsync();
+        await seed.StopAsync();
+    }
+
+    [Fact]
     public async Task Gauges_are_live_without_anybody_looking_and_histograms_have_seconds()
     {
         await using var cluster = new TestCluster();
