@@ -25,7 +25,7 @@ public class NeighbourTests
     {
         var seen = 0L;
         for (var seed = 1UL; seed <= 20; seed++)
-            seen += Cluster.Of(12).Seed(seed).ExpectAllMembersAgree().Loss(0.4).Spread(6).For(5.Seconds()).ExpectSpread()
+            seen += Cluster.Of(12).Seed(seed).ExpectAllMembersAgree().Loss(0.4).Spread(12).For(5.Seconds()).ExpectSpread()
                 .Sometimes("a pod makes way for an earlier one");
         Assert.True(seen > 0);
     }
