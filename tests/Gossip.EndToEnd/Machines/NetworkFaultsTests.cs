@@ -118,7 +118,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
     public async Task Callers_avoid_a_node_whose_large_packets_are_dropped_and_it_is_not_ready()
     {
         Task ReadyAsync(params string[] expected) => LocalCluster.UntilAsync($"Ready is {string.Join(' ', expected)}", async () =>
-            (await Cluster.GetAsync(0, "/api/v1/nodes"))["items"]!.AsArray()
+            (await Cluster.GetAsync(0, "api/v1/nodes"))["items"]!.AsArray()
                 .Select(node => node!["status"]!["conditions"]!.AsArray().First(one => (string?)one!["type"] == "Ready"))
                 .Select(ready => (string?)ready!["status"]).SequenceEqual(expected));
 

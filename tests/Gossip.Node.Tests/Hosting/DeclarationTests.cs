@@ -169,17 +169,26 @@ public sealed class DeclarationTests
         await using var cluster = new TestCluster();
         var copies = new Copies();
         var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 2, copies.RunAsync));
+        var data = Directory.CreateTempSubdirectory("gossip-apart-");
         var b = await cluster.StartAsync("b", options =>
         {
             options.Seeds.Clear();
+            options.DataFolder = data.FullName;
             options.AddWorkload("mailer", 2, copies.RunAsync);
         });
         await copies.UntilAsync(now => now.Count == 4); // two clusters
-        var c = await cluster.StartAsync("c", options => options.Seeds.Add($"127.0.0.1:{b.Address.Port}"));
-        foreach (var node in (GossipNode[])[a, b, c])
+        await b.StopAsync(CancellationToken.None);
+        b = await cluster.StartAsync("b", options =>
+        {
+            options.DataFolder = data.FullName;
+            options.AddWorkload("mailer", 2, copies.RunAsync);
+        });
+        foreach (var node in (GossipNode[])[a, b])
             await TestCluster.UntilAsync(
-                node, view => view.Nodes.Length == 3 && view.Objects.Count(held => held.Name.Name == "mailer") == 1);
+                node, view => view.Nodes.Length == 2 && view.Objects.Count(held => held.Name.Name == "mailer") == 1);
         await copies.UntilAsync(now => now.Count == 2);
+        await b.StopAsync(CancellationToken.None);
+        data.Delete(recursive: true);
     }
 
     [Theory]
