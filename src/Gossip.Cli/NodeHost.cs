@@ -110,10 +110,11 @@ static class NodeHost
         };
         var security = settings.HasNoUsers ? null : keys;
         await using var audit = settings.AuditLog is { } noted ? OpenAudit(noted) : null;
-        using var registry = new RegistryApi(() => node, TimeProvider.System);
+        var clock = new Gossip.Node.Loop.ClusterTime(() => node?.Current?.Loop);
+        using var registry = new RegistryApi(() => node, clock);
         var api = new KubernetesApi((request, cancel) => node?.AskAsync(request, cancel)
             ?? Task.FromResult<Reply>(new Refused(RefusedBecause.Unavailable, "the node is starting: try again in a moment")),
-            pods: () => node?.Pods,
+            clock, pods: () => node?.Pods,
             hosts: settings.Names,
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
@@ -207,7 +208,7 @@ static class NodeHost
         try
         {
             var orders = settings.Acme is null ? null : new CertificateOrders(
-                settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"), TimeProvider.System);
+                settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"), node.ClusterTime);
             return await IngressServer.StartAsync(settings.Ingress, settings.IngressTls, node.ChangesSinceAsync, orders);
         }
         catch (Exception failed) when (failed is IOException or SocketException)

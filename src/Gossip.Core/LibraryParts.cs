@@ -24,7 +24,7 @@ sealed class LibraryParts
         Replicator replicator, Outbox outbox)
     {
         var registers = new TextRegisters(proposer, slots.Objects);
-        var epochs = new FencingEpochs(registers, swim);
+        var epochs = new FencingEpochs(registers);
         peers = new LockPeers(voters, swim, outbox);
         var lookups = new LockLookups(voters, swim, peers);
         var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;

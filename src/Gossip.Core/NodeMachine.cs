@@ -56,6 +56,7 @@ sealed class NodeMachine
     readonly AloneWatch alone;
     readonly VoterParts voting;
     readonly ClusterIdentity identity;
+    readonly ClockMonitor clock;
     NodeDeletion deletion;
     readonly NewerDataWatch newer;
     readonly ViewBuilder views;
@@ -120,7 +121,7 @@ sealed class NodeMachine
         voting = new VoterParts(config, HasMetOthers(config), Voters, Registers, strong, slots, swim, replicator, outbox, contents);
         Library = new LibraryParts(config, HasMetOthers(config), voting.Voter, Voters, strong, slots, swim, replicator, outbox);
         parts = new NodeParts([
-            identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
+            clock = new ClockMonitor(swim, replicator.Stamps), identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
             swim, replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper, Auctioneer, leases, .. voting.All, .. LossParts(config, claims),
@@ -201,7 +202,7 @@ sealed class NodeMachine
     /// <summary>Takes one input to its end.</summary>
     public void Handle(in NodeInput input, Now now, NodeEffects effects)
     {
-        var turn = new Turn(now, effects);
+        var turn = clock.BeginTurn(now, effects, parts);
         switch (input.Kind)
         {
             case NodeInputKind.Started:
@@ -310,13 +311,13 @@ sealed class NodeMachine
     }
 
     /// <summary>Everything this node knows, as of now. The same object as long as nothing changed.</summary>
-    public ClusterView View(Now now) => views.Build(now);
+    public ClusterView View(Now now) => views.Build(swim.Clock.Offset.Apply(now));
 
     /// <summary>The promises that are not being kept now, as far as this node can tell.</summary>
     public List<HealthProblem> CheckHealth(Now now)
     {
         List<HealthProblem> problems = [];
-        foreach (var part in parts.That<INodePart>()) part.CheckHealth(problems, now);
+        foreach (var part in parts.That<INodePart>()) part.CheckHealth(problems, swim.Clock.Offset.Apply(now));
         return problems;
     }
 

@@ -30,7 +30,7 @@ public static partial class IngressServices
             var (node, logger) = (provider.GetRequiredService<GossipNode>(), provider.GetRequiredService<ILogger<IngressServer>>());
             var orders = acme is null
                 ? null
-                : new CertificateOrders(acme, node.AskAsync, (secret, why) => NoCertificate(logger, $"{secret}", why), TimeProvider.System);
+                : new CertificateOrders(acme, node.AskAsync, (secret, why) => NoCertificate(logger, $"{secret}", why), node.ClusterTime);
             return IngressServer.StartAsync(http, https, node.ChangesSinceAsync, orders);
         }));
     }

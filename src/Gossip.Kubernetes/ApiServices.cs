@@ -41,8 +41,8 @@ public static class ApiServices
         public async Task StartAsync(CancellationToken ct)
         {
             var api = new KubernetesApi(
-                node.AskAsync, pods: () => node.Pods, hosts: [new Uri(options.Value.ApiUrl).Authority], changes: node.ChangesSinceAsync,
-                security: new ApiSecurity(() => node.Keyring));
+                node.AskAsync, node.ClusterTime, pods: () => node.Pods, hosts: [new Uri(options.Value.ApiUrl).Authority],
+                changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring));
             server = await ApiServer.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), ct);
         }
 

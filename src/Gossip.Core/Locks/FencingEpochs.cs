@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
 using Gossip.Core.Turns;
@@ -12,7 +11,7 @@ namespace Gossip.Core.Locks;
 /// A fencing token is an epoch times a million, plus a counter. Voters keep the counters in memory, and only the epoch is stored, in a
 /// register. So a lock needs no write to a disk, and a voter that has lost its counters is safe once it demands a new epoch.
 /// </summary>
-sealed class FencingEpochs(TextRegisters registers, IMemberList members)
+sealed class FencingEpochs(TextRegisters registers)
 {
     public const long TokensPerEpoch = 1_000_000;
 
@@ -36,7 +35,7 @@ sealed class FencingEpochs(TextRegisters registers, IMemberList members)
         if (EpochOf(text) > token / TokensPerEpoch) return null;
 
         // Safety does not rest on the clock. It keeps tokens growing in a cluster that starts again without any of its data.
-        var seconds = members.AgreedTime(now.Now).UnixMilliseconds / 1000;
+        var seconds = now.Wall.UnixMilliseconds / 1000;
         return Math.Max((token / TokensPerEpoch) + 1, seconds).ToString(CultureInfo.InvariantCulture);
     }, turn, (result, later) => done(result.Error is null ? EpochOf(result.Text) * TokensPerEpoch : null, later));
 

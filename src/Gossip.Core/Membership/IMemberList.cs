@@ -41,9 +41,6 @@ interface IMemberList
 
     /// <summary>Whether a node has just checked its name here, as it does before it joins.</summary>
     bool ExpectsNewcomer(Instant now) => false;
-
-    /// <summary>The time by most members' clocks, for an order that one wrong clock must not turn round.</summary>
-    WallTime AgreedTime(Now now) => now.Wall;
 }
 
 static class MemberListExtensions

@@ -27,6 +27,9 @@ readonly record struct MemberSync(
     /// <summary>Null from releases before 0.3.</summary>
     public SyncOrigin? Origin { get; init; }
 
+    /// <summary>Null from releases before 0.3. It is sent only after an <see cref="Origin"/>.</summary>
+    public ClockReading? Clock { get; init; }
+
     public static void Write(ref MessagePackWriter writer, in MemberSync message)
     {
         writer.WriteArrayHeader(Fields);
@@ -41,6 +44,7 @@ readonly record struct MemberSync(
             Codec.WriteAddress(ref writer, remembered.Address);
         }
         message.Origin?.Write(ref writer);
+        if (message.Origin is not null) message.Clock?.Write(ref writer);
     }
 
     public static MemberSync Read(ref MessagePackReader reader)
@@ -59,6 +63,10 @@ readonly record struct MemberSync(
         for (var i = 0; i < addresses.Length; i++)
             addresses[i] = new RememberedAddress(new NodeId(reader.ReadUInt64()), Codec.ReadAddress(ref reader));
         Codec.SkipRest(ref reader, fields - Fields);
-        return new MemberSync(replyTo, asks, members, addresses) { Origin = SyncOrigin.Read(ref reader) };
+        return new MemberSync(replyTo, asks, members, addresses)
+        {
+            Origin = SyncOrigin.Read(ref reader),
+            Clock = ClockReading.Read(ref reader),
+        };
     }
 }

@@ -28,6 +28,9 @@ sealed class ProbeCycle(
     /// <inheritdoc cref="IMemberList.LastMissedAck"/>
     public Instant? LastMissedAck { get; private set; }
 
+    /// <summary>When the last probe began.</summary>
+    public Instant SentAt => sentAt;
+
     NodeTimer TimeoutTimer => new(NodeTimerKind.ProbeTimeout, target.Value, seq);
 
     /// <summary>A newcomer gets its turn at a random place of what is left of this round.</summary>
@@ -110,7 +113,7 @@ sealed class ProbeCycle(
     public bool OnPing(in Ping ping, NodeAddress from, Turn turn)
     {
         if (ping.Target != self) return false;
-        var ack = new Ack(ping.Seq, self, table.Digest, ping.Origin, turn.Wall);
+        var ack = new Ack(ping.Seq, self, table.Digest, ping.Origin, turn.Now.MachineWall);
         if (ping.ByStream) outbox.SendFrame(ping.Origin, ack, turn);
         else outbox.Send(from, ack, turn);
         return true;

@@ -10,7 +10,7 @@ namespace Gossip.Core.Membership;
 /// somebody answers, both sides exchange their whole lists.
 /// </summary>
 /// <remarks>Messages: <see cref="MemberSync"/>. Timers: JoinRetry, DeadRetry.</remarks>
-sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, RandomStream random, Outbox outbox)
+sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, ClusterClock clock, RandomStream random, Outbox outbox)
 {
     /// <summary>Remembered addresses that a lone node asks at each try, beside all its seeds; the next time it asks the next.</summary>
     const int AskedAtOnce = 4;
@@ -125,7 +125,8 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Rando
         {
             var isLast = start + MemberSync.RecordsMost >= records.Length;
             var part = records.AsMemory(start, Math.Min(MemberSync.RecordsMost, records.Length - start));
-            outbox.SendFrame(to, new MemberSync(Address, asks && isLast, part, isLast ? remembered : default) { Origin = origin }, turn);
+            var sync = new MemberSync(Address, asks && isLast, part, isLast ? remembered : default);
+            outbox.SendFrame(to, sync with { Origin = origin, Clock = clock.Read(turn.Now) }, turn);
         }
     }
 
@@ -139,6 +140,7 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Rando
             return;
         }
         foreach (ref readonly var record in sync.Members.Span) beliefs.Learn(record, hearsay: true, turn);
+        if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now);
         foreach (var remembered in sync.RememberedAddresses.Span)
             if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node)
                 && !beliefs.Deleted.Contains(remembered.Node))
@@ -180,7 +182,8 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Rando
     void SendOwnRecord(NodeAddress to, bool asks, SyncReason reason, Turn turn)
     {
         MemberRecord[] own = [MemberRecord.Of(beliefs.Own, turn.Now)];
-        outbox.SendAlone(to, new MemberSync(Address, asks, own, default) { Origin = new SyncOrigin(gate.Cluster, reason) }, turn);
+        var origin = new SyncOrigin(gate.Cluster, reason);
+        outbox.SendAlone(to, new MemberSync(Address, asks, own, default) { Origin = origin, Clock = clock.Read(turn.Now) }, turn);
     }
 
     void WakeForTheDead(Turn turn)

@@ -36,7 +36,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     readonly Reunion reunion;
     readonly Refusals refusals;
     readonly RandomPeers peers;
-    readonly ClockWatch clock;
     readonly RandomStream random;
 
     /// <summary>When a sender was last told how it is spoken of.</summary>
@@ -60,8 +59,9 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         relay = new ProbeRelay(config.Timings, beliefs.Table, Health, outbox);
         detector = new FailureDetector(config, beliefs, probe, Health, outbox);
         refusals = new Refusals(config, beliefs, probe, Health);
-        clock = new ClockWatch(beliefs.Table);
-        reunion = new Reunion(config, beliefs, Gate = new ClusterGate(config, beliefs, Former), random.For("reunion"), outbox);
+        Clock = new ClusterClock(beliefs.Table);
+        Gate = new ClusterGate(config, beliefs, Former);
+        reunion = new Reunion(config, beliefs, Gate, Clock, random.For("reunion"), outbox);
         beliefs.Begin();
     }
 
@@ -70,6 +70,11 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
 
     public LocalHealth Health { get; }
     public ClusterGate Gate { get; }
+    public ClusterClock Clock { get; }
+
+    /// <summary>The error of the machine's clock that this node announces.</summary>
+    public TimeSpan ClockAhead { get; set; }
+
     public Reunion Reunion => reunion;
 
     public NodeId Self => config.Card.Id;
@@ -96,10 +101,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     }
 
     public bool ExpectsNewcomer(Instant now) => now < newcomer.Until && Find(newcomer.Node) is not { IsLive: true };
-
-    public WallTime AgreedTime(Now now) => clock.Agreed(now);
-
-    public void SkipTime(long milliseconds) => clock.Skip(milliseconds);
 
     /// <summary>The capacity this node last announced; at first, all that its card allows.</summary>
     public Capacity OwnCapacity => beliefs.Own.Capacity;
@@ -288,7 +289,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         LostRuntimes = Codec.Cut(capacity.LostRuntimes, CapacityNews.LostMost),
         HostFault = Codec.Cut(capacity.HostFault, CapacityNews.FaultMost),
         StoreDamage = Codec.Cut(capacity.StoreDamage, CapacityNews.DamageSent),
-        ClockAhead = clock.Ahead,
+        ClockAhead = ClockAhead,
     });
 
     /// <summary>Says goodbye: peers mark this node Left at once.</summary>
@@ -357,22 +358,12 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
             if (sender == ack.Node) relay.PassOn(ack, turn);
             return;
         }
-        if (probe.OnAck(ack, turn) && ack.Wall.UnixMilliseconds > 0 && clock.Take(ack.Node, ack.Wall, turn.Now)) TellClock(turn);
+        if (probe.OnAck(ack, turn) && ack.Wall.UnixMilliseconds > 0) Clock.OnAck(ack.Node, ack.Wall, probe.SentAt, turn.Now);
         refusals.OnAnswer(ack.Node);
         mismatches = ack.Digest == beliefs.Table.Digest ? 0 : mismatches + 1;
         if (mismatches < MismatchesMost || Find(ack.Node) is not { } member) return;
         mismatches = 0;
         reunion.Exchange(member.Address, asks: true, turn);
-    }
-
-    void TellClock(Turn turn)
-    {
-        Announce(OwnCapacity);
-        turn.Note(clock.Ahead == TimeSpan.Zero
-            ? new NodeNote(NoteLevel.Information, "ClockRight", config.Card.Name, "the machine's clock agrees with the other nodes again")
-            : new NodeNote(NoteLevel.Warning, "ClockOff", config.Card.Name,
-                $"the machine's clock is {Capacity.Tell(clock.Ahead)} most other nodes: correct it, for example with NTP; "
-                + "otherwise its writes may override later ones"));
     }
 
     /// <summary>Draws the consequences of the changes from an index on.</summary>

@@ -24,7 +24,7 @@ public readonly record struct Instant(long Ticks) : IComparable<Instant>
     public int CompareTo(Instant other) => Ticks.CompareTo(other.Ticks);
 }
 
-/// <summary>The wall clock, in milliseconds since 1970 UTC: for hybrid time and for people, never for a decision.</summary>
+/// <summary>The wall clock, in milliseconds since 1970 UTC.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WallTime(long UnixMilliseconds)
 {
@@ -33,10 +33,22 @@ public readonly record struct WallTime(long UnixMilliseconds)
 }
 
 /// <summary>
-/// Both clocks as the driver read them before it called. Timers, leases and suspicions use
-/// <see cref="Monotonic"/>, so that a step of the wall clock fires nothing.
+/// Both clocks at one moment. Timers, leases and suspicions use <see cref="Monotonic"/>. A driver passes the machine's wall clock, and
+/// the node replaces it by the cluster's time before any part sees it.
 /// </summary>
-readonly record struct Now(Instant Monotonic, WallTime Wall);
+readonly record struct Now(Instant Monotonic, WallTime Wall)
+{
+    /// <summary>Milliseconds by which the machine's wall clock is ahead of <see cref="Wall"/>.</summary>
+    public long MachineAhead { get; init; }
+
+    /// <summary>The node has restarted, and no peer has confirmed its time yet. Nothing may become due by <see cref="Wall"/>.</summary>
+    public bool IsWallUncertain { get; init; }
+
+    public WallTime MachineWall => new(Wall.UnixMilliseconds + MachineAhead);
+
+    /// <summary>Converts a time from the machine's clock, such as a runtime reports.</summary>
+    public WallTime FromMachine(WallTime time) => time == default ? time : new(time.UnixMilliseconds - MachineAhead);
+}
 
 /// <summary>
 /// A hybrid logical stamp: 48 bits of wall milliseconds, 16 bits of a counter. Ordered as a plain number.

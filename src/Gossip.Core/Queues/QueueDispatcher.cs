@@ -58,7 +58,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
     {
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
         var now = turn.Wall;
-        while (store.Index.Waiting.Min is { } first)
+        while (NextWaiting(turn) is { } first)
         {
             if (first.Due > now.UnixMilliseconds && first.Item.Wait > 0)
             {
@@ -76,6 +76,10 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
     {
         foreach (var session in sessions) session.Send(queue, host, safe, turn);
     }
+
+    /// <summary>Until a peer has confirmed the time, only items without a delay may start.</summary>
+    QueueEntry? NextWaiting(Turn turn) =>
+        turn.Now.IsWallUncertain ? store.Index.Waiting.FirstOrDefault(entry => entry.Item.Wait == 0) : store.Index.Waiting.Min;
 
     WorkerSession? NextWithRoom()
     {

@@ -70,6 +70,12 @@ sealed class QueueRouter : INodePart, IMemberObserver
         hasMoved = queues.Count > 0;
     }
 
+    public void OnClockStep(long step, Turn turn)
+    {
+        foreach (var queue in queues.Values) queue.Replica.Store.Reindex(turn.Wall);
+        if (queues.Count > 0) host.FlushSoon(turn);
+    }
+
     public void OnSynced(Turn turn)
     {
         host.HasSynced = true;

@@ -19,7 +19,6 @@ sealed class QueueStore(string queue, QueueHost host)
 
     readonly List<QueueEntry> unsaved = [];
     bool areKeysUnsaved;
-    long lastWall = long.MinValue;
     Instant expireAt;
 
     public QueueIndex Index { get; } = new();
@@ -85,13 +84,16 @@ sealed class QueueStore(string queue, QueueHost host)
         Expired.Clear();
     }
 
+    /// <summary>Computes again when each item is due, after the time has jumped.</summary>
+    public void Reindex(WallTime now)
+    {
+        foreach (var entry in Index.All) Index.Update(entry, entry.Item, now);
+    }
+
     /// <summary>Removes finished items that are too old or too many.</summary>
     public void Expire(Turn turn)
     {
-        var now = turn.Wall.UnixMilliseconds;
-        if (now + 1000 < lastWall) // The clock was set back.
-            foreach (var entry in Index.All) Index.Update(entry, entry.Item, turn.Wall);
-        lastWall = now;
+        var now = turn.Now.IsWallUncertain ? long.MinValue : turn.Wall.UnixMilliseconds;
         if (turn.Monotonic < expireAt && Index.Finished.Count < QueueLimits.Finished + ExpiryBatch) return;
         expireAt = turn.Monotonic + QueueHost.Heartbeat;
         List<KeyRange>? keys = null;

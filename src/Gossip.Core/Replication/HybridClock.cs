@@ -32,6 +32,15 @@ sealed class HybridClock
         else Last = remote;
     }
 
+    /// <summary>
+    /// Leaves a time that a wrong clock put in the future, or every later object would be created there. A cell's generation still
+    /// orders the writes to it.
+    /// </summary>
+    public void Rewind(WallTime wall)
+    {
+        if (FutureTimes.IsFuture(Last.UnixMilliseconds, wall.UnixMilliseconds)) Last = Stamp.At(wall);
+    }
+
     /// <summary>Our own stamp from before a restart: followed wherever it is.</summary>
     public void Restore(Stamp own)
     {

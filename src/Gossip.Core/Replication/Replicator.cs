@@ -87,6 +87,8 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     /// <summary>What only this node keeps.</summary>
     public OwnRecords Own => replica.Own;
 
+    public HybridClock Stamps => replica.Clock;
+
     public bool NeedsPeer => IsDamaged && !acceptsLoss;
 
     public Row? Find(Uid uid) => replica.Table.Find(uid);

@@ -147,6 +147,8 @@ static class Fields
     public const string Ended = "ended";
     /// <summary>Of a CronJob's own facts: the generation is the minute since 1970 of its last tick, the value its second.</summary>
     public const string Ticked = "ticked";
+    /// <summary>Of a CronJob's own facts: its last tick while <see cref="Ticked"/> lies in the future. See <c>CronTicks</c>.</summary>
+    public const string Rewound = "rewound";
     /// <summary>Of a CronJob's own facts: the generation is the second since 1970 at which a Job of it last succeeded.</summary>
     public const string LastSuccess = "last-success";
     /// <summary>Of an object's own facts: the last event that its controller reported.</summary>

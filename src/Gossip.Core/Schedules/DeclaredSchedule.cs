@@ -19,6 +19,7 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
     readonly List<TickRunner> runners = [];
     readonly long standbyDelay = StandbyDelay + (long)(StableHash.Mix(StableHash.Of(spec.Name), context.Members.Self.Value) % 200);
     long ownTrigger;
+    long? futureSince;
     bool isRegistered, isRegistering;
 
     public ScheduleSpec Spec => spec;
@@ -36,7 +37,8 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
         runners.RemoveAll(runner => runner.Step == TickStep.Done);
         if (!isRegistered && !isRegistering && !context.IsStopping) Register(turn);
         var isUnlocked = !spec.NeedsMajority && !context.HasMajority;
-        long? wakeAt = null;
+        var wakeAt = RewindIfInFuture(now, isUnlocked, turn);
+        if (isUnlocked && wakeAt is not null) return wakeAt;
         List<TickId?> due = [];
         if (isRegistered && !isUnlocked && !context.IsStopping)
             foreach (var tick in Record.Pending(Record.Known, now))
@@ -46,6 +48,30 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
         foreach (var tick in due)
             if (!runners.Exists(runner => runner.Only == tick)) Add(tick).Lock(turn);
         return isUnlocked && !context.IsStopping ? AdvanceUnlocked(now, turn) : wakeAt;
+    }
+
+    /// <summary>Discards progress that a wrong clock stored. Returns when to look again, or null if there is no such progress.</summary>
+    long? RewindIfInFuture(long now, bool isUnlocked, Turn turn)
+    {
+        if (!FutureTimes.IsFuture(Record.Known.Settled, now))
+        {
+            futureSince = null;
+            return null;
+        }
+        var wait = (long)FutureTimes.ConfirmAfter.TotalMilliseconds;
+        var since = Math.Min(futureSince ?? now, now);
+        futureSince = since;
+        if (now < since + wait) return since + wait;
+        futureSince = now;
+        turn.Note(new NodeNote(
+            NoteLevel.Warning, "ScheduleRewound", spec.Name, "its last tick lies in the future, so a clock was wrong: it goes on from now"));
+        if (isUnlocked)
+        {
+            Record.RewindLocally(since);
+            return null;
+        }
+        Record.Update((stored, at) => FutureTimes.IsFuture(stored.Settled, at) ? stored.Rewind(since) : null, turn, (_, _) => { });
+        return now + wait;
     }
 
     long TurnAt(TickId tick)
@@ -63,7 +89,7 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
         Record.Update(
             (stored, _) => stored.Spec == spec.Text
                 ? null
-                : stored with { Spec = spec.Text, Settled = Math.Max(stored.Settled, declaredAt) },
+                : stored with { Spec = spec.Text, Settled = Math.Max(stored.Settled, Record.DeclaredAt) },
             turn, (stored, _) => (isRegistering, isRegistered) = (false, stored is not null));
     }
 

@@ -9,8 +9,6 @@ namespace Gossip.Core.Schedules;
 /// <summary>What the schedules of one node share.</summary>
 sealed class ScheduleContext(string host, TextRegisters registers, LockClient locks, LockPeers peers, IMemberList members)
 {
-    const long MaxClockError = 500;
-
     long lastRunId;
 
     public string Host => host;
@@ -31,9 +29,7 @@ sealed class ScheduleContext(string host, TextRegisters registers, LockClient lo
 
     public static ObjectName RegisterOf(string schedule) => TextRegisters.NameOf($"gossip-schedule-{schedule}");
 
-    /// <summary>This node's clock, unless most others disagree: one clock that is hours ahead must not use up the coming ticks.</summary>
-    public long Now(Turn turn) => members.AgreedTime(turn.Now).UnixMilliseconds is var agreed
-        && Math.Abs(agreed - turn.Wall.UnixMilliseconds) > MaxClockError ? agreed : turn.Wall.UnixMilliseconds;
+    public long Now(Turn turn) => turn.Wall.UnixMilliseconds;
 
     public long NextRunId() => ++lastRunId;
 }

@@ -18,6 +18,7 @@ static class ScheduleJson
         ["lastTrigger"] = state.LastTrigger,
         ["lastRun"] = state.LastRun is { } last ? Write(last) : null,
         ["next"] = state.Next,
+        ["rewoundFrom"] = state.RewoundFrom,
     }.ToJsonString();
 
     /// <summary>Null if there is no text, or somebody has edited the Lease beyond repair. The schedule then starts afresh.</summary>
@@ -33,6 +34,7 @@ static class ScheduleJson
             {
                 LastTrigger = Time(json["lastTrigger"]),
                 LastRun = json["lastRun"] is { } last ? ReadRun(last) : null,
+                RewoundFrom = json["rewoundFrom"] is { } from ? Time(from) : 0,
                 Next = json["next"] is { } next ? Time(next) : null,
             };
         }

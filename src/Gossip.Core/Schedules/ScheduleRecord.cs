@@ -11,6 +11,7 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
     long unlockedUntil;
 
     public ScheduleSpec Spec => spec;
+    public long DeclaredAt { get; private set; } = declaredAt;
     public ScheduleState Known { get; private set; } = new(spec.Text, declaredAt, [], []);
 
     /// <summary>When this node last saw it change.</summary>
@@ -22,6 +23,14 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
         if (context.Registers.CopyVersion(register) <= version) return;
         var copy = context.Registers.Copy(register);
         (Known, version, ChangedAt) = (ScheduleJson.Read(copy.Text) ?? Known, copy.Version, now);
+    }
+
+    public void OnClockStep(long step)
+    {
+        DeclaredAt += step;
+        ChangedAt += step;
+        if (version == 0) Known = Known with { Settled = DeclaredAt };
+        if (step < -FutureTimes.Tolerance && unlockedUntil > 0) unlockedUntil += step;
     }
 
     /// <summary>A side without a majority has run the ticks up to this time.</summary>
@@ -36,7 +45,18 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
         if (NextTick(known, now) is { } next) yield return new TickId(next, IsTriggered: false);
     }
 
-    public long? NextTick(ScheduleState known, long now) => spec.NextTick(Math.Max(known.Settled, unlockedUntil), now);
+    public long? NextTick(ScheduleState known, long now)
+    {
+        var last = Math.Max(known.Settled, unlockedUntil);
+
+        // If the clock was wrong when the progress was rewound, it has jumped back over ticks that ran before. They were not missed.
+        if (last < known.RewoundFrom && known.RewoundFrom <= now && spec.NextAfter(last) <= now - ScheduleSpec.MissedAfter)
+            last = known.RewoundFrom;
+        return spec.NextTick(last, now);
+    }
+
+    /// <summary>For a side without a majority, which cannot store it.</summary>
+    public void RewindLocally(long now) => Known = Known.Rewind(now);
 
     /// <param name="change">Given the stored state and the time. Returns null to write nothing.</param>
     /// <param name="done">Given the stored state; null if the voters did not respond.</param>

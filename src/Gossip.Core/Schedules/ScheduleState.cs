@@ -24,11 +24,17 @@ sealed record ScheduleState(string Spec, long Settled, ImmutableArray<TickRun> R
     public long LastTrigger { get; init; }
     public TickRun? LastRun { get; init; }
 
+    /// <summary>What <see cref="Settled"/> was before it was found to lie in the future; zero if it never was.</summary>
+    public long RewoundFrom { get; init; }
+
     /// <summary>For hosts that do not declare the schedule.</summary>
     public long? Next { get; init; }
 
     /// <summary>The host that has the first right to the next tick.</summary>
     public string? Host => Running is [.., var newest] ? newest.Host : LastRun?.Host;
+
+    /// <summary>Discards progress that lies in the future, so that the ticks from now on are due.</summary>
+    public ScheduleState Rewind(long now) => this with { Settled = now, RewoundFrom = Settled };
 
     /// <summary>Records that a host runs a tick: a new one, a triggered one, or one whose earlier run was interrupted.</summary>
     public ScheduleState Start(TickId tick, string host, long token, long now)

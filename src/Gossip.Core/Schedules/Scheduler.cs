@@ -71,9 +71,16 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
         if (armed?.Ticks == (long)timer.Epoch) armed = null;
     }
 
+    public void OnClockStep(long step, Turn turn)
+    {
+        context.IsDirty = true;
+        context.MajorityChangedAt += step;
+        foreach (var schedule in schedules) schedule.Record.OnClockStep(step);
+    }
+
     public void OnSettled(Turn turn)
     {
-        if (schedules.Count == 0) return;
+        if (schedules.Count == 0 || turn.Now.IsWallUncertain) return;
         var now = context.Now(turn);
         if (context.IsDirty || seenVersion != tables.Version || now >= WakeAt || now < lastLook) Advance(now, turn);
         if (WakeAt is not { } wakeAt) return;

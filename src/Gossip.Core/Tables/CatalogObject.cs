@@ -57,9 +57,7 @@ sealed class CatalogObject
     {
         Rollout = Rollouts.Rollout.Read(own?.Greatest(Fields.Rollout));
         End = JobEnd.Read(own?.Greatest(Fields.Ended));
-        LastTick = own?.Greatest(Fields.Ticked) is { } tick
-            ? new WallTime(1000 * (60L * tick.Generation + (tick.Value.Span is [var second] ? second : 0)))
-            : null;
+        LastTick = CronTicks.Last(own?.Greatest(Fields.Ticked), own?.Greatest(Fields.Rewound));
         LastSuccess = own?.Greatest(Fields.LastSuccess) is { } success ? new WallTime(1000L * success.Generation) : null;
     }
 

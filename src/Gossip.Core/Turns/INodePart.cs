@@ -50,6 +50,9 @@ interface INodePart
     /// <summary>From now on the tables are believed: a session with a peer is over, or there are no peers. Once in a node's life.</summary>
     void OnSynced(Turn turn) { }
 
+    /// <summary>The cluster's time has jumped by this many milliseconds, so what was computed from it is out of date.</summary>
+    void OnClockStep(long step, Turn turn) { }
+
     /// <summary>What the turn had to say was sent.</summary>
     void OnSent(Turn turn) { }
 

@@ -66,6 +66,11 @@ sealed class NodeParts
         foreach (var part in parts) part.OnSynced(turn);
     }
 
+    public void ClockStep(long step, Turn turn)
+    {
+        foreach (var part in parts) part.OnClockStep(step, turn);
+    }
+
     public void Sent(Turn turn)
     {
         foreach (var part in parts) part.OnSent(turn);

@@ -15,7 +15,7 @@ readonly record struct Turn(Now Now, NodeEffects Effects)
     /// <summary>What timers, leases and suspicions count by.</summary>
     public Instant Monotonic => Now.Monotonic;
 
-    /// <summary>What people read; never for a decision.</summary>
+    /// <summary>The cluster's time of day.</summary>
     public WallTime Wall => Now.Wall;
 
     /// <inheritdoc cref="NodeEffects.Send"/>

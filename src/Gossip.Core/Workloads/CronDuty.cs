@@ -20,22 +20,31 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
     static readonly TimeSpan LookAgain = TimeSpan.FromMinutes(1);
 
     readonly HashSet<Uid> writing = []; // looked up only
+    readonly FutureTimes future = new(), futureCreations = new();
 
     public bool IsFor(ObjectKind kind) => kind is CronJobKind;
 
-    public void Forget(Uid uid) => writing.Remove(uid);
+    public void Forget(Uid uid)
+    {
+        writing.Remove(uid);
+        future.Forget(uid);
+        futureCreations.Forget(uid);
+    }
 
     public Instant? Look(CatalogObject cron, Turn turn)
     {
         if (writing.Contains(cron.Uid) || CronTerms.Read(cron.Json, out _) is not { } terms) return null;
-        terms = terms with { Created = DateTimeOffset.FromUnixTimeSeconds(cron.CreatedAt.UnixMilliseconds / 1000) };
+        var created = futureCreations.Correct(cron.Uid, new WallTime(cron.CreatedAt.UnixMilliseconds), turn.Now);
+        terms = terms with { Created = DateTimeOffset.FromUnixTimeSeconds(created.UnixMilliseconds / 1000) };
         var now = turn.Wall.ToDateTimeOffset();
         var jobs = slots.Objects.Between(JobName(cron, "0"), JobName(cron, ":")) // ':' comes after the digits
             .Where(job => job is { IsDeleting: false, NameConflict: false } && CronOwner.Of(job) == cron.Uid).ToArray();
         RecordSuccess(cron, jobs, turn);
         Tidy(jobs, terms, turn);
         if (terms.IsSuspended) return null;
-        var last = cron.LastTick?.ToDateTimeOffset() ?? DateTimeOffset.FromUnixTimeMilliseconds(cron.CreatedAt.UnixMilliseconds);
+        var stored = cron.LastTick ?? new WallTime(cron.CreatedAt.UnixMilliseconds);
+        var last = future.Correct(cron.Uid, stored, turn.Now).ToDateTimeOffset();
+        if (last != stored.ToDateTimeOffset() && now - last < FutureTimes.ConfirmAfter) return turn.Monotonic + FutureTimes.ConfirmAfter;
         if (terms.LastWithin(last, now) is { } tick) Tick(cron, terms, tick, now, jobs, turn);
         var next = terms.NextAfter(now) - now;
         return turn.Monotonic + (next < LookAgain ? next.Value : LookAgain);
@@ -57,8 +66,9 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
             facts.Report(cron.Uid, new ControllerEvent(false, "SuccessfulCreate", $"Created job {name.Name}"), turn);
         }
         writing.Add(cron.Uid);
-        var (minute, second) = ((uint)(tick.ToUnixTimeSeconds() / 60), new[] { (byte)tick.Second });
-        facts.Raise(cron.Uid, Fields.Ticked, minute, second, turn, (_, _) => writing.Remove(cron.Uid));
+        var (field, generation, value) =
+            CronTicks.Write(tick, facts.NumberOf(cron.Uid, Fields.Ticked), facts.NumberOf(cron.Uid, Fields.Rewound));
+        facts.Raise(cron.Uid, field, generation, value, turn, (_, _) => writing.Remove(cron.Uid));
     }
 
     /// <summary>Why a tick gets no Job now; null if it does.</summary>
@@ -115,7 +125,8 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         foreach (var (failed, kept) in new[] { (false, terms.KeptSucceeded), (true, terms.KeptFailed) })
             Delete(
                 jobs.Where(job => job.End is { } end && end.Failure.Length > 0 == failed)
-                    .OrderByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)), turn);
+                    .OrderBy(job => FutureTimes.IsFuture(job.CreatedAt.UnixMilliseconds, turn.Wall.UnixMilliseconds))
+                    .ThenByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)), turn);
     }
 
     void Delete(IEnumerable<CatalogObject> jobs, Turn turn)

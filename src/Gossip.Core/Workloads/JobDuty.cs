@@ -15,10 +15,15 @@ namespace Gossip.Core.Workloads;
 sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowWriter writer, WorkloadFacts facts) : IDuty
 {
     readonly HashSet<Uid> writing = []; // looked up only
+    readonly FutureTimes future = new();
 
     public bool IsFor(ObjectKind kind) => kind is WorkloadKind { RunsToEnd: true };
 
-    public void Forget(Uid uid) => writing.Remove(uid);
+    public void Forget(Uid uid)
+    {
+        writing.Remove(uid);
+        future.Forget(uid);
+    }
 
     public Instant? Look(CatalogObject job, Turn turn)
     {
@@ -26,9 +31,9 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
         if (CronOwner.Of(job) is { } owner && tables.Covers(owner) && tables.Find(owner) is null) return Delete(job, turn);
         var terms = JobTerms.Read(job.Json);
         if (job.End is { } end)
-            return terms.KeptFor is not { } kept ? null : Wait(end.At.UnixMilliseconds, kept, turn) ?? Delete(job, turn);
+            return terms.KeptFor is not { } kept ? null : Wait(job, end.At.UnixMilliseconds, kept, turn) ?? Delete(job, turn);
         var start = JobPods.StartOf(job);
-        var due = terms.Deadline is { } deadline && start is { } from ? Wait(from.UnixMilliseconds, deadline, turn) : null;
+        var due = terms.Deadline is { } deadline && start is { } from ? Wait(job, from.UnixMilliseconds, deadline, turn) : null;
         var isLate = terms.Deadline is not null && start is not null && due is null;
         if (JobRules.EndOf(terms, JobPods.ProgressOf(job, slots, members), isLate) is not var (failure, message)) return due;
         writing.Add(job.Uid);
@@ -37,8 +42,9 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
     }
 
     /// <summary>When so much time has passed by the wall clock; null when it has.</summary>
-    static Instant? Wait(long from, TimeSpan time, Turn turn)
+    Instant? Wait(CatalogObject job, long stored, TimeSpan time, Turn turn)
     {
+        var from = future.Correct(job.Uid, new WallTime(stored), turn.Now).UnixMilliseconds;
         var left = TimeSpan.FromMilliseconds(from - turn.Wall.UnixMilliseconds) + time;
         return left > TimeSpan.Zero ? turn.Monotonic + left : null;
     }

@@ -54,7 +54,7 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
                 Give(volume, claim, turn);
         }
         else if (claims.Volumes.FirstOrDefault(volume => volume.IsOf(claim.Uid)) is { } given)
-            Write(claim.Uid, new VolumeBinding(Stamp.At(members.AgreedTime(turn.Now)), given.Name).ToCell(members.Self), turn);
+            Write(claim.Uid, new VolumeBinding(Stamp.At(turn.Wall), given.Name).ToCell(members.Self), turn);
         else if (claims.ChoiceFor(claim, taken) is { } choice)
         {
             taken.Add(choice.Name);

@@ -78,6 +78,8 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
         if (change.ChangesLiveness) TouchAll(turn);
     }
 
+    public void OnClockStep(long step, Turn turn) => TouchAll(turn);
+
     public void OnTimer(NodeTimer timer, Turn turn)
     {
         if (turn.Monotonic >= wakesAt) wakesAt = null;
@@ -116,7 +118,9 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     Instant? Look(Uid uid, Turn turn)
     {
         if (slots.Objects.Find(uid) is { IsDeleting: false, NameConflict: false } held && keepership.KeeperOf(uid) == members.Self)
-            return keepership.Keeps(uid, turn.Monotonic) ? Perform(held, turn) : turn.Monotonic + LookAgain;
+            return keepership.Keeps(uid, turn.Monotonic) && !turn.Now.IsWallUncertain
+                ? Perform(held, turn)
+                : turn.Monotonic + LookAgain;
         foreach (var duty in duties) duty.Forget(uid);
         return null;
     }

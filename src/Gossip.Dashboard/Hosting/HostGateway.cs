@@ -18,7 +18,8 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, C
     static readonly string[] ProxyHeaders =
         ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Original-For", "X-Original-Host", "X-Real-IP"];
 
-    readonly Lazy<KubernetesApi> api = new(() => new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync));
+    readonly Lazy<KubernetesApi> api =
+        new(() => new KubernetesApi(node.AskAsync, node.ClusterTime, pods: () => node.Pods, changes: node.ChangesSinceAsync));
 
     protected override ApiAnswer? RefuseVisitor(HttpContext context) => HasPolicy(context) || IsLocal(context)
         ? null

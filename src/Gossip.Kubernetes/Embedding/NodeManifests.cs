@@ -28,7 +28,7 @@ sealed partial class NodeManifests : IGossipManifests
     {
         (this.node, logger) = (node, node.App.Logger);
         route = new(() => Routes.Build(
-            new ObjectEndpoints(new ClusterAccess(node.AskAsync, node.App.Time, null, node.ChangesSinceAsync)).Map));
+            new ObjectEndpoints(new ClusterAccess(node.AskAsync, node.ClusterTime, null, node.ChangesSinceAsync)).Map));
     }
 
     public async Task ApplyAsync(string manifest, CancellationToken cancel = default)

@@ -54,6 +54,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     }
 
     internal HostApp App { get; }
+    internal TimeProvider ClusterTime => field ??= new Loop.ClusterTime(() => running?.Loop);
     internal GossipOptions Options => options;
 
     /// <summary>For calls that cannot wait for the start. Null before it and after the stop.</summary>

@@ -77,6 +77,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     public Action<HostEvent>? Signalled { get; set; }
 
     public TimeProvider Time { get; }
+    public Core.Membership.ClockOffset ClockOffset => machine.Members.Clock.Offset;
 
     /// <summary>True once the node's tables are as good as its peers', or it has none.</summary>
     public bool IsSynced => isSynced;

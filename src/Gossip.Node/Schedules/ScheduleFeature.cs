@@ -82,7 +82,7 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
                 stop.ThrowIfCancellationRequested();
                 using var tracked = context.App.Track(name);
                 var due = DateTimeOffset.FromUnixTimeMilliseconds(run.Tick.At);
-                var late = context.App.Time.GetUtcNow() - due;
+                var late = context.Loop.ClockOffset.Apply(context.App.Now).Wall.ToDateTimeOffset() - due;
                 delay.Record(Math.Max(0, late.TotalSeconds), new KeyValuePair<string, object?>("name", name));
                 LogStarting(logger, id, run.Attempt);
                 await schedule.Run(new ScheduleTick

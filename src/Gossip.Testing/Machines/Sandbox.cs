@@ -80,7 +80,7 @@ sealed class Sandbox : ISandbox
     }
 
     /// <summary>Otherwise the node would trust its peers' last reported time more than its own clock.</summary>
-    public void OnSkipped(long milliseconds) => loop?.Stepped.Machine.Members.SkipTime(milliseconds);
+    public void OnSkipped(long milliseconds) => loop?.Stepped.Machine.Members.Clock.Skip(milliseconds);
 
     public void Disconnect() => port.Close();
 
