@@ -121,7 +121,7 @@ sealed class NodeMachine
         Library = new LibraryParts(config, HasMetOthers(config), voting.Voter, Voters, strong, slots, swim, replicator, outbox);
         parts = new NodeParts([
             identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
-            swim, replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
+            swim, WatchAuthority(config), replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper, Auctioneer, leases, .. voting.All, .. LossParts(config, claims),
             budgetKeeper, evictor, Rebalancer, Spreader,
@@ -287,9 +287,13 @@ sealed class NodeMachine
     void OnSeeds(SeedReport seeds, Turn turn)
     {
         swim.OnSeeds(seeds, turn);
+        swim.AuthorityWatch!.OnSeeds(seeds);
         alone.OnSeeds(seeds, turn);
         voting.Founder.OnSeeds(seeds);
     }
+
+    AuthorityWatch WatchAuthority(NodeConfig config) =>
+        swim.AuthorityWatch = new AuthorityWatch(config, swim, HasMetOthers(config), alone.HadPeers, () => Voters.List is not null);
 
     [MemberNotNull(nameof(deletion))]
     INodePart[] LossParts(NodeConfig config, ClaimBook claims) =>

@@ -20,7 +20,7 @@ public class RoutingTests
     public void Features_do_not_judge_links() => Assert.All(
         FilesWith(@"\b(PeerLink|LinkPaths|DownPaths)\b", "src"), file => Assert.Matches("^Gossip.Core/(Links|Membership)/", file));
 
-    static IEnumerable<string> FilesWith(string pattern, string folder) => Repository.Sources(folder)
+    internal static IEnumerable<string> FilesWith(string pattern, string folder) => Repository.Sources(folder)
         .Where(file => Regex.IsMatch(File.ReadAllText(file), pattern))
         .Select(file => Repository.Relative(file)[(folder.Length + 1)..]).Order(StringComparer.Ordinal);
 }

@@ -24,6 +24,9 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
     const int TriesMost = 5;
     static readonly TimeSpan TryAgain = TimeSpan.FromMilliseconds(400);
 
+    /// <summary>An eviction also ends the pod's replacement on the other side of a partition, once that heals.</summary>
+    public bool MayMovePods => members.Authority.MayProceed;
+
     sealed class Case
     {
         public required PodRun Run { get; init; }

@@ -14,6 +14,7 @@ sealed class PodMover(MoveReasons reasons, Evictor evictor)
     /// <param name="moved">Remembers it when its budget allowed it.</param>
     public void Move(PodRun run, string why, Turn turn, MovedPods? moved = null)
     {
+        if (!evictor.MayMovePods) return;
         IsMoving = true;
         reasons.Add(run, why);
         evictor.Evict(run, dryRun: false, (verdict, _, later) =>

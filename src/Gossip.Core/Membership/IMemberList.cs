@@ -14,6 +14,9 @@ interface IMemberList
     /// <summary>The ring: live members (this node included) in order of id, which is a hash of the name.</summary>
     ReadOnlySpan<Member> Live { get; }
 
+    /// <summary>What this node may decide now.</summary>
+    Authority Authority => Authority.Count(this);
+
     /// <summary>How many members of an earlier life of this node have not been heard of in this one.</summary>
     int Missed => 0;
 

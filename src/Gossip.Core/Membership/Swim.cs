@@ -79,6 +79,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public LinkTable Links => beliefs.Links;
     public TimeSpan RoundTrip(NodeId node) => Links.RoundTrip(node);
     public TimeSpan SlowestRoundTrip => Links.SlowestRoundTrip;
+    public AuthorityWatch? AuthorityWatch { get; set; }
+    public Authority Authority => AuthorityWatch?.Current ?? Authority.Count(this);
     public int Missed => beliefs.Missed;
     public Instant? LastMissedAck => probe.LastMissedAck;
     public bool ReachesNobody { get; private set; }

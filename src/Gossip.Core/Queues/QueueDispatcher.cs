@@ -97,11 +97,13 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
         else if (report.Outcome == RunOutcome.Released) store.Merge(item.To(ItemState.Waiting, now), now);
         else
         {
-            var failed = item with { Failures = item.Failures + 1, Error = report.Error };
+            // The partition may be the cause, and the majority is running the item too. So the attempt does not count.
+            var counts = host.Members.Authority is not { IsOutnumbered: true, MayProceed: false };
+            var failed = item with { Failures = item.Failures + (counts ? 1 : 0), Error = report.Error };
             store.Merge(
-                failed.Failures >= Policy.MaxAttempts
+                counts && failed.Failures >= Policy.MaxAttempts
                     ? failed.To(ItemState.Dead, now)
-                    : failed.To(ItemState.Waiting, now, Policy.DelayAfter(failed.Failures, host.Random.Unit())),
+                    : failed.To(ItemState.Waiting, now, Policy.DelayAfter(item.Failures + 1, host.Random.Unit())),
                 now);
         }
     }

@@ -42,6 +42,9 @@ public sealed record ReplaceObject(ObjectName Name, ulong IfVersion, ImmutableAr
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
 {
+    /// <summary>No user asked for it: it rests on no member having the workload, so it needs a node that may decide.</summary>
+    internal bool IsRetirement { get; init; }
+
     /// <summary>The version at which the object was read on this node; 0 for whatever it is now. Not of derived pods.</summary>
     public ulong IfVersion { get; init; }
 

@@ -116,6 +116,8 @@ sealed class RequestHandler(
         {
             CreateObject create => Create(id, create, turn),
             ReplaceObject replace => Replace(id, replace, turn),
+            DeleteObject { IsRetirement: true } when order is { MayRetire: false } =>
+                new Refused(RefusedBecause.Unavailable, "a node that is out of reach may still use it: retry when the node is back"),
             _ => Delete(id, (DeleteObject)request, turn),
         };
         if (refused is not null) Respond(id, NameOf(request), refused, turn);
@@ -129,7 +131,7 @@ sealed class RequestHandler(
             return new Refused(RefusedBecause.NotFound, $"the namespace {create.Name.Namespace} has been deleted");
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
-        var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent };
+        var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent, IsProvisional = order?.IsUnjoined == true };
         List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes())];
         foreach (var field in fields)
             if (!ObjectRules.IsNull(field)) cells.Add((field.Path, field.Json));

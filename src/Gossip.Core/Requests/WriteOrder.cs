@@ -21,10 +21,19 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
 {
     const int Homes = 2;
 
+    const string Unjoined = "this node has not joined its cluster yet. If the cluster has an object of this name, that one will count. "
+        + "Check the node's seeds and the network, or use another node";
+
     readonly List<Action<Turn>> deferred = [];
     bool hasSynced;
 
     public ReadOnlySpan<Type> Questions => new[] { typeof(RefreshObject) };
+
+    /// <summary>The node cannot know which names the cluster has.</summary>
+    public bool IsUnjoined => members.Authority.State == AuthorityState.Unjoined || (members.Missed > 0 && members.All.Length == 1);
+
+    /// <summary>No node that this one has yet to hear from can be using an object.</summary>
+    public bool MayRetire => members.Authority.MayDecide && members.Missed == 0;
 
     public void OnSynced(Turn turn)
     {
@@ -69,7 +78,7 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
         return (locks.Unreachable ?? UnreachableNodes()) is { } unreachable
             ? $"{unreachable} cannot be reached. If the object is changed there too, the two writes will be merged. "
                 + "Remove a node that is gone for good with: kubectl delete node NAME"
-            : "";
+            : IsUnjoined ? Unjoined : "";
     }
 
     /// <summary>One home after the other, in ring order, so that two writers cannot each hold what the other waits for.</summary>

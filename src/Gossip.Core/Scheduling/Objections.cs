@@ -32,7 +32,7 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
         if (slot.IsGated) return new("is held by its scheduling gates", TimeSpan.Zero);
         if (slots.LacksClass(slot)) return new(PendingReason.LacksClass(slot.Template), soon);
         if (slot.LacksVoters) return new(PendingReason.LacksVoters, soon);
-        if (slot.Template.StopsAlone && Connectivity.Of(members) is { IsAlone: true } alone) return new(alone.ToString(), soon);
+        if (slot.Template.StopsAlone && members.Authority is { HasMajority: false } alone) return new(alone.ToString(), soon);
         if (run.Epoch < slot.NextEpoch)
             return new(string.Create(CultureInfo.InvariantCulture, $"stale: asked for epoch {run.Epoch}, {slot.NextEpoch} is next"), soon);
         if (slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)

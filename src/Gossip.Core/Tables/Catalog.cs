@@ -17,6 +17,10 @@ sealed class Catalog
     readonly Dictionary<ObjectName, SortedSet<Uid>> byName = []; // looked up only
     readonly SortedSet<ObjectName> names = [];
     readonly Dictionary<KindRole, SortedSet<Uid>> byRole = []; // looked up only
+    readonly SortedSet<Uid> overruled = [];
+
+    /// <summary>Provisional objects that lost their name.</summary>
+    public IEnumerable<CatalogObject> Overruled => overruled.Select(uid => byUid[uid]);
 
     /// <summary>In order of uid.</summary>
     public IEnumerable<CatalogObject> All => byUid.Values;
@@ -74,6 +78,7 @@ sealed class Catalog
         if (change.After is not { } row)
         {
             if (!byUid.Remove(change.Uid, out var gone)) return null;
+            overruled.Remove(gone.Uid);
             var left = byName[gone.Name];
             left.Remove(gone.Uid);
             if (left.Count == 0 && names.Remove(gone.Name)) byName.Remove(gone.Name);
@@ -108,19 +113,25 @@ sealed class Catalog
             var conflict = !candidate.IsDeleting && candidate != counting;
             if (candidate.NameConflict == conflict) continue;
             candidate.NameConflict = conflict;
+            if (conflict && candidate.Birth.IsProvisional) overruled.Add(candidate.Uid);
+            else overruled.Remove(candidate.Uid);
             turned.Add(candidate);
         }
         return turned;
     }
 
-    /// <summary>Of two copies of a register the later version counts, of two claims the one bound first, else the later birth.</summary>
+    /// <summary>
+    /// Of two copies of a register the later version counts, and of two claims the one bound first. Otherwise a provisional object
+    /// loses: to a regular one, and to an earlier provisional one. Of two regular objects the later counts.
+    /// </summary>
     static bool Outranks(CatalogObject one, CatalogObject other)
     {
         if (one.Count != other.Count) return one.Count > other.Count;
         var (bound, rival) = (ClaimBinding.FirstUseOf(one), ClaimBinding.FirstUseOf(other));
-        return (bound?.At, bound?.Node) != (rival?.At, rival?.Node)
-            ? bound?.Precedes(rival) == true
-            : one.CreatedAt.CompareTo(other.CreatedAt) >= 0;
+        if ((bound?.At, bound?.Node) != (rival?.At, rival?.Node)) return bound?.Precedes(rival) == true;
+        if (one.Birth.IsProvisional != other.Birth.IsProvisional) return other.Birth.IsProvisional;
+        var isLater = one.CreatedAt.CompareTo(other.CreatedAt) >= 0;
+        return one.Birth.IsProvisional ? !isLater : isLater;
     }
 
     /// <summary>Null when it cannot be read.</summary>

@@ -7,11 +7,11 @@ namespace Gossip.Core.Tables;
 
 /// <summary>
 /// The birth cell of an object row: what it is, for ever. MessagePack [kind, namespace, name, apiVersion], and where its namespace has a
-/// row, the writer and seq of that row's uid; then true, where it is a register's copy.
+/// row, the writer and seq of that row's uid; then whether it is a register's copy; then true, where it is provisional.
 /// </summary>
 readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
 {
-    const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7;
+    const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7, FieldsOfProvisional = 8;
 
     /// <summary>The very namespace that it was made in: it goes with that one, and is no part of a later one of the same name.</summary>
     public Uid Parent { get; init; }
@@ -19,21 +19,25 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
     /// <summary>The row only shows what a register of the voters holds.</summary>
     public bool IsCopy { get; init; }
 
+    /// <summary>Its node could not check that the name was free, so it loses to the cluster's object of that name.</summary>
+    public bool IsProvisional { get; init; }
+
     public byte[] ToBytes()
     {
         var buffer = new ArrayBufferWriter<byte>(64);
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(IsCopy ? FieldsOfCopy : Parent == Uid.None ? Fields : FieldsWithParent);
+        writer.WriteArrayHeader(IsProvisional ? FieldsOfProvisional : IsCopy ? FieldsOfCopy : Parent == Uid.None ? Fields : FieldsWithParent);
         writer.Write(Name.Kind);
         writer.Write(Name.Namespace);
         writer.Write(Name.Name);
         writer.Write(ApiVersion);
-        if (IsCopy || Parent != Uid.None)
+        if (IsProvisional || IsCopy || Parent != Uid.None)
         {
             writer.Write(Parent.Birth.Writer.Value);
             writer.Write(Parent.Birth.Seq);
         }
-        if (IsCopy) writer.Write(true);
+        if (IsProvisional || IsCopy) writer.Write(IsCopy);
+        if (IsProvisional) writer.Write(true);
         writer.Flush();
         return buffer.WrittenSpan.ToArray();
     }
@@ -48,8 +52,16 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
         return fields < FieldsWithParent ? birth : birth with
         {
             Parent = new Uid(reader.ReadUInt64(), reader.ReadUInt64()),
-            IsCopy = fields >= FieldsOfCopy && reader.NextCode == MessagePackCode.True,
+            IsCopy = fields >= FieldsOfCopy && Flag(ref reader),
+            IsProvisional = fields >= FieldsOfProvisional && Flag(ref reader),
         };
+    }
+
+    static bool Flag(ref MessagePackReader reader)
+    {
+        var isSet = reader.NextCode == MessagePackCode.True;
+        reader.Skip();
+        return isSet;
     }
 
     static string Text(ref MessagePackReader reader, string field) => Codec.ReadText(ref reader, Limits.Name, field);

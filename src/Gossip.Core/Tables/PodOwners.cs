@@ -59,13 +59,13 @@ sealed class PodOwners(SlotSet<PodId> slots, SlotSet<PodName> byName, NodeBook n
         if (Find(uid) is not { } owner || IsCurrent(uid)) return false;
         var slot = owner.Pod is { } pod ? slots.Find(pod) : null;
         if (slot?.Admissions.Where(held => held.Run.Epoch == owner.Epoch).ToArray() is { Length: > 0 } placed)
-            return ifReplaced && !placed.Any(held => nodes.Answers(held.Node, slot.Template.LossGrace, now)) && HasMajority;
+            return ifReplaced && !placed.Any(held => nodes.Answers(held.Node, slot.Template.LossGrace, now)) && IsConnected;
         if (owner.WasSeen) return true;
-        owner.UnknownSince = HasMajority ? owner.UnknownSince ?? now : null;
+        owner.UnknownSince = IsConnected ? owner.UnknownSince ?? now : null;
         return now >= owner.UnknownSince + UnknownFor;
     }
 
-    bool HasMajority => !Connectivity.Of(members).IsAlone;
+    bool IsConnected => members.Authority is { HasMajority: true, MayDecide: true };
 
     static bool IsCurrent(Owner owner, Slot slot) => slot.IsDesired && (owner.Epoch == slot.LatestEpoch || owner.Epoch == slot.NextEpoch);
 

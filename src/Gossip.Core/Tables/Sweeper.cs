@@ -1,3 +1,4 @@
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -35,6 +36,8 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
         abandoned.Clear();
         foreach (var held in slots.Garbage.Abandoned(turn.Monotonic))
             if (!held.Birth.IsCopy && IsOurs(held.Uid) && asked.Add(held.Uid)) abandoned.Add(held);
+        foreach (var held in slots.Objects.Overruled)
+            if (MisleadsOlderNodes(held) && asked.Add(held.Uid)) abandoned.Add(held);
         foreach (var held in abandoned)
             ObjectEnd.Begin(
                 held, grace: null, writer, turn, Done,
@@ -48,6 +51,19 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
             if (IsOurs(held.Uid) && finalizers.Remaining(held, turn.Monotonic) is var remaining
                 && remaining.Length < held.Finalizers.Length && asked.Add(held.Uid))
                 ObjectEnd.Release(held, remaining, writer, turn, Done);
+    }
+
+    /// <summary>
+    /// Older releases let the later of two objects count, so the nodes agree only once the provisional one is gone. Namespaces and claims
+    /// stay, because their contents would go with them.
+    /// </summary>
+    bool MisleadsOlderNodes(CatalogObject overruled)
+    {
+        if (ObjectKinds.RoleOf(overruled.Name) is KindRole.NamespaceLabels or KindRole.Claim) return false;
+        if (members.Find(members.Self)?.Supports(Protocol.ProvisionalObjects) != true || !members.Authority.IsConnected) return false;
+        foreach (var member in members.Live)
+            if (!member.Supports(Protocol.ProvisionalObjects)) return true;
+        return false;
     }
 
     void Done(Uid row, Turn turn) => asked.Remove(row);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -9,7 +10,7 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Workloads;
 
 /// <summary>Keeps the claims of a StatefulSet under its <see cref="ClaimRetention"/>, and deletes those that go with their pod.</summary>
-sealed class ClaimDuty(Catalog objects, IRowWriter writer) : IDuty
+sealed class ClaimDuty(Catalog objects, IMemberList members, IRowWriter writer) : IDuty
 {
     static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
@@ -29,7 +30,9 @@ sealed class ClaimDuty(Catalog objects, IRowWriter writer) : IDuty
             if (copy is null ? !used.Contains(ordinal) : copy.Value.Sized > policy.Sized) continue;
             if (policy.GoesWithOrdinal && copy is { GoesWithOrdinal: true } && !used.Contains(ordinal))
             {
-                if (writing.Add(claim.Uid)) ObjectEnd.Begin(claim, grace: null, writer, turn, done);
+                // The other side may have scaled the set up again, and files cannot be brought back.
+                if (members.Authority.MayDecideOn(claim.CreatedAt) && writing.Add(claim.Uid))
+                    ObjectEnd.Begin(claim, grace: null, writer, turn, done);
                 continue;
             }
             // A claim that an earlier policy retained stays retained.

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -14,7 +15,7 @@ namespace Gossip.Core.Workloads;
 /// Makes the Jobs of a CronJob. A Job is named by the minute that it is for, and a fact says which tick was the last that is dealt
 /// with: so no later keeper makes one again, whatever its clock says (W3). Of ticks that were missed the last is made up for.
 /// </summary>
-sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) : IDuty
+sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, WorkloadFacts facts) : IDuty
 {
     /// <summary>The wall clock may be set meanwhile.</summary>
     static readonly TimeSpan LookAgain = TimeSpan.FromMinutes(1);
@@ -52,6 +53,8 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
                 facts.Report(cron.Uid, obstacle, turn);
                 return; // the tick is made up for once that is gone
             }
+            // The tick waits while a Job that it would replace may be running behind a partition.
+            if (terms.Concurrency == CronConcurrency.Replace && !active.All(MayDelete)) return;
             if (terms.Concurrency == CronConcurrency.Replace) Delete(active, turn);
             Create(cron, terms, name, tick, turn);
             facts.Report(cron.Uid, new ControllerEvent(false, "SuccessfulCreate", $"Created job {name.Name}"), turn);
@@ -100,10 +103,13 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
             ["controller"] = true,
             ["blockOwnerDeletion"] = true,
         });
+
+        // Each side of a partition creates a Job of this name.
+        var birth = new ObjectBirth(name, cron.Birth.ApiVersion) { IsProvisional = !members.Authority.HasMajority };
         writer.Create(
             RowKind.Object,
             [
-                (Fields.Birth, new ObjectBirth(name, cron.Birth.ApiVersion).ToBytes()), (Fields.Cron, CronOwner.Write(cron.Uid)),
+                (Fields.Birth, birth.ToBytes()), (Fields.Cron, CronOwner.Write(cron.Uid)),
                 ("metadata.ownerReferences", Encoding.UTF8.GetBytes(owner.ToJsonString())),
                 .. fields.Select(field => (field.Path, field.Json)),
             ], turn);
@@ -115,8 +121,10 @@ sealed class CronDuty(SlotTable slots, IRowWriter writer, WorkloadFacts facts) :
         foreach (var (failed, kept) in new[] { (false, terms.KeptSucceeded), (true, terms.KeptFailed) })
             Delete(
                 jobs.Where(job => job.End is { } end && end.Failure.Length > 0 == failed)
-                    .OrderByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)), turn);
+                    .OrderByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)).Where(MayDelete), turn);
     }
+
+    bool MayDelete(CatalogObject job) => members.Authority.MayDecideOn(job.CreatedAt);
 
     void Delete(IEnumerable<CatalogObject> jobs, Turn turn)
     {

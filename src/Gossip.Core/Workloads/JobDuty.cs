@@ -31,10 +31,15 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
         var due = terms.Deadline is { } deadline && start is { } from ? Wait(from.UnixMilliseconds, deadline, turn) : null;
         var isLate = terms.Deadline is not null && start is not null && due is null;
         if (JobRules.EndOf(terms, JobPods.ProgressOf(job, slots, members), isLate) is not var (failure, message)) return due;
+        if (failure.Length > 0 && !members.Authority.MayDecideOn(job.CreatedAt)) return null;
         writing.Add(job.Uid);
-        facts.Raise(job.Uid, Fields.Ended, 1, new JobEnd(turn.Wall, failure, message).ToBytes(), turn, (_, _) => writing.Remove(job.Uid));
+        var ended = new JobEnd(turn.Wall, failure, message);
+        facts.Raise(job.Uid, Fields.Ended, RankOf(ended), ended.ToBytes(), turn, (_, _) => writing.Remove(job.Uid));
         return null;
     }
+
+    /// <summary>If both sides of a partition end a Job, the majority's verdict counts. Between two halves, a success does.</summary>
+    uint RankOf(JobEnd end) => members.Authority.HasMajority ? 3u : end.Failure.Length == 0 ? 2u : 1u;
 
     /// <summary>When so much time has passed by the wall clock; null when it has.</summary>
     static Instant? Wait(long from, TimeSpan time, Turn turn)
@@ -45,6 +50,7 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
 
     Instant? Delete(CatalogObject job, Turn turn)
     {
+        if (!members.Authority.MayDecideOn(job.CreatedAt)) return null;
         writing.Add(job.Uid);
         writer.Edit(job.Uid, [(Fields.Deleting, Deletion.WriteGrace(TimeSpan.Zero))], turn, (_, _) => writing.Remove(job.Uid));
         return null;

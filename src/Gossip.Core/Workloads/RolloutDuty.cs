@@ -33,9 +33,20 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
             watches.Remove(uid);
             return null;
         }
+        var authority = members.Authority;
+        var changedAt = workload.Row[Fields.Template]?.Stamp ?? workload.CreatedAt;
+        if (!authority.MayProceed && !authority.IsUnshared(changedAt))
+        {
+            watches.Remove(uid); // the deadline starts again afterwards
+            return null;
+        }
         if (!watches.TryGetValue(uid, out var watch)) watches.Add(uid, watch = new RolloutWatch(now));
         if (watch.IsWriting) return null; // what is written changes slots, or the object: then there is another look
         var rules = RolloutRules.Of(workload);
+
+        // A rollout that is stuck here may be going well on the other side.
+        if (!authority.MayDecideOn(changedAt)) rules = rules with { Deadline = null };
+        var mayTurnBack = rules.TurnsBack && ((authority.HasMajority && authority.MayDecide) || authority.IsUnshared(changedAt));
         watch.Note(rules.IsPaused, now);
         var seen = RolloutSight.Of(workload, wish.Hash, rules.MinReady, watch, keepership, members, now);
         if (workload.Rollout is null && workload.Revisions.IsEmpty && seen.IsWhole && rules.MinReady == TimeSpan.Zero)
@@ -45,7 +56,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         }
         var step = rules.IsPaused ? Hold(workload, seen, rules) : Advance(workload, wish, seen, rules, watch, now);
         if (step is not null && !step.Equals(workload.Rollout)) Write(workload, step, seen, watch, turn);
-        else if (!rules.IsPaused && workload.Rollout is { } failed && failed.Failed == wish.Hash && rules.TurnsBack)
+        else if (!rules.IsPaused && workload.Rollout is { } failed && failed.Failed == wish.Hash && mayTurnBack)
         {
             watch.FailedAt ??= now;
             if (now < watch.FailedAt + FailureShown) return watch.FailedAt + FailureShown;

@@ -21,6 +21,7 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
 
     readonly HashSet<Uid> writing = []; // looked up only
     bool isSynced;
+    AuthorityState authority;
 
     /// <summary>Before that, what looks free may be taken.</summary>
     public void OnSynced(Turn turn)
@@ -33,6 +34,8 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
 
     public void OnSettled(Turn turn)
     {
+        claims.IsUnsettled |= authority != members.Authority.State;
+        authority = members.Authority.State;
         if (!isSynced || !claims.IsUnsettled || writing.Count > 0) return;
         claims.IsUnsettled = false;
         var live = members.Live;
@@ -64,6 +67,8 @@ sealed class VolumeKeeper(ClaimBook claims, Catalog objects, IMemberList members
 
     void Give(VolumeSpec volume, CatalogObject claim, Turn turn)
     {
+        // The other side of a partition may give the same volume to another claim.
+        if (objects.Find(volume.Row) is { } stored && !members.Authority.MayDecideOn(stored.CreatedAt)) return;
         var to = new JsonObject
         {
             ["apiVersion"] = claim.Birth.ApiVersion, ["kind"] = claim.Name.Kind, ["namespace"] = claim.Name.Namespace,

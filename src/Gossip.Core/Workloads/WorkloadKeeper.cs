@@ -30,6 +30,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     readonly Dictionary<Uid, Instant> due = []; // objects of this node, and when to look at them; looked up only
     readonly SortedSet<(Instant At, Uid Uid)> queue = []; // the same, the earliest first
     Instant? wakesAt;
+    AuthorityState authority;
 
     public WorkloadKeeper(NodeConfig config, SlotTable slots, IMemberList members, ITables tables, IRowWriter writer)
     {
@@ -40,7 +41,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
         duties =
         [
             new RolloutDuty(members, keepership, writer, facts), new JobDuty(slots, members, tables, writer, facts),
-            new CronDuty(slots, writer, facts), new ClaimDuty(slots.Objects, writer),
+            new CronDuty(slots, members, writer, facts), new ClaimDuty(slots.Objects, members, writer),
         ];
     }
 
@@ -85,6 +86,9 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
 
     public void OnSettled(Turn turn)
     {
+        // What a duty had to put off may be allowed now.
+        if (authority != members.Authority.State) TouchAll(turn);
+        authority = members.Authority.State;
         if (queue.Count == 0) return;
         if (queue.Min.At <= turn.Monotonic)
             foreach (var (_, uid) in queue.TakeWhile(one => one.At <= turn.Monotonic).ToArray()) Schedule(uid, Look(uid, turn));

@@ -213,6 +213,15 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         Exit(stop.Pod, stop.Container, stop.Attempt, Terminated);
     }
 
+    /// <summary>Every running container exits with an error. Returns how many did.</summary>
+    public int CrashAll()
+    {
+        var running = pods.Where(pod => !pod.Value.Stopping)
+            .SelectMany(pod => pod.Value.Containers.Where(one => one.ExitCode is null).Select(one => (pod.Key, Container: one))).ToArray();
+        foreach (var (run, container) in running) Exit(run, container.Name, container.Attempt, 1);
+        return running.Length;
+    }
+
     void Exit(PodRun run, string name, int attempt, int code)
     {
         if (!pods.TryGetValue(run, out var pod) || pod.Stopping || pod.Find(name) is not { ExitCode: null } container

@@ -60,7 +60,7 @@ internal static class MembershipMutants
             "health.IsCutOff || beliefs.IsAlone", "false"),
         new("Lifeguard: a suspect is not told", "Membership/FailureDetector.Postpone", "TellSuspect(suspect.Id, turn);", ""),
         new("Lifeguard: a refusal expires during a pause", "Membership/Refusals.OnEnds", "health.Stalls(refusal.Due, turn)", "false"),
-        new("Lifeguard: a node that reaches nobody is not alone", "Membership/Connectivity.Of", "members.ReachesNobody", "false",
+        new("Lifeguard: a node that reaches nobody is not alone", "Membership/Authority.Count", "members.ReachesNobody", "false",
             "PartitionPolicyTests"),
         new("a probe repairs no capacity", "Membership/Swim.OnPing", "ping.KnownCapacity != Ping.MarkOf(OwnCapacity)", "false"),
     ];

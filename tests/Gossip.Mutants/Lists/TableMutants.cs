@@ -43,8 +43,8 @@ internal static class TableMutants
             "ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor);", "Then(found.Uid, turn);"),
         new("a namespace does not wait for its objects", "Tables/Finalizers.IsInUse",
             "slots.Garbage.Contents.Of(held).Any()", "false", "DeletionTests"),
-        new("a node that is cut off collects what other pods own", "Tables/PodOwners.HasMajority",
-            "!Connectivity.Of(members).IsAlone", "members is not null", "DeletionTests"),
+        new("a node that is cut off collects what other pods own", "Tables/PodOwners.IsConnected",
+            "members.Authority is { HasMajority: true, MayDecide: true }", "members is not null", "DeletionTests"),
         new("objects that own each other wait for ever", "Tables/OwnerBook.IsBlocked",
             "!Owns(dependent, owner, [])", "true", "DeletionTests"),
     ];

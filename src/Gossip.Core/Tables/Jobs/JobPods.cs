@@ -72,6 +72,15 @@ static class JobPods
             if (slots.FactsOf(new PodId(job.Uid, key, template.Hash)) is { } known) yield return (key.Ordinal, known);
     }
 
+    /// <summary>Another node has a run of the pod that has not ended, as after a partition.</summary>
+    /// <param name="isLive">Whether to look at live nodes, or at those that are out of reach.</param>
+    public static bool RunsElsewhere(Slot slot, NodeId node, IMemberList members, bool isLive = true) => slot.Admissions.Any(other =>
+        other.Node != node && slot.Counts(other) && !other.Status.HasEnded && !members.IsDeleted(other.Node)
+        && members.Find(other.Node) is var member && (isLive ? member is { IsLive: true } : IsOutOfReach(member, members)));
+
+    static bool IsOutOfReach(Member? member, IMemberList members) =>
+        member is null ? members.Missed > 0 : member.State is MemberState.Dead or MemberState.Away;
+
     /// <summary>How far a Job is, by this node's tables and members.</summary>
     public static JobProgress ProgressOf(CatalogObject job, SlotTable slots, IMemberList members)
     {
@@ -86,7 +95,8 @@ static class JobPods
                 if (loss.IsOfJob) broken = loss.Why;
             }
             else if (slots.Find(new PodId(job.Uid, index, job.Spec!.Template!.Hash)) is { IsDesired: true } slot
-                && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed }) failed = slot.Name;
+                && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed } first
+                && !RunsElsewhere(slot, first.Node, members)) failed = slot.Name;
         }
         return new JobProgress(succeeded, lost, FailuresOf(job, slots) + lost, failed, broken);
     }

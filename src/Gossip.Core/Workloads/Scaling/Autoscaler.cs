@@ -55,8 +55,9 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
         }
         var isOwn = held is { IsDeleting: false, NameConflict: false } && OwnerOf(held.Uid) == members.Self;
         var isSettled = keepership.HasSettled(held.Uid, turn.Monotonic);
-        Schedule(held.Uid, isOwn && !isSettled ? Soon : Period, turn); // also in case the measurement never returns
-        if (!isOwn) watch.State = null;
+        var isWaiting = !isSettled || !MayScale(held);
+        Schedule(held.Uid, isOwn && isWaiting ? Soon : Period, turn); // also in case the measurement never returns
+        if (!isOwn || !MayScale(held)) watch.State = null;
         else if (isSettled)
             turn.AskHost(new UsageCall(watch.Number, [.. PodsOf(TargetOf(Read(held))).Select(pod => pod.Placed?.Run).OfType<PodRun>()]));
     }
@@ -65,6 +66,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     {
         if (report is not UsageMeasured measured || !byNumber.TryGetValue(measured.Number, out var watch)) return;
         if (slots.Objects.Find(watch.Uid) is not { IsDeleting: false } held || OwnerOf(held.Uid) != members.Self) return;
+        if (!MayScale(held)) return;
         Schedule(held.Uid, Period, turn); // a whole period after this change, as the policies count
         var (history, meter) = watch.State ??= (new ScalingHistory(), new PodMeter());
         meter.Take(measured, turn.Monotonic);
@@ -81,6 +83,9 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
         if (status.ToBytes() is { } changed && !held.Birth.IsCopy) writer.Edit(held.Uid, [(ScalingStatus.Field, changed)], turn);
         if (decision.Event is { } happened) facts.Report(held.Uid, happened, turn);
     }
+
+    /// <summary>A cut-off side sees only its own load. Even a count that it raises may be less than the other side's.</summary>
+    bool MayScale(CatalogObject autoscaler) => members.Authority.MayDecideOn((TargetOf(Read(autoscaler)) ?? autoscaler).CreatedAt);
 
     void Scale(CatalogObject target, int replicas, Turn turn)
     {

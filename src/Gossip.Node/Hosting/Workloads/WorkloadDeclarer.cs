@@ -183,7 +183,7 @@ sealed partial class WorkloadDeclarer
                 continue;
             }
             if (!unhad.TryAdd(held.Uid, now) && now - unhad[held.Uid] >= retireAfter && FirstWith(view, null) == self
-                && await loop.AskAsync(new DeleteObject(held.Name, null), cancel).ConfigureAwait(false) is Deleted)
+                && await loop.AskAsync(new DeleteObject(held.Name, null) { IsRetirement = true }, cancel).ConfigureAwait(false) is Deleted)
             {
                 unhad.Remove(held.Uid);
                 Retired(held.Name.Name);

@@ -1,0 +1,68 @@
+using System.Globalization;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Membership;
+
+enum AuthorityState : byte
+{
+    /// <summary>It sees a majority of the nodes that it knows, and has had time to catch up.</summary>
+    Connected,
+
+    /// <summary>It has seeds or earlier peers, and has reached none since it started.</summary>
+    Unjoined,
+
+    /// <summary>It has just regained a majority, or was paused, so its tables may be stale.</summary>
+    Returning,
+
+    /// <summary>It sees at most half of the nodes that it knows.</summary>
+    Minority,
+
+    /// <summary>It has been without a majority for the partition grace, so the others may be gone for good.</summary>
+    Surviving,
+}
+
+/// <summary>
+/// The one answer to "may this node decide?". Keeping replicas running is always allowed. What cannot be undone asks here first.
+/// docs/partitions.md lists every such decision.
+/// </summary>
+/// <param name="Known">Members of the last 24 hours that have not left, also those of this node's earlier lives.</param>
+/// <param name="Since">When the node was last connected, or started.</param>
+readonly record struct Authority(AuthorityState State, int Live, int Known, WallTime Since)
+{
+    /// <summary>Neither half of an even split has one.</summary>
+    public bool HasMajority => 2 * Live > Known;
+
+    /// <summary>The nodes that are out of reach may be a majority.</summary>
+    public bool IsOutnumbered => 2 * Live < Known;
+
+    public bool IsConnected => State == AuthorityState.Connected;
+
+    /// <summary>
+    /// Whether it may fail, delete or shrink anything. After the grace, half of a cluster may: no other side can have a majority.
+    /// </summary>
+    public bool MayDecide => IsConnected || (State == AuthorityState.Unjoined && Known == 1)
+        || (State == AuthorityState.Surviving && !IsOutnumbered);
+
+    /// <summary>Whether it may take steps that the other side can repair after a heal, such as moving a pod.</summary>
+    public bool MayProceed => MayDecide || State == AuthorityState.Surviving;
+
+    /// <summary>Whether it may decide about what was written at that time.</summary>
+    public bool MayDecideOn(Stamp written) => MayDecide || IsUnshared(written);
+
+    /// <summary>It was written on this side after the others were lost, so they cannot depend on it.</summary>
+    public bool IsUnshared(Stamp written) =>
+        State is not (AuthorityState.Connected or AuthorityState.Returning) && written.UnixMilliseconds > Since.UnixMilliseconds;
+
+    /// <summary>From the member list alone. <see cref="AuthorityWatch"/> adds the states that depend on time.</summary>
+    public static Authority Count(IMemberList members)
+    {
+        var known = members.Missed;
+        foreach (var member in members.All)
+            if (member.State != MemberState.Left) known++;
+        var live = members.ReachesNobody ? 1 : members.Live.Length;
+        var counted = new Authority(AuthorityState.Connected, live, known, new WallTime(long.MaxValue));
+        return counted.HasMajority || known == 0 ? counted : counted with { State = AuthorityState.Minority };
+    }
+
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"is alone: sees {Live} of {Known} nodes");
+}

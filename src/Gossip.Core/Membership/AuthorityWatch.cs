@@ -1,0 +1,103 @@
+using System.Globalization;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Membership;
+
+/// <summary>Keeps the node's <see cref="Authority"/> up to date. It comes before every part that reads it.</summary>
+/// <param name="hasMetOthers">The data directory shows that the node was part of a larger cluster.</param>
+/// <param name="awaitsPeers">Some peer was up when the node last ran. A survivor that restarts does not become unready.</param>
+/// <param name="isFounded">Whether the node has a voter list. A lone node that has one is a cluster by itself.</param>
+sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetOthers, bool awaitsPeers, Func<bool> isFounded)
+    : INodePart, IMemberObserver
+{
+    /// <summary>A node with peers takes a turn in every probe period, so one that missed this many was paused.</summary>
+    const int PauseProbes = 5;
+
+    bool hasSeeds = config.Seeds.Any(seed => seed != config.Card.Address);
+    bool hasUnresolvedSeeds = config.HasUnresolvedSeeds;
+    bool hasJoined;
+    Authority counted;
+    Instant lostAt;
+    Instant caughtUpAt;
+    Instant lastTurn;
+
+    public Authority Current { get; private set; } = new(AuthorityState.Unjoined, 1, 1, default);
+
+    bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && !isFounded();
+
+    public void Start(Turn turn)
+    {
+        lostAt = lastTurn = turn.Monotonic;
+        Current = Current with { Since = turn.Wall };
+        counted = Authority.Count(members);
+        hasJoined = counted.Live > 1;
+        Update(turn);
+    }
+
+    public void OnSeeds(SeedReport report)
+    {
+        hasUnresolvedSeeds = report.HasUnresolved;
+        hasSeeds |= report.Addresses.Any(seed => seed != config.Card.Address);
+    }
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        // Most changes are of capacity. A change whose two sides are the same signals ReachesNobody.
+        if (change.Before?.State == change.After?.State && !ReferenceEquals(change.Before, change.After)) return;
+        counted = Authority.Count(members);
+        Update(turn);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        // Peers of an earlier life are forgotten without a member change.
+        if (!counted.HasMajority) counted = Authority.Count(members);
+        Update(turn);
+    }
+
+    public void CheckHealth(List<HealthProblem> problems, Now now)
+    {
+        if (Current.State == AuthorityState.Unjoined)
+        {
+            var whom = Current.Known > 1 ? "peers" : "seeds";
+            var cause = $"this node has reached none of its {whom} since it started: start them, or check the network";
+            problems.Add(new HealthProblem(Current.Known > 1 ? "NotRejoined" : "NotJoined", cause) { FailsReadiness = true });
+        }
+        else if (!Current.MayDecide && !Current.HasMajority)
+        {
+            problems.Add(new HealthProblem("Minority", string.Create(CultureInfo.InvariantCulture,
+                $"this node sees {Current.Live} of {Current.Known} nodes, so Job failures, cleanup and autoscaling wait: "
+                + $"restore the network, or remove lost nodes with 'kubectl delete node'")));
+        }
+    }
+
+    void Update(Turn turn)
+    {
+        var now = turn.Monotonic;
+        var wasPaused = now - lastTurn > PauseProbes * config.Timings.ProbeInterval;
+        lastTurn = now;
+        hasJoined |= counted.Live > 1;
+        var state = StateAt(now);
+        var wasApart = Current.State is not (AuthorityState.Connected or AuthorityState.Returning);
+        if (state == AuthorityState.Connected)
+        {
+            if (counted.Live > 1 && (wasApart || wasPaused)) caughtUpAt = now + config.Timings.Comeback;
+            if (now < caughtUpAt) state = AuthorityState.Returning;
+            lostAt = now;
+        }
+
+        // A newcomer to this side may bring rows that the other side has too.
+        var isShared = state is AuthorityState.Connected or AuthorityState.Returning || !wasApart || counted.Live > Current.Live;
+        Current = counted with { State = state, Since = isShared ? turn.Wall : Current.Since };
+    }
+
+    AuthorityState StateAt(Instant now)
+    {
+        if (counted.IsConnected) return !hasJoined && SeeksSeeds ? AuthorityState.Unjoined : AuthorityState.Connected;
+        if (Current.State is AuthorityState.Connected or AuthorityState.Returning) lostAt = now;
+        if (now - lostAt >= config.Timings.PartitionGrace) return AuthorityState.Surviving;
+        return hasJoined || !awaitsPeers ? AuthorityState.Minority : AuthorityState.Unjoined;
+    }
+}

@@ -1,0 +1,142 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Simulation.Machines;
+using Gossip.Simulation.Time;
+
+namespace Gossip.Simulation.Tests;
+
+/// <summary>What a node decides while it is cut off does not harm the others after the heal.</summary>
+public class AuthorityTests
+{
+    [Theory]
+    [InlineData(3, 0, 40, false), InlineData(3, 2, 60, false), InlineData(3, 0, 400, false), InlineData(3, 0, 60, true)]
+    [InlineData(2, 0, 40, false), InlineData(2, 0, 400, false)]
+    public void A_run_that_fails_on_a_cut_off_node_does_not_fail_the_job(int nodes, int backoffLimit, int seconds, bool hasFirstRun)
+    {
+        var cluster = Start(nodes).Apply("Job/j", Workloads.Job("server", $"\"backoffLimit\":{backoffLimit}")).For(5.Seconds());
+        var away = (Runners(cluster).Single().Index + (hasFirstRun ? 0 : 1)) % nodes;
+        var cutOff = cluster.World.Nodes[away];
+        cluster.Partition(away..(away + 1)).For(30.Seconds());
+        var healthy = Runners(cluster).Single(node => node != cutOff);
+        var run = healthy.Runtime.Pods.Keys.Single();
+        var crashes = 0;
+        cluster.Watch(seconds.Seconds(), _ => crashes += cutOff.Runtime.CrashAll());
+
+        cluster.Heal().For(60.Seconds());
+
+        Assert.True(crashes > 0);
+        Assert.Equal(run, Assert.Single(cluster.Launches()).Pod);
+        Assert.Same(healthy, Assert.Single(Runners(cluster)));
+        var job = cluster.Object("Job/j").Job!;
+        Assert.Equal(("", 0), (job.Failure, job.Failures + job.FinalFailures));
+    }
+
+    [Fact]
+    public void A_cut_off_node_does_not_enforce_a_deadline_that_the_others_have_extended()
+    {
+        var cluster = Start(3).Apply("Job/j", Workloads.Job("server", "\"activeDeadlineSeconds\":60")).For(5.Seconds());
+        cluster.Partition(2..3).For(10.Seconds()).Apply("Job/j", """{"activeDeadlineSeconds":6000}""").For(300.Seconds());
+        Assert.Equal("", cluster.Heal().For(60.Seconds()).Object("Job/j").Job!.Failure);
+    }
+
+    [Fact]
+    public void A_cut_off_node_does_not_delete_a_job_that_the_others_keep_longer()
+    {
+        var cluster = Start(3).Apply("Job/j", Workloads.Job("once", "\"ttlSecondsAfterFinished\":60")).For(15.Seconds());
+        cluster.Partition(2..3).For(10.Seconds()).Apply("Job/j", """{"ttlSecondsAfterFinished":6000}""").For(100.Seconds());
+        Assert.NotNull(cluster.Heal().For(60.Seconds()).Object("Job/j"));
+    }
+
+    [Fact]
+    public void A_rollout_that_is_stuck_on_a_cut_off_node_does_not_miss_its_deadline()
+    {
+        var cluster = Start(3).Apply("Deployment/d", Workloads.Spec("\"replicas\":3,\"progressDeadlineSeconds\":60")).For(10.Seconds());
+        var cutOff = cluster.World.Nodes[2];
+        cutOff.Runtime.Faults = cutOff.Runtime.Faults with { StartFails = 1 };
+        cluster.Apply("Deployment/d", Workloads.Spec("\"minReadySeconds\":5", "\"command\":[\"next\"]")).For(2.Seconds());
+
+        cluster.Partition(2..3).For(400.Seconds());
+
+        var seen = cutOff.Machine!.Slots.Objects.Find(Workloads.NameOf("Deployment/d"))!.Rollout!;
+        Assert.Equal((false, 0UL), (seen.IsWhole, seen.Failed));
+    }
+
+    [Fact]
+    public void The_survivor_of_two_decides_on_new_jobs_at_once_and_on_older_ones_after_the_grace()
+    {
+        var cluster = Start(2).Apply("Job/old", Workloads.Job("server", "\"activeDeadlineSeconds\":40")).For(5.Seconds());
+        cluster.LoseMachine(1).For(30.Seconds()).Apply("Job/new", Workloads.Job("fail", "\"backoffLimit\":0")).For(30.Seconds());
+        Assert.Equal("BackoffLimitExceeded", cluster.Object("Job/new").Job!.Failure);
+        Assert.Equal("", cluster.Object("Job/old").Job!.Failure);
+        Assert.Equal("DeadlineExceeded", cluster.For(cluster.World.Timings.PartitionGrace).Object("Job/old").Job!.Failure);
+    }
+
+    [Fact]
+    public void The_job_that_the_majority_created_for_a_tick_keeps_its_name()
+    {
+        var cluster = Start(3).EveryMinute().For(5.Seconds()).Partition(2..3).For(200.Seconds());
+        var created = cluster.World.Nodes[0].Machine!.Slots.Objects.All.Where(held => held.Name.Kind == "Job").ToArray();
+        cluster.Heal().For(10.Seconds());
+        Assert.NotEmpty(created);
+        Assert.DoesNotContain(created, job => job.NameConflict);
+    }
+
+    [Fact]
+    public void An_unjoined_node_is_not_ready_and_its_object_loses_to_the_clusters()
+    {
+        var name = Workloads.NameOf("Secret/db");
+        var cluster = Cluster.Of(3).Seed(1).Pods(0).Partition(2..3).For(20.Seconds());
+        var (member, unjoined) = (cluster.World.Nodes[0], cluster.World.Nodes[2]);
+        var real = Create(cluster, member, name);
+        var fresh = Create(cluster.For(5.Seconds()), unjoined, name);
+        Assert.Contains("has not joined", fresh.Warning, StringComparison.Ordinal);
+        Assert.Contains(unjoined.Machine!.CheckHealth(unjoined.Now), problem => problem is { Type: "NotJoined", FailsReadiness: true });
+
+        cluster.Heal().For(60.Seconds());
+
+        Assert.All(cluster.World.Nodes, node => Assert.Equal(real.Object.Uid, node.Machine!.Slots.Objects.Find(name)!.Uid));
+        Assert.DoesNotContain(unjoined.Machine.CheckHealth(unjoined.Now), problem => problem.FailsReadiness);
+    }
+
+    [Fact]
+    public void A_node_goes_through_the_states_of_a_long_partition_and_of_a_pause()
+    {
+        var cluster = Start(3);
+        AuthorityState State() => cluster.World.Nodes[2].Machine!.Members.Authority.State;
+        Assert.Equal(AuthorityState.Connected, State());
+        cluster.Partition(2..3).For(30.Seconds());
+        Assert.Equal(AuthorityState.Minority, State());
+        cluster.For(cluster.World.Timings.PartitionGrace);
+        Assert.Equal(AuthorityState.Surviving, State());
+        cluster.Heal().Until(() => State() != AuthorityState.Surviving);
+        Assert.Equal(AuthorityState.Returning, State());
+        cluster.Until(() => State() == AuthorityState.Connected).Pause(2).For(30.Seconds()).Resume(2).For(1.Seconds());
+        Assert.Equal(AuthorityState.Returning, State());
+    }
+
+    [Fact]
+    public void A_host_that_restarts_alone_retires_no_workload()
+    {
+        var cluster = Start(3).Apply("Deployment/d", Workloads.Spec("\"replicas\":1")).For(5.Seconds());
+        cluster.Kill(2).Partition(2..3).Restart(2).For(40.Seconds());
+        Reply? reply = null;
+        cluster.World.Nodes[2].Ask(new DeleteObject(Workloads.NameOf("Deployment/d"), null) { IsRetirement = true }, got => reply = got);
+        cluster.Until(() => reply is not null);
+        Assert.IsType<Refused>(reply);
+    }
+
+    static Cluster Start(int nodes) => Cluster.Of(nodes).Seed(1).Pods(0).For(20.Seconds());
+
+    static IEnumerable<SimNode> Runners(Cluster cluster) =>
+        cluster.World.Nodes.Where(node => node.Runtime.Pods.Values.Any(pod => pod.IsAnythingUp));
+
+    static ObjectStored Create(Cluster cluster, SimNode node, ObjectName name)
+    {
+        Reply? reply = null;
+        node.Ask(new CreateObject(name, "v1", []), response => reply = response);
+        cluster.Until(() => reply is not null);
+        return Assert.IsType<ObjectStored>(reply);
+    }
+}
