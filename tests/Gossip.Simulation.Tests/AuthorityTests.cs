@@ -27,10 +27,10 @@ public class AuthorityTests
         cluster.Heal().For(60.Seconds());
 
         Assert.True(crashes > 0);
-        Assert.Equal(run, Assert.Single(cluster.Launches()).Pod);
-        Assert.Same(healthy, Assert.Single(Runners(cluster)));
         var job = cluster.Object("Job/j").Job!;
         Assert.Equal(("", 0), (job.Failure, job.Failures + job.FinalFailures));
+        Assert.Equal(run, Assert.Single(cluster.Launches()).Pod);
+        Assert.Same(healthy, Assert.Single(Runners(cluster)));
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public class AuthorityTests
     public void An_unjoined_node_is_not_ready_and_its_object_loses_to_the_clusters()
     {
         var name = Workloads.NameOf("Secret/db");
-        var cluster = Cluster.Of(3).Seed(1).Pods(0).Partition(2..3).For(20.Seconds());
+        var cluster = Start(3).LoseMachineAndDisk(2).Partition(2..3).Restart(2).For(20.Seconds());
         var (member, unjoined) = (cluster.World.Nodes[0], cluster.World.Nodes[2]);
         var real = Create(cluster, member, name);
         var fresh = Create(cluster.For(5.Seconds()), unjoined, name);

@@ -26,7 +26,8 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
     {
         var buffer = new ArrayBufferWriter<byte>(64);
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(IsProvisional ? FieldsOfProvisional : IsCopy ? FieldsOfCopy : Parent == Uid.None ? Fields : FieldsWithParent);
+        var regular = IsCopy ? FieldsOfCopy : Parent == Uid.None ? Fields : FieldsWithParent;
+        writer.WriteArrayHeader(IsProvisional ? FieldsOfProvisional : regular);
         writer.Write(Name.Kind);
         writer.Write(Name.Namespace);
         writer.Write(Name.Name);

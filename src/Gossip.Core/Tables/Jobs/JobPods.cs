@@ -72,14 +72,9 @@ static class JobPods
             if (slots.FactsOf(new PodId(job.Uid, key, template.Hash)) is { } known) yield return (key.Ordinal, known);
     }
 
-    /// <summary>Another node has a run of the pod that has not ended, as after a partition.</summary>
-    /// <param name="isLive">Whether to look at live nodes, or at those that are out of reach.</param>
-    public static bool RunsElsewhere(Slot slot, NodeId node, IMemberList members, bool isLive = true) => slot.Admissions.Any(other =>
-        other.Node != node && slot.Counts(other) && !other.Status.HasEnded && !members.IsDeleted(other.Node)
-        && members.Find(other.Node) is var member && (isLive ? member is { IsLive: true } : IsOutOfReach(member, members)));
-
-    static bool IsOutOfReach(Member? member, IMemberList members) =>
-        member is null ? members.Missed > 0 : member.State is MemberState.Dead or MemberState.Away;
+    /// <summary>Another live node has a run of the pod that has not ended, as after a partition.</summary>
+    public static bool RunsElsewhere(Slot slot, NodeId node, IMemberList members) => slot.Admissions.Any(other =>
+        other.Node != node && slot.Counts(other) && !other.Status.HasEnded && members.Find(other.Node) is { IsLive: true });
 
     /// <summary>How far a Job is, by this node's tables and members.</summary>
     public static JobProgress ProgressOf(CatalogObject job, SlotTable slots, IMemberList members)
