@@ -18,7 +18,7 @@ internal static class WorkloadMutants
         new("the failure of a survivor's duplicate counts", "Pods/RunFailures.Counts",
             "members.Authority.HasMajority", "members is not null", "AuthorityTests"),
         new("a provisional object replaces the cluster's", "Tables/Catalog.Outranks",
-            "return other.Birth.IsProvisional", "return one.Birth.IsProvisional", "AuthorityTests"),
+            "return other.Birth.IsProvisional;", "return one.Birth.IsProvisional;", "AuthorityTests"),
         new("an outnumbered node decides after the grace", "Membership/Authority.MayDecide",
             "!IsOutnumbered", "Live > 0", "AuthorityTests"),
         new("a node decides as soon as it is back", "Membership/AuthorityWatch.Update", "now < caughtUpAt", "now < default(Instant)",
