@@ -72,6 +72,10 @@ static class JobPods
             if (slots.FactsOf(new PodId(job.Uid, key, template.Hash)) is { } known) yield return (key.Ordinal, known);
     }
 
+    /// <summary>Another live node has a run of the pod that has not ended, as after a partition.</summary>
+    public static bool RunsElsewhere(Slot slot, NodeId node, IMemberList members) => slot.Admissions.Any(other =>
+        other.Node != node && slot.Counts(other) && !other.Status.HasEnded && members.Find(other.Node) is { IsLive: true });
+
     /// <summary>How far a Job is, by this node's tables and members.</summary>
     public static JobProgress ProgressOf(CatalogObject job, SlotTable slots, IMemberList members)
     {
@@ -86,7 +90,8 @@ static class JobPods
                 if (loss.IsOfJob) broken = loss.Why;
             }
             else if (slots.Find(new PodId(job.Uid, index, job.Spec!.Template!.Hash)) is { IsDesired: true } slot
-                && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed }) failed = slot.Name;
+                && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed } first
+                && !RunsElsewhere(slot, first.Node, members)) failed = slot.Name;
         }
         return new JobProgress(succeeded, lost, FailuresOf(job, slots) + lost, failed, broken);
     }
