@@ -38,6 +38,7 @@ sealed class LibraryParts
             scheduler,
             Queues,
             shards,
+            new MemberHealth(voters, swim),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, outbox),
         ];
     }

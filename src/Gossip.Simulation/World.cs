@@ -97,6 +97,8 @@ internal sealed class World
 
     public void Add(Checker checker) => checkers = [.. checkers, checker];
 
+    public HealthChecker Health => checkers.OfType<HealthChecker>().Single();
+
     public SimNode? NodeOf(NodeId id) => byId.GetValueOrDefault(id);
 
     /// <summary>Whoever has the address now.</summary>

@@ -1,6 +1,6 @@
 namespace Gossip.Core.Ports;
 
-/// <summary>A promise that is not being kept right now. A host app's health checks show these.</summary>
+/// <summary>A promise that is not being kept right now. Health checks, metrics and node conditions show these.</summary>
 /// <param name="Type">A fixed name such as <c>DiskFull</c>.</param>
 /// <param name="Message">The cause and the remedy.</param>
 sealed record HealthProblem(string Type, string Message)

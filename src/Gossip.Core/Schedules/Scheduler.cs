@@ -83,6 +83,9 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
         turn.Wake(new NodeTimer(NodeTimerKind.ScheduleDue, 0, (ulong)armed.Value.Ticks), wait);
     }
 
+    public void CheckHealth(List<HealthProblem> problems, Now now) =>
+        ScheduleHealth.Check(schedules, context, now.Wall.UnixMilliseconds, problems);
+
     public IEnumerable<ScheduleInfo> ListDeclared(Turn turn)
     {
         var now = context.Now(turn);

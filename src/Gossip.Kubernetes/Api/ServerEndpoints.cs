@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
@@ -14,14 +16,10 @@ sealed class ServerEndpoints(ClusterAccess cluster, Aggregator aggregator)
 
     public void Map(Routes routes)
     {
-        // A node is alive when this answers, and ready when its loop answers too.
+        // A node is alive when this answers, and ready when its loop answers too and no problem fails readiness.
         routes.Get("/healthz/{*check}", _ => Task.FromResult<ApiAnswer?>(Ok));
         routes.Get("/livez/{*check}", _ => Task.FromResult<ApiAnswer?>(Ok));
-        routes.Get("/readyz/{*check}", async context =>
-        {
-            await cluster.LookAsync(context.RequestAborted);
-            return Ok;
-        });
+        routes.Get("/readyz/{*check}", context => ReadinessAsync(context.RequestAborted));
         routes.Get("/", _ => Task.FromResult<ApiAnswer?>(new(200, new JsonObject
         {
             ["paths"] = new JsonArray("/api", "/apis", "/healthz", "/livez", "/metrics", "/openapi/v3", "/readyz", "/version"),
@@ -41,6 +39,16 @@ sealed class ServerEndpoints(ClusterAccess cluster, Aggregator aggregator)
 
         void Tell(string pattern, Func<HttpContext, IReadOnlyList<ServedKind>, ApiAnswer?> answer) => routes.Get(pattern, async context =>
             answer(context, (await cluster.KindsAsync(context.RequestAborted)).All) ?? Statuses.NotFoundPath(context.Request.Path));
+    }
+
+    async Task<ApiAnswer?> ReadinessAsync(CancellationToken cancel)
+    {
+        var reply = await cluster.AskAsync(new ReadHealth(), cancel);
+        if (reply is not HealthProblems problems)
+            throw new NodeAway(reply is Refused refused ? refused.Message : "the node does not respond");
+        var reasons = string.Concat(problems.All.Where(one => one.FailsReadiness).Select(one => $"[-]{one.Type} failed: {one.Message}\n"));
+        return reasons.Length == 0 ? Ok
+            : new ApiAnswer(503, []) { ContentType = "text/plain", Raw = Encoding.UTF8.GetBytes($"{reasons}readyz check failed\n") };
     }
 
     static AnswerForm FormOf(HttpContext context) => Accepts.Negotiate(context.Request, AnswerForm.GroupDiscovery);

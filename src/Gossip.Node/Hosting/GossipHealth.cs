@@ -13,6 +13,9 @@ namespace Gossip.Node
     /// <param name="isReadiness">Checks only whether this host should get requests.</param>
     sealed class GossipHealthCheck(GossipNode node, bool isReadiness = false) : IHealthCheck
     {
+        const string NoVoters = $"the cluster has no voters yet: start as many hosts as {nameof(GossipOptions.ExpectedHosts)} says, "
+            + "set that option on every host, or run 'gossip voters add NODE'";
+
         /// <summary>A node answers within milliseconds; one that takes longer is no use to those who wait for it.</summary>
         static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(2);
 
@@ -35,7 +38,7 @@ namespace Gossip.Node
                 if (isReadiness)
                     return WhyNotReady(view, members, problems) is { } why ? Bad(context, why) : HealthCheckResult.Healthy("ready", data);
                 var causes = problems.Select(problem => $"{problem.Type}: {problem.Message}").ToList();
-                if (VoterProblem(view, members) is { } noMajority) causes.Insert(0, noMajority);
+                if (members > 1 && view.Voters is null) causes.Insert(0, NoVoters);
                 if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
                 return node.HasSeeds ? HealthCheckResult.Degraded("alone: no seed responds", data: data)
@@ -58,13 +61,6 @@ namespace Gossip.Node
             if (!node.IsSynced) return "this host has not caught up with its peers yet";
             return problems.FirstOrDefault(problem => problem.FailsReadiness)?.Message;
         }
-
-        static string? VoterProblem(ClusterView view, int members) =>
-            view.Voters is { } voters
-                ? voters.WhyNoMajority(voter => view.Nodes.Any(seen => seen.Member.Id == voter && seen.Member.IsLive))
-            : members > 1 ? $"the cluster has no voters yet: start as many hosts as {nameof(GossipOptions.ExpectedHosts)} says, "
-                + "set that option on every host, or run 'gossip voters add NODE'"
-            : null;
 
         static HealthCheckResult Bad(HealthCheckContext context, string why) => new(context.Registration.FailureStatus, why);
     }

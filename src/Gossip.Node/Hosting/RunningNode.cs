@@ -97,7 +97,10 @@ sealed class RunningNode
             known = [.. machine.KnownAddresses.Reverse()];
             Loop = new NodeLoop(
                 machine, Transport, store, options.CompactAt, Perform, OnCall,
-                meter, new RejectLog(app.Logger), notes, app.Sandbox);
+                meter, new RejectLog(app.Logger), notes, app.Sandbox)
+            {
+                Health = new HealthSampler(meter, conditions.Set),
+            };
             Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
             claims = new ClaimSweeper(Folder, Loop, facts.Note);

@@ -81,6 +81,8 @@ sealed class NodeLoop : IArrivals, IPodReports
     /// <summary>True once the node's tables are as good as its peers', or it has none.</summary>
     public bool IsSynced => isSynced;
 
+    public HealthSampler? Health { get; init; }
+
     /// <summary>Members that live, this node among them; up to a second old.</summary>
     public int LiveMembers => liveMembers;
 
@@ -165,6 +167,7 @@ sealed class NodeLoop : IArrivals, IPodReports
             if (!isSynced && machine.HasSynced && machine.IsDamaged) log.ForgetDamage();
             isSynced = machine.HasSynced;
             Count(due.Monotonic);
+            Health?.Sample(machine, due);
             watchers.Show(look, Clocks.Read(Time));
             sleepsUntil = Watchers.Sooner(timers.Next, watchers.Due);
             return true;

@@ -30,6 +30,7 @@ sealed class NodeMeter : IDisposable
     long datagramsIn, datagramsOut, framesIn, framesOut, bytesIn, bytesOut, overloads, turns;
     volatile int rows, quarantined, openAuctions;
     volatile bool isSynced, isDiskFull;
+    volatile string[] problems = [];
     long rowChanges, repairs, logBytes, compactions;
 
     public NodeMeter(string node)
@@ -50,6 +51,9 @@ sealed class NodeMeter : IDisposable
         meter.CreateObservableGauge("gossip.members", () => members, "{member}", "live members");
         meter.CreateObservableGauge("gossip.voters", () => voters, "{voter}", "voters on the list");
         meter.CreateObservableGauge("gossip.voters.live", () => liveVoters, "{voter}", "live voters; locks need more than half");
+        meter.CreateObservableGauge("gossip.health.problems", () =>
+            problems.Select(type => new Measurement<int>(1, new KeyValuePair<string, object?>("type", type))),
+            "{problem}", "1 for each type of health problem that this node has");
         meter.CreateObservableGauge("gossip.pods", () => pods, "{pod}", "pods placed on this node");
         meter.CreateObservableCounter("gossip.rejects", () => reasons.Where(reason => reason != Reject.None)
             .Select(reason => new Measurement<long>(RejectsOf(reason), new KeyValuePair<string, object?>("reason", reason.ToString()))),
@@ -91,6 +95,8 @@ sealed class NodeMeter : IDisposable
         Volatile.Write(ref rowChanges, changes);
         Volatile.Write(ref repairs, repaired);
     }
+
+    public void CountProblems(string[] types) => problems = types;
 
     public void CountAuctions(int open) => openAuctions = open;
 

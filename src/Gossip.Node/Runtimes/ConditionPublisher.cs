@@ -7,7 +7,7 @@ using Gossip.Node.Loop;
 
 namespace Gossip.Node.Runtimes;
 
-/// <summary>Keeps a node's <see cref="ReportedConditions"/> equal to what its runtimes and its network have set.</summary>
+/// <summary>Keeps a node's <see cref="ReportedConditions"/> equal to what its runtimes, network and health checks have set.</summary>
 sealed class ConditionPublisher
 {
     const int MaxMessageBytes = 1024;

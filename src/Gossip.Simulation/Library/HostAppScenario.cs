@@ -1,5 +1,6 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Registers;
 using Gossip.Simulation.Scenarios;
@@ -9,6 +10,9 @@ namespace Gossip.Simulation.Library;
 /// <summary>The code of a host app on every node, with the invariants that it expects.</summary>
 internal interface IHostApp
 {
+    /// <summary>What a health check must report when it is not kept, besides what every cluster promises.</summary>
+    Promise[] Promises => [];
+
     void OnStarted(SimNode node);
 
     void OnEvent(SimNode node, HostEvent hostEvent);
@@ -31,6 +35,7 @@ internal sealed class HostAppScenario : IScenario
     {
         faults = seed % 2 == 0 ? new RegisterScenario(seed / 2, replay) : new DeploymentScenario(seed / 2, replay: replay);
         app = create(World);
+        foreach (var promise in app.Promises) World.Health.Add(promise);
         lives = new int[World.Nodes.Length];
         foreach (var node in World.Nodes) node.Signalled = app.OnEvent;
     }
@@ -56,7 +61,9 @@ internal sealed class HostAppScenario : IScenario
         StartApps();
         faults.Run();
         var hasOldNodes = World.Nodes.Any(node => node.IsUp && !HasLibrary(node));
-        if (World.Violations.Count == 0 && ConvergedAfter is not null && !hasOldNodes) app.CheckAtRest();
+        if (World.Violations.Count > 0 || ConvergedAfter is null || hasOldNodes) return;
+        app.CheckAtRest();
+        World.Health.ExpectNoFalseReport();
     }
 
     static bool HasLibrary(SimNode node) => Protocol.LevelOf(node.Config.Release) >= Protocol.Locks;

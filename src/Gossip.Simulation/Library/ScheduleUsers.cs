@@ -1,6 +1,7 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Schedules;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Library;
@@ -31,9 +32,14 @@ internal sealed class ScheduleUsers(World world) : IHostApp
     readonly Dictionary<(string, TickId), int> attempts = [];
     readonly HashSet<(string, TickId)> ended = [], recorded = [];
     readonly List<(string, TickId)> expected = [];
+    readonly Dictionary<SimNode, int> declaredIn = []; // looked up only
+    TimeSpan lastStart;
+
+    public Promise[] Promises => [new("no tick starts", IsStalled, ScheduleHealth.Overdue, ScheduleHealth.Ahead)];
 
     public void OnStarted(SimNode node)
     {
+        declaredIn[node] = node.Life;
         foreach (var spec in specs) node.Ask(new DeclareSchedule(spec), _ => { });
         HostAppScenario.After(node, TimeSpan.FromSeconds(60 * random.Unit()), () =>
         {
@@ -55,6 +61,7 @@ internal sealed class ScheduleUsers(World world) : IHostApp
         }
         if (hostEvent is not RunTick tick) return;
         Check(node, tick);
+        lastStart = world.Elapsed;
         var started = new Run(node, node.Life, tick);
         running.Add(started);
         var seconds = random.Chance(0.03) ? 25 : tick.Schedule == "serial" ? 0.5 : 6;
@@ -72,6 +79,20 @@ internal sealed class ScheduleUsers(World world) : IHostApp
         }
         if (!world.RunUntil(() => expected.TrueForAll(ended.Contains), TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(1)))
             world.Violate("T3", null, $"at rest, {expected.Find(tick => !ended.Contains(tick))} has not run to its end");
+        else if (random.Chance(0.5)) IsolateEveryHost();
+    }
+
+    bool IsStalled() => (world.Elapsed - lastStart).TotalMilliseconds > 2 * Interval
+        && Array.Exists(world.Nodes, node => node.IsUp && declaredIn.GetValueOrDefault(node, -1) == node.Life);
+
+    /// <summary>The other faults end too soon to show that an overdue tick is reported.</summary>
+    void IsolateEveryHost()
+    {
+        world.IsHealed = false;
+        foreach (var one in world.Nodes)
+            foreach (var other in world.Nodes) world.Network.Block(one.Index, other.Index, one != other);
+        world.RunFor(TimeSpan.FromSeconds(60));
+        world.Network.Heal();
     }
 
     void Check(SimNode node, RunTick tick)

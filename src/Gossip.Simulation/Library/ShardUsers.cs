@@ -2,6 +2,7 @@ using Gossip.Core;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shards;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Faults;
 using Gossip.Simulation.Machines;
 
@@ -44,6 +45,8 @@ internal sealed class ShardUsers : IHostApp
         count = ((int[])[1, 3, 16, 64])[random.Below(4)];
     }
 
+    public Promise[] Promises => [new("a shard runs nowhere", HasIdleShard, "ShardsUnowned")];
+
     Host[] Alive => [.. hosts.OfType<Host>().Where(host => host.IsAlive)];
 
     public void OnStarted(SimNode node)
@@ -71,6 +74,9 @@ internal sealed class ShardUsers : IHostApp
         world.RunFor(10 * Step);
         if (Settle("after the faults", Alive) && Alive.Length > 1 && SurvivesPartition()) RestartOne();
     }
+
+    bool HasIdleShard() => Alive is var alive
+        && Enumerable.Range(0, CountOf(alive)).Any(shard => !Array.Exists(alive, host => host.Running.Contains(shard)));
 
     void Start(Host host, int shard)
     {

@@ -1,6 +1,7 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Faults;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Network;
@@ -37,7 +38,8 @@ internal sealed class QueueScenario : IScenario
         level = (QueueFaultLevel)(seed % 3);
         World = new World(3 + (int)(seed / 3 % 3), seed, NodeTimings.Lan, Card, () => replay, WorldFaults.None);
         var disks = new QueueDiskChecker(World);
-        World.Check([disks]);
+        World.Check([disks, new HealthChecker(World)]);
+        QueuePromises.Watch(World, items, disks);
         random = World.RandomStream.For("scenario");
         hosts = new SimHandlers(World, level, items);
         users = new SimProducers(World, items, hosts, disks, World.RandomStream.For("users"));
@@ -75,6 +77,7 @@ internal sealed class QueueScenario : IScenario
         }
         ConvergedAfter = World.Elapsed - healed;
         if (level == QueueFaultLevel.Deploys) CheckExactlyOnce();
+        World.Health.ExpectNoFalseReport();
         if (LastingLinkFaults.TryBegin(World)) CheckEveryHost("LINK1", "during a lasting link fault, a host's items do not run");
         else if (level == QueueFaultLevel.Deploys) InterruptedHandover.Check(World, random);
     }
@@ -155,6 +158,10 @@ internal sealed class QueueScenario : IScenario
         World.RunUntil(() => World.Nodes.All(node => node.Machine!.LiveMembers == World.Nodes.Length), SettlesWithin, Seconds(1, 1));
         World.Cut(..1);
         CheckEveryHost("Q8", "a side of a partition does not run the items that it enqueues");
+
+        // An item that waits on the lone host has one copy for long enough that a health check must say so.
+        users.Enqueue(World.Nodes[0], users.Create(TimeSpan.FromSeconds(55), TimeSpan.Zero, failures: 0));
+        World.RunFor(TimeSpan.FromSeconds(55));
     }
 
     void CheckEveryHost(string rule, string violation)

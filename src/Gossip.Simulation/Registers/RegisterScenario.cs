@@ -40,7 +40,7 @@ internal sealed class RegisterScenario : IScenario
         keepsVoters = seed % 2 == 0;
         var faults = new WorldFaults(0.001, TimeSpan.Zero) { Seeds = 1, KeepsVoters = keepsVoters };
         World = new World(Nodes, seed, NodeTimings.Lan, index => Manifests.Node(index, 4), () => replay ?? Replay(seed), faults);
-        World.Check(CheckerSet.For(World));
+        World.Check([.. CheckerSet.For(World), new HealthChecker(World)]);
         random = World.RandomStream.For("scenario");
         fleet = new Fleet(World, null);
         electors = [.. Enumerable.Range(0, 4).Select(index => new Elector(World, $"e{index}", World.RandomStream.For($"e{index}"))
@@ -78,6 +78,7 @@ internal sealed class RegisterScenario : IScenario
             World.Violate("C4", null, $"{SettlesWithin.TotalMinutes:0} minutes after the heal {WhyNot()}");
         else ConvergedAfter = World.Elapsed - healed;
         if (electors.Any(elector => elector.Leads)) World.Sometimes.Count("somebody leads after the heal");
+        World.Health.ExpectNoFalseReport();
         if (!LastingLinkFaults.TryBegin(World)) return;
         var written = 0;
         foreach (var node in World.Nodes)

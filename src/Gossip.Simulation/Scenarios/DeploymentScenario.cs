@@ -65,7 +65,7 @@ internal sealed class DeploymentScenario : IScenario
         var faults = new WorldFaults(0.001, TimeSpan.Zero) { Seeds = 0, KeepsVoters = true };
         replay ??= given?.ToString() ?? string.Create(CultureInfo.InvariantCulture, $"gossip sim --deployments --seed {seed}");
         World = new World(plan.Hosts * (Rounds + 1), seed, NodeTimings.Lan, index => Manifests.Node(index, 8), () => replay, faults);
-        World.Check(CheckerSet.For(World));
+        World.Check([.. CheckerSet.For(World), new HealthChecker(World)]);
         electors = [.. Enumerable.Range(0, 3).Select(index => new Elector(World, $"e{index}", World.RandomStream.For($"e{index}"))
         {
             Hosts = hosts,
@@ -100,6 +100,7 @@ internal sealed class DeploymentScenario : IScenario
         }
         var deployed = World.Elapsed;
         if (Settle("after the deployment")) ConvergedAfter = World.Elapsed - deployed;
+        World.Health.ExpectNoFalseReport();
         if (LastingLinkFaults.TryBegin(World)) Settle("into a lasting link fault");
     }
 

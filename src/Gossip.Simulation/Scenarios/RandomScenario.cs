@@ -50,7 +50,7 @@ internal sealed class RandomScenario : IScenario
         // Jobs, gangs and singletons come beside them in every run, however small.
         var podsEach = Math.Max(4, (2 * Math.Max(pods, 12) + nodes - 1) / nodes);
         World = new World(nodes, seed, NodeTimings.Lan, index => Manifests.Node(index, podsEach), () => Replay(options, seed), faults);
-        World.Check(CheckerSet.For(World));
+        World.Check([.. CheckerSet.For(World), new HealthChecker(World)]);
         users = new Users(World, World.RandomStream.For("users"));
         ledger = new Ledger(World, World.RandomStream.For("ledger"));
         labellers = new Labellers(World, World.RandomStream.For("labellers"));
@@ -111,6 +111,7 @@ internal sealed class RandomScenario : IScenario
         World.RunFor(TimeSpan.FromSeconds(3)); // until their last writes have spread
         World.RunFor(Quiet);
         if (World.Violations.Count == 0) World.AtRest();
+        World.Health.ExpectNoFalseReport();
         if (!LastingLinkFaults.TryBegin(World)) return;
         users.Create("late", 2, 0); // The nodes may have no CPU left.
         LastingLinkFaults.Expect(World, () => (ClusterState.RunsWhyNot(World, "late") ?? WhyNot())?.What);

@@ -42,7 +42,7 @@ internal sealed class RulesScenario : IScenario
         World = new World(
             nodes, seed, NodeTimings.Lan with { RebalancePeriod = RebalancePeriod }, rules.Node, () =>
                 Replay(nodes, workloads, seed), WorldFaults.None);
-        World.Check([.. CheckerSet.For(World), Cost = new AuctionCostChecker(World)]);
+        World.Check([.. CheckerSet.For(World), new HealthChecker(World), Cost = new AuctionCostChecker(World)]);
         random = World.RandomStream.For("scenario");
         client = new ClusterClient(World, World.RandomStream.For("users"));
         operators = new Operators(World, World.RandomStream.For("operators"));
@@ -96,6 +96,11 @@ internal sealed class RulesScenario : IScenario
         if (World.Violations.Count > 0) return;
         World.AtRest();
         RulesState.CountPlaced(World);
+        World.Health.ExpectNoFalseReport();
+        if (!LastingLinkFaults.TryBegin(World)) return;
+        Create(rules.Workload(workloads));
+        World.RunFor(Quiet);
+        LastingLinkFaults.Expect(World, () => RulesState.WhyNot(World)?.What);
     }
 
     /// <summary>Everything is asked for before anything is cut off, so that no name is given twice.</summary>

@@ -60,7 +60,7 @@ sealed class FakeCluster
     {
         lock (gate)
         {
-            if (request is not (Look or RefreshObject or CheckWrite)) Asked.Add(request);
+            if (request is not (Look or ReadHealth or RefreshObject or CheckWrite)) Asked.Add(request);
             return Task.FromResult(Answer(request));
         }
     }
@@ -70,6 +70,7 @@ sealed class FakeCluster
         switch (request)
         {
             case Look: return new Seen(View());
+            case ReadHealth: return new HealthProblems([]);
             case RefreshObject: return new Refreshed();
             case CheckWrite: return new WriteChecked();
             case CreateObject create:

@@ -14,5 +14,17 @@ internal static class NodeMutants
         new("a disk that failed is well again", "Disk/DiskHealth.Take", "told.State != DiskState.Failing", "true"),
         new("a hanging write is not noticed", "Disk/DiskHealth.Look", "took > SlowAfter", "false"),
         new("a pause is the disk's fault", "Disk/DiskHealth.Look", "now - lookedAt > PausedAfter", "false"),
+        new("a sick disk is no health problem", "Disk/DiskWatch.CheckHealth", "State != DiskState.Healthy", "State > DiskState.Failing"),
+        new("a node that has not rejoined is ready", "Pods/Recovery/AloneWatch.CheckHealth",
+            "FailsReadiness = true", "FailsReadiness = false"),
+        new("a lost majority is no health problem", "Survey/MemberHealth.CheckHealth", "{ IsLive: true }", "not null"),
+        new("a node with a live peer is isolated", "Survey/MemberHealth.CheckHealth", "members.Live.Length <= 1", "true"),
+        new("a peer that left isolates a node", "Survey/MemberHealth.HasDeadPeer", "member.State == MemberState.Dead", "!member.IsLive"),
+        new("a long run is overdue", "Schedules/ScheduleHealth.IsOverdue",
+            "isRunning && !record.Spec.AllowsOverlap", "isRunning && now < 0"),
+        new("missed ticks hide a stalled schedule", "Schedules/ScheduleHealth.IsOverdue",
+            "record.NextTick(known, record.ChangedAt)", "record.NextTick(known, now)"),
+        new("progress in the future is no health problem", "Schedules/ScheduleHealth.Check",
+            "record.Known.Settled > now + MaxDelay", "false"),
     ];
 }

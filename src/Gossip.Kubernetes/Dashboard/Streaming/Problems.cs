@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Survey;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
@@ -72,7 +73,9 @@ sealed class Problems(Visitor visitor)
             MemberState.Dead => [new(ProblemKind.Node, true, "node", name, "the node stopped responding")],
             MemberState.Suspect => [new(ProblemKind.Node, false, "node", name, "the node does not respond, and may have failed")],
             MemberState.Away => [new(ProblemKind.Node, false, "node", name, "the node's process is stopped; its pods keep running")],
-            _ => [.. NodeConditions.Troubles(node, view).Select(text => new Problem(ProblemKind.Condition, false, "node", name, text))],
+            _ => [.. NodeConditions.Troubles(node, view)
+                .Where(text => !text.StartsWith(MemberHealth.NoMajority, StringComparison.Ordinal)) // OfVoters lists it once.
+                .Select(text => new Problem(ProblemKind.Condition, false, "node", name, text))],
         };
         if (found.Length > 0) nodes[name] = found;
         else nodes.Remove(name);

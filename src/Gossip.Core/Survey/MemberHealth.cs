@@ -1,0 +1,30 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Survey;
+
+/// <summary>Reports that this node reaches no majority of the voters, or none of its peers.</summary>
+/// <remarks>Neither fails readiness: the survivor of two machines must keep serving.</remarks>
+sealed class MemberHealth(VoterBook voters, IMemberList members) : INodePart
+{
+    public const string NoMajority = "NoMajority", Isolated = "NodeIsolated";
+
+    public void CheckHealth(List<HealthProblem> problems, Now now)
+    {
+        if (voters.List?.WhyNoMajority(voter => members.Find(voter) is { IsLive: true }) is { } why)
+            problems.Add(new HealthProblem(NoMajority, why));
+        if (members.Live.Length <= 1 && HasDeadPeer())
+            problems.Add(new HealthProblem(Isolated,
+                "all peers of this node stopped responding: start them or check the network, or delete the nodes that are gone for good"));
+    }
+
+    bool HasDeadPeer()
+    {
+        foreach (var member in members.All)
+            if (member.State == MemberState.Dead && member.Id != members.Self && !members.IsDeleted(member.Id)) return true;
+        return false;
+    }
+}
