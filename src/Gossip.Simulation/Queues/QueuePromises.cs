@@ -14,7 +14,8 @@ internal static class QueuePromises
 
         // A host that is down may hold the only copy of an item, and then no other host knows of it.
         bool AnyWaiting(Func<SimItem, bool> isAffected) => Array.TrueForAll(world.Nodes, node => node.IsUp)
-            && items.Exists(item => item is { Keys.Count: > 0, Outcomes.Count: 0, Starts: 0, IsCancelRequested: false } && isAffected(item));
+            && items.Exists(item => item is { Keys.Count: > 0, Outcomes.Count: 0, Starts: 0, IsCancelRequested: false }
+                && isAffected(item));
 
         bool HasOneCopy(SimItem item) => item.Keys.All(key => disks.DisksOf(item.Queue, key) == 1);
 

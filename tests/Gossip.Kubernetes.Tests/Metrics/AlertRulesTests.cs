@@ -14,6 +14,7 @@ public sealed partial class AlertRulesTests
           input_series:
           - {series: 'kube_node_info{node="a"}', values: '1+0x40'}
           - {series: 'kube_node_status_condition{node="a", condition="Ready", status="true"}', values: '1+0x20 0+0x19'}
+          - {series: 'gossip_health_problems{type="DiskFull"}', values: '_x21 1+0x19'}
           - {series: 'gossip_voters', values: '3+0x40'}
           - {series: 'gossip_voters_live', values: '3+0x20 1+0x19'}
           - {series: 'gossip_store_sync_duration_seconds_bucket{le="0.5"}', values: '0+10x20 200+0x19'}
@@ -25,7 +26,7 @@ public sealed partial class AlertRulesTests
           - {series: 'kubelet_volume_stats_available_bytes', values: '50+0x20 5+0x19'}
           promql_expr_test:
           - {eval_time: 20m, expr: 'count(ALERTS)', exp_samples: []}
-          - {eval_time: 40m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+          - {eval_time: 40m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{labels: '{}', value: 8}]}
           - {eval_time: 60m, expr: 'count(ALERTS{alertstate="firing", alertname="ClusterStateMissing"})', exp_samples: [{value: 1}]}
         """;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Core.Ports;
 using Gossip.Core.Turns;
 using Gossip.Node.Metrics;
 
@@ -24,6 +25,26 @@ public sealed class MeterTotalsTests
         Assert.Contains("gossip_run_failures_total{kind=\"schedule\",name=\"say \\\"hi\\\"\"} 1", lines);
         Assert.Contains("gossip_bytes_received_total 70", lines);
         Assert.Contains("gossip_auction_duration_seconds_count 0", await ScrapeAsync(other));
+    }
+
+    [Fact]
+    public async Task A_health_problem_is_a_series_at_once_and_a_condition_if_it_lasts()
+    {
+        using var meter = new NodeMeter("a");
+        List<NodeCondition> conditions = [];
+        var sampler = new HealthSampler(meter, conditions.Add);
+        List<HealthProblem> problems = [new("ShardsUnowned", "why"), new("DiskFull", "free some space")];
+
+        sampler.Publish(problems);
+        Assert.Contains("gossip_health_problems{type=\"DiskFull\"} 1", await ScrapeAsync(meter));
+        Assert.Empty(conditions);
+
+        sampler.Publish(problems);
+        Assert.Equal(new NodeCondition("ShardsUnowned", "True", "ShardsUnowned", "why"), Assert.Single(conditions));
+
+        sampler.Publish([]);
+        Assert.Equal("", conditions.FindLast(condition => condition.Type == "ShardsUnowned")!.Message);
+        Assert.DoesNotContain(await ScrapeAsync(meter), line => line.StartsWith("gossip_health_problems{", StringComparison.Ordinal));
     }
 
     [Fact]
