@@ -11,7 +11,7 @@ namespace Gossip.Simulation.Tests;
 public class HealthProblemTests
 {
     readonly World world = new(
-        3, 1, NodeTimings.Lan, at => Manifests.Node(at, 4), () => "", WorldFaults.None with { KeepsVoters = true });
+        3, 1, NodeTimings.Lan, at => Manifests.Node(at, 4), () => "", WorldFaults.None with { KeepsVoters = true, Seeds = 1 });
 
     public HealthProblemTests()
     {
