@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Core.Ports;
+using Gossip.Kubernetes.Api;
 
 namespace Gossip.Kubernetes.Tests.Api;
 
