@@ -296,7 +296,7 @@ sealed class NodeMachine
     [
         new MemberMemory(config.Timings, replicator.Own, swim, swim.Former),
         deletion = new NodeDeletion(swim, slots.Objects, replicator),
-        new ClaimFilesWatch(self.Id, claims, slots.Objects, keeper, replicator),
+        .. ClaimFilesWatch.WithReclaimer(swim, claims, slots.Objects, keeper, replicator),
         new ImageHealth(slots, swim),
     ];
 

@@ -34,7 +34,9 @@ sealed record KeyInput(Keyring Keyring, string Source)
     {
         if (File.Exists(paths.KeyFile) && !ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring.Ids.Intersect(Keyring.Ids).Any())
             throw new CliFailure($"{paths.KeyFile} holds another key than {Source}, so this machine belongs to another cluster. "
-                + (File.Exists(paths.SettingsFile) ? "Run 'gossip leave --delete-data' first" : "Move that file away first"));
+                + (File.Exists(paths.SettingsFile)
+                    ? "Run 'gossip leave --delete-data' first. That also deletes its volumes: copy any that you need"
+                    : "Move that file away first"));
     }
 
     /// <summary>Writes the key file (0600) unless it exists.</summary>

@@ -71,14 +71,15 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         if (before is null) return;
         if (!joins && before is { HasLeft: true, WasLast: false })
             throw new CliFailure($"{before.Data} holds data from the cluster that this machine left. "
-                + "Return to it with 'gossip join', or delete the data with 'gossip leave --delete-data'");
+                + "Return to it with 'gossip join', or delete the data, including any volumes, with 'gossip leave --delete-data'");
         if (!joins && !before.HasLeft && before.Flags["--join"] is { } seed)
             throw new CliFailure($"this machine is already in a cluster. To start its node or change options, run 'gossip join {seed}'. "
                 + "To create a new cluster, run 'gossip leave' first");
         foreach (var option in Fixed)
             if (given[option] is { } value && (option == "--cluster" ? before.Cluster : before.Flags[option]) is var old && value != old)
                 throw new CliFailure($"the node on this machine has {option} {old}, which cannot change. "
-                    + $"To start over, run 'gossip leave{(before.HasLeft ? " --delete-data" : "")}' first", 2);
+                    + $"To start over, run 'gossip leave{(before.HasLeft ? " --delete-data" : "")}' first"
+                    + (before.HasLeft ? ". That also deletes its volumes: copy any that you need" : ""), 2);
     }
 
     /// <returns>Whether the directory is empty or missing.</returns>
@@ -102,7 +103,8 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         catch (CliFailure failure) when (before is not null)
         {
             throw new CliFailure(failure.Message, 1, failure.Details.Append(
-                $"This machine has the data of node {before.Name}. To join another cluster, run 'gossip leave --delete-data' first."));
+                $"This machine has the data of node {before.Name}. To join another cluster, run 'gossip leave --delete-data' first."
+                + " That also deletes its volumes: copy any that you need."));
         }
     }
 

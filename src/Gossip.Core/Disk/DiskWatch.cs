@@ -62,7 +62,7 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
     {
         if (question is DisklessRequest) return null;
         if (question is Look || health.State == DiskState.Healthy || health.State == DiskState.Slow && !health.IsHanging) return null;
-        if (health.State == DiskState.Full && question is DeleteObject or EvictPod or FindReclaimable) return null;
+        if (health.State == DiskState.Full && question is DeleteObject or EvictPod or FindReclaimable or ReviewOrphanedFiles) return null;
         return $"{health.Why}; try another node";
     }
 }

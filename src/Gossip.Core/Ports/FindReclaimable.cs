@@ -6,5 +6,5 @@ namespace Gossip.Core.Ports;
 /// <param name="Paths">Each as <c>NAMESPACE/FOLDER</c>.</param>
 sealed record FindReclaimable(ImmutableArray<string> Paths) : Request;
 
-/// <summary>The files of these claims are to be removed.</summary>
+/// <summary>Only the response to <see cref="ReviewOrphanedFiles"/> allows removing these files.</summary>
 sealed record Reclaimable(ImmutableArray<string> Paths) : Reply;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -31,10 +32,11 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
         new("Access Modes", (volume, _) => Cells.AccessModes(volume.Below("spec", "accessModes"))),
         Column.At("Reclaim Policy", "spec.persistentVolumeReclaimPolicy", "Retain"),
         new("Status", (volume, _) => Cells.PhaseOrTerminating(volume)),
-        new("Claim", (volume, _) => volume.Below("spec", "claimRef") is { } of
-            ? $"{of.Below("namespace").AsText()}/{of.Below("name").AsText()}" : ""),
+        new("Claim", (volume, _) => ClaimOf(volume)),
         Column.At("StorageClass", "spec.storageClassName", ""),
         Column.OfAge,
+        new("Node", (volume, _) => Annotation(volume, ReleasedVolume.NodeAnnotation), Wide: true),
+        new("Path", (volume, _) => Annotation(volume, ReleasedVolume.PathAnnotation), Wide: true),
     ];
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
@@ -49,7 +51,15 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"persistentvolume {name} is the local volume of claim {shown.Below("spec", "claimRef", "name").AsText()}: change or delete "
-        + "that claim. The reclaim policy comes from the claim's class, and is fixed at binding";
+        + "that claim. Deleting it removes its files, unless they are retained. "
+        + "The reclaim policy comes from the claim's class, and is fixed at binding";
+
+    static string Annotation(JsonObject volume, string key) => volume.Below("metadata", "annotations", key).AsText();
+
+    static string ClaimOf(JsonObject volume) =>
+        Annotation(volume, ReleasedVolume.ClaimAnnotation) is { Length: > 0 } former ? former
+        : volume.Below("spec", "claimRef") is { } of ? $"{of.Below("namespace").AsText()}/{of.Below("name").AsText()}"
+        : "";
 
     Entry EntryOfLocal(ObjectView claim)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
@@ -5,7 +6,7 @@ using Gossip.Node.Loop;
 
 namespace Gossip.Node.Runtimes;
 
-/// <summary>Reports which claims have files in the node's data folder, and removes those of deleted claims.</summary>
+/// <summary>Reports which claims have files in the node's data folder, and removes those that the node releases.</summary>
 sealed class ClaimSweeper(string dataFolder, NodeLoop loop, Action<NodeNote> note)
 {
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
@@ -38,9 +39,13 @@ sealed class ClaimSweeper(string dataFolder, NodeLoop loop, Action<NodeNote> not
                 .Split(LocalClaims.ImageEnding)[0]);
         var usable = found.Select(claim => claim.Key).Where(IsUsable);
         await loop.AskAsync(new ReportClaimFiles([.. usable]), stop).ConfigureAwait(false);
-        if (found.Count == 0) return;
         var question = new FindReclaimable([.. found.Select(claim => claim.Key)]);
-        if (await loop.AskAsync(question, stop).ConfigureAwait(false) is not Reclaimable answer) return;
+        if (await loop.AskAsync(question, stop).ConfigureAwait(false) is not Reclaimable orphaned) return;
+        var review = new ReviewOrphanedFiles(question.Paths, orphaned.Paths)
+        {
+            Sizes = orphaned.Paths.ToImmutableDictionary(path => path, path => found[path].OfType<FileInfo>().Sum(image => image.Length)),
+        };
+        if (await loop.AskAsync(review, stop).ConfigureAwait(false) is not Reclaimable answer) return;
         foreach (var entry in answer.Paths.SelectMany(path => found[path]))
         {
             if (entry is DirectoryInfo folder) folder.Delete(recursive: true);

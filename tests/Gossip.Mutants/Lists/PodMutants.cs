@@ -30,5 +30,15 @@ internal static class PodMutants
         new("an ended pod's admission stays", "Pods/Ending/PodEnder.Forget",
             "if (pod.Admission.Row is { } row) rows.Withdraw(row, turn);", ""),
         new("a success is not declared", "Pods/Ending/PodEnder.Finish", "rows.Declare(pod.Run.Pod, Fields.Succeeded, turn);", ";"),
+        new("files of a claim deleted in an absence are removed", "Pods/Ending/VolumeReclaimer.OnQuestion",
+            "deletions.SawDeletion(claim, turn.Monotonic)", "true", "ReleasedVolumeTests"),
+        new("deleting a released volume leaves its files", "Pods/Ending/VolumeReclaimer.OnQuestion",
+            "volume.IsDeleting", "false", "ReleasedVolumeTests"),
+        new("a released volume stays listed without files", "Pods/Ending/VolumeReclaimer.OnQuestion",
+            "Unlist(volume, turn);", ";", "ReleasedVolumeTests"),
+        new("a healed partition is no absence", "Pods/Ending/ClaimDeletionWatch.OnMember", "Reconnect(now);", ";", "ReleasedVolumeTests"),
+        new("a short pause is no absence", "Pods/Ending/ClaimDeletionWatch.OnTurn", "Reconnect(now);", ";", "ReleasedVolumeTests"),
+        new("the loser of a binding conflict removes its files", "Pods/Ending/ClaimDeletionWatch.IsBoundHere",
+            "NodeId.Of(node) == members.Self", "true", "ReleasedVolumeTests"),
     ];
 }
