@@ -50,6 +50,31 @@ public class ClaimTests
     }
 
     [Fact]
+    public async Task Files_of_a_claim_that_was_deleted_while_its_node_was_down_stay_until_their_volume_is_deleted()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        await using var cluster = await LocalCluster.StartAsync(2);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        var selector = $"nodeSelector: {{kubernetes.io/hostname: {cluster[1].Name}}}";
+        var pod = Pod("a").Replace("spec:", $"spec:\n  {selector}", StringComparison.Ordinal);
+        await kubectl.OkAsync("create -f -", Claim("a", "16Mi") + pod);
+        await kubectl.OkAsync("wait pod a --for=condition=Ready --timeout=55s");
+        await kubectl.OkAsync("delete pod a");
+        var files = Assert.Single(Directory.GetFileSystemEntries(Path.Combine(cluster[1].Setup.Data, "claims", "default")));
+
+        await cluster[1].KillAsync();
+        await kubectl.OkAsync("delete pvc a");
+        await cluster.RestartAsync(1);
+        await LocalCluster.UntilAsync("the volume is listed", async () =>
+            (await kubectl.OkAsync("get pv -o jsonpath={.items[*].status.phase}")) == "Released");
+        Assert.Matches($"default/a .* {cluster[1].Name} +claims/default/a_", await kubectl.OkAsync("get pv -o wide"));
+        Assert.True(Path.Exists(files));
+
+        await kubectl.OkAsync("delete pv --all --timeout=55s");
+        Assert.False(Path.Exists(files));
+    }
+
+    [Fact]
     public async Task A_claim_is_counted_held_to_its_size_grown_and_reclaimed_as_its_class_says()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);

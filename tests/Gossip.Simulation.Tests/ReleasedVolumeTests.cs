@@ -24,16 +24,7 @@ public sealed class ReleasedVolumeTests
 
     public ReleasedVolumeTests()
     {
-        Ask(cluster.World.Nodes[0], new CreateObject(Set, "apps/v1",
-        [
-            Field(Fields.Replicas, "1"), Field(Fields.Selector, """{"matchLabels":{"app":"db"}}"""),
-            Field("spec.volumeClaimTemplates", """[{"metadata":{"name":"data"},"spec":{}}]"""),
-            Field(Fields.Template, """
-                {"metadata":{"labels":{"app":"db"}},
-                "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"db","command":["server"]}],
-                "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}]}}
-                """),
-        ]));
+        Ask(cluster.World.Nodes[0], new CreateObject(Set, "apps/v1", SetFields(replicas: "1", policy: "Retain")));
         cluster.For(15.Seconds());
         home = cluster.World.Nodes[Assert.Single(cluster.Running("db-0"))];
         other = cluster.World.Nodes.First(node => node != home);
@@ -100,6 +91,18 @@ public sealed class ReleasedVolumeTests
         Assert.Single(Listed);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void Files_are_kept_when_their_set_is_deleted_or_scaled_down_and_the_pod_ends_long_after_the_heal(bool deletes)
+    {
+        Ask(other, new ReplaceObject(Set, 0, SetFields("1", "Delete")));
+        cluster.SlowToStop(home.Index, 25.Seconds()).Partition(home.Index..(home.Index + 1)).For(5.Seconds());
+        Ask(other, deletes ? new DeleteObject(Set, null) : new ReplaceObject(Set, 0, SetFields("0", "Delete")));
+        cluster.Heal().For(90.Seconds());
+
+        Assert.Empty(Sweep(home, [path]));
+        Assert.Single(Listed);
+    }
+
     /// <summary>The loser of a binding conflict has files at the same path as the winner.</summary>
     [Fact]
     public void Files_on_a_node_that_the_claim_was_not_bound_to_are_kept()
@@ -109,6 +112,27 @@ public sealed class ReleasedVolumeTests
 
         Assert.Empty(Sweep(other, [path]));
         Assert.Equal(path, ReleasedVolume.PathOn(other.Id, Assert.Single(Listed)));
+    }
+
+    [Fact]
+    public void Files_of_a_claim_that_lost_its_name_after_a_partition_are_kept()
+    {
+        var set = Set with { Name = "twice" };
+        var name = Claim with { Name = "data-twice-0" };
+        cluster.Partition(home.Index..(home.Index + 1)).For(60.Seconds());
+        Ask(other, new CreateObject(set, "apps/v1", SetFields("1", "Retain")));
+        cluster.For(30.Seconds());
+        Ask(home, new CreateObject(set, "apps/v1", SetFields("1", "Retain")));
+        cluster.For(30.Seconds()).Heal().For(60.Seconds());
+        var loser = Assert.Single(other.Machine!.Slots.Objects.Every(name), claim => claim.NameConflict);
+        Assert.Equal(home.Id, NodeId.Of(ClaimBook.NodeOf(loser)!));
+        var files = LocalClaims.PathOf(loser);
+
+        Ask(other, new DeleteObject(set, null));
+        Ask(other, new DeleteObject(name, null));
+
+        Assert.Empty(Sweep(home, [files]));
+        Assert.Single(Listed);
     }
 
     /// <summary>Asks as the node's driver does, and returns the paths that it would remove.</summary>
@@ -127,6 +151,18 @@ public sealed class ReleasedVolumeTests
         Assert.False(response is null or Refused, response?.ToString());
         return response;
     }
+
+    static ImmutableArray<ObjectField> SetFields(string replicas, string policy) =>
+    [
+        Field("spec.persistentVolumeClaimRetentionPolicy", $$"""{"whenDeleted":"{{policy}}","whenScaled":"{{policy}}"}"""),
+        Field(Fields.Replicas, replicas), Field(Fields.Selector, """{"matchLabels":{"app":"db"}}"""),
+        Field("spec.volumeClaimTemplates", """[{"metadata":{"name":"data"},"spec":{}}]"""),
+        Field(Fields.Template, """
+            {"metadata":{"labels":{"app":"db"}},
+            "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"db","command":["server"]}],
+            "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}]}}
+            """),
+    ];
 
     static ObjectField Field(string path, string json) => new(path, Encoding.UTF8.GetBytes(json));
 }

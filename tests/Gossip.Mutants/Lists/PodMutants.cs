@@ -40,5 +40,11 @@ internal static class PodMutants
         new("a short pause is no absence", "Pods/Ending/ClaimDeletionWatch.OnTurn", "Reconnect(now);", ";", "ReleasedVolumeTests"),
         new("the loser of a binding conflict removes its files", "Pods/Ending/ClaimDeletionWatch.IsBoundHere",
             "NodeId.Of(node) == members.Self", "true", "ReleasedVolumeTests"),
+        new("the loser of a name conflict removes its files", "Pods/Ending/ClaimDeletionWatch.KeepConflicting",
+            "claim.NameConflict", "false", "ReleasedVolumeTests"),
+        new("a missed deletion of a claim's owner is no absence", "Pods/Ending/ClaimDeletionWatch.KeepDependents",
+            "owners.Any(IsGoing)", "false", "ReleasedVolumeTests"),
+        new("a missed scale-down is no absence", "Pods/Ending/ClaimDeletionWatch.KeepScaled",
+            "alwaysKept.Add(claim.Uid);", ";", "ReleasedVolumeTests"),
     ];
 }
