@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Gossip.Core.Kinds;
+using Gossip.Core.Pods.Ending;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -80,7 +81,7 @@ public sealed class ReleasedVolumeTests
     }
 
     [Fact]
-    public void Files_are_kept_after_a_pause_that_nobody_noticed()
+    public void Files_are_kept_after_a_short_pause()
     {
         Ask(other, new DeleteObject(Set, null));
         cluster.For(10.Seconds()).Pause(home.Index);
@@ -101,6 +102,36 @@ public sealed class ReleasedVolumeTests
 
         Assert.Empty(Sweep(home, [path]));
         Assert.Single(Listed);
+    }
+
+    [Fact]
+    public void Files_are_kept_when_a_finalizer_delays_the_missed_deletion_of_their_set()
+    {
+        Ask(other, new ReplaceObject(Set, 0, SetFields("1", "Delete").Add(Field(Fields.Finalizers, """["example.com/hold"]"""))));
+        cluster.Partition(home.Index..(home.Index + 1)).For(5.Seconds());
+        Ask(other, new DeleteObject(Set, null));
+        cluster.Heal().For(60.Seconds());
+        Ask(other, new ReplaceObject(Set, 0, SetFields("1", "Delete")));
+        cluster.For(30.Seconds());
+
+        Assert.Empty(Sweep(home, [path]));
+        Assert.Single(Listed);
+    }
+
+    /// <summary>In a large cluster, no peer may probe a node during its pause.</summary>
+    [Theory, InlineData(1, true), InlineData(5, false)]
+    public void A_gap_between_turns_counts_as_an_absence_without_any_membership_change(int gapSeconds, bool isObserved)
+    {
+        var node = home.Machine!;
+        var claim = node.Slots.Objects.Find(Claim)!;
+        var watch = new ClaimDeletionWatch(node.Members, new ClaimBook(node.Slots.Objects, node.Members), node.Slots.Objects, node.Tables);
+        var start = home.Now.Monotonic;
+        watch.Start(start);
+        for (var second = 1; second <= 20; second++) watch.OnTurn(start + second.Seconds());
+
+        watch.OnRow(new RowChange(claim.Uid, RowKind.Object, claim.Row, null), start + (20 + gapSeconds).Seconds());
+
+        Assert.Equal(isObserved, watch.IsObserved(claim.Uid));
     }
 
     /// <summary>The loser of a binding conflict has files at the same path as the winner.</summary>
