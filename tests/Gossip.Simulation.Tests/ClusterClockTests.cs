@@ -96,7 +96,7 @@ public sealed class ClusterClockTests
         return site;
     }
 
-    static long Now(Site site) => SimClock.Epoch + (long)site.World.Elapsed.TotalMilliseconds;
+    static long Now(Site site) => SimClock.TrueTime(site.World.Elapsed);
 
     static long ClusterTime(SimNode node) => node.Machine!.Members.Clock.Offset.Apply(node.Now).Wall.UnixMilliseconds;
 }

@@ -61,7 +61,8 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
         if (seeds.Length > 0)
             problems.Add(new HealthProblem("SeedInOtherCluster",
                 $"another cluster with the same key runs at {string.Join(", ", seeds)}: remove that address from Seeds (--join). "
-                + "To move a node from one cluster to the other, start it with an empty data directory and a seed of that cluster"));
+                + "To move a node from one cluster to the other, start it with an empty data directory and a seed of that cluster. "
+                + "Keep the old directory: it has the only copy of the node's volumes"));
     }
 
     bool Accepts(in MemberSync sync, NodeId sender)

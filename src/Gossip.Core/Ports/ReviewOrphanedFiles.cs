@@ -10,5 +10,5 @@ namespace Gossip.Core.Ports;
 sealed record ReviewOrphanedFiles(ImmutableArray<string> Present, ImmutableArray<string> Orphaned) : Request
 {
     /// <summary>In bytes, by path. Only images have one: measuring a directory would read all of it.</summary>
-    public ImmutableDictionary<string, long> Sizes { get; init; } = ImmutableDictionary<string, long>.Empty;
+    public ImmutableSortedDictionary<string, long> Sizes { get; init; } = ImmutableSortedDictionary<string, long>.Empty;
 }

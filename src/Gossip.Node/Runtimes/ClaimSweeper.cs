@@ -43,7 +43,8 @@ sealed class ClaimSweeper(string dataFolder, NodeLoop loop, Action<NodeNote> not
         if (await loop.AskAsync(question, stop).ConfigureAwait(false) is not Reclaimable orphaned) return;
         var review = new ReviewOrphanedFiles(question.Paths, orphaned.Paths)
         {
-            Sizes = orphaned.Paths.ToImmutableDictionary(path => path, path => found[path].OfType<FileInfo>().Sum(image => image.Length)),
+            Sizes = orphaned.Paths.ToImmutableSortedDictionary(
+                path => path, path => found[path].OfType<FileInfo>().Sum(image => image.Length), StringComparer.Ordinal),
         };
         if (await loop.AskAsync(review, stop).ConfigureAwait(false) is not Reclaimable answer) return;
         foreach (var entry in answer.Paths.SelectMany(path => found[path]))

@@ -3,6 +3,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Schedules;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
+using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Library;
 
@@ -70,7 +71,7 @@ internal sealed class ScheduleUsers(World world) : IHostApp
 
     public void CheckAtRest()
     {
-        var until = world.Nodes[0].Now.Wall.UnixMilliseconds;
+        var until = SimClock.TrueTime(world.Elapsed);
         foreach (var name in specs.Select(spec => spec.Name))
         {
             var first = attempts.Keys.Where(key => key.Item1 == name && !key.Item2.IsTriggered).Min(key => (long?)key.Item2.At);
@@ -105,7 +106,8 @@ internal sealed class ScheduleUsers(World world) : IHostApp
         if (running.Find(run => run is { IsCancelled: false, Node.IsPaused: false } && run.Tick.Schedule == tick.Schedule
             && (tick.Schedule == "serial" || run.Tick.Run.Tick == tick.Run.Tick)) is { } other)
             world.Violate("T2", node, $"starts {key} while {other.Tick.Run.Tick} runs on {other.Node.Config.Card.Name}");
-        if (!key.Tick.IsTriggered && key.Tick.At > node.Now.Wall.UnixMilliseconds + 2000) world.Violate("T4", node, $"starts {key} early");
+        if (!key.Tick.IsTriggered && key.Tick.At > SimClock.TrueTime(world.Elapsed) + 2000)
+            world.Violate("T4", node, $"starts {key} early");
     }
 
     void End(Run run, bool isInterrupted)

@@ -134,6 +134,7 @@ internal sealed class SimNode : NodeEffects, ISimHost
         StartedAt = World.Elapsed;
         appended = confirmed = LogPosition.None;
         syncing = false;
+        Clock.Correct();
         var wall = (ulong)Math.Max(1, Now.Wall.UnixMilliseconds / 1000);
         var config = template with { BootAtLeast = wall, Seed = StableHash.Mix(template.Seed, (ulong)Life), AcceptsLoss = AcceptsLoss };
         Machine = new NodeMachine(config, Store.Open(), liar is null ? null : SimLiar.Rules, World.TraceOf(this), shared);

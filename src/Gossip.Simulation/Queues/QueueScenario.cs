@@ -61,6 +61,7 @@ internal sealed class QueueScenario : IScenario
             World.After(TimeSpan.FromMilliseconds(100 * node.Index), node.Start);
         }
         World.After(TimeSpan.FromSeconds(3), users.Produce);
+        ClockFaults.Begin(World);
         World.RunFor(TimeSpan.FromSeconds(8));
         if (level == QueueFaultLevel.Deploys) Deploy();
         else if (level == QueueFaultLevel.Crashes) Crash();

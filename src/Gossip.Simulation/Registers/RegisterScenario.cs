@@ -61,6 +61,7 @@ internal sealed class RegisterScenario : IScenario
         if (!keepsVoters)
             World.After(TimeSpan.FromSeconds(3), () => World.Nodes[0].Ask(new ChangeVoters(["n00", "n01", "n02"], []), _ => { }));
         World.After(Begin, StartClients);
+        ClockFaults.Begin(World);
         PlanFaults();
         World.RunFor(Begin + Unsafe);
         World.Network.Heal();

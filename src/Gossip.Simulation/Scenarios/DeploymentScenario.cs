@@ -83,6 +83,7 @@ internal sealed class DeploymentScenario : IScenario
         if (plan.Hosts > 1 && random.Chance(0.5)) RestartWithoutDisk(hosts[random.Below(hosts.Count)]);
         if (plan is { Hosts: >= 3, HasFaults: true }) RollBackDisk();
         if (plan.HasFaults) StartFaults();
+        if (plan.HasFaults) ClockFaults.Begin(World);
         var lostBefore = World.Sometimes[PodReasons.LeaseLost];
         for (var round = 0; round < Rounds; round++)
             foreach (var old in hosts.ToArray().OrderBy(_ => random.Next()).ToArray()) Replace(old);

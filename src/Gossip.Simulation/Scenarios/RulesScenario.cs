@@ -76,6 +76,7 @@ internal sealed class RulesScenario : IScenario
             foreach (var create in rules.PinnedWorkload(i))
                 World.After(pinned.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)), () => Create(create));
         PlanChanges();
+        ClockFaults.Begin(World);
         if (Trouble == Trouble.Loss && World.RandomStream.For("lasting fault") is var own && own.Chance(0.5))
             World.After(TimeSpan.FromSeconds(2), () => new LastingLinkFaults(World).Kinds[own.Below(3)].Happens(own));
         if (Trouble == Trouble.Loss) World.Network.Faults = World.Network.Faults with { Loss = random.Unit() * 0.25, Duplication = 0.05 };

@@ -14,7 +14,9 @@ internal sealed class SimClock(long origin, double drift, TimeSpan wallAhead)
     /// <summary>2026-01-01: a date of the simulation's own, since it may not know today's.</summary>
     public const long Epoch = 1_767_225_600_000;
 
-    TimeSpan ahead = wallAhead;
+    TimeSpan ahead = wallAhead, temporary;
+
+    public static long TrueTime(TimeSpan elapsed) => Epoch + (long)elapsed.TotalMilliseconds;
 
     public Now At(long virtualTicks)
     {
@@ -29,4 +31,13 @@ internal sealed class SimClock(long origin, double drift, TimeSpan wallAhead)
 
     /// <summary>Moves the wall clock, as an operator or NTP does. The monotonic clock does not notice.</summary>
     public void Step(TimeSpan by) => ahead += by;
+
+    /// <summary>A step that <see cref="Correct"/> undoes, as the node's next start does.</summary>
+    public void StepUntilRestart(TimeSpan by)
+    {
+        temporary += by;
+        Step(by);
+    }
+
+    public void Correct() => StepUntilRestart(-temporary);
 }

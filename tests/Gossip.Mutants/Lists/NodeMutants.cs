@@ -15,7 +15,7 @@ internal static class NodeMutants
         new("a hanging write is not noticed", "Disk/DiskHealth.Look", "took > SlowAfter", "false"),
         new("a pause is the disk's fault", "Disk/DiskHealth.Look", "now - lookedAt > PausedAfter", "false"),
         new("a sick disk is no health problem", "Disk/DiskWatch.CheckHealth", "State != DiskState.Healthy", "State > DiskState.Failing"),
-        new("a node that has not rejoined is ready", "Pods/Recovery/AloneWatch.CheckHealth",
+        new("a node that has not rejoined is ready", "Membership/AuthorityWatch.CheckHealth",
             "FailsReadiness = true", "FailsReadiness = false"),
         new("a lost majority is no health problem", "Survey/MemberHealth.CheckHealth",
             "members.Find(voter) is { IsLive: true }", "true"),
