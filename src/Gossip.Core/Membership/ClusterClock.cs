@@ -73,7 +73,8 @@ sealed class ClusterClock(MemberTable table)
     }
 
     public ClockReading Read(Now now) => new(
-        new WallTime(origin + (now.Monotonic.Ticks / TimeSpan.TicksPerMillisecond)), (long)(now.Monotonic - steadySince).TotalMilliseconds);
+        new WallTime(origin + (now.Monotonic.Ticks / TimeSpan.TicksPerMillisecond)),
+        (long)(now.Monotonic - steadySince).TotalMilliseconds);
 
     /// <summary>A peer has responded to a probe with its machine's wall clock.</summary>
     public void OnAck(NodeId peer, WallTime wall, Instant sentAt, Now now)

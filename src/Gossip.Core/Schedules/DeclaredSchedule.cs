@@ -63,8 +63,8 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
         futureSince = since;
         if (now < since + wait) return since + wait;
         futureSince = now;
-        turn.Note(new NodeNote(
-            NoteLevel.Warning, "ScheduleRewound", spec.Name, "its last tick lies in the future, so a clock was wrong: it goes on from now"));
+        turn.Note(new NodeNote(NoteLevel.Warning, "ScheduleRewound", spec.Name,
+            "its last tick lies in the future, so a clock was wrong: it goes on from now"));
         if (isUnlocked)
         {
             Record.RewindLocally(since);

@@ -14,7 +14,10 @@ sealed class ClusterTime(Func<NodeLoop?> running) : TimeProvider
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         Machine.CreateTimer(callback, state, dueTime, period);
 
-    public override DateTimeOffset GetUtcNow() => running() is { } loop
-        ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(loop.ClockOffset.Apply(Clocks.Read(loop.Time)).Wall.UnixMilliseconds, 0, MaxMilliseconds))
-        : System.GetUtcNow();
+    public override DateTimeOffset GetUtcNow()
+    {
+        if (running() is not { } loop) return System.GetUtcNow();
+        var now = loop.ClockOffset.Apply(Clocks.Read(loop.Time));
+        return DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(now.Wall.UnixMilliseconds, 0, MaxMilliseconds));
+    }
 }
