@@ -30,7 +30,8 @@ sealed class LibraryParts
         var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;
         Locks = new LockClient(config, voters, swim, epochs, peers, lookups, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
-        Queues = new QueueRouter(swim, replicator.Own, outbox, new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues"));
+        var random = new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues");
+        Queues = new QueueRouter(swim, replicator.Own, outbox, random, config.Timings.PartitionGrace);
         var (hostLocks, shards) = (new HostLocks(Locks), new ShardController(config, swim, voters, outbox));
         All =
         [
@@ -38,7 +39,7 @@ sealed class LibraryParts
             scheduler,
             Queues,
             shards,
-            new MemberHealth(voters, swim),
+            new ReachabilityHealth(voters, swim),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, outbox),
         ];
     }

@@ -77,8 +77,8 @@ public sealed class ClusterClockTests
         {
             node.Signalled = (host, signal) =>
             {
-                if (signal is not RunTick tick) itemRuns++;
-                else
+                if (signal is RunItem) itemRuns++;
+                if (signal is RunTick tick)
                 {
                     ticks.Add(tick.Run.Tick.At);
                     site.World.After(TimeSpan.Zero, () => host.Ask(new EndTick(tick.Id, null, false), _ => { }));

@@ -48,7 +48,7 @@ public class HealthProblemTests
     {
         world.Cut(..2);
         world.RunFor(30.Seconds());
-        Assert.Equal(["NoMajority", "NodeIsolated"], Types(Last));
+        Assert.Equal(["Minority", "NoMajority", "NodeIsolated"], Types(Last));
         Assert.DoesNotContain(Problems(Last), problem => problem.FailsReadiness);
         Assert.Empty(Types(world.Nodes[0]));
     }
@@ -84,11 +84,16 @@ public class HealthProblemTests
     }
 
     [Fact]
-    public void Progress_in_the_future_is_reported()
+    public void Progress_in_the_future_is_reported_until_it_is_corrected()
     {
         Declare(endsRuns: true);
-        var anHourAgo = Last.Now with { Wall = new(Last.Now.Wall.UnixMilliseconds - 3_600_000) };
-        Assert.Contains(Last.Machine!.CheckHealth(anHourAgo), problem => problem.Type == ScheduleHealth.Ahead);
+        foreach (var node in world.Nodes) node.Clock.Step(TimeSpan.FromHours(1));
+        world.RunFor(30.Seconds());
+        foreach (var node in world.Nodes) node.Clock.Step(TimeSpan.FromHours(-1));
+        world.RunFor(7.Seconds());
+        Assert.Contains(ScheduleHealth.Ahead, Types(Last));
+        world.RunFor(30.Seconds());
+        Assert.Empty(Types(Last));
     }
 
     [Fact]

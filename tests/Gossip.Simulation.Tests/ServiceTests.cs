@@ -1,4 +1,5 @@
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
@@ -55,7 +56,7 @@ public class ServiceTests
         var range = new ObjectField(PodRangeKind.RangeField, "\"10.48.0.0/23\""u8.ToArray());
         CatalogObject ClaimOf(SimNode node) => node.Machine!.Slots.Objects.Find(RangeBook.NameOf(node.Config.Card.Name))!;
         foreach (var node in both) node.Machine!.Tables.Edit(ClaimOf(node).Uid, [(range.Path, range.Json)], new Turn(node.Now, node));
-        cluster.For(60.Seconds());
+        cluster.For(NodeTimings.Lan.PartitionGrace + 60.Seconds()); // Neither half moves a pod before the grace is over.
         Assert.All(both, node => Assert.True(UsesIt(node)));
 
         cluster.Heal().For(90.Seconds()).ExpectRest();

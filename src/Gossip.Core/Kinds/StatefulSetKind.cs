@@ -23,6 +23,8 @@ sealed class StatefulSetKind : ReplicatedKind
 
     public override bool HasPlaces => true;
 
+    public override bool OwnsClaims => true;
+
     public override string NameOf(ObjectName workload, PodId pod) =>
         string.Create(CultureInfo.InvariantCulture, $"{workload.Name}-{pod.Ordinal}");
 

@@ -31,6 +31,9 @@ abstract class WorkloadKind : ObjectKind
     /// <summary>Its pods end, and what counts is how many did well.</summary>
     public virtual bool RunsToEnd => false;
 
+    /// <summary>Whether it creates claims for its pods, which may be deleted with it.</summary>
+    public virtual bool OwnsClaims => false;
+
     /// <summary>A pod of it starts once the one before it is ready.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
     public virtual bool StartsInOrder(Func<string, ReadOnlyMemory<byte>> json) => false;

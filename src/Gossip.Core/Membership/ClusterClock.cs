@@ -28,6 +28,7 @@ sealed class ClusterClock(MemberTable table)
     Instant startedAt, steadySince;
     Instant? differsAloneSince;
     long origin, step;
+    long? outvotedOrigin;
     bool isStarted, hasPeerTime;
 
     public ClockOffset Offset { get; private set; } = ClockOffset.None;
@@ -48,7 +49,10 @@ sealed class ClusterClock(MemberTable table)
         }
         var isAlone = table.Live.Length <= 1;
         var ahead = Offset.Apply(machine).MachineAhead;
-        differsAloneSince = isAlone && ahead != 0 ? differsAloneSince ?? machine.Monotonic : null;
+
+        // A clock that two peers have outvoted stays wrong when they leave, until somebody sets it.
+        var isKnownWrong = outvotedOrigin is { } outvoted && Math.Abs(own - outvoted) <= ClockOffset.Tolerance;
+        differsAloneSince = isAlone && ahead != 0 && !isKnownWrong ? differsAloneSince ?? machine.Monotonic : null;
         if (machine.Monotonic - differsAloneSince >= AloneTimeout) ahead = 0;
         Set(own, ahead, Offset.IgnoresSteps || !isAlone, machine.Monotonic);
         var isUncertain = expectsPeers && !hasPeerTime && machine.Monotonic - startedAt < StartTimeout;
@@ -118,6 +122,7 @@ sealed class ClusterClock(MemberTable table)
         // The narrower bound for becoming right keeps a clock at the limit from flapping.
         var tolerance = Offset.Ahead == 0 ? ClockOffset.Tolerance : ClockOffset.Tolerance / 2;
         Set(own, Math.Abs(ahead) > tolerance ? ahead : 0, ignoresSteps: true, now.Monotonic);
+        if (count >= 3) outvotedOrigin = Offset.Ahead == 0 ? null : own;
     }
 
     void Set(long own, long ahead, bool ignoresSteps, Instant now)

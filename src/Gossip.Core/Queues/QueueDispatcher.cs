@@ -99,17 +99,19 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
             store.Merge(item.Finish(ItemState.Succeeded, now, Policy.Retention, report.Result), now);
         else if (item.Runner != worker || item.Version != report.Version) return;
         else if (report.Outcome == RunOutcome.Released) store.Merge(item.To(ItemState.Waiting, now), now);
-        else
-        {
-            // The partition may be the cause, and the majority is running the item too. So the attempt does not count.
-            var counts = host.Members.Authority is not { IsOutnumbered: true, MayProceed: false };
-            var failed = item with { Failures = item.Failures + (counts ? 1 : 0), Error = report.Error };
-            store.Merge(
-                counts && failed.Failures >= Policy.MaxAttempts
-                    ? failed.To(ItemState.Dead, now)
-                    : failed.To(ItemState.Waiting, now, Policy.DelayAfter(item.Failures + 1, host.Random.Unit())),
-                now);
-        }
+        else store.Merge(AfterFailure(item with { Error = report.Error }, now), now);
+    }
+
+    QueueItem AfterFailure(QueueItem item, WallTime now)
+    {
+        var failed = item with { Failures = item.Failures + 1 };
+        if (failed.Failures < Policy.MaxAttempts)
+            return failed.To(ItemState.Waiting, now, Policy.DelayAfter(failed.Failures, host.Random.Unit()));
+
+        // The partition may be the cause. So the last attempt is repeated once it has healed, or this side may proceed.
+        return host.Members.Authority is { IsOutnumbered: true, MayProceed: false }
+            ? item.To(ItemState.Waiting, now, (long)host.PartitionGrace.TotalMilliseconds)
+            : failed.To(ItemState.Dead, now);
     }
 
     void CheckWorkers(Turn turn)

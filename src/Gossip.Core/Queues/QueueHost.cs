@@ -25,6 +25,8 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public IMemberList Members => members;
 
+    public required TimeSpan PartitionGrace { get; init; }
+
     public OwnRecords Records => records;
 
     public RandomStream Random => random;

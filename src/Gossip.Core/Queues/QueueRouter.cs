@@ -24,8 +24,8 @@ sealed class QueueRouter : INodePart, IMemberObserver
     readonly List<RequestId> handovers = [];
     bool hasMoved;
 
-    public QueueRouter(IMemberList members, OwnRecords records, Outbox outbox, RandomStream random) =>
-        host = new QueueHost(members, records, outbox, random, HeldBytes);
+    public QueueRouter(IMemberList members, OwnRecords records, Outbox outbox, RandomStream random, TimeSpan partitionGrace) =>
+        host = new QueueHost(members, records, outbox, random, HeldBytes) { PartitionGrace = partitionGrace };
 
     public ReadOnlySpan<MessageKind> Messages =>
     [

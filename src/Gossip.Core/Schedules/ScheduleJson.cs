@@ -9,17 +9,21 @@ static class ScheduleJson
     /// <summary>The year 9000, within what a date holds.</summary>
     const long MaxTime = 221_845_392_000_000;
 
-    public static string Write(this ScheduleState state) => new JsonObject
+    public static string Write(this ScheduleState state)
     {
-        ["spec"] = state.Spec,
-        ["settled"] = state.Settled,
-        ["running"] = new JsonArray([.. state.Running.Select(Write)]),
-        ["triggers"] = new JsonArray([.. state.Triggers.Select(at => (JsonNode)at)]),
-        ["lastTrigger"] = state.LastTrigger,
-        ["lastRun"] = state.LastRun is { } last ? Write(last) : null,
-        ["next"] = state.Next,
-        ["rewoundFrom"] = state.RewoundFrom,
-    }.ToJsonString();
+        var json = new JsonObject
+        {
+            ["spec"] = state.Spec,
+            ["settled"] = state.Settled,
+            ["running"] = new JsonArray([.. state.Running.Select(Write)]),
+            ["triggers"] = new JsonArray([.. state.Triggers.Select(at => (JsonNode)at)]),
+            ["lastTrigger"] = state.LastTrigger,
+            ["lastRun"] = state.LastRun is { } last ? Write(last) : null,
+            ["next"] = state.Next,
+        };
+        if (state.RewoundFrom != 0) json["rewoundFrom"] = state.RewoundFrom;
+        return json.ToJsonString();
+    }
 
     /// <summary>Null if there is no text, or somebody has edited the Lease beyond repair. The schedule then starts afresh.</summary>
     public static ScheduleState? Read(string? text)

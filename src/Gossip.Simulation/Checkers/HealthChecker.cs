@@ -41,8 +41,11 @@ internal sealed class HealthChecker : Checker
                 Node = node,
                 ReportedAfter = TimeSpan.FromSeconds(2),
             });
-            Add(new($"node {node.Index} has no majority", () => LacksMajority(node), MemberHealth.NoMajority) { Node = node });
-            Add(new($"node {node.Index} is cut off", () => IsCutOff(node), MemberHealth.Isolated, MemberHealth.NoMajority) { Node = node });
+            Add(new($"node {node.Index} has no majority", () => LacksMajority(node), ReachabilityHealth.NoMajority) { Node = node });
+            Add(new($"node {node.Index} is cut off", () => IsCutOff(node), ReachabilityHealth.Isolated, ReachabilityHealth.NoMajority)
+            {
+                Node = node,
+            });
         }
     }
 

@@ -74,7 +74,7 @@ sealed class Problems(Visitor visitor)
             MemberState.Suspect => [new(ProblemKind.Node, false, "node", name, "the node does not respond, and may have failed")],
             MemberState.Away => [new(ProblemKind.Node, false, "node", name, "the node's process is stopped; its pods keep running")],
             _ => [.. NodeConditions.Troubles(node, view)
-                .Where(text => !text.StartsWith(MemberHealth.NoMajority, StringComparison.Ordinal)) // OfVoters lists it once.
+                .Where(text => !text.StartsWith(ReachabilityHealth.NoMajority, StringComparison.Ordinal)) // OfVoters lists it once.
                 .Select(text => new Problem(ProblemKind.Condition, false, "node", name, text))],
         };
         if (found.Length > 0) nodes[name] = found;

@@ -8,7 +8,7 @@ namespace Gossip.Core.Survey;
 
 /// <summary>Reports that this node reaches no majority of the voters, or none of its peers.</summary>
 /// <remarks>Neither fails readiness: the survivor of two machines must keep serving.</remarks>
-sealed class MemberHealth(VoterBook voters, IMemberList members) : INodePart
+sealed class ReachabilityHealth(VoterBook voters, IMemberList members) : INodePart
 {
     public const string NoMajority = "NoMajority", Isolated = "NodeIsolated";
 
