@@ -48,6 +48,15 @@ public sealed class EarlierDataTests
         using var data = new DataFixture("format-1/node");
         await using var node = await ServedNode.StartAsync(data);
         async Task<string[]> NamesAsync(string path) => [.. (await node.GetAsync(path))["items"]!.AsArray().Select(NameOf)];
+
+        // The node has no runtime, so it first ends the instances that the data says are running.
+        await ServedNode.UntilAsync(async () =>
+        {
+            var listed = (await node.GetAsync("api/v1/pods"))["items"]!.AsArray();
+            Assert.Distinct(listed.Select(NameOf));
+            return listed.All(pod =>
+                pod.Below("status", "phase").AsText() != "Running" && pod.Below("metadata", "deletionTimestamp") is null);
+        });
         var (pods, sets) = (await NamesAsync("api/v1/pods"), await NamesAsync("apis/apps/v1/replicasets"));
 
         var label = JsonNode.Parse("""{"metadata":{"labels":{"edited":"yes"}}}""")!;

@@ -178,6 +178,7 @@ sealed class PodKind : ServedKind
             ? ManifestMapper.ToJson(held)
             : PodSpecOf.Template(this, pod, cluster);
         var metadata = (JsonObject)root["metadata"]!;
+        metadata["name"] = pod.Name; // An ending instance of a bare pod must not repeat the object's name in a list.
         metadata["uid"] = pod.Uid;
         metadata["resourceVersion"] = ShownObject.Text(pod.Version);
         metadata["creationTimestamp"] = ShownTime.Of(pod.CreatedAt.UnixMilliseconds);
