@@ -14,7 +14,9 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
     public static readonly TimeSpan ReportFor = TimeSpan.FromHours(1);
 
     readonly HashSet<Dot> awaited = [], lost = [];
-    readonly HashSet<QueuePeer> senders = [];
+
+    /// <summary>The keys that each sender has offered. One that is gone may have the same items as one that goes later.</summary>
+    readonly Dictionary<QueuePeer, ExpiredKeys> senders = [], gone = [];
     readonly SortedSet<string> lostWith = new(StringComparer.Ordinal);
     Instant progressAt, lostAt;
 
@@ -28,12 +30,15 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
     public void OnOffer(NodeId sender, KeyRange[] keys, Turn turn)
     {
         if (host.Members.Find(sender) is not { } member) return;
-        senders.Add(new QueuePeer(sender, member.Incarnation.Boot));
+        var peer = new QueuePeer(sender, member.Incarnation.Boot);
+        if (!senders.TryGetValue(peer, out var offered)) senders[peer] = offered = new ExpiredKeys();
+        offered.Add(keys);
         progressAt = turn.Monotonic;
-        var budget = QueueLimits.MaxBacklog - awaited.Count;
+        // A range can be of any length, so both the keys that are read and those that are kept have a limit.
+        var unread = QueueLimits.MaxBacklog;
         foreach (var range in keys)
-            for (var key = range.First; key.Seq <= range.Last && budget-- > 0; key = key with { Seq = key.Seq + 1 })
-                if (!store.Knows(key))
+            for (var key = range.First; key.Seq <= range.Last && unread-- > 0; key = key with { Seq = key.Seq + 1 })
+                if (awaited.Count < QueueLimits.MaxBacklog && !store.Knows(key))
                 {
                     lost.Remove(key);
                     awaited.Add(key);
@@ -55,20 +60,34 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
         if (IsEmpty)
         {
             senders.Clear();
+            gone.Clear();
             lostWith.Clear();
             return;
         }
         host.FlushAt(turn.Monotonic + QueueHost.Heartbeat, turn);
         // Only homes are sent items. A sender that is live offers its items to the new ones.
-        if (!isHome && senders.Any(IsRunning)) awaited.Clear();
+        if (!isHome && senders.Keys.Any(IsRunning)) awaited.Clear();
         if (turn.Monotonic >= lostAt + ReportFor || (!isHome && lostWith.Any(IsLive))) lost.Clear();
-        if (awaited.Count == 0 || turn.Monotonic < progressAt + Grace || senders.All(IsRunning)) return;
+        if (awaited.Count == 0 || turn.Monotonic < progressAt + Grace || senders.Keys.All(IsRunning)) return;
+        CountLost(turn);
+    }
+
+    /// <summary>Items that a running sender has offered may still arrive, however slow it is.</summary>
+    void CountLost(Turn turn)
+    {
+        foreach (var (peer, offered) in senders.Where(sender => !IsRunning(sender.Key)).ToList())
+        {
+            senders.Remove(peer);
+            gone[peer] = offered;
+        }
         awaited.RemoveWhere(store.Knows);
-        lost.UnionWith(awaited);
-        lostWith.UnionWith(senders.Where(sender => !IsRunning(sender)).Select(sender => host.Members.NameOf(sender.Id)));
+        var orphaned = awaited.Where(key => !senders.Values.Any(offered => offered.Contains(key))).ToList();
+        if (orphaned.Count == 0) return;
+        awaited.ExceptWith(orphaned);
+        lost.UnionWith(orphaned);
+        foreach (var (peer, offered) in gone)
+            if (orphaned.Exists(offered.Contains)) lostWith.Add(host.Members.NameOf(peer.Id));
         lostAt = turn.Monotonic;
-        awaited.Clear();
-        senders.Clear();
     }
 
     bool IsRunning(QueuePeer peer) => host.Members.Find(peer.Id) is { IsLive: true } member && member.Incarnation.Boot == peer.Boot;
