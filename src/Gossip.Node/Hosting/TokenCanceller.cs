@@ -46,10 +46,17 @@ sealed partial class TokenCanceller(ILogger logger)
             {
                 LogCallbackFailed(logger, error);
             }
+            catch (Exception error) // Unhandled on this thread, it would end the process.
+            {
+                LogCancelFailed(logger, error);
+            }
             lock (waiting) freeThreads++;
         }
     }
 
     [LoggerMessage(170, LogLevel.Error, "a callback that the app registered on a cancellation token failed")]
     static partial void LogCallbackFailed(ILogger logger, Exception error);
+
+    [LoggerMessage(172, LogLevel.Warning, "a cancellation token could not be cancelled")]
+    static partial void LogCancelFailed(ILogger logger, Exception error);
 }

@@ -17,4 +17,19 @@ public sealed class CancellationTests
         Assert.False(await ranOnPool.Task.WaitAsync(TimeSpan.FromMinutes(1)));
         await log.AwaitAsync(line => line.Exception?.InnerException is InvalidDataException);
     }
+
+    [Fact]
+    public async Task A_disposed_source_does_not_keep_later_tokens_from_being_cancelled()
+    {
+        using var log = new LogCapture();
+        using CancellationTokenSource disposed = new(), last = new();
+        var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        last.Token.Register(cancelled.SetResult);
+        disposed.Dispose();
+
+        Array.ForEach([disposed, last], new HostApp(log).Cancel);
+
+        await cancelled.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await log.AwaitAsync(line => line.Exception is ObjectDisposedException);
+    }
 }
