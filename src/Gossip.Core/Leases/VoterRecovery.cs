@@ -19,6 +19,9 @@ sealed record RecoverVoters : Request;
 sealed class VoterRecovery(
     NodeConfig config, VoterBook voters, IMemberList members, IRowWriter writer, Proposer proposer, VoterChange changes) : INodePart
 {
+    public const string NoHostCanVote = "the voters cannot be replaced, because every live host is stopping, is suspected or has an "
+        + "unhealthy disk: free disk space or start another host";
+
     /// <summary>Hosts that were all asked at once take turns, so that one founds and the others see its list.</summary>
     static readonly TimeSpan Stagger = TimeSpan.FromSeconds(1);
 
@@ -67,9 +70,11 @@ sealed class VoterRecovery(
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
-        if (isConfigured && seen is { } list && members.Live.Length < MinHosts(list))
+        if (!isConfigured || seen is not { } list) return;
+        if (members.Live.Length < MinHosts(list))
             problems.Add(new HealthProblem("VoterRecoveryWaiting", FormattableString.Invariant(
                 $"RecoverVoters waits for {MinHosts(list)} connected hosts: start more, or set ExpectedHosts to the number that is left")));
+        else if (!members.Live.ToArray().Any(VoterPlan.CanVote)) problems.Add(new HealthProblem("VoterRecoveryWaiting", NoHostCanVote));
     }
 
     /// <summary>A host that has the setting and starts without a network must not found a list of its own.</summary>
@@ -99,7 +104,13 @@ sealed class VoterRecovery(
     void Replace(VoterList list, Turn turn)
     {
         string[] fit = [.. members.Live.ToArray().Where(VoterPlan.CanVote).Select(member => member.Name)];
-        if (fit.Length == 0) return;
+        if (fit.Length == 0)
+        {
+            foreach (var id in waiting) turn.Reply(id, new Refused(RefusedBecause.Unavailable, NoHostCanVote));
+            waiting.Clear();
+            failures = 0; // The old voters may be back before a host can vote, so they are tried again.
+            return;
+        }
         var names = fit[..VoterList.SizeFor(fit.Length)];
         isFounding = true;
         turn.Note(new NodeNote(NoteLevel.Warning, "VotersRecovered", config.Card.Name,

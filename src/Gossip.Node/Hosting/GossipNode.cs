@@ -179,7 +179,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     /// missing hosts are not running: behind a partition they would keep granting the same locks.
     /// </summary>
     /// <returns>The names of the voters, once a majority of them responds.</returns>
-    /// <exception cref="InvalidOperationException">The node has stopped, cannot write, or knows no voters.</exception>
+    /// <exception cref="InvalidOperationException">The node has stopped, cannot write, or knows no voters; or no host can vote.</exception>
     public async Task<IReadOnlyList<string>> RecoverVotersAsync(CancellationToken cancel = default)
     {
         var reply = await AskAsync(new RecoverVoters(), cancel).ConfigureAwait(false);

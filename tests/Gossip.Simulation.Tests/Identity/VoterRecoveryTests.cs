@@ -1,4 +1,5 @@
 using Gossip.Core.Leases;
+using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 
 namespace Gossip.Simulation.Tests.Identity;
@@ -61,6 +62,36 @@ public sealed class VoterRecoveryTests
         site.Cut(..2).Start(3..4, seconds: 60);
 
         Assert.Equal(before, site.Voters(3).Row);
+    }
+
+    [Fact]
+    public void A_call_fails_if_no_host_can_vote()
+    {
+        site.World.After(TimeSpan.FromSeconds(1), () => site[2].FillDisk(true));
+
+        var error = Assert.IsType<Refused>(site.Ask(2, new RecoverVoters()));
+
+        Assert.Equal(RefusedBecause.Unavailable, error.Because);
+        Assert.Equal(VoterRecovery.NoHostCanVote, error.Message);
+        site[2].FillDisk(false);
+        Assert.Equal(["n02"], Assert.IsType<VotersAre>(site.Run(20).Ask(2, new RecoverVoters())).Names.ToArray());
+    }
+
+    [Fact]
+    public void A_setting_reports_that_no_host_can_vote_and_spares_voters_that_return_meanwhile()
+    {
+        var before = site.Voters(2).Row;
+        SetCode().Configure(2..3, config => config with { ExpectedHosts = 1 }).Stop(2..3).Start(2..3, seconds: 5);
+        site[2].FillDisk(true);
+        site.Run(60);
+        var problems = site.Problems(2).ToList();
+
+        site.Configure(..2, config => config with { RecoverVoters = "" }).Start(..2);
+        site[2].FillDisk(false);
+        site.Run(30);
+
+        Assert.Equal(before, site.Voters(2).Row);
+        Assert.Contains("VoterRecoveryWaiting", problems);
     }
 
     Site SetCode()
