@@ -47,7 +47,10 @@ public abstract class OciImageContract : OciContract
         var log = await OutputOfAsync(Launch(Of(With(settings, Images.Layer(Accounts)))));
 
         Assert.StartsWith("1 101 102 4 /home/app /not/there/yet image 755\n", log, StringComparison.Ordinal);
-        Assert.Matches("SigIgn:\t0+[04]\nCapEff:\t0+\nSeccomp:\t2\n", log); // the shell itself ignores SIGQUIT
+        Assert.Collection(log.Split('\n')[1..4],
+            line => Assert.Matches("^SigIgn:\t0+[04]$", line), // the shell itself ignores SIGQUIT
+            line => Assert.Matches("^CapEff:\t0+$", line),
+            line => Assert.Equal("Seccomp:\t2", line));
     }
 
     [Fact]
