@@ -29,7 +29,7 @@ internal static class WorkloadMutants
         new("a rollout starts all new pods at once", "Workloads/RolloutPlan.Open", "fresh.Count >= most", "false"),
         new("a rollout counts on what is not ready", "Workloads/RolloutSight.Of", "isAvailable = now >= at;", "isAvailable = true;"),
         new("new pods start beside old ones though they must not", "Workloads/RolloutPlan.Recreate", "old.Count == 0 && !oldRuns", "true"),
-        new("a tick hides the later ones of its minute", "Workloads/CronDuty.Tick", "(byte)tick.Second", "(byte)59"),
+        new("a tick hides the later ones of its minute", "Tables/CronTicks.Write", "(byte)tick.Second", "(byte)59"),
         new("a completion is counted before its pod did well", "Tables/PodFacts.HasSucceeded",
             "Greatest(Fields.Succeeded) is { IsNull: false }", "Greatest(Fields.Succeeded) is null"),
         new("a daemon goes where its rules keep it away", "Tables/NodeBook.Admits", "daemon.Tolerates(taint)", "true"),
