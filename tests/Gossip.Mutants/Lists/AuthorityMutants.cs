@@ -1,0 +1,50 @@
+namespace Gossip.Mutants.Lists;
+
+/// <summary>The gates of docs/partitions.md: a node without a majority decides too much, or waits for ever.</summary>
+internal static class AuthorityMutants
+{
+    const string Gates = "AuthorityGateTests", Workloads = "WorkloadGateTests";
+
+    public static readonly Mutant[] List =
+    [
+        new("gate: a cut-off node autoscales", "Workloads/Scaling/Autoscaler.MayScale",
+            "members.Authority.MayDecideOn((TargetOf(Read(autoscaler)) ?? autoscaler).CreatedAt)", "true", Workloads),
+        new("gate: a survivor never autoscales", "Workloads/Scaling/Autoscaler.MayScale",
+            "members.Authority.MayDecideOn((TargetOf(Read(autoscaler)) ?? autoscaler).CreatedAt)", "members.Authority.IsConnected",
+            Workloads),
+        new("gate: a cut-off node deletes a scaled-down claim", "Workloads/ClaimDuty.Look",
+            "members.Authority.MayDecideOn(claim.CreatedAt)", "true", Gates),
+        new("gate: a cut-off node gives a volume away", "Workloads/VolumeKeeper.Give",
+            "!members.Authority.MayDecideOn(stored.CreatedAt)", "false", Gates),
+        new("gate: a survivor's claim stays without a volume", "Workloads/VolumeKeeper.OnSettled",
+            "authority != members.Authority.State", "false", Gates),
+        new("gate: a minority moves pods at once", "Disruption/PodMover.Move", "!evictor.MayMovePods", "false", Gates),
+        new("gate: a minority never moves pods", "Disruption/Evictor.MayMovePods",
+            "members.Authority.MayProceed", "members.Authority.MayDecide", Gates),
+        new("gate: a cut-off node replaces a CronJob's Job", "Workloads/CronDuty.Tick", "!active.All(MayDelete)", "false", Workloads),
+        new("gate: a cut-off node trims a CronJob's history", "Workloads/CronDuty.Tidy", "MayDelete", "_ => true", Workloads),
+        new("gate: a cut-off node takes rollout steps", "Workloads/RolloutDuty.Look", "!authority.MayProceed", "false", Workloads),
+        new("gate: an outnumbered node never takes rollout steps", "Workloads/RolloutDuty.Look",
+            "!authority.MayProceed", "!authority.MayDecide", Workloads),
+        new("gate: a cut-off node's own rollout waits", "Workloads/RolloutDuty.Look",
+            "!authority.IsUnshared(changedAt)", "true", Workloads),
+        new("gate: a partition counts towards the progress deadline", "Workloads/RolloutDuty.Look",
+            "if (!authority.MayProceed && !authority.IsUnshared(changedAt)) { watches.Remove(uid); return null; }",
+            "if (!authority.MayProceed && !authority.IsUnshared(changedAt)) return null;", Workloads),
+        new("gate: half of a cluster rolls back", "Workloads/RolloutDuty.Look", "authority.HasMajority", "true", Workloads),
+        new("gate: a minority's success overrules the majority", "Workloads/JobDuty.RankOf",
+            "members.Authority.HasMajority", "false", Workloads),
+        new("gate: one half's failure overrules the other's success", "Workloads/JobDuty.RankOf",
+            "end.Failure.Length == 0", "false", Workloads),
+        new("gate: an outnumbered node makes a dead letter at once", "Queues/QueueDispatcher.AfterFailure",
+            "host.Members.Authority is { IsOutnumbered: true, MayProceed: false }", "false", Gates),
+        new("gate: an outnumbered node repeats an item for ever", "Queues/QueueDispatcher.AfterFailure",
+            "host.Members.Authority is { IsOutnumbered: true, MayProceed: false }", "host.Members.Authority.IsOutnumbered", Gates),
+        new("gate: a minority deletes an object that lost its name", "Tables/Sweeper.MisleadsOlderNodes",
+            "!members.Authority.IsConnected", "false", Gates),
+        new("gate: an object that lost its name misleads older nodes", "Tables/Sweeper.MisleadsOlderNodes",
+            "!member.Supports(Protocol.ProvisionalObjects)", "false", Gates),
+        new("gate: a namespace or claim that lost its name is deleted", "Tables/Sweeper.MisleadsOlderNodes",
+            "ObjectKinds.RoleOf(overruled.Name) is KindRole.NamespaceLabels or KindRole.Claim", "false", Gates),
+    ];
+}
