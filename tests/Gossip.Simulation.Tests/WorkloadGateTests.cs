@@ -164,6 +164,16 @@ public class WorkloadGateTests
         Assert.Equal("", Desired(cluster.For(60.Seconds()), 2));
     }
 
+    [Fact]
+    public void A_rollback_that_is_stuck_past_the_deadline_waits_without_a_busy_loop()
+    {
+        var cluster = Deployed(3, AutoRollback).FailStarts(..).Apply(Web, Next()).LoseMachine(2);
+        cluster.Until(() => Desired(cluster, 0).Length == 0).For(120.Seconds());
+        Assert.Equal((2, 0), Versions(cluster, ..));
+
+        cluster.FailStarts(.., fails: false).Until(() => Versions(cluster, ..) == (3, 0));
+    }
+
     /// <summary>Each of three pods requests 10m, and uses the 8m that it should.</summary>
     static Cluster Autoscaled(int nodes)
     {

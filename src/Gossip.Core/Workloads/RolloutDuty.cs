@@ -62,7 +62,8 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
             if (now < watch.FailedAt + FailureShown) return watch.FailedAt + FailureShown;
             TurnBack(workload, failed, turn);
         }
-        else if (rules is { IsPaused: false, Deadline: { } deadline } && workload.Rollout?.Failed != wish.Hash)
+        // A rollback keeps the earlier failure and cannot fail again, so its deadline would stay due for ever.
+        else if (rules is { IsPaused: false, Deadline: { } deadline } && workload.Rollout is null or { Failed: 0 })
             return Earlier(seen.ChangesAt, watch.GotOnAt + deadline);
         return seen.ChangesAt;
     }

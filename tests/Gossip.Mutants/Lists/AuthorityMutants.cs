@@ -32,6 +32,8 @@ internal static class AuthorityMutants
             "if (!authority.MayProceed && !authority.IsUnshared(changedAt)) { watches.Remove(uid); return null; }",
             "if (!authority.MayProceed && !authority.IsUnshared(changedAt)) return null;", Workloads),
         new("gate: half of a cluster rolls back", "Workloads/RolloutDuty.Look", "authority.HasMajority", "true", Workloads),
+        new("gate: a stuck rollback is a busy loop", "Workloads/RolloutDuty.Look",
+            "workload.Rollout is null or { Failed: 0 }", "workload.Rollout?.Failed != wish.Hash", Workloads),
         new("gate: a minority's success overrules the majority", "Workloads/JobDuty.RankOf",
             "members.Authority.HasMajority", "false", Workloads),
         new("gate: one half's failure overrules the other's success", "Workloads/JobDuty.RankOf",
