@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Setup;
+using Gossip.Node.Sealing;
+using Gossip.Node.Store;
 using Gossip.Runtimes.Processes;
 
 namespace Gossip.Cli.Tests;
@@ -61,6 +63,16 @@ public sealed class RequiredIsolationTests : IDisposable
         installed.Save(Paths);
 
         Assert.Equal(installed.Words(Paths), (await SetupPlan.MakeAsync(RunFlags.None, Paths, default)).Node.Words(Paths));
+    }
+
+    [Fact]
+    public async Task Init_on_an_existing_data_directory_keeps_its_name()
+    {
+        await (await ServedNode.StartAsync(configure: options => options.DataFolder = At("old"))).DisposeAsync();
+        OwnerOnly.Write(At("given.key"), Keyring.Generate().Reveal());
+        var flags = Flags().With("--data", At("old")).With("--key-file", At("given.key"));
+
+        Assert.Equal("fixture", (await SetupPlan.MakeAsync(flags, Paths, default)).Node.Name);
     }
 
     static RunFlags Flags()

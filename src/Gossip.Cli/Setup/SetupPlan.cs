@@ -120,8 +120,12 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
     /// <summary>Machines made from one image share a host name, so a default name that is taken gets the address appended.</summary>
     static async Task<string> PickNameAsync(RunFlags flags, SeedCheck? seed, CancellationToken cancel)
     {
-        var name = flags["--name"] ?? MachineFacts.Name();
+        var stored = DataFolder.NodeName(new GossipOptions { DataFolder = flags["--data"] });
+        var name = flags["--name"] ?? stored ?? MachineFacts.Name();
         if (seed is null || await seed.FindHolderAsync(name, cancel) is not { } holder) return name;
+        if (name == stored)
+            throw new CliFailure($"{flags["--data"]} holds the data of node {name}, which is running at {holder}. "
+                + "Stop that node, or give --data an empty directory");
         if (flags.Has("--name")) throw new CliFailure($"the node at {holder} is already named {name}. Choose another --name");
         var suffix = MachineFacts.ToLabel(seed.Source.ToString().Replace('.', '-'));
         var other = $"{name[..Math.Min(name.Length, Core.Wire.Limits.Label - suffix.Length - 1)]}-{suffix}";
