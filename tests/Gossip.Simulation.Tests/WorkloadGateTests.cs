@@ -165,6 +165,15 @@ public class WorkloadGateTests
     }
 
     [Fact]
+    public void A_first_update_that_also_sets_minReadySeconds_is_rolled_back()
+    {
+        var cluster = Connected(3).ApplyOn(0, Web, Spec("\"replicas\":3"), AutoRollback).For(40.Seconds());
+        cluster.Apply(Web, Next(""" "nodeSelector":{"no":"node"}, """)).For(30.Seconds());
+        Assert.Equal("next", Desired(cluster, 0));
+        Assert.Equal("", Desired(cluster.For(90.Seconds()), 0));
+    }
+
+    [Fact]
     public void A_rollback_that_is_stuck_past_the_deadline_waits_without_a_busy_loop()
     {
         var cluster = Deployed(3, AutoRollback).FailStarts(..).Apply(Web, Next()).LoseMachine(2);

@@ -78,7 +78,9 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         {
             { IsWhole: true } => last.Target,
             { } => last.Proven,
-            null when !isFirst && seen.Pods.Count > 0 && seen.Available >= rules.BoundsOf(seen.Pods.Count).Available =>
+            // Being ready was enough for these pods. A minReadySeconds that comes with the update is not their measure.
+            null when !isFirst && seen.Pods.Count > 0
+                && seen.Pods.Count(pod => pod.IsAvailable || pod.IsUnproven) >= rules.BoundsOf(seen.Pods.Count).Available =>
                 seen.Pods[0].Template,
             _ => 0UL,
         };

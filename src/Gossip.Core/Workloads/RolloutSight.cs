@@ -9,13 +9,12 @@ namespace Gossip.Core.Workloads;
 
 /// <summary>How the pods of a workload do, as its keeper sees them at one moment.</summary>
 /// <param name="Pods">Those that there may be now.</param>
-/// <param name="Available">How many of them are.</param>
 /// <param name="IsWhole">All are of the present template and available, and nothing of another runs.</param>
 /// <param name="OldRuns">Something still runs of pods that were taken away.</param>
 /// <param name="ChangesAt">When time alone makes another available; null when it does not.</param>
 /// <param name="WhyNot">Of the first new pod that is not available: what it says. Empty when all are.</param>
 sealed record RolloutSight(
-    IReadOnlyList<RolledPod> Pods, int Available, bool IsWhole, bool OldRuns, Instant? ChangesAt, string WhyNot)
+    IReadOnlyList<RolledPod> Pods, bool IsWhole, bool OldRuns, Instant? ChangesAt, string WhyNot)
 {
     /// <summary>Until a node that has only just come back is believed.</summary>
     static readonly TimeSpan Doubt = TimeSpan.FromSeconds(1);
@@ -26,7 +25,7 @@ sealed record RolloutSight(
         CatalogObject workload, ulong wish, TimeSpan minReady, RolloutWatch watch, Keepership keepership, IMemberList members, Instant now)
     {
         var pods = new List<RolledPod>(workload.Slots.Count);
-        var (fresh, freshAvailable, available, oldRuns, why) = (0, 0, 0, false, "");
+        var (fresh, freshAvailable, oldRuns, why) = (0, 0, false, "");
         Instant? changesAt = null;
         var changedAt = workload.Row[Fields.Template]?.Stamp ?? Stamp.Zero;
         var surplus = OrderedScaleDown.Waiting(workload, members);
@@ -52,7 +51,6 @@ sealed record RolloutSight(
             var isVacant = standing is null || standing.AdmittedAt.CompareTo(changedAt) > 0;
             var isUnproven = !isAvailable && standing is { Status.Ready: true };
             pods.Add(new RolledPod(slot.Id.Key, slot.Id.Template, isAvailable, isVacant, isUnproven));
-            if (isAvailable) available++;
             if (slot.Id.Template != wish) continue;
             fresh++;
             if (isAvailable) freshAvailable++;
@@ -60,7 +58,7 @@ sealed record RolloutSight(
         }
         watch.Note(fresh, freshAvailable, pods.Count - fresh, now);
         var isWhole = freshAvailable == workload.Spec!.Keys.Count && fresh == pods.Count && fresh == freshAvailable && !oldRuns;
-        return new RolloutSight(pods, available, isWhole, oldRuns, changesAt, why);
+        return new RolloutSight(pods, isWhole, oldRuns, changesAt, why);
     }
 
     /// <summary>Its row says "ready", and the pod may have ended. A node cannot tell that while its disk hangs.</summary>
