@@ -1,14 +1,11 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Core;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
-using Gossip.Simulation.Checkers;
-using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Tests;
 
@@ -16,12 +13,7 @@ namespace Gossip.Simulation.Tests;
 static class Sides
 {
     /// <summary>An empty cluster whose nodes have all caught up.</summary>
-    public static Cluster Connected(int nodes)
-    {
-        var cluster = Cluster.Of(nodes).For(TimeSpan.FromSeconds(20));
-        cluster.World.Add(new BusyLoopChecker(cluster.World));
-        return cluster;
-    }
+    public static Cluster Connected(int nodes) => Cluster.Of(nodes).For(TimeSpan.FromSeconds(20));
 
     public static Cluster ForGrace(this Cluster cluster) => cluster.For(cluster.World.Timings.PartitionGrace);
 
@@ -58,20 +50,5 @@ static class Sides
     {
         foreach (var node in cluster.World.Nodes[nodes]) node.Runtime.Faults = node.Runtime.Faults with { StartFails = fails ? 1 : 0 };
         return cluster;
-    }
-
-    /// <summary>A timer that is always due stops virtual time, so a test would hang instead of failing.</summary>
-    sealed class BusyLoopChecker(World world) : Checker(world, "BUSY")
-    {
-        const int MaxInputsPerSecond = 10_000;
-
-        int inputs;
-
-        public override void EverySecond() => inputs = 0;
-
-        public override void Before(SimNode node, in NodeInput input)
-        {
-            if (++inputs > MaxInputsPerSecond) Violated(node, $"is in a busy loop: {input.Kind} {input.Timer}");
-        }
     }
 }

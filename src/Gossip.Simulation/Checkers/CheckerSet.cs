@@ -35,5 +35,6 @@ internal static class CheckerSet
         new MintedOnceChecker(world),
         new BurialChecker(world),
         new LifeChecker(world),
+        new BusyLoopChecker(world),
     ];
 }

@@ -38,7 +38,7 @@ internal sealed class QueueScenario : IScenario
         level = (QueueFaultLevel)(seed % 3);
         World = new World(3 + (int)(seed / 3 % 3), seed, NodeTimings.Lan, Card, () => replay, WorldFaults.None);
         var disks = new QueueDiskChecker(World);
-        World.Check([disks, new HealthChecker(World)]);
+        World.Check([disks, new HealthChecker(World), new BusyLoopChecker(World)]);
         QueuePromises.Watch(World, items, disks);
         random = World.RandomStream.For("scenario");
         hosts = new SimHandlers(World, level, items);
