@@ -54,11 +54,12 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
         State is not (AuthorityState.Connected or AuthorityState.Returning) && written.UnixMilliseconds > Since.UnixMilliseconds;
 
     /// <summary>From the member list alone. <see cref="AuthorityWatch"/> adds the states that depend on time.</summary>
-    public static Authority Count(IMemberList members)
+    /// <param name="ignoresStopped">Whether members that announced their shutdown count as having left.</param>
+    public static Authority Count(IMemberList members, bool ignoresStopped = false)
     {
         var known = members.Missed;
         foreach (var member in members.All)
-            if (member.State != MemberState.Left) known++;
+            if (member.State != MemberState.Left && !(ignoresStopped && member.HasStopped)) known++;
         var live = members.ReachesNobody ? 1 : members.Live.Length;
         var counted = new Authority(AuthorityState.Connected, live, known, new WallTime(long.MaxValue));
         return counted.HasMajority || known == 0 ? counted : counted with { State = AuthorityState.Minority };

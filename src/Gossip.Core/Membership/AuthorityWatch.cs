@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Membership;
@@ -8,8 +9,8 @@ namespace Gossip.Core.Membership;
 /// <summary>Keeps the node's <see cref="Authority"/> up to date. It comes before every part that reads it.</summary>
 /// <param name="hasMetOthers">The data directory shows that the node was part of a larger cluster.</param>
 /// <param name="awaitsPeers">Some peer was up when the node last ran. A survivor that restarts does not become unready.</param>
-/// <param name="isFounded">Whether the node has a voter list. A lone node that has one is a cluster by itself.</param>
-sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetOthers, bool awaitsPeers, Func<bool> isFounded)
+/// <param name="voters">The node's voter list, if any. A lone node that has one is a cluster by itself.</param>
+sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetOthers, bool awaitsPeers, Func<VoterList?> voters)
     : INodePart, IMemberObserver
 {
     /// <summary>A node with peers takes a turn in every probe period, so one that missed this many was paused.</summary>
@@ -25,13 +26,13 @@ sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetO
 
     public Authority Current { get; private set; } = new(AuthorityState.Unjoined, 1, 1, default);
 
-    bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && !isFounded();
+    bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && voters() is null;
 
     public void Start(Turn turn)
     {
         lostAt = lastTurn = turn.Monotonic;
         Current = Current with { Since = turn.Wall };
-        counted = Authority.Count(members);
+        counted = Count();
         hasJoined = counted.Live > 1;
         Update(turn);
     }
@@ -46,14 +47,14 @@ sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetO
     {
         // Most changes are of capacity. A change whose two sides are the same signals ReachesNobody.
         if (change.Before?.State == change.After?.State && !ReferenceEquals(change.Before, change.After)) return;
-        counted = Authority.Count(members);
+        counted = Count();
         Update(turn);
     }
 
     public void OnSettled(Turn turn)
     {
         // Peers of an earlier life are forgotten without a member change.
-        if (!counted.HasMajority) counted = Authority.Count(members);
+        if (!counted.HasMajority) counted = Count();
         Update(turn);
     }
 
@@ -72,6 +73,13 @@ sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetO
                 + $"restore the network, or remove lost nodes with 'kubectl delete node'")));
         }
     }
+
+    /// <summary>
+    /// Each deployment under new names leaves stopped hosts behind, which would soon outnumber the live ones. They still count on a side
+    /// that lacks the voters, so that stopping all nodes in turn does not give the last ones a majority.
+    /// </summary>
+    Authority Count() => Authority.Count(members, ignoresStopped:
+        voters() is { } list && list.Ids.Count(id => members.Find(id) is { IsLive: true }) >= Math.Max(2, list.Majority));
 
     void Update(Turn turn)
     {

@@ -193,6 +193,9 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     /// <summary>Pods on it count, it may be asked, probed and gossiped to. A suspect still is.</summary>
     public bool IsLive => State is MemberState.Alive or MemberState.Suspect;
 
+    /// <summary>It went down after it had announced a shutdown, so it is not just out of reach.</summary>
+    internal bool HasStopped => State == MemberState.Away || (State == MemberState.Dead && Capacity.IsStopping);
+
     /// <summary>As far as anybody knows its pods run, and are as ready as they were: it lives, or only its process is away.</summary>
     public bool HasPods => IsLive || State == MemberState.Away;
 }

@@ -1,3 +1,4 @@
+using Gossip.Core;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Topology;
 
@@ -14,6 +15,28 @@ public sealed class VoterPlacementTests
         Assert.Equal(["n03", "n04", "n05"], site.Voters(3).Names.ToArray());
         Assert.True(site.Unplug(5..).CreatesLease(3));
     }
+
+    [Fact]
+    public void The_stopped_hosts_of_two_deployments_do_not_outnumber_the_new_ones()
+    {
+        var site = new Site(9).Seed(6.., 3).Start(..3).Start(3..6).Stop(..3).Start(6..).Stop(3..6).Run(10);
+
+        Assert.True(site[6].Machine!.Members.Authority.IsConnected);
+        Assert.Empty(site.Problems(6));
+    }
+
+    [Fact]
+    public void Hosts_that_are_killed_during_their_shutdown_count_as_stopped()
+    {
+        var site = new Site(6).Start(..3).Start(3..);
+        foreach (var node in site.World.Nodes[..3]) site.World.Handle(node, NodeInput.StopRequested());
+
+        Assert.Empty(site.Run(10).Unplug(..3, seconds: 40).Problems(3));
+    }
+
+    [Fact]
+    public void The_last_host_to_stop_does_not_decide_alone() =>
+        Assert.False(new Site(3).Start(..).Stop(..2).Run(10)[2].Machine!.Members.Authority.HasMajority);
 
     [Fact]
     public void Five_hosts_survive_three_crashes_in_turn() =>
