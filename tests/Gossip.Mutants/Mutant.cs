@@ -5,7 +5,7 @@ namespace Gossip.Mutants;
 /// <param name="Where"><c>Folder/Type.Member</c>, <c>Folder/Type.Inner.Member</c>; a constructor's member is the type's own name.</param>
 /// <param name="From">An expression or a statement that is there exactly once, whatever its spaces. Several statements are not one.</param>
 /// <param name="To">What is there instead.</param>
-/// <param name="Scenarios">A class of Gossip.Simulation.Tests that is about the broken rule. It is tried before the long search.</param>
+/// <param name="Scenarios">A class of Gossip.Simulation.Tests that is about the broken rule. It is tried first.</param>
 internal sealed record Mutant(string Name, string Where, string From, string To, string? Scenarios = null)
 {
     /// <summary>Below the project's; empty for the project's own.</summary>

@@ -59,8 +59,8 @@ internal sealed class Workshop : IDisposable
             RunTests(place, assembly, only, end) is { } test ? As(test, null) : null;
 
         // The cheapest first: all the runs take as long as the unit tests ten times over.
-        return Simulate(0, FirstRuns)
-            ?? (mutant.Scenarios is null ? null : Test(simulationTests, "Gossip.Simulation.Tests", "-class", "*." + mutant.Scenarios))
+        return (mutant.Scenarios is null ? null : Test(simulationTests, "Gossip.Simulation.Tests", "-class", "*." + mutant.Scenarios))
+            ?? Simulate(0, FirstRuns)
             ?? Test(coreTests, "Gossip.Core.Tests", "-namespace", mutant.NearTests + "*") ?? Test(coreTests, "Gossip.Core.Tests")
             ?? (isQuick ? null : Simulate(FirstRuns, Seeds.Most) ?? Test(simulationTests, "Gossip.Simulation.Tests")) ?? As(null, null);
     }

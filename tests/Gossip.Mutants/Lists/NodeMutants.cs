@@ -3,6 +3,8 @@ namespace Gossip.Mutants.Lists;
 /// <summary>The machine around its parts, and the disk's health.</summary>
 internal static class NodeMutants
 {
+    const string Health = "HealthProblemTests";
+
     public static readonly Mutant[] List =
     [
         new("a damaged node takes writes before it has compared", "NodeMachine.Handle",
@@ -14,19 +16,20 @@ internal static class NodeMutants
         new("a disk that failed is well again", "Disk/DiskHealth.Take", "told.State != DiskState.Failing", "true"),
         new("a hanging write is not noticed", "Disk/DiskHealth.Look", "took > SlowAfter", "false"),
         new("a pause is the disk's fault", "Disk/DiskHealth.Look", "now - lookedAt > PausedAfter", "false"),
-        new("a sick disk is no health problem", "Disk/DiskWatch.CheckHealth", "State != DiskState.Healthy", "State > DiskState.Failing"),
+        new("a sick disk is no health problem", "Disk/DiskWatch.CheckHealth", "State != DiskState.Healthy", "State > DiskState.Failing",
+            Health),
         new("a node that has not rejoined is ready", "Membership/AuthorityWatch.CheckHealth",
-            "FailsReadiness = true", "FailsReadiness = false"),
+            "FailsReadiness = true", "FailsReadiness = false", Health),
         new("a lost majority is no health problem", "Survey/ReachabilityHealth.CheckHealth",
-            "members.Find(voter) is { IsLive: true }", "true"),
-        new("a node with a live peer is isolated", "Survey/ReachabilityHealth.CheckHealth", "members.Live.Length <= 1", "true"),
+            "members.Find(voter) is { IsLive: true }", "true", Health),
+        new("a node with a live peer is isolated", "Survey/ReachabilityHealth.CheckHealth", "members.Live.Length <= 1", "true", Health),
         new("a peer that left isolates a node", "Survey/ReachabilityHealth.HasDeadPeer",
-            "member.State == MemberState.Dead", "!member.IsLive"),
+            "member.State == MemberState.Dead", "!member.IsLive", Health),
         new("a long run is overdue", "Schedules/ScheduleHealth.IsOverdue",
-            "isRunning && !record.Spec.AllowsOverlap", "isRunning && now < 0"),
+            "isRunning && !record.Spec.AllowsOverlap", "isRunning && now < 0", Health),
         new("missed ticks hide a stalled schedule", "Schedules/ScheduleHealth.IsOverdue",
-            "record.NextTick(known, record.ChangedAt)", "record.NextTick(known, now)"),
+            "record.NextTick(known, record.ChangedAt)", "record.NextTick(known, now)", Health),
         new("progress in the future is no health problem", "Schedules/ScheduleHealth.Check",
-            "record.Known.Settled > now + MaxDelay", "false"),
+            "record.Known.Settled > now + MaxDelay", "false", Health),
     ];
 }
