@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Setup;
 using Gossip.Node.Sealing;
-using Gossip.Node.Store;
 using Gossip.Runtimes.Processes;
 
 namespace Gossip.Cli.Tests;
