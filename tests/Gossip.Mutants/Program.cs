@@ -8,7 +8,7 @@ using Gossip.Mutants;
 //   dotnet run --project tests/Gossip.Mutants                  every mutant; writes bench/results/mutants.txt
 //   … -- left [--quick] [--within SECONDS]                     those that this table does not show as caught; adds them to it
 //   … -- check                                                 only whether each still applies
-//   … -- some TEXT                                             those with the text in their name or place
+//   … -- some TEXT...                                          those with a text in their name or place
 //   … -- eighth [1-8] [--within SECONDS]                       an eighth of them, by the day of the year unless it is named
 //   … -- seeds FROM TO                                         the runs alone, on whatever Gossip.Core.dll is beside this program
 if (args is ["seeds", var from, var to]) return RunSeeds(Number(from), Number(to));
@@ -23,7 +23,8 @@ var listed = args is ["left", ..] ? Report.Read(table) : [];
 Mutant[] chosen = args switch
 {
     ["check", ..] => [],
-    ["some", var text, ..] => [.. AllMutants.List.Where(one => (one.Name + one.Where).Contains(text, StringComparison.OrdinalIgnoreCase))],
+    ["some", _, ..] => [.. AllMutants.List.Where(one => args[1..].TakeWhile(text => !text.StartsWith('-'))
+        .Any(text => (one.Name + one.Where).Contains(text, StringComparison.OrdinalIgnoreCase)))],
     ["eighth", ..] => [.. AllMutants.List.Where((_, index) => index % 8 == Eighth())],
     [] or ["left", ..] => [.. AllMutants.List.Except(listed.Keys)],
     _ => throw new ArgumentException("check, left, some TEXT, eighth [N], or nothing"),
