@@ -33,6 +33,21 @@ public class AuthorityTests
         Assert.Same(healthy, Assert.Single(Runners(cluster)));
     }
 
+    [Theory, InlineData(0), InlineData(2)]
+    public void A_run_that_failed_on_a_cut_off_node_gives_way_to_one_that_is_still_starting(int backoffLimit)
+    {
+        var cluster = Start(3).Apply("Job/j", Workloads.Job("server", $"\"backoffLimit\":{backoffLimit}")).For(5.Seconds());
+        var cutOff = Runners(cluster).Single();
+        cluster.FailStarts(..).Partition(cutOff.Index..(cutOff.Index + 1)).For(30.Seconds());
+        cutOff.Runtime.CrashAll();
+
+        cluster.For(10.Seconds()).Heal().For(30.Seconds()).FailStarts(.., fails: false).For(120.Seconds());
+
+        var job = cluster.Object("Job/j").Job!;
+        Assert.Equal(("", 0), (job.Failure, job.Failures + job.FinalFailures));
+        Assert.NotSame(cutOff, Assert.Single(Runners(cluster)));
+    }
+
     [Fact]
     public void A_cut_off_node_does_not_enforce_a_deadline_that_the_others_have_extended()
     {
@@ -73,14 +88,15 @@ public class AuthorityTests
         Assert.Equal("DeadlineExceeded", cluster.For(cluster.World.Timings.PartitionGrace).Object("Job/old").Job!.Failure);
     }
 
-    [Fact]
-    public void The_job_that_the_majority_created_for_a_tick_keeps_its_name()
+    [Theory, InlineData(0), InlineData(1), InlineData(2)]
+    public void The_job_that_the_majority_created_for_a_tick_keeps_its_name(int away)
     {
-        var cluster = Start(3).EveryMinute().For(5.Seconds()).Partition(2..3).For(200.Seconds());
-        var created = cluster.World.Nodes[0].Machine!.Slots.Objects.All.Where(held => held.Name.Kind == "Job").ToArray();
+        var cluster = Start(3).EveryMinute().For(5.Seconds()).Partition(away..(away + 1)).For(200.Seconds());
+        var objects = cluster.ObjectsOn((away + 1) % 3);
+        var created = objects.All.Where(job => job.Name.Kind == "Job").Select(job => (job.Name, job.Uid)).ToArray();
         cluster.Heal().For(10.Seconds());
         Assert.NotEmpty(created);
-        Assert.DoesNotContain(created, job => job.NameConflict);
+        Assert.All(created, job => Assert.Equal(job.Uid, objects.Find(job.Name)?.Uid));
     }
 
     [Fact]
