@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using System.Text.Json.Nodes;
 using System.Xml.Linq;
 
 namespace Gossip.Packages.Tests;
@@ -7,6 +8,8 @@ namespace Gossip.Packages.Tests;
 [Collection(nameof(WorkshopCollection))]
 public sealed class ContentsTests(Workshop workshop)
 {
+    const string Notices = "THIRD-PARTY-NOTICES.txt";
+
     [Fact]
     public void Packing_warns_of_nothing() => Assert.DoesNotContain("warning", workshop.Packing, StringComparison.OrdinalIgnoreCase);
 
@@ -27,6 +30,29 @@ public sealed class ContentsTests(Workshop workshop)
     }
 
     [Fact]
+    public void Our_packages_depend_on_each_other_by_exact_version()
+    {
+        var versions = Packages().SelectMany(package => package.Nuspec.Descendants())
+            .Where(each => each.Name.LocalName == "dependency" && IsOurs((string)each.Attribute("id")!))
+            .Select(each => (string?)each.Attribute("version"));
+
+        Assert.Equal($"[{workshop.Version}]", Assert.Single(versions.Distinct()));
+    }
+
+    [Fact]
+    public void The_tool_has_a_notice_for_every_package_that_it_contains()
+    {
+        var tool = Packages().Single(package => package.Id == "Gossip.Cli").Files;
+        var libraries = JsonNode.Parse(tool.Single(file => file.Key.EndsWith("/gossip.deps.json", StringComparison.Ordinal)).Value)!;
+        var contained = libraries["libraries"]!.AsObject().Where(library => (string?)library.Value!["type"] == "package")
+            .Select(library => library.Key.Split('/')[0]).ToHashSet();
+
+        Assert.Contains("YamlDotNet", contained);
+        Assert.Superset(contained, Encoding.UTF8.GetString(tool[Notices]).Split('\n').ToHashSet());
+        Assert.Contains($"third-party/lidgren/{Notices}", tool.Keys);
+    }
+
+    [Fact]
     public void A_package_has_a_readme_a_licence_documentation_and_symbols()
     {
         foreach (var package in Packages())
@@ -34,8 +60,15 @@ public sealed class ContentsTests(Workshop workshop)
             var files = package.Files.Keys;
             Assert.Contains("README.md", files);
             Assert.Contains("LICENSE", files);
-            var bundled = files.Contains("third-party/inter/LICENSE.txt") ? " AND MIT AND OFL-1.1"
-                : files.Contains("THIRD-PARTY-NOTICES.txt") ? " AND MIT" : "";
+            var (bundled, notices) = package.Id switch
+            {
+                "Gossip.Cli" => (" AND MIT AND BSD-3-Clause AND OFL-1.1", "third-party/inter/LICENSE.txt"),
+                "Gossip.Dashboard" => (" AND MIT AND OFL-1.1", "third-party/inter/LICENSE.txt"),
+                "Gossip.Transports.Lidgren" => (" AND MIT", Notices),
+                "Gossip.Kubernetes" => ("", Notices),
+                _ => ("", "LICENSE"),
+            };
+            Assert.Contains(notices, files);
             Assert.Equal($"Apache-2.0{bundled}", package.Metadata("license"));
             Assert.Equal("README.md", package.Metadata("readme"));
             Assert.NotEqual("Package Description", package.Metadata("description"));

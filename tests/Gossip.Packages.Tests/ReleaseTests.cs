@@ -44,6 +44,9 @@ public sealed class ReleaseTests(Workshop workshop)
         await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--extract", Deb(architecture), tree);
         var packaged = await File.ReadAllBytesAsync(Path.Combine(tree, "usr", "bin", "gossip"));
         Assert.True(executable.AsSpan().SequenceEqual(packaged));
+        var licenses = await File.ReadAllTextAsync(Path.Combine(workshop.Release, $"gossip-{workshop.Version}-LICENSES.txt"));
+        Assert.Equal(licenses, await File.ReadAllTextAsync(Path.Combine(tree, "usr", "share", "doc", "gossip", "copyright")));
+        Assert.All(["YamlDotNet", "Lidgren", "preact", "==> .NET <=="], part => Assert.Contains(part, licenses, StringComparison.Ordinal));
         Assert.Equal(
             $"Architecture: {architecture}\nVersion: {workshop.Version.Replace('-', '~')}\n",
             await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Architecture", "Version"));
