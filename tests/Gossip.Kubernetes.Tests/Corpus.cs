@@ -1,6 +1,6 @@
 namespace Gossip.Kubernetes.Tests;
 
-/// <summary>The manifests of real projects that issue 2 names; they lie beside the repository, or where GOSSIP_MANIFESTS says.</summary>
+/// <summary>The manifests of real projects; they lie beside the repository, or where GOSSIP_MANIFESTS says.</summary>
 static class Corpus
 {
     public const string Absent = "no folder shared/manifests beside the repository, and GOSSIP_MANIFESTS names none";

@@ -9,6 +9,7 @@ using Gossip.Mutants;
 //   … -- left [--quick] [--within SECONDS]                     those that this table does not show as caught; adds them to it
 //   … -- check                                                 only whether each still applies
 //   … -- some TEXT...                                          those with a text in their name or place
+//   … -- sample                                                the fixed sample that CI runs
 //   … -- eighth [1-8] [--within SECONDS]                       an eighth of them, by the day of the year unless it is named
 //   … -- seeds FROM TO                                         the runs alone, on whatever Gossip.Core.dll is beside this program
 if (args is ["seeds", var from, var to]) return RunSeeds(Number(from), Number(to));
@@ -25,9 +26,10 @@ Mutant[] chosen = args switch
     ["check", ..] => [],
     ["some", _, ..] => [.. AllMutants.List.Where(one => args[1..].TakeWhile(text => !text.StartsWith('-'))
         .Any(text => (one.Name + one.Where).Contains(text, StringComparison.OrdinalIgnoreCase)))],
+    ["sample", ..] => [.. AllMutants.List.Where(one => one.Scenarios is not null).Where((_, index) => index % 12 == 0)],
     ["eighth", ..] => [.. AllMutants.List.Where((_, index) => index % 8 == Eighth())],
     [] or ["left", ..] => [.. AllMutants.List.Except(listed.Keys)],
-    _ => throw new ArgumentException("check, left, some TEXT, eighth [N], or nothing"),
+    _ => throw new ArgumentException("check, left, some TEXT, sample, eighth [N], or nothing"),
 };
 if (chosen.Length == 0) return 0;
 var place = Directory.CreateTempSubdirectory("gossip-mutants");
