@@ -26,6 +26,20 @@ public class DemoTests
     }
 
     [Fact]
+    public async Task Without_the_process_runtime_the_library_goes_on_through_the_kill()
+    {
+        using var leftovers = new Leftovers();
+        var start = leftovers.Demo("--json");
+        start.Environment["PATH"] = "/nonexistent"; // Process pods need setsid.
+        var outcome = await GossipProgram.RunAsync(start);
+
+        Assert.True(outcome.ExitCode == 0, outcome.Output + outcome.Error);
+        Assert.Contains("only the library", outcome.Error);
+        Assert.All(["singleton", "schedule", "queue"], work => Assert.Contains($"{work} goes on after the loss", outcome.Output));
+        leftovers.AssertNone();
+    }
+
+    [Fact]
     public async Task A_demo_interrupted_halfway_leaves_nothing()
     {
         using var leftovers = new Leftovers();

@@ -48,7 +48,9 @@ sealed class DemoCluster : IAsyncDisposable
             for (var i = 0; i < size; i++)
             {
                 string[] label = i == ssdNode ? ["--label", "disk=ssd"] : [];
-                cluster.Nodes.Add(DemoNode.Start($"node-{i + 1}", path, keyFile, ports[i], ports[0], [.. label, .. isolation]));
+                // The demo kills the singleton's host, and a pod needs the node with the label to survive.
+                cluster.Nodes.Add(
+                    DemoNode.Start($"node-{i + 1}", path, keyFile, ports[i], ports[0], hostsApp: i != ssdNode, [.. label, .. isolation]));
             }
             return cluster;
         }

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using Gossip.Cli.Chaos;
 using Gossip.Cli.Display;
 using Gossip.Runtimes.Processes;
 
@@ -12,6 +14,7 @@ sealed class DemoNode : IAsyncDisposable
     readonly string data;
     readonly TaskCompletionSource<string> ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly Queue<string> lastLines = new();
+    readonly ConcurrentDictionary<DemoWork, DateTimeOffset> latestWork = new();
     readonly string[] args;
 
     DemoNode(string name, Process process, string data, int gossipPort, string[] args)
@@ -33,7 +36,11 @@ sealed class DemoNode : IAsyncDisposable
     /// <summary>The node's API URL, once it listens.</summary>
     public Task<string> Ready => ready.Task;
 
-    public static DemoNode Start(string name, string folder, string keyFile, int gossipPort, int seedPort, params string[] more)
+    /// <summary>Whether its <see cref="DemoApp"/> has done work of this kind that became due after the given time.</summary>
+    public bool HasDone(DemoWork work, DateTimeOffset after) => latestWork.GetValueOrDefault(work) > after;
+
+    public static DemoNode Start(
+        string name, string folder, string keyFile, int gossipPort, int seedPort, bool hostsApp, params string[] more)
     {
         var data = Path.Combine(folder, name);
         OwnerOnly.CreateFolder(data);
@@ -44,7 +51,7 @@ sealed class DemoNode : IAsyncDisposable
             "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{seedPort}"),
             "--cpu", "4", "--memory", "8Gi", "--until-input-ends", "--network", "none", "--oci", "off", .. more,
         ];
-        return Launch(name, data, gossipPort, args);
+        return Launch(name, data, gossipPort, hostsApp ? ["demo", ChaosMachine.NodeOption, string.Join('\n', args)] : args);
     }
 
     /// <summary>The same machine, with the data that it had.</summary>
@@ -81,6 +88,11 @@ sealed class DemoNode : IAsyncDisposable
     void Read(string? line)
     {
         if (line is null) return;
+        if (DemoApp.Parse(line) is var (work, dueAt))
+        {
+            latestWork.AddOrUpdate(work, dueAt, (_, known) => known > dueAt ? known : dueAt);
+            return;
+        }
         lock (lastLines)
         {
             lastLines.Enqueue(line);

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+using Gossip.Core.Templates;
 
 namespace Gossip.Cli.Demo;
 
@@ -15,6 +17,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
     readonly List<DemoFigure> figures = [];
     NodeClient node = null!;
     DemoNode talkingTo = null!;
+    DemoNode? leader;
 
     public async Task<DemoReport> RunAsync()
     {
@@ -23,12 +26,21 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         try
         {
             await FormAsync();
-            await PlaceAsync();
-            await AnswerAsync("requests through the service's endpoints");
-            await BurstAsync();
-            await LoseTwoAsync();
-            await AnswerAsync("requests after the loss");
-            await WhyAsync();
+            var runsPods = await RunsPodsAsync();
+            if (runsPods)
+            {
+                await PlaceAsync();
+                await AnswerAsync("requests through the service's endpoints");
+                await BurstAsync();
+            }
+            await CheckLibraryAsync("runs");
+            await LoseTwoAsync(runsPods);
+            await CheckLibraryAsync("goes on after the loss");
+            if (runsPods)
+            {
+                await AnswerAsync("requests after the loss");
+                await WhyAsync();
+            }
         }
         catch (CliFailure failed)
         {
@@ -42,8 +54,11 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
     public async Task<bool> PrepareAsync()
     {
         await FormAsync();
-        await PlaceAsync();
-        await ApplyAsync("dashboard.yaml");
+        if (await RunsPodsAsync())
+        {
+            await PlaceAsync();
+            await ApplyAsync("dashboard.yaml");
+        }
         return steps.All(step => step.Held);
     }
 
@@ -72,6 +87,34 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         await UntilAsync(async () => (await node.MembersAsync(cancel)).All(member => !member.Conditions.Contains("NotReady: starting")));
     }
 
+    async Task<bool> RunsPodsAsync()
+    {
+        var runsPods = false;
+        await UntilAsync(async () =>
+        {
+            runsPods = (await node.MembersAsync(cancel)).All(member => member.Runtimes.Contains(RuntimeNames.Process));
+            return true;
+        });
+        if (!runsPods) Output.Note("this machine cannot run process pods, so the demo shows only the library; 'gossip doctor' says why");
+        return runsPods;
+    }
+
+    /// <summary>Only work that becomes due from now on counts.</summary>
+    async Task CheckLibraryAsync(string outcome)
+    {
+        var since = DateTimeOffset.UtcNow;
+        foreach (var work in Enum.GetValues<DemoWork>())
+        {
+            var what = $"the host app's {work.ToString().ToLowerInvariant()} {outcome}";
+            screen.Doing($"checking that {what}");
+            DemoNode? host = null;
+            var isDone = await UntilAsync(() =>
+                Task.FromResult((host = cluster.Survivors.FirstOrDefault(survivor => survivor.HasDone(work, since))) is not null));
+            if (work == DemoWork.Singleton) leader = host;
+            Tell(what, isDone, isDone ? $"on {host!.Name}" : "on no node");
+        }
+    }
+
     async Task PlaceAsync()
     {
         screen.Doing("applying examples/manifests/hello.yaml");
@@ -92,7 +135,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
     async Task AnswerAsync(string what)
     {
         screen.Doing(what);
-        using var web = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
+        using var web = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
         var answered = new HashSet<string>(StringComparer.Ordinal);
         var seen = 0;
         var all = await UntilAsync(async () =>
@@ -130,9 +173,12 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         Tell("fifty more pods run", admitted && running, $"between {perNode.Min()} and {perNode.Max()} per node, in {Seconds(clock)}");
     }
 
-    async Task LoseTwoAsync()
+    async Task LoseTwoAsync(bool runsPods)
     {
-        DemoNode[] lost = [talkingTo, cluster.Nodes[^1]];
+        // With fewer than five voters, two losses could take the majority that the singleton needs.
+        screen.Doing("waiting until every node votes");
+        await UntilAsync(async () => (await node.GetAsync("gossip/v1/voters", cancel)).Texts("voters").Count() == cluster.Nodes.Count);
+        DemoNode[] lost = [talkingTo, leader is null || leader == talkingTo ? cluster.Nodes[^1] : leader];
         var names = lost.Select(machine => machine.Name).ToHashSet(StringComparer.Ordinal);
         var before = (await PodsAsync()).Where(pod => names.Contains(pod.Node)).Select(pod => pod.Name).ToHashSet(StringComparer.Ordinal);
         screen.Doing($"losing {string.Join(" and ", names)}: SIGKILL to each node and to all {before.Count} pods on them");
@@ -140,6 +186,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         await Task.WhenAll(lost.Select(machine => machine.LoseAsync()));
         talkingTo = cluster.Survivors.First();
         node = await cluster.ClientOfAsync(talkingTo);
+        if (!runsPods) return;
         var back = new Dictionary<string, double>(StringComparer.Ordinal);
         var all = await UntilAsync(async () =>
         {
@@ -153,8 +200,14 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             figures.Add(new DemoFigure("machine lost to its pod running elsewhere, median", times[times.Count / 2], 3));
             figures.Add(new DemoFigure("machine lost to its pod running elsewhere, slowest", times[^1], 10));
         }
-        Tell("every pod of the lost machines runs elsewhere", all, $"{back.Count} of {before.Count} came back, seen by {talkingTo.Name}");
+        var step = Recovery(before.Count, back.Count, talkingTo.Name);
+        Tell(step.What, all && step.Held, step.Seen);
     }
+
+    /// <summary>Losing machines that ran no pods shows nothing, so that fails too.</summary>
+    internal static DemoStep Recovery(int lost, int back, string observer) => new(
+        "every pod of the lost machines runs elsewhere", lost > 0 && back == lost,
+        lost > 0 ? $"{back} of {lost} came back, seen by {observer}" : "the lost machines ran no pods, so no failover was tested");
 
     async Task WhyAsync()
     {

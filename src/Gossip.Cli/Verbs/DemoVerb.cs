@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Cli.Chaos;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Display;
 
@@ -8,7 +9,7 @@ namespace Gossip.Cli.Verbs;
 static class DemoVerb
 {
     const int Size = 5;
-    const int SsdNode = 2; // the third: it survives, the first and the last do not
+    const int SsdNode = 2; // the third, which always survives
 
     public static Command Create()
     {
@@ -17,8 +18,12 @@ static class DemoVerb
         var json = ServerOption.Json();
         var ui = new Option<bool>("--ui") { Description = "Open the dashboard instead, and kill nodes there yourself" };
         var noOpen = DashboardHost.NoOpen();
+        var asNode = new Option<string?>(ChaosMachine.NodeOption) { Hidden = true };
         var command = new Command("demo", """
             Start five local nodes, kill two and watch their pods recover.
+
+            A singleton, a schedule and a queue go on too. Where nodes cannot run process
+            pods, as on Windows and macOS, it shows only those three.
 
             Takes about half a minute. Stops all its processes and deletes its files, also
             on Ctrl-C. Exits with 0 if every step passed. With --ui it runs until Ctrl-C.
@@ -27,9 +32,14 @@ static class DemoVerb
               gossip demo
               gossip demo --ui
               gossip demo --json
-            """) { port, ui, noOpen, json };
+            """) { port, ui, noOpen, json, asNode };
         command.SetAction(async (parsed, cancel) =>
         {
+            if (parsed.GetValue(asNode) is { } words)
+            {
+                var (options, flags) = RunOptions.Parse(words.Split('\n')[1..]);
+                return await DemoApp.RunAsync(options.Read(flags), cancel);
+            }
             var machine = parsed.GetValue(json);
             var screen = new DemoScreen(quiet: machine);
             if (parsed.GetValue(ui))
