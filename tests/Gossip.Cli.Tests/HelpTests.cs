@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Gossip.Cli.Tests;
 
-/// <summary>The help texts, and docs/cli.md, which is generated from them. Run with GOSSIP_WRITE_DOCS=1 to write the page.</summary>
+/// <summary>The help texts, and docs/reference/cli.md, which is generated from them. GOSSIP_WRITE_DOCS=1 writes the page.</summary>
 public sealed class HelpTests
 {
     const string Introduction = """
@@ -65,9 +65,9 @@ public sealed class HelpTests
             page.Append($"| [`{command.Name}`](#gossip-{command.Name}) | {Cell(RootHelp.Summary(command))} |\n");
         foreach (var (name, command) in Commands(CommandLine.Root(), "")) Describe(page, name, command);
 
-        var path = Path.Combine(Root(), "docs", "cli.md");
+        var path = Path.Combine(Root(), "docs", "reference", "cli.md");
         if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") File.WriteAllText(path, page.ToString());
-        Assert.True(File.ReadAllText(path) == page.ToString(), "docs/cli.md is stale: run this test with GOSSIP_WRITE_DOCS=1");
+        Assert.True(File.ReadAllText(path) == page.ToString(), "docs/reference/cli.md is stale: run this test with GOSSIP_WRITE_DOCS=1");
     }
 
     static void Describe(StringBuilder page, string name, Command command)

@@ -29,7 +29,7 @@ public sealed class CheckerTests
     [InlineData("[text](missing.md)", "no such file")]
     [InlineData("![image](missing.png)", "no such file")]
     [InlineData("[text][name]\n\n[name]: missing.md", "no such file")]
-    [InlineData("[text](architecture.md#missing)", "no such heading")]
+    [InlineData("[text](internals/architecture.md#missing)", "no such heading")]
     [InlineData("[text](#missing)", "no such heading")]
     [InlineData("| [text](#missing) |\n|---|\n| cell |", "no such heading")]
     [InlineData("[text](../..)", "outside the repository")]

@@ -6,6 +6,8 @@ namespace Gossip.Docs.Tests;
 /// <summary>Checks every Markdown page of the repository.</summary>
 public sealed class ManualTests
 {
+    const string Index = "docs/README.md";
+
     public static TheoryData<string> Pages => [.. Page.Names];
 
     [Theory, MemberData(nameof(Pages))]
@@ -14,7 +16,7 @@ public sealed class ManualTests
     [Theory, MemberData(nameof(Pages))]
     public void Links_resolve(string page) => AssertNone(Links.Problems(Page.Read(page)));
 
-    [Theory, InlineData("README.md"), InlineData("docs/embedding.md")]
+    [Theory, InlineData("README.md"), InlineData("docs/guides/embedding.md")]
     public void Pages_and_their_examples_are_found(string page)
     {
         Assert.Contains(page, Page.Names);
@@ -22,9 +24,10 @@ public sealed class ManualTests
     }
 
     [Fact]
-    public void The_readme_links_to_every_page_in_docs()
+    public void The_index_links_to_every_page_in_docs()
     {
-        var linked = Page.Read("README.md").Document.Descendants<LinkInline>().Select(link => link.Url?.Split('#')[0]).ToHashSet();
+        var linked = Page.Read(Index).Document.Descendants<LinkInline>().Select(link => $"docs/{link.Url?.Split('#')[0]}")
+            .Append(Index).ToHashSet();
         AssertNone(Page.Names.Where(name => name.StartsWith("docs/", StringComparison.Ordinal) && !linked.Contains(name)));
     }
 

@@ -22,7 +22,7 @@ static class Manual
 
     public static void AssertSection(string page, string marker, string expected)
     {
-        var path = Path.Combine(Repository, "docs", page);
+        var path = Path.Combine(Repository, "docs", "guides", page);
         lock (Repository)
         {
             var text = File.ReadAllText(path).ReplaceLineEndings("\n");

@@ -9,7 +9,7 @@ using static Gossip.Simulation.Tests.Workloads;
 
 namespace Gossip.Simulation.Tests;
 
-/// <summary>Decisions about claims, volumes, evictions, queue items and names that wait without a majority (docs/partitions.md).</summary>
+/// <summary>Decisions about claims, volumes, evictions, queue items and names that wait without a majority.</summary>
 public class AuthorityGateTests
 {
     const string Db = "StatefulSet/db", LastClaim = "PersistentVolumeClaim/data-db-1", Queue = "mail";

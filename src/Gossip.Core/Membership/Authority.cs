@@ -23,7 +23,7 @@ enum AuthorityState : byte
 
 /// <summary>
 /// The one answer to "may this node decide?". Keeping replicas running is always allowed. What cannot be undone asks here first.
-/// docs/partitions.md lists every such decision.
+/// docs/reference/partitions.md lists every such decision.
 /// </summary>
 /// <param name="Known">Members of the last 24 hours that have not left, also those of this node's earlier lives.</param>
 /// <param name="Since">When the node was last connected, or started.</param>

@@ -5,7 +5,7 @@ namespace Gossip.Architecture.Docs;
 /// <summary>The newcomer's map names what is there.</summary>
 public sealed partial class ArchitecturePageTests
 {
-    const string Page = "docs/architecture.md";
+    const string Page = "docs/internals/architecture.md";
 
     [Fact]
     public void Every_type_that_the_page_names_is_declared_in_src()

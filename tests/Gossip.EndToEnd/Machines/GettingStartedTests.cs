@@ -1,6 +1,6 @@
 namespace Gossip.EndToEnd.Machines;
 
-/// <summary>The commands of docs/getting-started.md, read from that page, on three machines without a container engine.</summary>
+/// <summary>The commands of docs/getting-started/cluster.md, read from that page, on three machines without a container engine.</summary>
 [SystemTest]
 public sealed class GettingStartedTests
 {
@@ -19,7 +19,7 @@ public sealed class GettingStartedTests
         skopeo copy --format v2s2 --dest-tls-verify=false oci:aspnet:1 docker://127.0.0.1:5000/aspnet:1
         """;
 
-    static readonly string Guide = File.ReadAllText(Path.Combine(Examples.Path("hello.yaml"), "../../../docs/getting-started.md"));
+    static readonly string Guide = File.ReadAllText(Path.Combine(Examples.Path("hello.yaml"), "../../../docs/getting-started/cluster.md"));
 
     public GettingStartedTests() => Assert.SkipWhen(BaseImages.Obstacle is not null, BaseImages.Obstacle ?? "");
 

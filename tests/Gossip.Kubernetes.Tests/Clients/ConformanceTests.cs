@@ -6,7 +6,7 @@ using Gossip.Kubernetes.Tests.Fakes;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>
-/// What each version of kubectl does with the API. The outcome ends docs/conformance.md: when it changes, run this test with
+/// What each version of kubectl does with the API. The outcome ends docs/reference/conformance.md: when it changes, run this test with
 /// GOSSIP_WRITE_DOCS=1 and look at what became of it.
 /// </summary>
 [SystemTest]
@@ -20,7 +20,7 @@ public class ConformanceTests
         foreach (var version in Versions)
             Assert.SkipUnless(Kubectl.Has($"kubectl-{version}"), $"kubectl-{version} is not on the PATH: .ci/clients fetches it");
         var outcomes = await Task.WhenAll(Versions.Select(TryAsync));
-        var path = Path.Combine(Root(), "docs", "conformance.md");
+        var path = Path.Combine(Root(), "docs", "reference", "conformance.md");
         var page = await File.ReadAllTextAsync(path);
         var table = new StringBuilder(page[..page.IndexOf("\n| kubectl |", StringComparison.Ordinal)]);
         table.Append($"\n| kubectl | {string.Join(" | ", Versions)} | Note |\n|---|{string.Concat(Versions.Select(_ => "---|"))}---|\n");
@@ -34,7 +34,7 @@ public class ConformanceTests
         var failed = string.Join('\n', outcomes.SelectMany(outcome => outcome).Where(one => one is { Length: > 0 }));
         TestContext.Current.TestOutputHelper?.WriteLine(failed);
         Assert.True(
-            await File.ReadAllTextAsync(path) == table.ToString(), $"docs/conformance.md says something else. What failed:\n{failed}");
+            await File.ReadAllTextAsync(path) == table.ToString(), $"conformance.md says something else. What failed:\n{failed}");
     }
 
     /// <summary>For each behaviour nothing, or what went wrong; null when this version has no such verb.</summary>

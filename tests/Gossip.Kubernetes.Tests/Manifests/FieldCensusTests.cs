@@ -12,12 +12,12 @@ namespace Gossip.Kubernetes.Tests.Manifests;
 
 /// <summary>
 /// Every field of every served kind is acted on, or the user is told. The models are walked, so a field that a later
-/// version of Kubernetes adds is found here: warn of it in <see cref="NotActedOnRule"/>, or do what it says. The outcome is docs/fields.md:
+/// version of Kubernetes adds is found here: warn of it in <see cref="NotActedOnRule"/>, or do what it says. The outcome is fields.md:
 /// with GOSSIP_WRITE_DOCS=1 it is written, else compared.
 /// </summary>
 public class FieldCensusTests
 {
-    const string Page = "docs/fields.md";
+    const string Page = "docs/reference/fields.md";
 
     static readonly string IdleRule = new NotActedOnRule().Name;
 
@@ -129,7 +129,7 @@ public class FieldCensusTests
                 : Support.HasEffect;
             if (!fields.TryGetValue(name, out var known)) fields[name] = known = new(StringComparer.Ordinal);
             if (support <= known.GetValueOrDefault(field, Support.Rejected)) known[field] = support; // the best of all its uses
-            if (field == "openAPIV3Schema") continue; // a language of its own: docs/api.md
+            if (field == "openAPIV3Schema") continue; // a language of its own: docs/reference/api.md
             if (support != Support.HasEffect) continue; // what is in it does not matter then
             if (FieldTypesRule.ModelOf(model, field) is { } inner && inner != typeof(V1ObjectMeta) && !above.Contains(inner))
                 Walk(kind, inner, document, at, [.. above, inner], fields);

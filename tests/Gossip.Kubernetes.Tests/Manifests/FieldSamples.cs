@@ -5,7 +5,7 @@ namespace Gossip.Kubernetes.Tests.Manifests;
 
 /// <summary>
 /// A value for each field that Kubernetes would accept, so that an error about the field means that Gossip rejects the field and not just
-/// the value. If docs/fields.md shows a supported field as rejected, give it a value here.
+/// the value. If docs/reference/fields.md shows a supported field as rejected, give it a value here.
 /// </summary>
 static class FieldSamples
 {

@@ -42,7 +42,7 @@ enum Shape : byte
 /// <param name="Choices">The allowed texts; empty for any.</param>
 sealed record ComposeKey(string Path, Shape Shape, Support Support, string Note, string[] Choices);
 
-/// <summary>Every key of the Compose specification. The loader, the warnings and docs/compose.md all follow this table.</summary>
+/// <summary>Every key of the Compose specification. The loader, the warnings and docs/guides/compose.md all follow this table.</summary>
 static class ComposeKeys
 {
     const string Engine = "the runtime has no such setting";

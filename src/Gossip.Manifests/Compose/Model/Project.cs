@@ -8,7 +8,7 @@ sealed record Project(string Name, string Directory, Entry Root, IReadOnlyDictio
     public Entry Services => Root["services"];
 }
 
-/// <summary>The limits that docs/compose.md states.</summary>
+/// <summary>The limits that docs/guides/compose.md states.</summary>
 static class ComposeLimits
 {
     public const int Services = 256, Files = 128, PortsPerService = 256;

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Node.Workloads;
 
 /// <summary>
-/// Makes the cluster's Deployments what the host apps' code says, the last deployed first (docs/embedding.md). A missing one is made by
+/// Makes the cluster's Deployments what the host apps' code says, the last deployed first. A missing one is made by
 /// the host of least id that has the name, so that a cluster that starts at once makes one and not one a host. One of an earlier
 /// declaration is replaced by any later host. One that no host has the name of any more is retired by the host of least id, as is the
 /// lesser of two that hosts made apart.
