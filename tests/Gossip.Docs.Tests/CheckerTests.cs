@@ -43,7 +43,8 @@ public sealed class CheckerTests
 
     [Fact]
     public void Valid_links_pass() => Assert.Empty(Links.Problems(Sample(
-        "[a](#labels-taints-and-gossip-run) [b](architecture.md#glossary) [c](../examples) ![d](guestbook.png) [e](https://example.com)")));
+        "[a](#labels-taints-and-gossip-run) [b](internals/architecture.md#glossary) [c](../examples) ![d](guestbook.png) "
+        + "[e](https://example.com)")));
 
     static Page Sample(string markdown) => Page.Parse("docs/sample.md", $"# Labels, taints and `gossip run`\n\n{markdown}\n");
 }
