@@ -6,10 +6,10 @@ using Gossip.Simulation.Machines;
 namespace Gossip.Simulation.Checkers;
 
 /// <summary>
-/// Q1: a cluster at rest appends nothing to its logs, although the auctions of its Pending pods go on. This only records the last write
+/// REST: a cluster at rest appends nothing to its logs, although the auctions of its Pending pods go on. This only records the last write
 /// and the last round. <see cref="Scenarios.RestPhase"/> says when the cluster is to be at rest.
 /// </summary>
-internal sealed class RestChecker(World world) : Checker(world, "Q1")
+internal sealed class RestChecker(World world) : Checker(world, "REST")
 {
     /// <summary>A round that leads to a write has done so by then.</summary>
     static readonly TimeSpan RoundEnds = TimeSpan.FromSeconds(2);
