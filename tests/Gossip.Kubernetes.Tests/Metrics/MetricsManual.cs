@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Gossip.Kubernetes.Tests.Metrics;
 
-/// <summary>The section on metrics in docs/guides/operations.md.</summary>
+/// <summary>The section on metrics in docs/guides/monitoring.md.</summary>
 static partial class MetricsManual
 {
-    static readonly string Text = File.ReadAllText(Path.Combine(Root(), "docs", "guides", "operations.md")).ReplaceLineEndings("\n")
+    static readonly string Text = File.ReadAllText(Path.Combine(Root(), "docs", "guides", "monitoring.md")).ReplaceLineEndings("\n")
         .Split("\n## ").Single(section => section.StartsWith("Metrics\n", StringComparison.Ordinal));
 
     /// <summary>The metrics that its tables list, with braces expanded as a shell does.</summary>
