@@ -16,7 +16,7 @@ using Gossip.Node.Workloads;
 namespace Gossip.Node;
 
 /// <summary>
-/// What a node is told before it starts. Checked when it starts; see <see cref="GossipOptionsCheck"/> and docs/guides/embedding.md.
+/// What a node is told before it starts. Checked when it starts; see <see cref="GossipOptionsCheck"/> and docs/reference/options.md.
 /// </summary>
 public sealed class GossipOptions
 {

@@ -7,7 +7,7 @@ using Gossip.Node.Transport;
 
 namespace Gossip.Node;
 
-/// <summary>Where a node listens, under which name, and whom of its own machine it asks first (docs/guides/embedding.md).</summary>
+/// <summary>Where a node listens, under which name, and whom of its own machine it asks first (docs/reference/options.md).</summary>
 /// <param name="Name">As set, or the data directory's, or the machine's.</param>
 /// <param name="Neighbour">The node that has the default port of this machine; null when this one has it, or its port was set.</param>
 /// <param name="IsClosed">Only this machine reaches it, though nobody asked for that.</param>

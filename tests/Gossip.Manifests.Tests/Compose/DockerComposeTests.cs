@@ -38,7 +38,7 @@ public sealed class DockerComposeTests : IDisposable
             Assert.All(converted.Errors, error => Assert.Contains(reasons, error.Contains));
             Assert.Equal(converted.Conversion.Diagnostics.Warnings.Count, converted.Warnings.Length);
         }
-        Assert.Equal(14, valid); // as docs/guides/compose.md says
+        Assert.Equal(14, valid);
     }
 
     [Fact]
