@@ -60,7 +60,7 @@ static class ComposeKeys
     [
         .. Yes("", "The application and its namespace", ("name", Text)),
         .. Warn("", "it is obsolete, so remove it", ("version", Text)),
-        .. Yes("", "See the tables below", ("services", Named), ("networks", Named), ("volumes", Named), ("secrets", Named),
+        .. Yes("", "See the table below", ("services", Named), ("networks", Named), ("volumes", Named), ("secrets", Named),
             ("configs", Named)),
         .. Yes("", "As in Compose", ("include", Sections), ("include.path", Texts), ("include.env_file", Texts),
             ("include.project_directory", LocalPath)),
