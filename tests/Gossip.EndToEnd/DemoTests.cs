@@ -30,7 +30,11 @@ public class DemoTests
     {
         using var leftovers = new Leftovers();
         var start = leftovers.Demo("--json");
-        start.Environment["PATH"] = "/nonexistent"; // Process pods need setsid.
+        // Process pods need setsid.
+        const string HideSetsid = "mount --bind /dev/null \"$(command -v setsid)\" && exec \"$@\"";
+        foreach (var word in (string[])[start.FileName, "-", HideSetsid, "-c", "sh", "--mount", "--map-root-user"])
+            start.ArgumentList.Insert(0, word);
+        start.FileName = "unshare";
         var outcome = await GossipProgram.RunAsync(start);
 
         Assert.True(outcome.ExitCode == 0, outcome.Output + outcome.Error);
