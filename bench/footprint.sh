@@ -33,7 +33,7 @@ start() {
   node=$!
   until grep -q "$ready" "$log"; do kill -0 "$node" || { cat "$log" >&2; exit 1; }; sleep 0.005; done
   took=$((($(date +%s%N) - from) / 1000000))
-  sleep 5 # before `gossip` unmaps the code of its start
+  sleep 5 # before `gossip` collects the garbage of its start
   resident=$(awk '/^VmRSS/ { print $2 }' "/proc/$node/status")
   kill -TERM "$node"; wait "$node" || true
   node=

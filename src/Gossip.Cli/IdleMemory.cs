@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Gossip.Cli;
@@ -38,9 +37,7 @@ sealed partial class IdleMemory : IDisposable
         else if (looksLeft == 0 || --looksLeft > 0) return;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         collectedAt = total;
-        if (!OperatingSystem.IsLinux()) return;
-        TrimNativeHeap();
-        if (!RuntimeFeature.IsDynamicCodeSupported) MappedPages.Release();
+        if (OperatingSystem.IsLinux()) TrimNativeHeap();
     }
 
     /// <summary>The C library keeps what the JIT compiler and TLS have freed. Only glibc can be told to return it.</summary>

@@ -26,7 +26,7 @@ sealed class Figures
             Line(Figure.TrafficWithObjects, $"Idle traffic with {objects:N0} objects", "kB/s", Of(Gossip, Figure.Traffic),
                 "at most 1.2 times Gossip's without", (_, ratio) => AtMost(ratio, 1.2)),
             Resident(Figure.StartMemory, "Resident memory after the start"),
-            Resident(Figure.Memory, "Idle resident memory; Gossip unmaps unused code within 30 s"),
+            Resident(Figure.Memory, "Idle resident memory"),
             Line(Figure.PrivateMemory, "Of that, private", "MB", Of(Serf, Figure.PrivateMemory), "", (_, _) => null),
             BesideSerf(Figure.Kill, "kill -9 seen by all", "s", 1),
             BesideSerf(Figure.Stop, "SIGSTOP seen by all", "s", 1),
