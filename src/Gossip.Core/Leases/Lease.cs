@@ -44,8 +44,6 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
     /// <summary>What the last voter that refused said.</summary>
     public string Why { get; set; } = "";
 
-    public IEnumerable<NodeId> Granters => granted.Keys;
-
     public void Asked(ulong number, Instant at, uint list)
     {
         if (asks.Count == AsksMost) asks.RemoveAt(0);

@@ -7,11 +7,6 @@ namespace Gossip.Core.Tables;
 /// <summary>How pods are named in MessagePack, in rows and messages alike.</summary>
 static class PodCodec
 {
-    /// <summary>
-    /// Of <see cref="Write(ref MessagePackWriter, PodRun)"/>: array 1 + writer 9 + seq 9 + ordinal 5 + template 9 + epoch 5.
-    /// </summary>
-    public const int RunBytesMax = 38;
-
     /// <summary>The birth cell of a slot row and of a summary row: which pod they speak of.</summary>
     public static byte[] SlotBirth(PodId pod)
     {

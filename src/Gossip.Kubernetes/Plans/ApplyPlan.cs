@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Requests;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
@@ -33,14 +31,6 @@ sealed record PlanStep(
     PlanAction Action, ObjectName Name, string ApiVersion, ImmutableArray<ObjectField> Fields,
     ImmutableArray<string> Changes, ImmutableArray<string> Outlook)
 {
-    /// <summary>What to ask of a node to perform it; null when there is nothing to do.</summary>
-    public Request? ToRequest() => Action switch
-    {
-        PlanAction.Create => new CreateObject(Name, ApiVersion, Fields),
-        PlanAction.Replace => new ReplaceObject(Name, 0, Fields),
-        _ => null,
-    };
-
     /// <summary>Where the API has the objects of its kind and namespace: <c>apis/apps/v1/namespaces/default/deployments</c>.</summary>
     public string CollectionPath => ServedKinds.Of(Name.Kind)!.CollectionPath(Name.Namespace);
 

@@ -25,8 +25,6 @@ sealed class RestartRules
 
     public int[] Clean { get; }
 
-    public bool EverRestarts => restarting.Length > 0;
-
     /// <summary>Overrides the pod's policy, which is Always for a service and Never for a Job.</summary>
     public void ApplyTo(JsonObject container, bool isJob)
     {

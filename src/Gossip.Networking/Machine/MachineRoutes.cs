@@ -10,9 +10,6 @@ static class MachineRoutes
     /// <summary>VPNs replace the default route with a few wide ones, such as 0.0.0.0/1. Those name no network.</summary>
     const int MinBits = 8;
 
-    /// <summary>What a new cluster gets on this machine, without options.</summary>
-    public static ClusterRanges DefaultRanges() => ClusterRanges.Choose(null, null, Destinations());
-
     public static IReadOnlyList<Ipv4Range> Destinations() => [.. ReadAsync().GetAwaiter().GetResult().Select(route => route.To)];
 
     /// <summary>One message for each range that overlaps a route.</summary>

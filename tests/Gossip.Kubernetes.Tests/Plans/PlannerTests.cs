@@ -28,7 +28,6 @@ public class PlannerTests
         var step = Assert.Single(Plan(Web).Steps);
         Assert.Equal((PlanAction.Create, "Deployment/default/web"), (step.Action, step.Name.ToString()));
         Assert.Equal(["3 pods x (100m cpu, 100Mi)", "needs runtime 'containers' (no node was asked)"], step.Outlook);
-        Assert.IsType<CreateObject>(step.ToRequest());
     }
 
     [Fact]
@@ -63,7 +62,8 @@ public class PlannerTests
     public async Task What_is_there_already_is_unchanged_and_what_differs_is_replaced_by_field()
     {
         var cluster = new FakeCluster();
-        foreach (var step in Plan(Web, cluster).Steps) await cluster.AskAsync(step.ToRequest()!, default);
+        foreach (var step in Plan(Web, cluster).Steps)
+            await cluster.AskAsync(new CreateObject(step.Name, step.ApiVersion, step.Fields), default);
         Assert.Equal(PlanAction.Unchanged, Assert.Single(Plan(Web, cluster).Steps).Action);
         var changed = Assert.Single(Plan(Web.Replace("replicas: 3", "paused: true", StringComparison.Ordinal), cluster).Steps);
         Assert.Equal(PlanAction.Replace, changed.Action);
