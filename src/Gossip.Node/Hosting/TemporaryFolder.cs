@@ -43,7 +43,9 @@ sealed class TemporaryFolder : IDisposable
         }
         catch (Exception fault) when (fault is IOException and not StoreFault or UnauthorizedAccessException)
         {
-            throw StoreFault.Writing(parent, fault);
+            throw StoreFault.IsFull(fault) ? StoreFault.Writing(parent, fault) : new StoreFault(
+                $"cannot create a temporary data directory in {parent}: {fault.Message.TrimEnd('.')}. "
+                + "Set DataFolder (gossip run: --data) or TMPDIR to a writable directory, such as a mounted volume", fault);
         }
     }
 

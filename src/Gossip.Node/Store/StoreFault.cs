@@ -11,6 +11,7 @@ public sealed class StoreFault(string message, Exception? cause = null) : IOExce
 {
     const int NoSpace = 28, QuotaExceeded = 122; // ENOSPC, EDQUOT
     const int QuotaExceededOnMac = 69;
+    const int ReadOnlyFileSystem = 30; // EROFS
 
     // ERROR_DISK_FULL, ERROR_HANDLE_DISK_FULL, ERROR_DISK_QUOTA_EXCEEDED
     const int WindowsFull = unchecked((int)0x80070070), WindowsHandleFull = unchecked((int)0x80070027);
@@ -23,6 +24,9 @@ public sealed class StoreFault(string message, Exception? cause = null) : IOExce
     internal static StoreFault Writing(string folder, Exception fault) => new(
         IsFull(fault)
             ? $"the disk of the data directory {folder} is full. Free some space and start the node again"
+        : fault is IOException { HResult: ReadOnlyFileSystem }
+            ? $"the data directory {folder} cannot be used: {fault.Message.TrimEnd('.')}. If it should be writable, check the disk. "
+                + "Otherwise set DataFolder (gossip run: --data) to a writable directory, such as a mounted volume"
             : $"the data directory {folder} cannot be used: {fault.Message.TrimEnd('.')}. "
                 + "Check the disk, its file system and the directory's permissions, then start the node again", fault);
 

@@ -122,6 +122,17 @@ public sealed class TemporaryFolderTests : IDisposable
     }
 
     [Fact]
+    public void Where_no_directory_can_be_created_the_error_names_the_option()
+    {
+        File.WriteAllText(Parent, ""); // stops root too, as a read-only file system does
+        var error = Assert.Throws<StoreFault>(() => TemporaryFolder.Create(Path.Combine(Parent, "below"), "a"));
+        Assert.Contains("Set DataFolder", error.Message, StringComparison.Ordinal);
+
+        var readOnly = new IOException("Read-only file system", hresult: 30);
+        Assert.Contains("set DataFolder", StoreFault.Writing("/data", readOnly).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void What_another_user_may_have_put_there_is_refused()
     {
         var elsewhere = above.CreateSubdirectory("elsewhere").FullName;
