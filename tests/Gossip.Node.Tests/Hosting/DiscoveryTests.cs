@@ -57,6 +57,30 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
         Assert.Matches(@"^a=\d+ c=\d+$", await CallAsync(client, HttpMethod.Post, 30));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_names_outside_the_cluster_go_to_the_default_proxy(bool isDiscovery)
+    {
+        var at = new IPEndPoint(IPAddress.Loopback, FreePorts.Take());
+        using var proxy = new MuteServer("proxy", at);
+        var before = HttpClient.DefaultProxy;
+        HttpClient.DefaultProxy = new PortProxy(port, new Uri($"http://{at}"));
+        try
+        {
+            using var client = Client(builder => _ = isDiscovery
+                ? builder.AddGossipDiscovery()
+                : builder.ConfigurePrimaryHttpMessageHandler(GossipHttp.CreateHandler));
+
+            Assert.Contains(await client.GetStringAsync(Url), Names);
+            Assert.Equal("proxy", await client.GetStringAsync($"http://outside.test:{port}/"));
+        }
+        finally
+        {
+            HttpClient.DefaultProxy = before;
+        }
+    }
+
     [Fact]
     public async Task A_get_on_a_pooled_connection_to_a_silent_host_is_resent_and_the_host_is_avoided()
     {
@@ -119,6 +143,16 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
             responses.Add(await response.Content.ReadAsStringAsync());
         }
         return string.Join(' ', responses.CountBy(name => name).Select(count => $"{count.Key}={count.Value}").Order());
+    }
+
+    /// <summary>Applies to one port, so that tests that run meanwhile are not affected.</summary>
+    sealed class PortProxy(int port, Uri address) : IWebProxy
+    {
+        public ICredentials? Credentials { get; set; }
+
+        public Uri? GetProxy(Uri destination) => address;
+
+        public bool IsBypassed(Uri host) => host.Port != port;
     }
 
     sealed class Spy(List<string> seen) : DelegatingHandler

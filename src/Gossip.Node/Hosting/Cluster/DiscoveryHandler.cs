@@ -21,6 +21,9 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
     readonly GossipShards shards = new(picker.Node);
     readonly ConcurrentDictionary<IPEndPoint, (long At, Task<bool> Accepts)> probes = []; // The factory replaces this handler regularly.
 
+    /// <summary>The primary handler's; null if the app has chosen a proxy or a connect callback of its own.</summary>
+    public ClusterProxy? Proxy { get; init; }
+
     protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken) =>
         SendAsync(request, cancellationToken).GetAwaiter().GetResult();
 
@@ -86,6 +89,7 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
     async Task<HttpResponseMessage> SendToAsync(
         Replica replica, HttpRequestMessage request, Uri url, bool hasAlternative, CancellationToken cancel)
     {
+        Proxy?.Bypass(replica.At);
         var hostHeader = request.Headers.Host;
         var address = new UriBuilder(url) { Host = replica.At.Address.ToString(), Port = replica.At.Port }.Uri;
         (request.RequestUri, request.Headers.Host) = (address, hostHeader ?? url.Authority); // TLS takes the name from the header.

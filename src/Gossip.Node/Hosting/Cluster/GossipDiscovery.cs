@@ -37,7 +37,9 @@ public static class GossipDiscovery
         var picker = handlers.Services.GetRequiredService<ReplicaPicker>();
         // The addresses of a test cluster are not real.
         var sockets = picker.Node.App.Sandbox is null ? handlers.PrimaryHandler as SocketsHttpHandler : null;
-        handlers.AdditionalHandlers.Add(new DiscoveryHandler(picker, options, canProbe: sockets is not null));
+        if (sockets is { ConnectCallback: null, Proxy: null }) sockets.Proxy = new ClusterProxy(picker);
+        handlers.AdditionalHandlers.Add(
+            new DiscoveryHandler(picker, options, canProbe: sockets is not null) { Proxy = sockets?.Proxy as ClusterProxy });
         if (sockets is { ConnectCallback: null }) sockets.ConnectCallback = new ClusterDialer(picker).ConnectAsync;
     }
 }

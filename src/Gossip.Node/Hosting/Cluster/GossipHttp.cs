@@ -18,9 +18,14 @@ public static class GossipHttp
     /// connection. Prefer <c>AddGossipDiscovery</c>, which balances per request.
     /// </summary>
     /// <param name="services">Those of an app that has called <c>AddGossip</c>.</param>
-    public static SocketsHttpHandler CreateHandler(IServiceProvider services) => new()
+    public static SocketsHttpHandler CreateHandler(IServiceProvider services)
     {
-        ConnectCallback = new ClusterDialer(new ReplicaPicker(services.GetRequiredService<GossipNode>())).ConnectAsync,
-        PooledConnectionLifetime = ConnectionLifetime,
-    };
+        var picker = new ReplicaPicker(services.GetRequiredService<GossipNode>());
+        return new SocketsHttpHandler
+        {
+            ConnectCallback = new ClusterDialer(picker).ConnectAsync,
+            PooledConnectionLifetime = ConnectionLifetime,
+            Proxy = new ClusterProxy(picker),
+        };
+    }
 }
