@@ -19,6 +19,7 @@ static class Unpacking
             {
                 if (entry.EntryType is not (TarEntryType.Directory or TarEntryType.RegularFile or TarEntryType.V7RegularFile))
                     tell($"{entry.Name} is a {entry.EntryType}: skipped");
+                else if (!IsValidName(entry.Name)) tell($"{entry.Name} is not a valid file name on this system: skipped");
                 else if (PathIn(root, entry.Name) is not { } path) tell($"{entry.Name} is outside {folder}: skipped");
                 else if (LinkOn(root, path) is { } link) tell($"{entry.Name} goes through the link {link}: skipped");
                 else if (entry.EntryType == TarEntryType.Directory) Directory.CreateDirectory(path);
@@ -38,12 +39,15 @@ static class Unpacking
         }
     }
 
+    /// <summary>On Windows a colon would name a drive or a hidden stream of another file, and a backslash a directory.</summary>
+    static bool IsValidName(string name) => name.Split('/').All(part => part.IndexOfAny(Path.GetInvalidFileNameChars()) < 0);
+
     /// <summary>The full path of an entry, or null when it is not below the folder.</summary>
     static string? PathIn(string root, string name)
     {
-        if (name.Contains('\0', StringComparison.Ordinal)) return null;
         var path = Path.GetFullPath(Path.Combine(root, name.TrimStart('/')));
-        return path == root || path.StartsWith(root.TrimEnd('/') + '/', StringComparison.Ordinal) ? path : null;
+        var below = Path.EndsInDirectorySeparator(root) ? root : root + Path.DirectorySeparatorChar;
+        return path == root || path.StartsWith(below, StringComparison.Ordinal) ? path : null;
     }
 
     /// <summary>The first folder on the way from the root to a path that is a link, or null. Archives make none here; others may.</summary>

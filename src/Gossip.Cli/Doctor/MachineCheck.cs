@@ -6,6 +6,10 @@ namespace Gossip.Cli.Doctor;
 /// <summary>Whether a node with certain options would work on this machine. It leaves nothing behind.</summary>
 static class MachineCheck
 {
+    static readonly Finding NotLinux = Finding.Warning(
+        "system", "not Linux, so a node has no pod network; kernel and firewall are not checked",
+        "Run nodes that need Services on Linux, for example in WSL 2 or a virtual machine.");
+
     /// <param name="checksPorts">False where the node runs already and holds them.</param>
     public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, bool checksPorts, CancellationToken cancel)
     {
@@ -23,7 +27,7 @@ static class MachineCheck
                 : Task.Run(RuntimeCheck.IsolationAsync, cancel),
             hasKernelNetwork ? NetworkAsync(flags, node) : Task.FromResult<IReadOnlyList<Finding>>([]),
         ];
-        List<Finding> findings = isRoot ? [] :
+        List<Finding> findings = isRoot ? [] : !OperatingSystem.IsLinux() ? [NotLinux] :
         [
             Finding.Warning(
                 "user", "not root on Linux, so a node has no pod network between machines; kernel and firewall are not checked",

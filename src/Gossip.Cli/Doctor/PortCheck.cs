@@ -39,8 +39,13 @@ static class PortCheck
             {
                 SocketError.AddressNotAvailable => $"Give {addressOption} an address of this machine.",
                 SocketError.AccessDenied => $"Run as root, or choose a port above 1023 with {portOption}.",
-                _ => $"Choose another port with {portOption}, or stop the program that 'ss -tulpn sport = :{at.Port}' shows.",
+                _ => $"Choose another port with {portOption}, or stop the program that '{ListCommand(at.Port)}' shows.",
             });
         }
     }
+
+    static string ListCommand(int port) =>
+        OperatingSystem.IsWindows() ? $"netstat -ano | findstr :{port}"
+        : OperatingSystem.IsMacOS() ? $"lsof -i :{port}"
+        : $"ss -tulpn sport = :{port}";
 }

@@ -28,6 +28,8 @@ static class RuntimeCheck
 
     public static async Task<IReadOnlyList<Finding>> IsolationAsync()
     {
+        if (!OperatingSystem.IsLinux())
+            return [Finding.Warning("runc", "process pods run on Linux only", "Add a Linux node to the cluster for them.")];
         var (support, runc) = (IsolationTools.Support, await RuncVersionAsync());
         if (support.Problem is { } problem)
         {

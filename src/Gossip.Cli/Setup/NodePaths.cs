@@ -9,7 +9,8 @@ sealed record NodePaths(string Config, string DefaultData, string Log)
     {
         get
         {
-            if (Environment.IsPrivilegedProcess) return Machine;
+            // On Windows any user could create \etc\gossip, and put a key there.
+            if (Environment.IsPrivilegedProcess && !OperatingSystem.IsWindows()) return Machine;
             var share = Path.Combine(Special(Environment.SpecialFolder.LocalApplicationData), "gossip");
             var config = Path.Combine(Special(Environment.SpecialFolder.ApplicationData), "gossip", "node");
             return new NodePaths(config, Path.Combine(share, "data"), Path.Combine(share, "gossip.log"));

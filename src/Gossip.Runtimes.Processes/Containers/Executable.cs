@@ -24,6 +24,7 @@ static class Executable
 
     public static string? TryFind(string name, string searchPath, string workingDirectory)
     {
+        if (!OperatingSystem.IsLinux()) return null; // Windows rejects a Unix path as the working directory.
         foreach (var folder in searchPath.Split(':'))
         {
             var path = Path.GetFullPath(Path.Combine(folder, name), workingDirectory);

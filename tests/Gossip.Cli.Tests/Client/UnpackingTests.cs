@@ -37,6 +37,16 @@ public sealed class UnpackingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_name_that_this_system_does_not_allow_is_skipped()
+    {
+        using var tar = Tar(Text("logs/12:00", "in"), Text("logs/noon", "in"));
+        var isWindows = OperatingSystem.IsWindows();
+
+        Assert.Equal(isWindows ? 1 : 2, await Unpacking.UnpackAsync(tar, Target + Path.DirectorySeparatorChar, left.Add, default));
+        Assert.Equal(isWindows ? ["logs/12:00 is not a valid file name on this system: skipped"] : [], left);
+    }
+
+    [Fact]
     public async Task A_link_that_is_there_already_is_not_followed()
     {
         var outside = folder.CreateSubdirectory("outside").FullName;
