@@ -46,7 +46,7 @@ sealed class RawTerminal : IDisposable
     {
         void Tell()
         {
-            var (columns, rows) = Size();
+            var (columns, rows) = Size(Standard);
             if (columns > 0) changed(columns, rows);
         }
         Tell();
@@ -54,11 +54,11 @@ sealed class RawTerminal : IDisposable
     }
 
     /// <summary>Asked of the terminal itself: <see cref="Console"/> would first send it settings of its own, for its keys.</summary>
-    static (int Columns, int Rows) Size()
+    internal static (int Columns, int Rows) Size(int descriptor)
     {
         var size = new ushort[4]; // rows, columns, and the same in pixels
         var ask = OperatingSystem.IsMacOS() ? (nuint)0x40087468 : 0x5413; // TIOCGWINSZ
-        return ioctl(Standard, ask, size) == 0 ? (size[1], size[0]) : (0, 0);
+        return ioctl(descriptor, ask, size, 0, 0, 0, 0, 0, size) == 0 ? (size[1], size[0]) : (0, 0);
     }
 
     /// <summary>Standard input byte by byte: <see cref="Console"/>'s own stream edits lines.</summary>
@@ -84,8 +84,11 @@ sealed class RawTerminal : IDisposable
     [DllImport("libc", SetLastError = true)]
     static extern int tcsetattr(int descriptor, int when, byte[] settings);
 
+    // ioctl is variadic, which P/Invoke cannot express. Apple silicon reads variadic arguments from the stack, after eight registers;
+    // other platforms read the third register. So the buffer is passed in both places.
     [DllImport("libc", SetLastError = true)]
-    static extern int ioctl(int descriptor, nuint request, [In, Out] ushort[] size);
+    static extern int ioctl(
+        int descriptor, nuint request, [In, Out] ushort[] size, nint x3, nint x4, nint x5, nint x6, nint x7, [In, Out] ushort[] onStack);
 
     [DllImport("libc")]
     static extern void cfmakeraw([In, Out] byte[] settings);
