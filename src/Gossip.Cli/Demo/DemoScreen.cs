@@ -54,12 +54,9 @@ sealed class DemoScreen(bool quiet)
     public void Report(DemoReport report)
     {
         if (quiet) return;
-        var table = new TextTable("MEASURED", "SECONDS", "AIM");
+        var table = new TextTable("MEASURED", "SECONDS");
         foreach (var figure in report.Figures)
-            table.Add(
-                figure.Name,
-                new Cell(figure.Seconds.ToString("0.00", CultureInfo.InvariantCulture), figure.Met ? Tone.Good : Tone.Waiting),
-                $"≤ {figure.Aim.ToString("0.##", CultureInfo.InvariantCulture)}");
+            table.Add(figure.Name, figure.Seconds.ToString("0.00", CultureInfo.InvariantCulture));
         Screen.Draw(table.Draw());
         if (report.Failure is { } failure) Output.Line(failure);
         Output.Line(report.Held ? "Every step passed." : "Some steps failed.");

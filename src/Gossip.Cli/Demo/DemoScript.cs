@@ -92,7 +92,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
     async Task AnswerAsync(string what)
     {
         screen.Doing(what);
-        using var web = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
+        using var web = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
         var answered = new HashSet<string>(StringComparer.Ordinal);
         var seen = 0;
         var all = await UntilAsync(async () =>
@@ -153,8 +153,14 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             figures.Add(new DemoFigure("machine lost to its pod running elsewhere, median", times[times.Count / 2], 3));
             figures.Add(new DemoFigure("machine lost to its pod running elsewhere, slowest", times[^1], 10));
         }
-        Tell("every pod of the lost machines runs elsewhere", all, $"{back.Count} of {before.Count} came back, seen by {talkingTo.Name}");
+        var step = Recovery(before.Count, back.Count, talkingTo.Name);
+        Tell(step.What, all && step.Held, step.Seen);
     }
+
+    /// <summary>Losing machines that ran no pods shows nothing, so that fails too.</summary>
+    internal static DemoStep Recovery(int lost, int back, string observer) => new(
+        "every pod of the lost machines runs elsewhere", lost > 0 && back == lost,
+        lost > 0 ? $"{back} of {lost} came back, seen by {observer}" : "the lost machines ran no pods, so no failover was tested");
 
     async Task WhyAsync()
     {
