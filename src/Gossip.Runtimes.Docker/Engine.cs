@@ -4,6 +4,8 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet;
+using Docker.DotNet.LegacyHttp;
+using Docker.DotNet.Unix;
 using Docker.DotNet.Models;
 using Message = Docker.DotNet.Models.Message;
 
@@ -243,7 +245,19 @@ sealed class Engine : IDisposable
         return version = agreed;
     }
 
-    DockerClientBuilder Builder() => new DockerClientBuilder().WithEndpoint(endpoint).WithTimeout(Timeout.InfiniteTimeSpan);
+    DockerClientBuilder Builder()
+    {
+        var builder = new DockerClientBuilder().WithEndpoint(endpoint).WithTimeout(Timeout.InfiniteTimeSpan);
+        // The library's handler would apply HTTP_PROXY to loopback, and even to a Unix socket.
+        return endpoint.Scheme switch
+        {
+            "unix" => builder.WithTransportOptions(
+                new UnixSocketTransportOptions { ConfigureHandler = handler => handler.UseProxy = false }),
+            "tcp" or "http" or "https" => builder.WithTransportOptions(
+                new LegacyHttpTransportOptions { ConfigureHandler = handler => handler.Proxy = EnvironmentProxy.Read() }),
+            _ => builder,
+        };
+    }
 
     /// <summary>Nobody answers: every call under way ends with that.</summary>
     public void Abandon()

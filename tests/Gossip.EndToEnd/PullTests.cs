@@ -23,19 +23,22 @@ public sealed class PullTests : IDisposable
 
     public void Dispose() => Directory.Delete(directory, recursive: true);
 
-    [Fact]
-    public async Task A_node_pulls_through_a_proxy_and_trusts_the_systems_authorities()
+    [Theory]
+    [InlineData("SSL_CERT_FILE")]
+    [InlineData("SSL_CERT_DIR")]
+    public async Task A_node_pulls_through_a_proxy_and_trusts_the_systems_authorities(string variable)
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "it needs root");
-        var authorities = Path.Combine(directory, "system.pem");
+        var authorities = Path.Combine(Directory.CreateDirectory(Path.Combine(directory, "certs")).FullName, "system.pem");
         await using var registry = await FakeRegistry.StartAsync(certificate: FakeRegistry.IssueCertificate("registry.test", authorities));
         registry.Add("app", "1", BuiltImage.Of(BuiltLayer.Random(100)));
         using var proxy = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
         var tunnels = new ConcurrentQueue<string>();
         _ = ServeProxyAsync(proxy, IPEndPoint.Parse(registry.Host), tunnels);
-        await using var node = NodeProcess.Launch(setup with { Trusts = authorities }, start =>
+        await using var node = NodeProcess.Launch(setup, start =>
         {
+            start.Environment[variable] = variable == "SSL_CERT_DIR" ? Path.GetDirectoryName(authorities) : authorities;
             foreach (var name in (string[])["https_proxy", "no_proxy", "NO_PROXY"]) start.Environment.Remove(name);
             start.Environment["HTTPS_PROXY"] = $"http://ann:p%40ss@{proxy.LocalEndpoint}";
             return start;

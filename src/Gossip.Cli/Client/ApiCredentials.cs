@@ -1,5 +1,4 @@
 using System.Net.Http.Headers;
-using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Kubernetes.Security;
 using Gossip.Node.Sealing;
@@ -32,9 +31,9 @@ sealed record ApiCredentials(X509Certificate2Collection Roots, X509Certificate2?
 
     public SocketsHttpHandler CreateHandler()
     {
-        var handler = new SocketsHttpHandler { PooledConnectionLifetime = ConnectionLife };
+        var handler = new SocketsHttpHandler { PooledConnectionLifetime = ConnectionLife, Proxy = EnvironmentProxy.Read() };
         if (Certificate is not null)
-            handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(Certificate, null, offline: true);
+            handler.SslOptions.ClientCertificateContext = TlsIdentity.Create(Certificate, chain: null);
         if (Roots.Count == 0) return handler;
         handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
         {

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Node;
 
 namespace Gossip.Cli.Client;
 
@@ -31,6 +32,9 @@ sealed class NodeClient : IDisposable
         Credentials = credentials ??= ApiCredentials.Find(address);
         handler = credentials.CreateHandler();
         handler.ConnectCallback ??= connect;
+        // The callback dials the node, not a proxy. And init, leave and doctor call this machine's node at its own address.
+        handler.UseProxy = connect is null && !handler.Proxy!.IsBypassed(address)
+            && !(IPAddress.TryParse(address.IdnHost, out var ip) && MachineFacts.HasAddress(ip));
         http = new HttpClient(handler)
         {
             BaseAddress = address, Timeout = timeout ?? TimeSpan.FromSeconds(10), MaxResponseContentBufferSize = AnswerMax,

@@ -122,7 +122,7 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
             AllowAutoRedirect = false,
             UseCookies = false,
             ConnectCallback = (context, cancel) => HappyEyeballs.ConnectAsync(context.DnsEndPoint, cancel),
-            Proxy = RegistryProxy.OfEnvironment(),
+            Proxy = EnvironmentProxy.Read(),
             ActivityHeadersPropagator = null,
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(20),
             SslOptions = new SslClientAuthenticationOptions
@@ -133,14 +133,13 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
         });
     }
 
-    /// <summary>The public authorities are loaded only for a certificate that no private one has signed.</summary>
+    /// <summary>A certificate that the system's store does not trust may still come from one of the private authorities.</summary>
     static bool Verify(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection authorities)
     {
         if (errors == SslPolicyErrors.None) return true;
         if (errors != SslPolicyErrors.RemoteCertificateChainErrors)
             throw new UntrustedServer("the certificate is for another name. Use a name that it has");
         var fault = FindFault(authorities);
-        if (fault == TrustAnchors.UnknownAuthority) fault = FindFault(TrustAnchors.Public);
         if (fault is null) return true;
         throw new UntrustedServer(fault == TrustAnchors.UnknownAuthority
             ? $"{fault}. Start the node with --registry-ca FILE, or install ca-certificates"
@@ -148,7 +147,7 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
 
         string? FindFault(X509Certificate2Collection anchors)
         {
-            if (anchors.Count == 0) return TrustAnchors.UnknownAuthority;
+            if (anchors.Count == 0) return TrustAnchors.FindFault(chain!, anchors);
             using var rebuilt = new X509Chain { ChainPolicy = chain!.ChainPolicy.Clone() };
             rebuilt.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
             rebuilt.ChainPolicy.CustomTrustStore.AddRange(anchors);

@@ -151,7 +151,11 @@ sealed class CertificateOrders(
         account.ImportFromPem(ManifestMapper.ToJson(stored)["key"].AsText());
         await Task.Delay(Pause, ct);
 
-        using var http = new HttpClient { MaxResponseContentBufferSize = 1 << 18, DefaultRequestHeaders = { { "User-Agent", "gossip" } } };
+        using var http = new HttpClient(new SocketsHttpHandler { Proxy = EnvironmentProxy.Read() })
+        {
+            MaxResponseContentBufferSize = 1 << 18,
+            DefaultRequestHeaders = { { "User-Agent", "gossip" } },
+        };
         var chain = await new AcmeClient(http, directory, account).OrderAsync(hosts, key, ct);
         var document = held is not null ? ManifestMapper.ToJson(held) : new JsonObject
         {

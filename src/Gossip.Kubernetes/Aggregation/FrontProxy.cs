@@ -28,7 +28,7 @@ sealed class FrontProxy(Keyring keyring)
     {
         if (issued is { } known && now < known.At + Life / 2) return known.Certificate;
         var certificate = authorities.Primary.IssueClient(ClientName, [], now - Authorities.Skew, now + Life);
-        return (issued = new Issued(SslStreamCertificateContext.Create(certificate, authorities.Vouched, offline: true), now)).Certificate;
+        return (issued = new Issued(TlsIdentity.Create(certificate, authorities.Vouched), now)).Certificate;
     }
 
     /// <summary>A name that a header cannot hold unchanged might be read as another's.</summary>

@@ -20,7 +20,7 @@ sealed record UpstreamTls(string ServerName, string CaBundle = "", bool SkipsVer
     public async Task HandshakeAsync(SslStream stream, CancellationToken ct)
     {
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        var roots = SkipsVerification ? [] : CaBundle.Length == 0 ? TrustAnchors.Public : ReadBundle();
+        var roots = SkipsVerification || CaBundle.Length == 0 ? [] : ReadBundle();
         if (roots.Count > 0) policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(roots);
         await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions

@@ -161,7 +161,7 @@ public sealed class LoginTests : PullTest
     [InlineData("https://11.1.2.3", "10.0.0.0/8", false)]
     [InlineData("https://any.test", "*", true)]
     public void NO_PROXY_is_read_as_by_Docker(string url, string noProxy, bool direct) =>
-        Assert.Equal(direct, new RegistryProxy(new WebProxy("http://proxy.test"), noProxy).IsBypassed(new Uri(url)));
+        Assert.Equal(direct, new EnvironmentProxy(new WebProxy("http://proxy.test"), noProxy).IsBypassed(new Uri(url)));
 
     async Task<FakeRegistry> DemandTokensAsync(FakeRegistry registry, string field = "token")
     {

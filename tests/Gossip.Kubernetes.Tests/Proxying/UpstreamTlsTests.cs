@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gossip.Kubernetes.Proxying;
+using Gossip.Kubernetes.Security;
 
 namespace Gossip.Kubernetes.Tests.Proxying;
 
@@ -27,6 +28,22 @@ public sealed class UpstreamTlsTests
         await Assert.ThrowsAsync<AuthenticationException>(() => HandshakeAsync(Issue(Name, intermediate, days: -1), intermediate));
     }
 
+    [Fact]
+    public async Task Without_a_bundle_an_authority_that_the_system_does_not_know_is_rejected()
+    {
+        var error = await Assert.ThrowsAsync<AuthenticationException>(() => HandshakeAsync(Issue(Name, Issue("root", null)), null));
+        Assert.Contains("unknown authority", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_copy_of_a_certificate_that_Windows_needs_completes_a_handshake()
+    {
+        var root = Issue("root", null);
+        using var copy = TlsIdentity.WithStoredKey(Issue(Name, root));
+
+        await HandshakeAsync(copy, root);
+    }
+
     static X509Certificate2 Issue(string name, X509Certificate2? issuer, int days = 1)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -40,7 +57,7 @@ public sealed class UpstreamTlsTests
         static byte[] Serial() => RandomNumberGenerator.GetBytes(8);
     }
 
-    static async Task HandshakeAsync(X509Certificate2 shown, X509Certificate2 trusted)
+    static async Task HandshakeAsync(X509Certificate2 shown, X509Certificate2? trusted)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -49,7 +66,7 @@ public sealed class UpstreamTlsTests
         using var far = await listener.AcceptTcpClientAsync();
         await using SslStream client = new(near.GetStream()), server = new(far.GetStream());
         _ = server.AuthenticateAsServerAsync(shown);
-        var bundle = Convert.ToBase64String(Encoding.ASCII.GetBytes(trusted.ExportCertificatePem()));
+        var bundle = Convert.ToBase64String(Encoding.ASCII.GetBytes(trusted?.ExportCertificatePem() ?? ""));
         await new UpstreamTls(Name, bundle).HandshakeAsync(client, default);
     }
 }

@@ -1,17 +1,17 @@
 using System.Net;
 
-namespace Gossip.Images.Registries;
+namespace Gossip;
 
 /// <summary>
-/// The proxy of the environment, with the exceptions that Docker makes and .NET does not: loopback, and in <c>NO_PROXY</c> networks,
-/// <c>*</c>, and the subdomains of a name without a leading dot.
+/// The proxy of the environment, with the exceptions that kubectl and Docker make and .NET does not: loopback, and in <c>NO_PROXY</c>
+/// networks, <c>*</c>, and the subdomains of a name without a leading dot.
 /// </summary>
-sealed class RegistryProxy(IWebProxy proxy, string noProxy) : IWebProxy
+sealed class EnvironmentProxy(IWebProxy proxy, string noProxy) : IWebProxy
 {
     public ICredentials? Credentials { get => proxy.Credentials; set => throw new NotSupportedException(); }
 
-    public static RegistryProxy OfEnvironment() => new(
-        HttpClient.DefaultProxy, Environment.GetEnvironmentVariable("NO_PROXY") ?? Environment.GetEnvironmentVariable("no_proxy") ?? "");
+    public static EnvironmentProxy Read() => new(
+        HttpClient.DefaultProxy, $"{Environment.GetEnvironmentVariable("NO_PROXY")},{Environment.GetEnvironmentVariable("no_proxy")}");
 
     public Uri? GetProxy(Uri destination) => proxy.GetProxy(destination);
 
