@@ -294,7 +294,7 @@ sealed class NodeMachine
     }
 
     AuthorityWatch WatchAuthority(NodeConfig config) =>
-        swim.AuthorityWatch = new AuthorityWatch(config, swim, HasMetOthers(config), alone.HadPeers, () => Voters.List);
+        swim.AuthorityWatch = new AuthorityWatch(config, swim, HasMetOthers(config), alone.HadPeers, () => Voters.List?.Ids ?? []);
 
     [MemberNotNull(nameof(deletion))]
     INodePart[] LossParts(NodeConfig config, ClaimBook claims) =>

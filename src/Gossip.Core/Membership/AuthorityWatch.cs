@@ -1,7 +1,7 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Membership;
@@ -9,8 +9,9 @@ namespace Gossip.Core.Membership;
 /// <summary>Keeps the node's <see cref="Authority"/> up to date. It comes before every part that reads it.</summary>
 /// <param name="hasMetOthers">The data directory shows that the node was part of a larger cluster.</param>
 /// <param name="awaitsPeers">Some peer was up when the node last ran. A survivor that restarts does not become unready.</param>
-/// <param name="voters">The node's voter list, if any. A lone node that has one is a cluster by itself.</param>
-sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetOthers, bool awaitsPeers, Func<VoterList?> voters)
+/// <param name="voters">The node's voters; empty without a list. A lone node that has one is a cluster by itself.</param>
+sealed class AuthorityWatch(
+    NodeConfig config, IMemberList members, bool hasMetOthers, bool awaitsPeers, Func<ImmutableArray<NodeId>> voters)
     : INodePart, IMemberObserver
 {
     /// <summary>A node with peers takes a turn in every probe period, so one that missed this many was paused.</summary>
@@ -26,7 +27,7 @@ sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetO
 
     public Authority Current { get; private set; } = new(AuthorityState.Unjoined, 1, 1, default);
 
-    bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && voters() is null;
+    bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && voters().IsEmpty;
 
     public void Start(Turn turn)
     {
@@ -79,7 +80,7 @@ sealed class AuthorityWatch(NodeConfig config, IMemberList members, bool hasMetO
     /// that lacks the voters, so that stopping all nodes in turn does not give the last ones a majority.
     /// </summary>
     Authority Count() => Authority.Count(members, ignoresStopped:
-        voters() is { } list && list.Ids.Count(id => members.Find(id) is { IsLive: true }) >= Math.Max(2, list.Majority));
+        voters().Count(id => members.Find(id) is { IsLive: true }) > Math.Max(1, voters().Length / 2));
 
     void Update(Turn turn)
     {

@@ -8,7 +8,7 @@ internal static class AuthorityMutants
     public static readonly Mutant[] List =
     [
         new("stopped hosts outnumber the live ones", "Membership/Authority.Count", "member.HasStopped", "false", "VoterPlacementTests"),
-        new("the last host to stop is a majority", "Membership/AuthorityWatch.Count", "Math.Max(2, list.Majority)", "1",
+        new("the last host to stop is a majority", "Membership/AuthorityWatch.Count", "Math.Max(1, voters().Length / 2)", "0",
             "VoterPlacementTests"),
         new("gate: a cut-off node autoscales", "Workloads/Scaling/Autoscaler.MayScale",
             "members.Authority.MayDecideOn((TargetOf(Read(autoscaler)) ?? autoscaler).CreatedAt)", "true", Workloads),
