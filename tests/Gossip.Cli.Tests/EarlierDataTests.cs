@@ -49,13 +49,12 @@ public sealed class EarlierDataTests
         await using var node = await ServedNode.StartAsync(data);
         async Task<string[]> NamesAsync(string path) => [.. (await node.GetAsync(path))["items"]!.AsArray().Select(NameOf)];
 
-        // The node has no runtime, so it first ends the instances that the data says are running.
+        // The node has no runtime, so it first gives up the pods that the data says are running. They turn Pending before it does.
         await ServedNode.UntilAsync(async () =>
         {
             var listed = (await node.GetAsync("api/v1/pods"))["items"]!.AsArray();
             Assert.Distinct(listed.Select(NameOf));
-            return listed.All(pod =>
-                pod.Below("status", "phase").AsText() != "Running" && pod.Below("metadata", "deletionTimestamp") is null);
+            return listed.All(pod => pod.Below("spec", "nodeName") is null || pod.Below("status", "phase").AsText() == "Succeeded");
         });
         var (pods, sets) = (await NamesAsync("api/v1/pods"), await NamesAsync("apis/apps/v1/replicasets"));
 
