@@ -3,7 +3,6 @@ using System.Text.Json;
 namespace Gossip.EndToEnd;
 
 [SystemTest]
-[ReleaseTest] // CI runs gossip chaos itself.
 public class ChaosTests
 {
     /// <summary>Short, so that it meets a fault or two; <c>gossip chaos --minutes 10</c> meets many.</summary>

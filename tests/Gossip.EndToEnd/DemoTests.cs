@@ -12,7 +12,6 @@ namespace Gossip.EndToEnd;
 public class DemoTests
 {
     [Fact]
-    [ReleaseTest] // CI runs the demo from the tool and from the Debian package.
     public async Task The_demo_holds_every_step_and_leaves_nothing()
     {
         using var leftovers = new Leftovers();

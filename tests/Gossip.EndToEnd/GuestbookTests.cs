@@ -13,7 +13,6 @@ public sealed class GuestbookTests
     const string Server = "/usr/bin/redis-server", Client = "/usr/bin/redis-cli";
 
     [Fact]
-    [ReleaseTest]
     public async Task Redis_answers_and_comes_back_from_the_loss_of_its_container_its_node_and_its_engine()
     {
         Assert.SkipWhen(DockerEngine.Obstacle is not null, DockerEngine.Obstacle ?? "");

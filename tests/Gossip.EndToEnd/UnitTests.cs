@@ -63,7 +63,7 @@ public sealed class UnitTests
         Task<Row[]> UntilAsync(string what, Func<Row[], bool> holds) => UnitTests.UntilAsync(cluster, what, holds);
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task A_unit_that_has_ended_stays_so_until_it_is_started()
     {
         await using var cluster = await LocalCluster.StartWithQuickFailoverAsync(1);

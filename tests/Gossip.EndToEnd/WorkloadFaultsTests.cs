@@ -13,7 +13,6 @@ namespace Gossip.EndToEnd;
 public sealed class WorkloadFaultsTests
 {
     [Fact]
-    [ReleaseTest]
     public async Task A_Job_is_done_and_counts_each_completion_once_while_nodes_die()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
@@ -88,7 +87,6 @@ public sealed class WorkloadFaultsTests
     }
 
     [Fact]
-    [ReleaseTest]
     public async Task A_rollout_goes_on_and_fails_no_request_when_the_node_that_keeps_it_is_killed()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);

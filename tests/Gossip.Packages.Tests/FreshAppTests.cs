@@ -35,7 +35,7 @@ public sealed class FreshAppTests(Workshop workshop)
         Assert.Equal(isAdded, usings.Contains("\"Gossip.Node\"", StringComparison.Ordinal));
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task The_Lidgren_package_restores_without_a_warning_and_takes_one_line()
     {
         var app = await workshop.NewAppAsync("worker", "LidgrenApp", """

@@ -17,7 +17,6 @@ public sealed class HostingTests(Workshop workshop)
     static readonly string[] Helpers = ["TestCluster", "Copies", "LogCapture", "../AssemblyInfo"];
 
     [Fact]
-    [ReleaseTest] // CI runs these suites against the project, and the README's app against the package.
     public async Task Hosts_start_spread_stop_and_follow_their_code_with_the_packed_library()
     {
         var app = await workshop.NewAppAsync("web", Name, "global using Xunit;");

@@ -7,7 +7,6 @@ public sealed class NativeTests(Workshop workshop)
     static readonly TimeSpan FirstRun = TimeSpan.FromSeconds(60);
     static readonly TimeSpan Grace = TimeSpan.FromSeconds(30); // the host's own default, after which it gives up
 
-    [ReleaseTest]
     [Fact]
     public async Task The_lines_of_the_readme_and_every_feature_compile_ahead_of_time_without_a_warning_and_run()
     {

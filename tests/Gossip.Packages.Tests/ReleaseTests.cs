@@ -17,7 +17,6 @@ public sealed class ReleaseTests(Workshop workshop)
     public Task This_architecture_has_an_executable_and_a_package_of_it() => CheckAsync(IsArm);
 
     [Fact]
-    [ReleaseTest]
     public async Task The_other_architecture_has_them_too_and_its_executable_simulates_alike()
     {
         var other = await CheckAsync(!IsArm);

@@ -4,7 +4,6 @@ namespace Gossip.Runtimes.Docker.Tests;
 
 /// <summary>The machine's Podman, with CNI.</summary>
 [SystemTest]
-[ReleaseTest] // CI runs the contract with the current Podman.
 public sealed class PodmanContractTests(PodmanFixture fixture) : EngineHostContract(fixture), IClassFixture<PodmanFixture>
 {
     protected override string EngineName => RuntimeNames.Podman;

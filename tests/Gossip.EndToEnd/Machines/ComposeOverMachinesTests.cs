@@ -81,7 +81,6 @@ public sealed class ComposeOverMachinesTests
     });
 
     [Fact]
-    [ReleaseTest]
     public Task Names_networks_volumes_and_start_order_work_as_in_Compose() => RunAsync(async (cluster, _) =>
     {
         var (machines, file) = (cluster.Link.Machines, Path.Combine(cluster.Folder, "compose.yaml"));

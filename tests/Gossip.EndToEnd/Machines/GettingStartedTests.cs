@@ -23,7 +23,7 @@ public sealed class GettingStartedTests
 
     public GettingStartedTests() => Assert.SkipWhen(BaseImages.Obstacle is not null, BaseImages.Obstacle ?? "");
 
-    [Fact, ReleaseTest]
+    [Fact]
     public Task A_NET_project_is_served_by_three_machines_and_survives_the_first() => OnThreeMachinesAsync(async (link, machines) =>
     {
         var (first, second) = (machines[0], machines[1]);
@@ -60,7 +60,7 @@ public sealed class GettingStartedTests
         await AssertRecoveredAsync(machines[1], replicas: 3, "Hello World!");
     });
 
-    [Fact, ReleaseTest]
+    [Fact]
     public Task An_image_stays_when_both_machines_that_hold_it_leave() => OnThreeMachinesAsync(async (_, machines) =>
     {
         await machines[0].OkAsync($"{BaseImages.Busybox}\ngossip image push busybox web:1");

@@ -6,7 +6,6 @@ namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Kubernetes' guestbook example as it is, over three machines, each with a node and a Docker Engine of its own.</summary>
 [SystemTest]
-[ReleaseTest] // CI runs GuestbookTests and PodNetworkContract.
 public sealed class GuestbookOverMachinesTests
 {
     [Fact]

@@ -51,7 +51,7 @@ public sealed class InstallTests
 
     public InstallTests() => Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task A_machine_behind_NAT_joins_with_the_printed_command_and_follows_a_new_address()
     {
         await using var link = await Link.CreateAsync(2);
@@ -119,7 +119,6 @@ public sealed class InstallTests
     }
 
     [Fact]
-    [ReleaseTest]
     public async Task Claims_survive_a_leave_and_a_crashed_node_is_removed_only_by_force()
     {
         await using var link = await Link.CreateAsync(2);

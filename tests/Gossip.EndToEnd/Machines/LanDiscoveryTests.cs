@@ -11,10 +11,10 @@ public sealed class LanDiscoveryTests
     [Fact]
     public Task Nodes_that_start_together_and_one_that_meets_them_later_have_one_voter_list() => MeetAsync("sockets");
 
-    [Fact, ReleaseTest]
+    [Fact]
     public Task Discovery_works_with_the_Lidgren_transport() => MeetAsync("lidgren");
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task A_node_with_another_key_or_transport_is_not_joined_and_a_taken_name_is_rejected()
     {
         await using var link = await Link.CreateAsync(5);

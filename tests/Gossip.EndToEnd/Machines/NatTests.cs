@@ -28,7 +28,7 @@ public sealed class NatTests
         await AssertLogsAndExecAsync(home, "office");
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task Nodes_outlast_a_new_public_address_and_the_loss_of_their_relay_and_introduced_ones_need_none()
     {
         await using var link = await Link.CreateAsync(5);
@@ -67,7 +67,7 @@ public sealed class NatTests
         }
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task A_node_whose_seed_has_the_other_transport_says_so_and_so_does_the_seed()
     {
         await using var link = await Link.CreateAsync(2);
@@ -82,7 +82,7 @@ public sealed class NatTests
         Assert.All(both, node => Assert.Contains("OtherTransport: that node uses another", node.Said(), StringComparison.Ordinal));
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task A_clone_with_the_same_name_and_address_behind_another_NAT_does_not_start()
     {
         await using var link = await Link.CreateAsync(3);
@@ -98,7 +98,7 @@ public sealed class NatTests
         Assert.Contains("a node named 'pi' is already running at 192.168.1.2:7373", clone.Error, StringComparison.Ordinal);
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task Nodes_meet_on_a_machine_that_has_only_loopback()
     {
         await using var link = await Link.CreateAsync(1);

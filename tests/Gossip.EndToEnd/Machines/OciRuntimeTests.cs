@@ -58,7 +58,7 @@ public sealed class OciRuntimeTests
         }
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task Leaving_after_a_crash_removes_the_pods_that_ran_images()
     {
         Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
@@ -76,7 +76,7 @@ public sealed class OciRuntimeTests
         Assert.Equal("", await machine.TracesAsync());
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task A_host_app_runs_a_container_without_an_engine()
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");

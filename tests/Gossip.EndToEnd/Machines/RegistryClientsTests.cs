@@ -60,7 +60,7 @@ public sealed class RegistryClientsTests
                 $"curl --cacert /etc/docker/certs.d/{Registry}/ca.crt -u me:$(gossip image login --print) https://{Registry}/v2/_catalog"));
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task Podman_builds_a_Compose_project_and_pushes()
     {
         Assert.SkipWhen(PodmanEngine.Obstacle is not null, PodmanEngine.Obstacle ?? "");

@@ -110,7 +110,7 @@ public sealed class UmociTests : IDisposable
         Assert.Equal("a\nsub\nnew", TestStore.Shell("ls etc; cat etc/a", merged));
     }
 
-    [Fact, ReleaseTest]
+    [Fact]
     public async Task The_most_layers_can_be_mounted()
     {
         TestStore.RequireRoot();

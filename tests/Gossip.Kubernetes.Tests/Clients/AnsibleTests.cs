@@ -6,7 +6,6 @@ namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>Ansible's collection kubernetes.core: it writes, scales, rolls back, runs commands and drains.</summary>
 [SystemTest]
-[ReleaseTest] // CI runs PythonClientTests, whose client Ansible uses.
 public sealed class AnsibleTests(ShownPod pod) : IClassFixture<ShownPod>
 {
     const string Collection = "/usr/share/ansible/collections/ansible_collections/kubernetes/core";

@@ -15,7 +15,7 @@ public sealed class ChartTests
     [Fact]
     public Task With_server_side_apply_each_is_placed_shows_no_difference_and_leaves_nothing() => InstallAllAsync("--server-side");
 
-    [Fact, ReleaseTest]
+    [Fact]
     public Task With_client_side_apply_each_is_placed_shows_no_difference_and_leaves_nothing() => InstallAllAsync("");
 
     static async Task InstallAllAsync(string way)

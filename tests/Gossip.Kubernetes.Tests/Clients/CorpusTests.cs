@@ -7,7 +7,7 @@ namespace Gossip.Kubernetes.Tests.Clients;
 public class CorpusTests
 {
     [Theory, InlineData("")]
-    [InlineData("--server-side", Traits = ["Run", "BeforeRelease"])] // CI applies the charts that way.
+    [InlineData("--server-side")]
     public async Task Each_file_is_applied_shows_no_difference_and_is_deleted(string way)
     {
         Assert.SkipUnless(Kubectl.Has("kubectl-1.32"), "kubectl-1.32 is not on the PATH: .ci/clients fetches it");

@@ -34,7 +34,7 @@ public class HelmTests
         spec: {template: {spec: {restartPolicy: Never, containers: [{name: main, image: "tool:1"}]}}}
         """;
 
-    [Theory, InlineData("helm-3", Traits = ["Run", "BeforeRelease"]), InlineData("helm-4")]
+    [Theory, InlineData("helm-3"), InlineData("helm-4")]
     public async Task A_release_with_hooks_and_kinds_of_its_own_lives_its_life_at_any_node(string program)
     {
         using var helm = new Helm(program);

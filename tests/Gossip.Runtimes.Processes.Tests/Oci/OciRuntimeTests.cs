@@ -230,7 +230,7 @@ public class OciRuntimeTests : OciImageContract
 }
 
 /// <summary>The same with a current runc instead of the machine's.</summary>
-[SystemTest, ReleaseTest]
+[SystemTest]
 public sealed class OciCurrentRuncTests : OciRuntimeTests
 {
     protected override string? Runc =>
