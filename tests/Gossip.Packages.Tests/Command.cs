@@ -7,6 +7,9 @@ static class Command
 {
     static readonly TimeSpan Longest = TimeSpan.FromMinutes(30); // against hanging for ever; far above what any takes
 
+    public static bool IsInstalled(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Any(path => File.Exists(Path.Combine(path, program)));
+
     /// <summary>What it printed, to both outputs. Fails the test when its exit code is not 0.</summary>
     /// <param name="environment">`NAME=value` each, besides what this process has.</param>
     public static async Task<string> RunAsync(

@@ -18,12 +18,24 @@ sealed partial class HostProcess : IAsyncDisposable
     public HostProcess(string folder, IEnumerable<string> environment, string file, params IEnumerable<string> arguments)
     {
         process = new Process { StartInfo = Command.Plan(folder, environment, file, arguments) };
+        process.StartInfo.RedirectStandardInput = true;
         process.OutputDataReceived += (_, said) => Take(said.Data);
         process.ErrorDataReceived += (_, said) => Take(said.Data);
         process.Start();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
     }
+
+    /// <summary>The lines that it has printed so far.</summary>
+    public IReadOnlyList<string> Lines
+    {
+        get
+        {
+            lock (all) return [.. all];
+        }
+    }
+
+    public bool HasExited => process.HasExited;
 
     /// <summary>Waits until it has printed a line with each of these.</summary>
     public async Task PrintsAsync(TimeSpan within, params string[] words)
@@ -59,6 +71,19 @@ sealed partial class HostProcess : IAsyncDisposable
     public async Task EndsAsync(TimeSpan within)
     {
         Assert.Equal(0, Kill(process.Id, Sigterm));
+        await SucceedsAsync(within);
+    }
+
+    /// <summary>Closes its standard input and waits until it is gone. Fails when it took longer, or did not end with 0.</summary>
+    public async Task EndsWithInputAsync(TimeSpan within)
+    {
+        process.StandardInput.Close();
+        await SucceedsAsync(within);
+    }
+
+    /// <summary>Waits until it is gone, and returns its exit code.</summary>
+    public async Task<int> ExitCodeAsync(TimeSpan within)
+    {
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         cancel.CancelAfter(within);
         try
@@ -67,21 +92,29 @@ sealed partial class HostProcess : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            Assert.Fail($"still runs {within.TotalSeconds} s after SIGTERM:\n{Printed()}");
+            Assert.Fail($"still runs {within.TotalSeconds} s after it should have ended:\n{Printed()}");
         }
-        Assert.True(process.ExitCode == 0, $"exit code {process.ExitCode}:\n{Printed()}");
+        return process.ExitCode;
+    }
+
+    public async Task KillAsync()
+    {
+        if (!process.HasExited) process.Kill(entireProcessTree: true);
+        await process.WaitForExitAsync(CancellationToken.None);
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (!process.HasExited) process.Kill(entireProcessTree: true);
-        await process.WaitForExitAsync(CancellationToken.None);
+        await KillAsync();
         process.Dispose();
     }
 
-    string Printed()
+    public string Printed() => string.Join("\n", Lines);
+
+    async Task SucceedsAsync(TimeSpan within)
     {
-        lock (all) return string.Join("\n", all);
+        var code = await ExitCodeAsync(within);
+        Assert.True(code == 0, $"exit code {code}:\n{Printed()}");
     }
 
     void Take(string? line)

@@ -86,12 +86,14 @@ static class Tour
         """;
 
     /// <summary>The tour's calls come first, so the README's own workload replaces the one of the same name.</summary>
-    public static async Task AddToAsync(string app)
+    /// <param name="timings">The name of a <c>NodeTimings</c> profile.</param>
+    public static async Task AddToAsync(string app, string timings = "Local")
     {
         const string First = "builder.Services.AddGossip(";
         var program = Path.Combine(app, "Program.cs");
         var text = await File.ReadAllTextAsync(program);
         await File.WriteAllTextAsync(program, text.Insert(text.IndexOf(First, StringComparison.Ordinal), "Tour.AddTo(builder);\n"));
-        await File.WriteAllTextAsync(Path.Combine(app, "Tour.cs"), Source);
+        var source = Source.Replace("NodeTimings.Local", $"NodeTimings.{timings}", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(app, "Tour.cs"), source);
     }
 }

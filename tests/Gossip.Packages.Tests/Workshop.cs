@@ -77,6 +77,14 @@ public sealed class Workshop : IAsyncLifetime
         return app;
     }
 
+    /// <summary>Publishes an app with the .NET runtime for another system.</summary>
+    /// <returns>The directory of the result.</returns>
+    public async Task<string> PublishAsync(string app, string runtime)
+    {
+        await DotnetAsync(app, "publish", "-v", "quiet", "-r", runtime, "--self-contained", "-o", "out", Repository.NoAnalyzers);
+        return Path.Combine(app, "out");
+    }
+
     /// <summary>Runs the SDK with packages of its own, besides those that the machine has.</summary>
     public Task<string> DotnetAsync(string where, params IEnumerable<string> arguments) =>
         Command.RunAsync(where, [$"NUGET_PACKAGES={Path.Combine(Root, "packages")}"], "dotnet", arguments);
