@@ -20,7 +20,7 @@ public sealed class Arm64Tests(Workshop workshop)
         await Tour.AddToAsync(app, timings: "Lan");
         var published = await workshop.PublishAsync(app, "linux-arm64");
 
-        // qemu does not notice when code is changed through a second mapping, which is how W^X writes it.
+        // W^X writes code through a second mapping, where an emulator can miss the change.
         string[] environment = [$"GOSSIP_KEY={workshop.Key}", $"TMPDIR={app}", "DOTNET_EnableWriteXorExecute=0"];
         await using var host = new HostProcess(app, environment, "unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "-",
             "qemu-aarch64", "-L", Libraries, Path.Combine(published, "ArmApp"));
