@@ -21,7 +21,8 @@ static class ImageExec
         var log = new RuncLog($"{container.State}/{name}.log");
         string[] words =
         [
-            .. container.Runc, "--debug", .. log.Options, "exec", "--pid-file", pidPath, "--env", $"{PodEnvironment.Mark}={mark}",
+            .. CleanStart.Of(container.Runc), "--debug", .. log.Options, "exec", "--pid-file", pidPath,
+            "--env", $"{PodEnvironment.Mark}={mark}",
             .. console.IsTerminal ? ["--tty", "--env", "TERM=xterm"] : (string[])[], IsolatedContainer.Name, .. command,
         ];
         try

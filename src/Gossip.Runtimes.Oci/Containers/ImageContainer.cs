@@ -102,7 +102,7 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
         [
             .. spec.Terminal ? [ContainerShell.ShellPath, "-c", WithTerminal, "gossip-terminal"] : (string[])[],
             // --keep leaves the cgroup, which tells whether the program ran out of memory.
-            .. Runc, .. log.Options, "run", "--keep", "--pid-file", PidPath, "--bundle", Folder.Path, IsolatedContainer.Name,
+            .. CleanStart.Of(Runc), .. log.Options, "run", "--keep", "--pid-file", PidPath, "--bundle", Folder.Path, IsolatedContainer.Name,
         ];
         await ContainerShell.StartImageAsync(Folder, attempt, words, Group.MembersPath, Folder.Input(spec), PodLease.Of(pod))
             .ConfigureAwait(false);

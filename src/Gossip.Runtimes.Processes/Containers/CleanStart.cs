@@ -29,6 +29,9 @@ static class CleanStart
         return words.Concat(command);
     }
 
+    /// <summary>For runc, which may start the container before it has replaced the ignored signals with its handlers.</summary>
+    public static IEnumerable<string> Of(IEnumerable<string> command) => Of(command, new Dictionary<string, string>());
+
     /// <summary>A name that every shell hands on.</summary>
     static bool IsOfShell(string name) =>
         name.Length > 0 && !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');

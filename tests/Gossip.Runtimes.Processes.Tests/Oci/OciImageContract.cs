@@ -54,6 +54,18 @@ public abstract class OciImageContract : OciContract
     }
 
     [Fact]
+    public async Task A_signal_that_the_node_ignores_is_not_ignored_in_a_container()
+    {
+        const int Hangup = 1, Ignore = 1;
+        SetSignal(Hangup, Ignore); // as under nohup. It stays so, since no other test may depend on it
+        var log = await OutputOfAsync(Launch(In(With(DirectoryImages.NoSettings), "trap 'echo caught' HUP; kill -HUP $$; echo end")));
+        Assert.Equal("caught\nend\n", log);
+
+        [System.Runtime.InteropServices.DllImport("libc", EntryPoint = "signal")]
+        static extern nint SetSignal(int signal, nint handler);
+    }
+
+    [Fact]
     public async Task A_log_file_that_links_to_the_output_can_be_opened_after_dropping_to_another_user()
     {
         var links = Images.Layer(root => File.CreateSymbolicLink($"{root}/access.log", "/dev/stdout"));
