@@ -39,7 +39,7 @@ sealed class DemoCluster : IAsyncDisposable
             OwnerOnly.Write(keyFile, cluster.key.Reveal());
             var ports = firstPort == 0 ? FreePorts.Take(size) : [.. Enumerable.Range(firstPort, size)];
             string[] isolation = [];
-            if (ProcessRuntime.Obstacle() is { } problem && OperatingSystem.IsLinux())
+            if (ProcessRuntime.Obstacle(ProcessIsolation.None) is null && ProcessRuntime.Obstacle() is { } problem)
             {
                 // The demo runs only its own programs, so it can do without.
                 Output.Note($"warning: the demo's pods run without isolation: {problem}");
