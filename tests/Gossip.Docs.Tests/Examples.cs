@@ -11,8 +11,8 @@ namespace Gossip.Docs.Tests;
 /// <summary>
 /// Compiles each C# block of a page on its own, unchanged, as the Program.cs of a <c>dotnet new web</c> project. Warnings are errors.
 /// Every block may use the variables <c>builder</c>, <c>app</c> and <c>options</c> without declaring them. A block with no <c>using</c>
-/// directive is a fragment and also gets Gossip's namespaces; one with any must list all that it needs, except what the package adds to
-/// <c>using Gossip;</c>.
+/// directive is a fragment and gets <c>using Gossip;</c>; one with any must list all that it needs, except what the package adds to
+/// that line.
 /// </summary>
 static partial class Examples
 {
@@ -40,17 +40,7 @@ static partial class Examples
         }
         """);
 
-    static readonly SyntaxTree FragmentUsings = CSharpSyntaxTree.ParseText("""
-        global using Gossip;
-        global using Gossip.Core.Membership;
-        global using Gossip.Core.Primitives;
-        global using Gossip.Kubernetes;
-        global using Gossip.Networking;
-        global using Gossip.Node;
-        global using Gossip.Node.Sealing;
-        global using Gossip.Runtimes.Docker;
-        global using Gossip.Runtimes.Processes;
-        """);
+    static readonly SyntaxTree FragmentUsings = CSharpSyntaxTree.ParseText("global using Gossip;");
 
     static readonly SyntaxTree PackageUsings = CSharpSyntaxTree.ParseText(string.Concat(
         XDocument.Load(Path.Combine(AppContext.BaseDirectory, "Gossip.targets")).Descendants("Using").Select(item =>
@@ -92,7 +82,7 @@ static partial class Examples
         var tree = CSharpSyntaxTree.ParseText(code);
         var root = tree.GetCompilationUnitRoot();
         var kind = root.Members.OfType<GlobalStatementSyntax>().Any() ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
-        SyntaxTree[] usings = root.Usings.Count == 0 ? [FragmentUsings]
+        SyntaxTree[] usings = root.Usings.Count == 0 ? [FragmentUsings, PackageUsings]
             : root.Usings.Any(directive => directive.Name?.ToString() == "Gossip") ? [PackageUsings]
             : [];
         var compilation = CSharpCompilation.Create(

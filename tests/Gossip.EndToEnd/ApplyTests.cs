@@ -120,15 +120,6 @@ public class ApplyTests
         Assert.Equal(1, outcome.ExitCode);
         Assert.Contains("gossip run", outcome.Error);
     }
-
-    /// <summary>The folder named by GOSSIP_MANIFESTS, or the one beside the checkout.</summary>
-    internal static string? Manifests()
-    {
-        if (Environment.GetEnvironmentVariable("GOSSIP_MANIFESTS") is { Length: > 0 } named) return named;
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-            if (Path.Combine(folder.FullName, "shared", "manifests") is var path && Directory.Exists(path)) return path;
-        return null;
-    }
 }
 
 /// <summary>A folder that goes when the test ends.</summary>

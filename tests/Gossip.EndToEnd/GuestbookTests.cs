@@ -18,8 +18,7 @@ public sealed class GuestbookTests
         Assert.SkipWhen(DockerEngine.Obstacle is not null, DockerEngine.Obstacle ?? "");
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
         Assert.SkipUnless(File.Exists(Server) && File.Exists(Client), "redis-server and redis-cli are not installed");
-        var folder = ApplyTests.Manifests();
-        if (folder is null) Assert.Skip("needs the folder of real manifests: name it in GOSSIP_MANIFESTS");
+        var folder = ThirdPartyData.Manifests.FindOrSkip();
 
         await using var cluster = await EngineCluster.StartAsync(2, ImportRedisAsync);
         using var first = new Kubectl(cluster.Nodes[0].Api.BaseAddress!);

@@ -14,8 +14,7 @@ public sealed class GuestbookOverMachinesTests
         var obstacle = Link.Obstacle ?? DockerEngine.Obstacle ?? Guestbook.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent)
             ?? Chromium.Obstacle ?? ((await Command.RunAsync("which", "helm-3")).ExitCode == 0 ? null : "needs helm-3: see .ci/clients");
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
-        var manifests = ApplyTests.Manifests();
-        if (manifests is null) Assert.Skip("needs the folder of real manifests: name it in GOSSIP_MANIFESTS");
+        var manifests = ThirdPartyData.Manifests.FindOrSkip();
 
         await using var link = await Link.CreateAsync(3);
         DockerEngine[] engines = [.. link.Machines.Select(machine => new DockerEngine(machine.Enter))];

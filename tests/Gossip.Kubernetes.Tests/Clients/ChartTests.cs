@@ -10,8 +10,6 @@ namespace Gossip.Kubernetes.Tests.Clients;
 [SystemTest]
 public sealed class ChartTests
 {
-    static readonly string? Charts = Corpus.Find("GOSSIP_CHARTS", "charts");
-
     [Fact]
     public Task With_server_side_apply_each_is_placed_shows_no_difference_and_leaves_nothing() => InstallAllAsync("--server-side");
 
@@ -21,12 +19,12 @@ public sealed class ChartTests
     static async Task InstallAllAsync(string way)
     {
         Assert.SkipUnless(Kubectl.Has("kubectl-1.32"), "kubectl-1.32 is not on the PATH: .ci/clients fetches it");
-        Assert.SkipWhen(Charts is null, "no directory shared/charts beside the repository, and GOSSIP_CHARTS names none");
+        var directory = ThirdPartyData.Charts.FindOrSkip();
         // A Job with ttlSecondsAfterFinished would be gone before the diff.
         await using var cluster = await RealCluster.StartAsync(2, runtime => runtime.CompletesJobs = false);
         using var kubectl = new Kubectl(cluster.UrlOf(0), "kubectl-1.32");
         var before = Stored(await cluster[0].LookAsync());
-        var charts = Directory.GetDirectories(Charts).Order(StringComparer.Ordinal).ToArray();
+        var charts = Directory.GetDirectories(directory).Order(StringComparer.Ordinal).ToArray();
         Assert.NotEmpty(charts);
         foreach (var chart in charts)
         {
