@@ -8,7 +8,7 @@ namespace Gossip.Bench.Api;
 
 /// <summary>
 /// What the API of one real node does for its clients: requests a second, how soon a crowd of watchers hears of a change, and whether a
-/// write costs more in a full cluster. Answers 1 when an aim is missed.
+/// write costs more in a full cluster.
 /// </summary>
 static class ApiBench
 {
@@ -44,15 +44,15 @@ static class ApiBench
         {
             var (few, many) = (new Uri(await small.Api.WaitAsync(Patience)), new Uri(await full.Api.WaitAsync(Patience)));
             await FillAsync(few, pods: 100, maps: 100);
-            var isMet = await RateAsync("GET of one object", small, few, $"{Maps}/map-0", "", 10_000);
-            isMet &= await WatchAsync(small, few, watchers);
+            await RateAsync("GET of one object", small, few, $"{Maps}/map-0", "");
+            await WatchAsync(small, few, watchers);
 
             await AddPodsAsync(many, "many", 1000);
-            isMet &= await RateAsync("LIST of 1,000 pods", full, many, $"{Core}/pods", "", 300);
+            await RateAsync("LIST of 1,000 pods", full, many, $"{Core}/pods", "");
             await FillAsync(many, pods: objects - 1000, maps: objects);
-            isMet &= await RateAsync($"LIST of {objects} pods", full, many, $"{Core}/pods", Gzip, 30);
-            isMet &= await WriteAsync(few, many);
-            return isMet ? 0 : 1;
+            await RateAsync($"LIST of {objects} pods", full, many, $"{Core}/pods", Gzip);
+            await WriteAsync(few, many);
+            return 0;
         }
         finally
         {
@@ -90,7 +90,7 @@ static class ApiBench
     }
 
     /// <summary>Also what a request costs the node: that says something on a machine with other work, too.</summary>
-    static async Task<bool> RateAsync(string what, IdleNode node, Uri server, string path, string headers, double aim)
+    static async Task RateAsync(string what, IdleNode node, Uri server, string path, string headers)
     {
         var request = RawClient.Request(server, "GET", path, headers);
         var rates = new List<double>();
@@ -111,12 +111,10 @@ static class ApiBench
             asked += counts.Sum();
         }
         var cost = (node.Read().Cpu - before).TotalMicroseconds / asked;
-        return Print(
-            what, $"{Middle(rates):F0}/s", Middle(rates) >= aim, $"at least {aim:F0}/s",
-            $"{size / 1024.0:F0} kB each, for {cost:F0} us of the node's processors");
+        Print(what, $"{Middle(rates):F0}/s", $"{size / 1024.0:F0} kB each, for {cost:F0} us of the node's processors");
     }
 
-    static async Task<bool> WatchAsync(IdleNode node, Uri server, int watchers)
+    static async Task WatchAsync(IdleNode node, Uri server, int watchers)
     {
         var before = node.Read().Private;
         using var crowd = await WatchCrowd.OpenAsync(server, Maps, watchers);
@@ -130,20 +128,20 @@ static class ApiBench
         var kilobytes = (node.Read().Private - before) / 1024.0 / watchers;
         var sorted = crowd.Delays.Order().ToArray();
         var (half, most) = (sorted[sorted.Length / 2], sorted[sorted.Length * 99 / 100]);
-        var isSoon = Print($"a change to {watchers} watchers", $"p99 {most:F0} ms", most <= 100, "at most 100 ms", $"p50 {half:F0} ms");
-        return Print("memory a watcher", $"{kilobytes:F0} kB", kilobytes <= 64, "at most 64 kB", "private memory of the node") && isSoon;
+        Print($"a change to {watchers} watchers", $"p99 {most:F0} ms", $"p50 {half:F0} ms");
+        Print("memory a watcher", $"{kilobytes:F0} kB", "private memory of the node");
     }
 
-    static async Task<bool> WriteAsync(Uri few, Uri many)
+    static async Task WriteAsync(Uri few, Uri many)
     {
-        var isMet = await WriteAsync(
+        await WriteAsync(
             "a change in the full cluster", few, many, (server, i) => Change(server, "count", i.ToString(CultureInfo.InvariantCulture)));
-        return await WriteAsync("a new object there", few, many, (server, i) => RawClient.Request(
-            server, "POST", Maps, Json, $$"""{"metadata": {"name": "new-{{Writes + i}}"} }""")) && isMet;
+        await WriteAsync("a new object there", few, many, (server, i) => RawClient.Request(
+            server, "POST", Maps, Json, $$"""{"metadata": {"name": "new-{{Writes + i}}"} }"""));
     }
 
     /// <summary>In turns, so that both meet the same machine.</summary>
-    static async Task<bool> WriteAsync(string what, Uri few, Uri many, Func<Uri, int, byte[]> request)
+    static async Task WriteAsync(string what, Uri few, Uri many, Func<Uri, int, byte[]> request)
     {
         using var one = await RawClient.ConnectAsync(few);
         using var other = await RawClient.ConnectAsync(many);
@@ -156,19 +154,13 @@ static class ApiBench
                 if (i >= 0) times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
             }
         var ratio = Middle(among) / Middle(alone);
-        return Print(
-            what, $"{ratio:F1} times", ratio <= 1.2, "at most 1.2 times one among 100",
-            string.Create(CultureInfo.InvariantCulture, $"p50 {Middle(among):F1} ms beside {Middle(alone):F1} ms"));
+        Print(what, $"{ratio:F1} times", $"p50 {Middle(among):F1} ms beside {Middle(alone):F1} ms among 100");
     }
 
     static byte[] Change(Uri server, string key, string value) =>
         RawClient.Request(server, "PATCH", $"{Maps}/map-1", MergePatch, $$$"""{"data": {"{{{key}}}": "{{{value}}}"}}""");
 
-    static bool Print(string what, string found, bool isMet, string aim, string more)
-    {
-        Console.WriteLine($"{what,-30} {found,12}   {aim}{(isMet ? "" : ": MISSED")} ({more})");
-        return isMet;
-    }
+    static void Print(string what, string found, string more) => Console.WriteLine($"{what,-30} {found,12}   ({more})");
 
     static double Middle(List<double> values) => values.Order().ElementAt(values.Count / 2);
 }

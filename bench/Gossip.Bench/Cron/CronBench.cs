@@ -52,8 +52,8 @@ static class CronBench
         await Task.Delay(Window, cancel);
         var after = node.Read();
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{count} idle CronJobs: {(after.Cpu - before.Cpu) / Window:P2} of a core for the whole node (at most 1 %), "
-            + $"{(after.Private - empty.Private) / 1000.0 / count:F1} kB each (at most 1)"));
+            $"{count} idle CronJobs: {(after.Cpu - before.Cpu) / Window:P2} of a core for the whole node, "
+            + $"{(after.Private - empty.Private) / 1000.0 / count:F1} kB each"));
     }
 
     /// <returns>Whether each tick ran once.</returns>

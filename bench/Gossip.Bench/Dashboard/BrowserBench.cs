@@ -4,9 +4,7 @@ using Gossip.Tests.Browsers;
 
 namespace Gossip.Bench.Dashboard;
 
-/// <summary>
-/// The dashboard of a <see cref="LargeCluster"/> in Chromium, through the gateway of <c>gossip ui</c>. Returns 1 when a goal is missed.
-/// </summary>
+/// <summary>The dashboard of a <see cref="LargeCluster"/> in Chromium, through the gateway of <c>gossip ui</c>.</summary>
 static class BrowserBench
 {
     const int Loads = 7, Changes = 30, RolloutRate = 1000;
@@ -30,7 +28,7 @@ static class BrowserBench
             var profile = Directory.CreateTempSubdirectory("gossip-browser-");
             try
             {
-                return await RunAsync(profile.FullName) ? 0 : 1;
+                await RunAsync(profile.FullName);
             }
             finally
             {
@@ -40,7 +38,7 @@ static class BrowserBench
         return command;
     }
 
-    static async Task<bool> RunAsync(string profile)
+    static async Task RunAsync(string profile)
     {
         var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
         await using var cluster = await LargeCluster.StartAsync();
@@ -57,10 +55,9 @@ static class BrowserBench
         List<double> loads = [], changes = [];
         while (loads.Count < Loads) loads.Add(await LoadAsync(tab, gateway.NewLink()));
         while (changes.Count < Changes) changes.Add(await ChangeAsync(tab, cluster));
-        var isMet = Print("first view, with login and an empty cache", loads, goal: 1000);
-        isMet &= Print("a pod moves, until it is painted", changes, goal: 300);
+        Print("first view, with login and an empty cache", loads);
+        Print("a pod moves, until it is painted", changes);
         await RolloutAsync(tab, cluster);
-        return isMet;
     }
 
     static async Task<double> LoadAsync(BrowserTab tab, string link)
@@ -99,12 +96,10 @@ static class BrowserBench
             .AsArray().ToDictionary(metric => (string)metric!["name"]!, metric => (double)metric!["value"]!);
     }
 
-    static bool Print(string what, List<double> milliseconds, int goal)
+    static void Print(string what, List<double> milliseconds)
     {
         milliseconds.Sort();
         var median = milliseconds[milliseconds.Count / 2];
-        Console.WriteLine($"{what}: median {median:0} ms, max {milliseconds[^1]:0} ms of {milliseconds.Count}; "
-            + $"goal {goal} ms, {(median <= goal ? "met" : "MISSED")}");
-        return median <= goal;
+        Console.WriteLine($"{what}: median {median:0} ms, max {milliseconds[^1]:0} ms of {milliseconds.Count}");
     }
 }

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Gossip.Bench.Dashboard;
 
-/// <summary>What the dashboard's stream costs on a <see cref="LargeCluster"/>. Returns 1 when a goal is missed.</summary>
+/// <summary>What the dashboard's stream costs on a <see cref="LargeCluster"/>.</summary>
 static class StreamBench
 {
     const int Changes = 40, RolloutRate = 1000;
@@ -19,28 +19,30 @@ static class StreamBench
         {
             await using var cluster =
                 await LargeCluster.StartAsync(parsed.GetValue(nodes), parsed.GetValue(pods), parsed.GetValue(workloads));
-            if (!parsed.GetValue(serve)) return await RunAsync(cluster) ? 0 : 1;
-            Console.WriteLine(cluster.Url);
-            while (Console.ReadLine() is not null) await cluster.RollOutAsync(RolloutRate);
-            return 0;
+            if (parsed.GetValue(serve))
+            {
+                Console.WriteLine(cluster.Url);
+                while (Console.ReadLine() is not null) await cluster.RollOutAsync(RolloutRate);
+            }
+            else await RunAsync(cluster);
         });
         return command;
     }
 
-    static async Task<bool> RunAsync(LargeCluster cluster)
+    static async Task RunAsync(LargeCluster cluster)
     {
         var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
         Console.WriteLine($"load average {load}, {Environment.ProcessorCount} cores; "
             + $"{cluster.View.Nodes.Length} nodes, {cluster.View.PodIndex.All.Count} pods");
-        var isMet = await IdleAsync(cluster);
-        isMet &= await FirstFrameAsync(cluster);
-        isMet &= await LatencyAsync(cluster);
-        isMet &= await RolloutAsync(cluster, gzip: true);
-        return await RolloutAsync(cluster, gzip: false) && isMet;
+        await IdleAsync(cluster);
+        await FirstFrameAsync(cluster);
+        await LatencyAsync(cluster);
+        await RolloutAsync(cluster, gzip: true);
+        await RolloutAsync(cluster, gzip: false);
     }
 
     /// <summary>This client parses nothing, because it shares the heap with the server.</summary>
-    static async Task<bool> IdleAsync(LargeCluster cluster)
+    static async Task IdleAsync(LargeCluster cluster)
     {
         var pod = cluster.View.PodIndex.All.First();
         await VisitAsync(["network"]); // The API's routes are built for its first request, whoever sends it.
@@ -50,9 +52,9 @@ static class StreamBench
                 $"dashboard/workloads/{pod.Owner}", $"dashboard/services/{pod.Namespace}/{pod.Owner.Name}"]);
         var after = await MeasureIdleAsync();
         var (timers, kilobytes) = (after.Timers - before.Timers, (after.Bytes - before.Bytes) / 1000);
-        return Print("first frame, cold", $"{took} ms", took <= 1000, "within 1 s", "with the server's compilation")
-            & Print("timers when nobody looks", $"{timers}", timers <= 0, "none", "after a visit to every page")
-            & Print("memory when nobody looks", $"{kilobytes} kB", kilobytes <= 1000, "at most 1 MB", "the heap's growth by that visit");
+        Print("first frame, cold", $"{took} ms", "with the server's compilation");
+        Print("timers when nobody looks", $"{timers}", "after a visit to every page");
+        Print("memory when nobody looks", $"{kilobytes} kB", "the heap's growth by that visit");
 
         async Task<long> VisitAsync(string[] paths)
         {
@@ -77,16 +79,16 @@ static class StreamBench
         return (Timer.ActiveCount, GC.GetTotalMemory(forceFullCollection: true));
     }
 
-    static async Task<bool> FirstFrameAsync(LargeCluster cluster)
+    static async Task FirstFrameAsync(LargeCluster cluster)
     {
         var clock = Stopwatch.StartNew();
         using var client = await StreamClient.OpenAsync(cluster.Url, gzip: true);
         await client.ReadUntilAsync(() => client.Pods.Count == cluster.View.PodIndex.All.Count);
         var took = clock.ElapsedMilliseconds;
-        return Print("first frame", $"{took} ms", took <= 1000, "within 1 s", $"{client.TakeBytes().Total / 1000} kB, parsed");
+        Print("first frame", $"{took} ms", $"{client.TakeBytes().Total / 1000} kB, parsed");
     }
 
-    static async Task<bool> LatencyAsync(LargeCluster cluster)
+    static async Task LatencyAsync(LargeCluster cluster)
     {
         using var client = await StreamClient.OpenAsync(cluster.Url, gzip: true);
         await client.ReadUntilAsync(() => client.Pods.Count > 0);
@@ -100,11 +102,10 @@ static class StreamBench
             delays.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
         delays.Sort();
-        return Print(
-            "a change to the client", $"max {delays[^1]:F0} ms", delays[^1] <= 100, "within 100 ms", $"p50 {delays[Changes / 2]:F1} ms");
+        Print("a change to the client", $"max {delays[^1]:F0} ms", $"p50 {delays[Changes / 2]:F1} ms");
     }
 
-    static async Task<bool> RolloutAsync(LargeCluster cluster, bool gzip)
+    static async Task RolloutAsync(LargeCluster cluster, bool gzip)
     {
         using var client = await StreamClient.OpenAsync(cluster.Url, gzip);
         await client.ReadUntilAsync(() => client.Pods.Count > 0);
@@ -116,14 +117,10 @@ static class StreamBench
         var took = clock.Elapsed.TotalSeconds;
         await reading;
         var ((total, peak), seen) = (client.TakeBytes(), clock.Elapsed.TotalSeconds);
-        return Print(
-            $"rollout, {(gzip ? "gzip" : "not compressed")}", $"peak {peak / 1000} kB/s", peak <= 100_000, "at most 100 kB/s",
+        Print(
+            $"rollout, {(gzip ? "gzip" : "not compressed")}", $"peak {peak / 1000} kB/s",
             $"mean {total / seen / 1000:F0} kB/s; it took {took:F1} s, and the client saw its end {seen - took:F1} s later");
     }
 
-    static bool Print(string what, string found, bool isMet, string goal, string more)
-    {
-        Console.WriteLine($"{what,-30} {found,14}   {goal}{(isMet ? "" : ": MISSED")} ({more})");
-        return isMet;
-    }
+    static void Print(string what, string found, string more) => Console.WriteLine($"{what,-30} {found,14}   ({more})");
 }

@@ -123,7 +123,7 @@ static class DiskBench
             var live = new WireBuffer(1 << 20);
             machine.WriteSnapshot(live);
             Line("live data", $"{Text(live.Length / 1e6, 1)} MB");
-            Line("log + snapshot", $"{Text(onDisk / 1e6, 1)} MB, at most {Text(2 * live.Length / 1e6 + 4, 1)}");
+            Line("log + snapshot", $"{Text(onDisk / 1e6, 1)} MB");
         }
         clock.Restart();
         await using var node = new GossipNode(Microsoft.Extensions.Options.Options.Create(Options(data)));

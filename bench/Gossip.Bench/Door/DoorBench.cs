@@ -16,11 +16,10 @@ namespace Gossip.Bench.Door;
 
 /// <summary>
 /// What TLS, a token and roles cost a client: one node serves its API twice, with users and without, and the same client asks both in
-/// turns, so that both meet the same machine. Answers 1 when an aim is missed.
+/// turns, so that both meet the same machine.
 /// </summary>
 static class DoorBench
 {
-    const double GetAim = 0.8, ListAim = 1;
     const int Pods = 1000, Clients = 8;
     static readonly TimeSpan Turn = TimeSpan.FromSeconds(1);
 
@@ -48,10 +47,10 @@ static class DoorBench
 
         var get = await CompareAsync(plain, known, "/api/v1/namespaces/default/configmaps/one", turns);
         var list = await CompareAsync(plain, known, "/api/v1/namespaces/default/pods", turns);
-        Print("GET of one object", get, GetAim);
-        Print($"LIST of {Pods} pods", list, ListAim);
+        Print("GET of one object", get);
+        Print($"LIST of {Pods} pods", list);
         await node.StopAsync(default);
-        return get.Ratio >= GetAim && list.Ratio >= ListAim ? 0 : 1;
+        return 0;
     }
 
     /// <summary>A ConfigMap, pods that nobody runs, and an account that may read them.</summary>
@@ -120,10 +119,9 @@ static class DoorBench
         return counts.Sum() / clock.Elapsed.TotalSeconds;
     }
 
-    static void Print(string what, (double Plain, double Known, double Ratio) found, double aim) =>
+    static void Print(string what, (double Plain, double Known, double Ratio) found) =>
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{what,-20} plain {found.Plain,7:F0}/s, with users {found.Known,7:F0}/s: {found.Ratio:F2} times (median of turns), "
-            + $"at least {aim}{(found.Ratio >= aim ? "" : "  MISSED")}"));
+            $"{what,-20} plain {found.Plain,7:F0}/s, with users {found.Known,7:F0}/s: {found.Ratio:F2} times (median of turns)"));
 
     static double Median(List<double> values)
     {

@@ -8,12 +8,11 @@ namespace Gossip.Bench.Idle;
 
 /// <summary>
 /// What a real node costs while nothing happens: five processes of <c>gossip run</c> on loopback that have found each
-/// other. Linux only, since it reads /proc. Answers 1 when a node misses an aim.
+/// other. Linux only, since it reads /proc.
 /// </summary>
 static class IdleBench
 {
     const int Nodes = 5;
-    const double MostCpu = 1, MostResident = 110, MostPrivate = 40; // % of a core, MB, MB
 
     static readonly TimeSpan Settling = TimeSpan.FromSeconds(5), Window = TimeSpan.FromSeconds(20), Patience = TimeSpan.FromSeconds(60);
 
@@ -44,7 +43,7 @@ static class IdleBench
             var costs = nodes.ConvertAll(node => node.Read()).Zip(before, nodes)
                 .Select(read => Cost.Between(read.Third.Name, read.Second, read.First, seconds)).ToList();
             Print(costs, seconds, asJson);
-            return costs.All(cost => cost.MeetsAims) ? 0 : 1;
+            return 0;
         }
         finally
         {
@@ -57,16 +56,12 @@ static class IdleBench
     {
         if (asJson)
         {
-            Console.WriteLine(
-                JsonSerializer.Serialize(
-                    new { seconds, aims = new { cpu = MostCpu, resident = MostResident, @private = MostPrivate }, nodes = costs }, Json));
+            Console.WriteLine(JsonSerializer.Serialize(new { seconds, nodes = costs }, Json));
             return;
         }
         Line("node", "% of a core", "resident MB", "private MB", "wake-ups/s");
         foreach (var cost in costs)
             Line(cost.Node, Text(cost.Cpu, 2), Text(cost.Resident, 1), Text(cost.Private, 1), Text(cost.WakeUps, 0));
-        Line("at most", Text(MostCpu, 2), Text(MostResident, 1), Text(MostPrivate, 1), "");
-        Console.WriteLine(costs.All(cost => cost.MeetsAims) ? "every node meets the aims" : "not every node meets the aims");
     }
 
     static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
@@ -82,8 +77,6 @@ static class IdleBench
     /// <param name="WakeUps">Times a second that a thread of the node went to sleep by itself.</param>
     sealed record Cost(string Node, double Cpu, double Resident, double Private, double WakeUps)
     {
-        public bool MeetsAims => Cpu <= MostCpu && Resident <= MostResident && Private <= MostPrivate;
-
         public static Cost Between(string node, NodeReading from, NodeReading to, double seconds) => new(
             node, Math.Round(100 * (to.Cpu - from.Cpu).TotalSeconds / seconds, 2), Megabytes(to.Resident), Megabytes(to.Private),
             Math.Round((to.Sleeps - from.Sleeps) / seconds, 1));

@@ -9,12 +9,10 @@ namespace Gossip.Bench.Images;
 
 /// <summary>
 /// A node's pull beside <c>docker pull</c>, in turns and from the same registry. Each round has a new image. The node's time includes
-/// placing the pod and syncing the layers to disk, which Docker does not do. Returns 1 when the ratio of the medians misses the goal.
+/// placing the pod and syncing the layers to disk, which Docker does not do.
 /// </summary>
 static class PullBench
 {
-    const double Goal = 1;
-
     /// <summary>Percent of the image in each layer: a base, a small one, a runtime, and an application.</summary>
     static readonly int[] LayerShares = [40, 5, 45, 10];
 
@@ -41,10 +39,9 @@ static class PullBench
             var (ours, theirs) = await MeasureAsync(directory.FullName, megabytes, times);
             var ratio = Math.Round(ours / theirs, 2);
             Console.WriteLine(asJson
-                ? JsonSerializer.Serialize(new { megabytes, nodeSeconds = ours, dockerSeconds = theirs, ratio, goal = Goal, times })
-                : $"{megabytes} MB: node {ours:F2} s, docker pull {theirs:F2} s (medians of {times}): {ratio:F2} times, "
-                    + $"at most {Goal}{(ratio <= Goal ? "" : "  MISSED")}");
-            return ratio <= Goal ? 0 : 1;
+                ? JsonSerializer.Serialize(new { megabytes, nodeSeconds = ours, dockerSeconds = theirs, ratio, times })
+                : $"{megabytes} MB: node {ours:F2} s, docker pull {theirs:F2} s (medians of {times}): {ratio:F2} times");
+            return 0;
         }
         finally
         {

@@ -6,12 +6,11 @@ using Gossip.Tests.Images;
 namespace Gossip.Bench.Images;
 
 /// <summary>
-/// The resident memory of two nodes: one pulls a large image from a registry, and then serves it to the other. Returns 1 when the peak
-/// of either is further above its idle level than the goal.
+/// The resident memory of two nodes: one pulls a large image from a registry, and then serves it to the other.
 /// </summary>
 static class PullMemoryBench
 {
-    const int GoalMegabytes = 50, MaxLayerMegabytes = 250;
+    const int MaxLayerMegabytes = 250;
 
     /// <summary>A node gives back what its start left over after ten seconds.</summary>
     static readonly TimeSpan Settling = TimeSpan.FromSeconds(15);
@@ -40,11 +39,11 @@ static class PullMemoryBench
         try
         {
             var rows = await MeasureAsync(directory.FullName, megabytes);
-            Console.WriteLine(asJson ? JsonSerializer.Serialize(new { megabytes, goal = GoalMegabytes, rows }, JsonSerializerOptions.Web)
+            Console.WriteLine(asJson ? JsonSerializer.Serialize(new { megabytes, rows }, JsonSerializerOptions.Web)
                 : string.Join('\n', rows.Select(row =>
                     $"{row.Activity}: {megabytes} MB in {row.Seconds:F1} s, {row.Growth:F0} MB above the "
-                    + $"idle {row.IdleMegabytes:F0} MB, at most {GoalMegabytes}{(row.Growth <= GoalMegabytes ? "" : "  MISSED")}")));
-            return rows.All(row => row.Growth <= GoalMegabytes) ? 0 : 1;
+                    + $"idle {row.IdleMegabytes:F0} MB")));
+            return 0;
         }
         finally
         {

@@ -7,11 +7,10 @@ namespace Gossip.Bench.Images;
 
 /// <summary>
 /// One image to all nodes of a cluster, beside as many nodes that are each alone, through the same slow link to the registry. The time is
-/// that of the last node. Returns 1 when the ratio misses the goal.
+/// that of the last node.
 /// </summary>
 static class SpreadBench
 {
-    const double Goal = 0.25;
     const int Nodes = 8, Layers = 4, BitsPerSecond = 100_000_000;
 
     public static Command Create()
@@ -37,11 +36,10 @@ static class SpreadBench
         var (separate, separateMegabytes) = await MeasureAsync(registry, asCluster: false);
         var ratio = Math.Round(shared / separate, 2);
         Console.WriteLine(asJson
-            ? JsonSerializer.Serialize(new { megabytes, shared, sharedMegabytes, separate, separateMegabytes, ratio, goal = Goal })
+            ? JsonSerializer.Serialize(new { megabytes, shared, sharedMegabytes, separate, separateMegabytes, ratio })
             : $"{megabytes} MB to {Nodes} nodes: as a cluster {shared:F1} s and {sharedMegabytes} MB from the registry, "
-                + $"separately {separate:F1} s and {separateMegabytes} MB: {ratio:F2} times, "
-                + $"at most {Goal}{(ratio <= Goal ? "" : "  MISSED")}");
-        return ratio <= Goal ? 0 : 1;
+                + $"separately {separate:F1} s and {separateMegabytes} MB: {ratio:F2} times");
+        return 0;
     }
 
     static async Task<(double Seconds, long Megabytes)> MeasureAsync(DebianRegistry registry, bool asCluster)

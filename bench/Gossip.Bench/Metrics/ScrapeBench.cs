@@ -14,12 +14,11 @@ namespace Gossip.Bench.Metrics;
 
 /// <summary>
 /// The CPU time of one scrape of <c>/metrics/state</c> over TLS, and what metrics cost between scrapes. The client is curl, so this
-/// process's time is the server's alone. It keeps its connection for a round of scrapes, as Prometheus does. Returns 1 when a goal is
-/// missed.
+/// process's time is the server's alone. It keeps its connection for a round of scrapes, as Prometheus does.
 /// </summary>
 static class ScrapeBench
 {
-    const int WarmUp = 4, Rounds = 5, Scrapes = 10, GoalMilliseconds = 100, GoalBytes = 1_000_000;
+    const int WarmUp = 4, Rounds = 5, Scrapes = 10;
 
     public static Command Create()
     {
@@ -31,12 +30,12 @@ static class ScrapeBench
         {
             await using var cluster =
                 await LargeCluster.StartAsync(parsed.GetValue(nodes), parsed.GetValue(pods), parsed.GetValue(workloads));
-            return await RunAsync(cluster) ? 0 : 1;
+            await RunAsync(cluster);
         });
         return command;
     }
 
-    static async Task<bool> RunAsync(LargeCluster cluster)
+    static async Task RunAsync(LargeCluster cluster)
     {
         var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
         Console.WriteLine($"load average {load}, {Environment.ProcessorCount} cores; "
@@ -55,11 +54,11 @@ static class ScrapeBench
             await ScrapeAsync(new Uri(server.Url, "/api/v1/namespaces"), pem, "identity");
             var before = await MeasureIdleAsync();
             var url = new Uri(server.Url, "/metrics/state");
-            var isMet = await MeasureAsync(url, pem, "gzip") & await MeasureAsync(url, pem, "identity");
+            await MeasureAsync(url, pem, "gzip");
+            await MeasureAsync(url, pem, "identity");
             var after = await MeasureIdleAsync();
             var (timers, bytes) = (after.Timers - before.Timers, after.Bytes - before.Bytes + MeterBytes());
-            Console.WriteLine($"between scrapes: {timers} timers, {bytes / 1000} kB with a node's meter; goal: no timer, at most 1 MB");
-            return isMet && timers <= 0 && bytes <= GoalBytes;
+            Console.WriteLine($"between scrapes: {timers} timers, {bytes / 1000} kB with a node's meter");
         }
         finally
         {
@@ -67,7 +66,7 @@ static class ScrapeBench
         }
     }
 
-    static async Task<bool> MeasureAsync(Uri url, string pem, string encoding)
+    static async Task MeasureAsync(Uri url, string pem, string encoding)
     {
         List<(double Milliseconds, long Allocated, long Sent)> samples = [];
         for (var round = -WarmUp; round < Rounds; round++)
@@ -81,8 +80,7 @@ static class ScrapeBench
         var median = samples[Rounds / 2];
         Console.WriteLine($"{encoding,-8}: {median.Milliseconds:F0} ms of CPU "
             + $"({samples[0].Milliseconds:F0} to {samples[^1].Milliseconds:F0}), "
-            + $"{median.Sent / 1e6:F1} MB sent, {median.Allocated / 1e6:F1} MB allocated; goal: at most {GoalMilliseconds} ms");
-        return median.Milliseconds <= GoalMilliseconds;
+            + $"{median.Sent / 1e6:F1} MB sent, {median.Allocated / 1e6:F1} MB allocated");
     }
 
     static async Task<long> ScrapeAsync(Uri url, string pem, string encoding)

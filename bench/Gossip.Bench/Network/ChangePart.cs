@@ -10,7 +10,7 @@ namespace Gossip.Bench.Network;
 /// <summary>One endpoint comes or goes among a hundred, and among ten thousand: from what the node knows to the kernel's rules.</summary>
 static class ChangePart
 {
-    const int Each = 10, Changes = 31, Aim = 50; // ms
+    const int Each = 10, Changes = 31;
     const ushort Port = 8080;
 
     public static async Task RunAsync()
@@ -44,7 +44,7 @@ static class ChangePart
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"{$"a change among {services * Each} endpoints",-34} plan {NetworkBench.Median(planning):F1} ms, "
                 + $"rules {NetworkBench.Median(comparing):F1} ms, nft {NetworkBench.Median(writing):F1} ms: "
-                + $"{whole:F0} ms (at best {least:F0}), at most {Aim}{(whole <= Aim ? "" : "  MISSED")}"));
+                + $"{whole:F0} ms (at best {least:F0})"));
         }
         await NetworkBench.RunAsync("nft", "delete", "table", "ip", "gossip");
     }

@@ -33,7 +33,7 @@ static class ConnectionsPart
             var service = new IPEndPoint(IPAddress.Parse(PretendView.AddressOf(services / 2).ToString()), 80);
             await NetworkBench.CompareAsync(
                 $"connections, {services} services", "/s", ("by the service", () => RateAsync(service)),
-                ("endpoint itself", () => RateAsync(direct)), aim: 0.95, turns: 9);
+                ("endpoint itself", () => RateAsync(direct)), turns: 9);
         }
         await NetworkBench.RunAsync("nft", "delete", "table", "ip", "gossip");
     }

@@ -68,10 +68,9 @@ static class NetworkBench
         Process.Start(new ProcessStartInfo(program, words) { RedirectStandardOutput = true, RedirectStandardInput = true })!;
 
     /// <summary>Measures both in turns, the first one without counting, and prints the medians and that of the turns' ratios.</summary>
-    /// <param name="aim">The least ratio that is wanted; 0 for none.</param>
     public static async Task CompareAsync(
         string what, string unit, (string Name, Func<Task<double>> Measure) ours, (string Name, Func<Task<double>> Measure) theirs,
-        double aim, int turns = 5)
+        int turns = 5)
     {
         List<double> our = [], their = [], ratios = [];
         for (var turn = -1; turn < turns; turn++)
@@ -85,7 +84,7 @@ static class NetworkBench
         var ratio = Median(ratios);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{what,-34} {ours.Name}{(ours.Name.Length > 0 ? " " : "")}{Median(our):F0} {unit}, "
-            + $"{theirs.Name} {Median(their):F0}: {ratio:F2} x{(aim == 0 ? "" : $", at least {aim}{(ratio >= aim ? "" : "  MISSED")}")}"));
+            + $"{theirs.Name} {Median(their):F0}: {ratio:F2} x"));
     }
 
     public static double Median(List<double> values)

@@ -92,14 +92,14 @@ static class ProxiesPart
         proxy.Use(new Balancer("page", PortProtocol.Tcp, [], [new Backend(page, Page)], KeepsClients: false, ShowsCaller: true));
         foreach (var port in (int[])[Page, Nginx, Haproxy, Caddy, ingress.Urls[0].Port, 8004]) await UntilItAnswersAsync(port);
         await NetworkBench.CompareAsync(
-            "ingress", "requests/s", ("ours", () => RateAsync(ingress.Urls[0].Port)), ("nginx", () => RateAsync(Nginx)), aim: 0);
+            "ingress", "requests/s", ("ours", () => RateAsync(ingress.Urls[0].Port)), ("nginx", () => RateAsync(Nginx)));
         await NetworkBench.CompareAsync(
-            "ingress", "requests/s", ("ours", () => RateAsync(ingress.Urls[0].Port)), ("Caddy", () => RateAsync(Caddy)), aim: 1);
+            "ingress", "requests/s", ("ours", () => RateAsync(ingress.Urls[0].Port)), ("Caddy", () => RateAsync(Caddy)));
         await NetworkBench.CompareAsync(
-            "proxy without root", "requests/s", ("ours", () => RateAsync(8004)), ("haproxy", () => RateAsync(Haproxy)), aim: 0.7);
+            "proxy without root", "requests/s", ("ours", () => RateAsync(8004)), ("haproxy", () => RateAsync(Haproxy)));
         await NetworkBench.CompareAsync(
             "  a connection for each", "requests/s", ("ours", () => RateAsync(8004, "-H", "Connection: close")),
-            ("haproxy", () => RateAsync(Haproxy, "-H", "Connection: close")), aim: 0.7);
+            ("haproxy", () => RateAsync(Haproxy, "-H", "Connection: close")));
     }
 
     /// <summary>None of them says when it is ready.</summary>

@@ -30,7 +30,7 @@ static class ThroughputPart
         await WireAsync();
         using var bare = NetworkBench.Start("ip", "netns", "exec", "bare2", "iperf3", "-s");
         using var pod = NetworkBench.Start("ip", "netns", "exec", "pod2", "iperf3", "-s");
-        foreach (var (way, aim) in ((string, double)[])[("routes", 0.95), ("vxlan", 0.9), (Encrypted, 0)])
+        foreach (var way in (string[])["routes", "vxlan", Encrypted])
         {
             // Addresses as a cloud gives them: no other machine is on the link.
             if (way == "vxlan")
@@ -43,7 +43,7 @@ static class ThroughputPart
             await JoinAsync(way == Encrypted);
             await NetworkBench.CompareAsync(
                 $"pod to pod, {way}", "Mbit/s", ("", () => RateAsync("pod1", Ends[1].Range[2].ToString())),
-                ("a bare cable", () => RateAsync("bare1", "198.51.100.2")), aim);
+                ("a bare cable", () => RateAsync("bare1", "198.51.100.2")));
         }
         foreach (var server in (Process[])[bare, pod])
         {

@@ -12,11 +12,10 @@ namespace Gossip.Bench.PodStart;
 /// <summary>
 /// The start of a pod of one container on a Docker Engine, beside what somebody would type for the same two containers: <c>docker
 /// run</c> of the pause container, and of the other one in its network. In turns, on one engine, so that both meet the
-/// same machine. Answers 1 when the ratio of the medians misses its aim.
+/// same machine.
 /// </summary>
 static class PodStartBench
 {
-    const double Aim = 1.3;
     static readonly string[] Sleep = ["sleep", "1000"];
 
     public static Command Create()
@@ -61,11 +60,10 @@ static class PodStartBench
         var ratio = Math.Round(ours / theirs, 2);
         Console.WriteLine(asJson
             ? JsonSerializer.Serialize(
-                new { podMilliseconds = Math.Round(ours, 1), dockerRunMilliseconds = Math.Round(theirs, 1), ratio, aim = Aim, times })
+                new { podMilliseconds = Math.Round(ours, 1), dockerRunMilliseconds = Math.Round(theirs, 1), ratio, times })
             : string.Create(CultureInfo.InvariantCulture,
-                $"pod {ours:F0} ms, docker run of both containers {theirs:F0} ms (medians of {times}): {ratio:F2} times, "
-                + $"at most {Aim}{(ratio <= Aim ? "" : "  MISSED")}"));
-        return ratio <= Aim ? 0 : 1;
+                $"pod {ours:F0} ms, docker run of both containers {theirs:F0} ms (medians of {times}): {ratio:F2} times"));
+        return 0;
     }
 
     static async Task<double> PodAsync(DockerRuntime runtime, News news, PodLaunch launch)

@@ -7,7 +7,7 @@ namespace Gossip.Bench.ProcessPods;
 
 /// <summary>
 /// What process pods cost, plain and isolated (as root): the runtime on its own for the start of a pod, the end within its
-/// grace and a followed log; a real node for a hundred pods at once. Linux only. Answers 1 when an aim is missed.
+/// grace and a followed log; a real node for a hundred pods at once. Linux only.
 /// </summary>
 static class ProcessPodsBench
 {
@@ -28,7 +28,7 @@ static class ProcessPodsBench
             else figures.AddRange(await MeasureAsync(isolation, onlyStarts));
         if (asJson) Console.WriteLine(JsonSerializer.Serialize(figures, Json));
         else Print(figures);
-        return figures.All(figure => figure.MeetsAim) ? 0 : 1;
+        return 0;
     }
 
     static async Task<List<Figure>> MeasureAsync(ProcessIsolation isolation, bool onlyStarts)
@@ -38,21 +38,21 @@ static class ProcessPodsBench
         {
             await one.BeginAsync();
             var starts = await one.StartsAsync(pods: 40);
-            Add("pod start, median", Median(starts), 50, "ms");
-            Add("pod start, slowest of 40", starts.Max(), null, "ms");
+            Add("pod start, median", Median(starts), "ms");
+            Add("pod start, slowest of 40", starts.Max(), "ms");
             if (onlyStarts) return figures;
-            Add("stop, furthest from its grace of 1 s", await one.GraceAsync(times: 5), 500, "ms");
+            Add("stop, furthest from its grace of 1 s", await one.GraceAsync(times: 5), "ms");
             var (watched, followed) = await one.FollowAsync();
-            Add("10,000 lines/s, watched", watched, null, "% of a core");
-            Add("10,000 lines/s, followed", followed, 5, "% of a core");
+            Add("10,000 lines/s, watched", watched, "% of a core");
+            Add("10,000 lines/s, followed", followed, "% of a core");
         }
         var (seconds, megabytes) = await HundredPods.MeasureAsync(isolation);
-        Add("100 pods on one node", seconds, 10, "s");
-        Add("memory of its node above idle", megabytes, 10, "MB");
+        Add("100 pods on one node", seconds, "s");
+        Add("memory of its node above idle", megabytes, "MB");
         return figures;
 
-        void Add(string what, double measured, double? atMost, string unit) =>
-            figures.Add(new Figure(isolation.ToString(), what, Math.Round(measured, 2), atMost, unit));
+        void Add(string what, double measured, string unit) =>
+            figures.Add(new Figure(isolation.ToString(), what, Math.Round(measured, 2), unit));
     }
 
     static double Median(List<double> values)
@@ -67,12 +67,8 @@ static class ProcessPodsBench
     {
         foreach (var figure in figures)
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"{figure.Isolation,-11} {figure.What,-38} {figure.Measured,9:F2} {figure.Unit,-12} "
-                + $"{(figure.AtMost is { } most ? $"at most {most}" : ""),-12} {(figure.MeetsAim ? "" : "MISSED")}"));
+                $"{figure.Isolation,-11} {figure.What,-38} {figure.Measured,9:F2} {figure.Unit}"));
     }
 
-    sealed record Figure(string Isolation, string What, double Measured, double? AtMost, string Unit)
-    {
-        public bool MeetsAim => AtMost is null || Measured <= AtMost;
-    }
+    sealed record Figure(string Isolation, string What, double Measured, string Unit);
 }

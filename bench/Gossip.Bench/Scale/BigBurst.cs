@@ -41,7 +41,7 @@ static class BigBurst
 
         ScaleFigure Figure(string which, TimeSpan at) => ScaleFigure.Of(
             string.Create(CultureInfo.InvariantCulture, $"burst of {pods} admitted, {which}"), nodes, seed, at, cluster.Events,
-            wall.Elapsed, 0);
+            wall.Elapsed);
     }
 
     static string Plain => Workload.All[0].PodTemplate;

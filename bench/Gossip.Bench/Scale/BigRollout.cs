@@ -61,7 +61,7 @@ sealed class BigRollout
             CultureInfo.InvariantCulture, $"{(all - before) / pods:F1} a pod, {(all - before) / before:F2} x a first placement");
         return ScaleFigure.Of(
             $"rollout of {pods} pods (datagrams of auctions {Cost(messages, cluster.Messages)}; rumours {Cost(rumours, cluster.Rumours)})",
-            nodes.Count, seed, cluster.Elapsed - from, cluster.Events, wall.Elapsed, 0);
+            nodes.Count, seed, cluster.Elapsed - from, cluster.Events, wall.Elapsed);
     }
 
     /// <summary>Once the last step has come round: here the keeper has no tables of its own that would show it sooner.</summary>

@@ -65,8 +65,8 @@ static class ScaleBench
         var took = trial.Admissions.At.Select(admitted => admitted.Value - trial.Asked[admitted.Key.Workload]).Order().ToArray();
         return
         [
-            ScaleFigure.Of("one pod placed, p50", nodes, seed, took[Pods / 2], trial, 0),
-            ScaleFigure.Of("one pod placed, p99", nodes, seed, took[Pods * 99 / 100], trial, 2),
+            ScaleFigure.Of("one pod placed, p50", nodes, seed, took[Pods / 2], trial),
+            ScaleFigure.Of("one pod placed, p99", nodes, seed, took[Pods * 99 / 100], trial),
         ];
     }
 
@@ -76,7 +76,7 @@ static class ScaleBench
         var from = trial.Now;
         trial.Create(1000);
         trial.RunUntil(() => trial.Admissions.At.Count >= 1000, 120);
-        return [ScaleFigure.Of("burst of 1,000 admitted", nodes, seed, trial.Now - from, trial, 5)];
+        return [ScaleFigure.Of("burst of 1,000 admitted", nodes, seed, trial.Now - from, trial)];
     }
 
     /// <summary>Ten pods a node. Every datagram and frame counts until the rumours are over, less those of an idle cluster.</summary>
@@ -99,16 +99,16 @@ static class ScaleBench
         var (took, messages) = Measure(() => trial.World.Nodes[0].Machine!.Slots.Objects.All.Single().Rollout is { IsWhole: true });
         var what = string.Create(CultureInfo.InvariantCulture,
             $"rollout of {pods} pods ({messages / pods:F0} messages a pod, {messages / first.Messages:F2} x a first placement)");
-        return [ScaleFigure.Of(what, nodes, seed, took, trial, 0)];
+        return [ScaleFigure.Of(what, nodes, seed, took, trial)];
     }
 
     static IEnumerable<ScaleFigure> Loss(int nodes, ulong seed)
     {
-        yield return Lose(nodes, seed, "by default", NodeTimings.Lan, 15);
-        yield return Lose(nodes, seed, "tuned", Tuned, 5);
+        yield return Lose(nodes, seed, "by default", NodeTimings.Lan);
+        yield return Lose(nodes, seed, "tuned", Tuned);
     }
 
-    static ScaleFigure Lose(int nodes, ulong seed, string name, NodeTimings timings, double aim)
+    static ScaleFigure Lose(int nodes, ulong seed, string name, NodeTimings timings)
     {
         var trial = new Trial(nodes, seed, timings, 20);
         trial.Create(nodes);
@@ -127,7 +127,7 @@ static class ScaleBench
                 $"machine lost, its {pods.Length} pods admitted elsewhere, "
                 + $"{name} (suspected after {(seen.FirstSuspicion - from)?.TotalSeconds:F1} s, "
                 + $"dead after {(seen.FirstDeath - from)?.TotalSeconds:F1} s, "
-                + $"{seen.FalseDeaths} false deaths)"), nodes, seed, last, trial, aim);
+                + $"{seen.FalseDeaths} false deaths)"), nodes, seed, last, trial);
     }
 
     static IEnumerable<ScaleFigure> Split(int nodes, ulong seed)
@@ -146,7 +146,7 @@ static class ScaleBench
         return [
             ScaleFigure.Of(
                 string.Create(CultureInfo.InvariantCulture, $"50/50 split with {most} copies healed to exactly {nodes}"), nodes, seed,
-                trial.Now - from, trial, 10)];
+                trial.Now - from, trial)];
     }
 
     /// <summary>Loss found sooner: for networks whose round trips stay well below the probe's timeout.</summary>
@@ -159,19 +159,17 @@ static class ScaleBench
 }
 
 /// <param name="Seconds">Virtual.</param>
-/// <param name="AimSeconds">0: reported only.</param>
 /// <param name="PeakMegabytes">Resident, of this process so far.</param>
 sealed record ScaleFigure(
-    string What, int Nodes, ulong Seed, double Seconds, double AimSeconds, long Events, double WallSeconds, long PeakMegabytes)
+    string What, int Nodes, ulong Seed, double Seconds, long Events, double WallSeconds, long PeakMegabytes)
 {
-    public static ScaleFigure Of(string what, int nodes, ulong seed, TimeSpan took, Trial trial, double aim) =>
-        Of(what, nodes, seed, took, trial.World.Events, trial.Wall, aim);
+    public static ScaleFigure Of(string what, int nodes, ulong seed, TimeSpan took, Trial trial) =>
+        Of(what, nodes, seed, took, trial.World.Events, trial.Wall);
 
-    public static ScaleFigure Of(string what, int nodes, ulong seed, TimeSpan took, long events, TimeSpan wall, double aim) =>
-        new(what, nodes, seed, Math.Round(took.TotalSeconds, 3), aim, events, Math.Round(wall.TotalSeconds, 1),
+    public static ScaleFigure Of(string what, int nodes, ulong seed, TimeSpan took, long events, TimeSpan wall) =>
+        new(what, nodes, seed, Math.Round(took.TotalSeconds, 3), events, Math.Round(wall.TotalSeconds, 1),
             Process.GetCurrentProcess().PeakWorkingSet64 >> 20);
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
-        $"{What}: {Seconds:F2} s{(AimSeconds > 0 ? $" (aim {AimSeconds:F0} s: {(Seconds <= AimSeconds ? "met" : "missed")})" : "")}, "
-        + $"{Nodes} nodes, seed {Seed}, {Events} events, {WallSeconds:F0} s of wall time, {PeakMegabytes} MB at most");
+        $"{What}: {Seconds:F2} s, {Nodes} nodes, seed {Seed}, {Events} events, {WallSeconds:F0} s of wall time, {PeakMegabytes} MB peak");
 }

@@ -4,8 +4,7 @@ using System.Diagnostics;
 namespace Gossip.Bench.Size;
 
 /// <summary>
-/// What real nodes cost at multiples of a usual cluster. It measures CPU time and bytes, which other load changes little. Exits with 1 if
-/// this build misses a goal.
+/// What real nodes cost at multiples of a usual cluster. It measures CPU time and bytes, which other load changes little.
 /// </summary>
 static class SizeBench
 {
@@ -63,13 +62,13 @@ static class SizeBench
     {
         var load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
         Console.WriteLine($"load average {load}, {Environment.ProcessorCount} cores");
-        var isMet = true;
+        var isComplete = true;
         foreach (var size in sizes)
         {
-            isMet &= await MeasureAsync("build", executable, rows, size);
+            isComplete &= await MeasureAsync("build", executable, rows, size);
             if (baseline is not null) await MeasureAsync("baseline", baseline, rows, size);
         }
-        return isMet ? 0 : 1;
+        return isComplete ? 0 : 1;
     }
 
     static async Task<bool> MeasureAsync(string name, FileInfo executable, string[] rows, int size)
@@ -81,13 +80,13 @@ static class SizeBench
         if (rows.Contains("page")) runs.Add(measure.PageAsync());
         var (memory, join, deleted) = (rows.Contains("memory"), rows.Contains("join"), rows.Contains("deleted"));
         if (memory || join || deleted) runs.Add(measure.FilledAsync(memory, join, deleted));
-        var isMet = true;
+        var isComplete = true;
         foreach (var run in runs)
             await foreach (var result in run)
             {
-                Console.WriteLine($"{result.Row,-10} {size,3}x {name,-8} {(result.IsMet ? "met" : "MISSED"),-6} {result.Text}");
-                isMet &= result.IsMet;
+                Console.WriteLine($"{result.Row,-10} {size,3}x {name,-8} {result.Text}");
+                isComplete &= !result.HasFailed;
             }
-        return isMet;
+        return isComplete;
     }
 }

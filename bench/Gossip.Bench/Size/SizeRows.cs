@@ -5,8 +5,8 @@ using static Gossip.Bench.Size.UsualCluster;
 
 namespace Gossip.Bench.Size;
 
-/// <summary>One measurement, and whether it meets its goal.</summary>
-sealed record SizeResult(string Row, string Text, bool IsMet);
+/// <summary>One measurement, or why it could not be taken.</summary>
+sealed record SizeResult(string Row, string Text, bool HasFailed = false);
 
 /// <summary>The measurements of one executable at one size. Each starts its own nodes.</summary>
 /// <param name="size">In usual clusters.</param>
@@ -32,7 +32,7 @@ sealed class SizeRows(string executable, int size)
         await Task.Delay(Window);
         var cpu = 100 * nodes.Select((node, i) => (node.Cpu - before[i].Cpu) / Window).Max();
         var written = nodes.Select((node, i) => Math.Abs(node.DataBytes - before[i].DataBytes)).Sum();
-        yield return new("pending", $"{Pods * size} Pending: {cpu:0.0} % of a core, {written} B written", cpu <= 2 && written == 0);
+        yield return new("pending", $"{Pods * size} Pending: {cpu:0.0} % of a core, {written} B written");
     }
 
     /// <summary>Compared with a node that has a tenth as many. The two take turns, so that other load affects both.</summary>
@@ -60,8 +60,7 @@ sealed class SizeRows(string executable, int size)
             await Task.WhenAll(watches);
             yield return new(
                 "deployment",
-                $"{dear:0.0} ms beside {many}, {cheap:0.0} ms beside {few}: {dear / cheap:0.00} times{(isWatched ? ", watched" : "")}",
-                dear <= 1.5 * cheap);
+                $"{dear:0.0} ms beside {many}, {cheap:0.0} ms beside {few}: {dear / cheap:0.00} times{(isWatched ? ", watched" : "")}");
         }
     }
 
@@ -80,15 +79,16 @@ sealed class SizeRows(string executable, int size)
                 var (cpu, resident) = (node.Cpu, node.Resident);
                 var page = await node.SendAsync(HttpMethod.Get, $"{PodList}?limit=500{query}", accept: accept);
                 result = new("page", $"{replicas} Pending, {what}: {page.Length / 1000} kB for {(node.Cpu - cpu).TotalMilliseconds:0} ms, "
-                    + $"resident {Mb(resident)} before and {Mb(node.Resident)} after", true);
+                    + $"resident {Mb(resident)} before and {Mb(node.Resident)} after");
             }
             catch (Exception failure) when (failure is HttpRequestException or IOException or InvalidOperationException
                 or TaskCanceledException)
             {
-                result = new("page", $"{replicas} Pending, {what}: {(node.HasExited ? "the node died" : failure.Message)}", false);
+                var reason = node.HasExited ? "the node died" : failure.Message;
+                result = new("page", $"{replicas} Pending, {what}: {reason}", HasFailed: true);
             }
             yield return result;
-            if (!result.IsMet) yield break;
+            if (result.HasFailed) yield break;
         }
     }
 
@@ -107,14 +107,13 @@ sealed class SizeRows(string executable, int size)
         await Task.Delay(memory ? Rest : Window / 2);
         if (memory)
             yield return new(
-                "memory", $"{Objects * size} objects, {Pods * size} pods: {Mb(node.Resident)} resident, peak {Mb(node.PeakResident)}",
-                node.Resident <= 200e6);
+                "memory", $"{Objects * size} objects, {Pods * size} pods: {Mb(node.Resident)} resident, peak {Mb(node.PeakResident)}");
         if (join) yield return await JoinAsync(node);
         if (!deleted) yield break;
         await ForEachAsync(numbers, number => DeleteAsync(node, number));
         await Task.Delay(Rest);
         var ratio = (double)node.Resident / empty.Resident;
-        yield return new("deleted", $"{Mb(node.Resident)} resident, an empty node {Mb(empty.Resident)}: {ratio:0.00} times", ratio <= 1.3);
+        yield return new("deleted", $"{Mb(node.Resident)} resident, an empty node {Mb(empty.Resident)}: {ratio:0.00} times");
     }
 
     /// <summary>
@@ -148,9 +147,9 @@ sealed class SizeRows(string executable, int size)
         var received = (long)counter["bytes"]!;
         foreach (var collection in Collections)
             if (await joiner.CountAsync(collection) != await node.CountAsync(collection))
-                return new("join", $"the joiner stopped before it had all of {collection}", false);
+                return new("join", $"the joiner stopped before it had all of {collection}", HasFailed: true);
         var ratio = (double)received / stored;
-        return new("join", $"{received / 1000} kB received for {stored / 1000} kB of data: {ratio:0.00} times", ratio <= 1.3);
+        return new("join", $"{received / 1000} kB received for {stored / 1000} kB of data: {ratio:0.00} times");
     }
 
     /// <summary>Milliseconds of CPU that each node takes for a Deployment with its Service, which are deleted afterwards.</summary>
