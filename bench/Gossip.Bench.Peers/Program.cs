@@ -13,9 +13,10 @@ Dictionary<string, Func<string[], Task>> hosts = new()
     ["gossip-queue"] = GossipQueueHost.RunAsync,
     ["hangfire"] = HangfireHost.RunAsync,
     ["gossip-lock"] = LockBench.RunGossipHostAsync,
-    ["postgres-lock"] = LockBench.RunPostgresHostAsync,
+    ["peer-lock"] = LockBench.RunPeerHostAsync,
     ["gossip-singleton"] = SingletonBench.RunGossipHostAsync,
     ["akka-singleton"] = AkkaHost.RunAsync,
+    ["peer-election"] = ElectionHost.RunAsync,
     ["akka-data"] = AkkaDataHost.RunAsync,
     ["gossip-schedule"] = ScheduleBench.RunHostAsync,
     ["idle-plain"] = IdleBench.RunPlainHostAsync,
@@ -38,26 +39,27 @@ if (args is ["host", var kind, .. var rest])
     return 0;
 }
 if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
-var names = args.Where(arg => arg != "--quick").ToArray();
+var (names, asTsv) = (args.Where(arg => arg is not ("--quick" or "--tsv")).ToArray(), args.Contains("--tsv"));
 if (!names.All(benchmarks.ContainsKey))
 {
-    Console.Error.WriteLine($"Usage: Gossip.Bench.Peers [--quick] [NAME...]\nNames: {string.Join(", ", benchmarks.Keys)}. Default: all.");
-    Console.Error.WriteLine("--quick uses small counts, to check that a benchmark works.");
+    Console.Error.WriteLine("Usage: Gossip.Bench.Peers [--quick] [--tsv] [NAME...]");
+    Console.Error.WriteLine($"Names: {string.Join(", ", benchmarks.Keys)}. Default: all.");
+    Console.Error.WriteLine("--quick uses small counts, to check that a benchmark works. --tsv prints tab-separated values.");
     Console.Error.WriteLine("For the gossip executable beside serf and Akka.DistributedData: Gossip.Bench.Peers convergence --help");
     return names is ["--help"] ? 0 : 2;
 }
 
 var failed = false;
-Console.WriteLine(Row.Header);
+if (!asTsv) Console.WriteLine(Row.Header);
 foreach (var name in names.Length > 0 ? names : [.. benchmarks.Keys])
 {
     Console.Error.WriteLine($"running {name}");
-    using var run = new BenchRun(isQuick: names.Length < args.Length);
+    using var run = new BenchRun(isQuick: args.Contains("--quick"));
     using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => run.Dispose());
     using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => run.Dispose());
     try
     {
-        foreach (var row in await benchmarks[name](run)) Console.WriteLine(row);
+        foreach (var line in (await benchmarks[name](run)).SelectMany(row => asTsv ? row.Tsv() : row.Markdown())) Console.WriteLine(line);
     }
     catch (Exception error) when (error is IOException or TimeoutException)
     {

@@ -68,5 +68,5 @@ static class IdleBench
 
     /// <param name="totals">Of the plain, Gossip and Orleans hosts.</param>
     static Row Added(string what, string unit, double[] totals) =>
-        new(what, unit, totals[1] - totals[0], Peer, totals[2] - totals[0], "below 1", totals[1] < totals[2]);
+        new(what, unit, totals[1] - totals[0], new Result(Peer, totals[2] - totals[0]));
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Medallion.Threading.Postgres;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Bench.Peers.Locks;
@@ -7,15 +6,19 @@ namespace Gossip.Bench.Peers.Locks;
 /// <summary>Each host in turn acquires and releases one lock in a loop, while the others are idle.</summary>
 static class LockBench
 {
-    const string Name = "invoice-7", Peer = "DistributedLock on PostgreSQL";
+    const string Name = "invoice-7";
 
     public static async Task<Row[]> RunAsync(BenchRun run)
     {
         var ours = await MeasureAsync(run, await run.StartAllAsync("gossip-lock", GossipHosts.Arguments(run)));
-        run.Dispose();
-        string[] connection = [Postgres.Start(run)];
-        var theirs = await MeasureAsync(run, await run.StartAllAsync("postgres-lock", Enumerable.Repeat(connection, BenchRun.Hosts)));
-        return [new("Lock: acquire and release, p50", "ms", ours, Peer, theirs, "at most 2", ours <= 2 * theirs)];
+        Result[] peers = [await PeerAsync(PeerLocks.OnPostgres, Postgres.Start), await PeerAsync(PeerLocks.OnRedis, RedisServer.Start)];
+        return [new("Lock: acquire and release, p50", "ms", ours, peers)];
+
+        async Task<Result> PeerAsync(string peer, Func<BenchRun, string> startServer)
+        {
+            run.Dispose();
+            return new(peer, await MeasureAsync(run, await run.StartAllAsync("peer-lock", PeerLocks.Arguments(peer, startServer(run)))));
+        }
     }
 
     public static async Task RunGossipHostAsync(string[] args)
@@ -25,10 +28,10 @@ static class LockBench
         await ServeAsync(async () => await locks.AcquireAsync(Name));
     }
 
-    public static async Task RunPostgresHostAsync(string[] args)
+    public static async Task RunPeerHostAsync(string[] args)
     {
-        var advisory = new PostgresDistributedLock(new PostgresAdvisoryLockKey(Name, allowHashing: true), args[0]);
-        await ServeAsync(async () => await advisory.AcquireAsync());
+        var shared = await PeerLocks.OpenAsync(args);
+        await ServeAsync(async () => await shared.AcquireAsync());
     }
 
     static async Task<double> MeasureAsync(BenchRun run, HostProcess[] hosts)

@@ -14,7 +14,7 @@ static class GossipQueueHost
             return Task.CompletedTask;
         }, queue => queue.Concurrency = QueueLoad.Workers));
         var queues = host.Services.GetRequiredService<IGossipQueues>();
-        List<Task> open = [];
+        var open = 0;
         await HostProcess.ServeAsync(async command =>
         {
             switch (command)
@@ -23,15 +23,15 @@ static class GossipQueueHost
                     await EnqueueAsync();
                     return "";
                 case ["flood", var milliseconds]:
-                    var (clock, duration) = (Stopwatch.StartNew(), int.Parse(milliseconds));
+                    var (clock, duration, count) = (Stopwatch.StartNew(), int.Parse(milliseconds), 0);
                     await Task.WhenAll(Enumerable.Range(0, QueueLoad.Producers).Select(async _ =>
                     {
-                        while (clock.ElapsedMilliseconds < duration) await EnqueueAsync();
+                        for (; clock.ElapsedMilliseconds < duration; Interlocked.Increment(ref count)) await EnqueueAsync();
                     }));
-                    return $"{open.Count}";
-                case ["drain"]:
-                    await Task.WhenAll(open);
-                    open.Clear();
+                    return $"{count}";
+                case ["open"]:
+                    return $"{Volatile.Read(ref open)}";
+                case ["warmed"]:
                     return "";
                 default:
                     return QueueLoad.TakeDelays();
@@ -40,8 +40,15 @@ static class GossipQueueHost
 
         async Task EnqueueAsync()
         {
-            var done = (await queues.EnqueueAsync("bench", BenchItem.Now())).WaitAsync();
-            lock (open) open.Add(done);
+            var item = await queues.EnqueueAsync("bench", BenchItem.Now());
+            Interlocked.Increment(ref open);
+            _ = CountDoneAsync(item.WaitAsync());
+        }
+
+        async Task CountDoneAsync(Task done)
+        {
+            await done;
+            Interlocked.Decrement(ref open);
         }
     }
 }

@@ -8,6 +8,9 @@ namespace Gossip.Bench.Peers.Queues;
 /// <summary>A Hangfire server that also enqueues. <see cref="QueueBench"/> describes the commands.</summary>
 static class HangfireHost
 {
+    /// <summary>Marks the host that creates the tables, and reads them for all.</summary>
+    public const string First = "first";
+
     /// <summary>Also creates the tables. Long polling wakes the workers by LISTEN and NOTIFY; polling is only the fallback.</summary>
     static void Configure(string connection) => GlobalConfiguration.Configuration
         .SetDataCompatibilityLevel(CompatibilityLevel.Version_180)
@@ -37,15 +40,24 @@ static class HangfireHost
                         for (; clock.ElapsedMilliseconds < duration; Interlocked.Increment(ref count)) Enqueue();
                     }, TaskCreationOptions.LongRunning)));
                     return $"{count}";
-                case ["drain"]:
+                case ["open" or "warmed"] when args is not [_, First]:
+                    return "0";
+                case ["open"]:
                     // A job leaves this table after its success is committed.
-                    await using (var isOpen = database.CreateCommand("SELECT EXISTS (SELECT FROM hangfire.jobqueue)"))
-                        while (await isOpen.ExecuteScalarAsync() is true) await Task.Delay(50);
-                    return "";
+                    return await QueryAsync("SELECT count(*) FROM hangfire.jobqueue");
+                case ["warmed"]:
+                    // Otherwise the query plans are those for empty tables, until autovacuum's first visit.
+                    return await QueryAsync("ANALYZE");
                 default:
                     return QueueLoad.TakeDelays();
             }
         });
+
+        async Task<string> QueryAsync(string sql)
+        {
+            await using var query = database.CreateCommand(sql);
+            return $"{await query.ExecuteScalarAsync()}";
+        }
 
         void Enqueue()
         {

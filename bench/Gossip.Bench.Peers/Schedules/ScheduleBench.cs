@@ -28,8 +28,8 @@ static class ScheduleBench
         var afterKill = Row.Percentile(await DelaysAsync([.. hosts.Where(host => host != busiest)], first, ticks: 5), 99);
         return
         [
-            new("Schedule: tick to start, p99", "ms", steady, null, null, "100 ms", steady <= 100),
-            new("Schedule: tick to start after kill -9, p99", "ms", afterKill, null, null, "3,000 ms", afterKill <= 3000),
+            new("Schedule: tick to start, p99", "ms", steady),
+            new("Schedule: tick to start after kill -9, p99", "ms", afterKill),
         ];
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Gossip.Bench.Peers.Locks;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Bench.Peers.Singletons;
@@ -7,23 +8,45 @@ namespace Gossip.Bench.Peers.Singletons;
 /// <summary>Signals the host that runs a singleton, and times the start on another. Each sample has a fresh cluster.</summary>
 static class SingletonBench
 {
-    const string Peer = "Akka.Cluster singleton";
-    const int Kill = 9, Terminate = 15;
+    const int Kill = 9, Terminate = 15, Stop = 19;
 
-    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), Timeout = TimeSpan.FromMinutes(2);
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), Timeout = TimeSpan.FromSeconds(Row.MaxSeconds);
 
     static long startedAt;
 
     public static async Task<Row[]> RunAsync(BenchRun run)
     {
-        var ours = await MeasureAsync(run, "gossip-singleton", () => GossipHosts.Arguments(run));
-        run.Dispose();
-        var theirs = await MeasureAsync(run, "akka-singleton", AkkaHost.Arguments);
-        return
+        var (postgres, redis) = (Postgres.Start(run), RedisServer.Start(run));
+        (string Name, string Kind, Func<string[][]> Arguments)[] systems =
         [
-            new("Singleton: SIGTERM to running elsewhere", "s", ours.Stop, Peer, theirs.Stop, "below 1", ours.Stop < theirs.Stop),
-            new("Singleton: kill -9 to running elsewhere", "s", ours.Kill, Peer, theirs.Kill, "below 1", ours.Kill < theirs.Kill),
+            ("Gossip", "gossip-singleton", () => GossipHosts.Arguments(run)),
+            ("Akka.Cluster singleton", "akka-singleton", AkkaHost.Arguments),
+            (PeerLocks.OnPostgres, "peer-election", () => PeerLocks.Arguments(PeerLocks.OnPostgres, postgres)),
+            (PeerLocks.OnRedis, "peer-election", () => PeerLocks.Arguments(PeerLocks.OnRedis, redis)),
         ];
+        var (terminated, killed, stopped) = (await StartClustersAsync(), await StartClustersAsync(), await StartClustersAsync());
+        await Task.Delay(TimeSpan.FromSeconds(5));
+
+        List<double> handovers = [];
+        foreach (var cluster in terminated) handovers.Add(await FailOverAsync(cluster, Terminate));
+        // The rest mostly waits, so it may overlap. scripts/figures starts other such work when it sees this line.
+        Console.Error.WriteLine("waiting for timeouts");
+        var (kills, stops) = (FailOverAllAsync(killed, Kill), FailOverAllAsync(stopped, Stop));
+        return [ToRow("SIGTERM", [.. handovers]), ToRow("kill -9", await kills), ToRow("SIGSTOP", await stops)];
+
+        async Task<List<HostProcess[]>> StartClustersAsync()
+        {
+            List<HostProcess[]> clusters = [];
+            foreach (var (name, kind, arguments) in systems)
+            {
+                clusters.Add(await run.StartAllAsync(kind, arguments()));
+                _ = await LatestStartAsync(clusters[^1], after: 0) ?? throw new TimeoutException($"{name} did not start the singleton");
+            }
+            return clusters;
+        }
+
+        Row ToRow(string signal, double[] seconds) => new($"Singleton: {signal} to running elsewhere", "s", seconds[0],
+            [.. systems.Zip(seconds, (system, value) => new Result(system.Name, value)).Skip(1)]);
     }
 
     public static async Task RunGossipHostAsync(string[] args)
@@ -41,38 +64,30 @@ static class SingletonBench
 
     public static Task ServeAsync() => HostProcess.ServeAsync(_ => Task.FromResult($"{Volatile.Read(ref startedAt)}"));
 
-    static async Task<(double Stop, double Kill)> MeasureAsync(BenchRun run, string kind, Func<string[][]> arguments)
+    static Task<double[]> FailOverAllAsync(List<HostProcess[]> clusters, int signal) => Task.WhenAll(clusters.Select(async cluster =>
     {
-        var (stops, kills) = (run.Count(3, 1), run.Count(2, 1));
-        List<HostProcess[]> clusters = [];
-        for (var i = 0; i < stops + kills; i++) clusters.Add(await run.StartAllAsync(kind, arguments()));
-        foreach (var cluster in clusters) await LatestStartAsync(cluster, after: 0);
-        await Task.Delay(TimeSpan.FromSeconds(5));
-
-        List<double> stopped = [];
-        foreach (var cluster in clusters[..stops]) stopped.Add(await FailOverAsync(cluster, Terminate));
-        // These mostly wait for timeouts, so they may overlap.
-        var killed = await Task.WhenAll(clusters[stops..].Select(cluster => FailOverAsync(cluster, Kill)));
-        return (stopped.Average(), killed.Average());
-    }
+        // The result depends on when the lease was last renewed. Redis has the longest period, 10 s.
+        await Task.Delay(Random.Shared.Next(10_000));
+        return await FailOverAsync(cluster, signal);
+    }));
 
     static async Task<double> FailOverAsync(HostProcess[] cluster, int signal)
     {
-        var (holder, _) = await LatestStartAsync(cluster, after: 0);
+        var (holder, _) = (await LatestStartAsync(cluster, after: 0))!.Value;
         var signalled = Stopwatch.GetTimestamp();
         if (Signal(holder.Process.Id, signal) != 0) throw new IOException("the singleton's host has exited by itself");
-        var (_, started) = await LatestStartAsync([.. cluster.Where(host => host != holder)], after: signalled);
-        return Stopwatch.GetElapsedTime(signalled, started).TotalSeconds;
+        var next = await LatestStartAsync([.. cluster.Where(host => host != holder)], after: signalled);
+        return next is { At: var started } ? Stopwatch.GetElapsedTime(signalled, started).TotalSeconds : double.PositiveInfinity;
     }
 
-    static async Task<(HostProcess Host, long At)> LatestStartAsync(HostProcess[] hosts, long after)
+    static async Task<(HostProcess Host, long At)?> LatestStartAsync(HostProcess[] hosts, long after)
     {
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < Timeout; await Task.Delay(PollInterval))
         {
             var starts = await Task.WhenAll(hosts.Select(async host => (Host: host, At: long.Parse(await host.CallAsync("started")))));
             if (starts.MaxBy(start => start.At) is var latest && latest.At > after) return latest;
         }
-        throw new TimeoutException($"the singleton did not start within {Timeout.TotalSeconds} s");
+        return null;
     }
 
     [DllImport("libc", EntryPoint = "kill")]
