@@ -14,7 +14,7 @@ static class FreePorts
 
     static readonly HashSet<int> Given = [];
 
-    /// <returns>Ports that nobody listens on, by TCP or UDP, and that this process has not been given before.</returns>
+    /// <returns>Ports that are free on loopback, for TCP and UDP, and that this process has not been given before.</returns>
     public static int[] Take(int count)
     {
         var ports = new int[count];
@@ -41,8 +41,8 @@ static class FreePorts
         {
             using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-            tcp.Bind(new IPEndPoint(IPAddress.Any, port));
-            udp.Bind(new IPEndPoint(IPAddress.Any, port));
+            tcp.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            udp.Bind(new IPEndPoint(IPAddress.Loopback, port));
             return true;
         }
         catch (SocketException)
