@@ -63,7 +63,7 @@ static class QueueBench
         var open = await SumAsync(hosts, "open");
         var (clock, total) = (Stopwatch.StartNew(), open);
         for (; clock.Elapsed.TotalSeconds < seconds; open = await SumAsync(hosts, "open"))
-            if (open < Backlog) total += await SumAsync(hosts, "flood 250");
+            if (open < Backlog) total += await SumAsync(hosts, "flood 2000");
             else await Task.Delay(100);
         var elapsed = clock.Elapsed.TotalSeconds;
         Console.Error.WriteLine($"{total - open} items done in {elapsed:F1} s, {open} still open");
