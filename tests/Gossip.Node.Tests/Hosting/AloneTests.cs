@@ -15,6 +15,7 @@ public sealed class AloneTests
         await copies.UntilAsync(now => now.Count == 2);
     }
 
+    [SystemTest] // sends a DNS query
     [Fact]
     public async Task With_seeds_that_do_not_answer_it_runs_too_and_warns_of_each_with_the_option()
     {

@@ -103,6 +103,7 @@ public sealed class DeclarationTests
             options.AddWorkload(workload, 1, copies.RunAsync);
         });
         await StartAsync("a", "stays", true);
+        await StartAsync("a2", "stays", true); // only a majority retires a name
         await StartAsync("b", "mailer", false);
         await StartAsync("c", "postman", true);
         await copies.UntilAsync(now => now.Count == 3);

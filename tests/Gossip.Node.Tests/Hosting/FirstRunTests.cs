@@ -30,6 +30,7 @@ public sealed class FirstRunTests
         Assert.Contains($"{port}", fault.Message, StringComparison.Ordinal);
     }
 
+    [SystemTest] // binds beyond loopback
     [Fact]
     public async Task An_address_of_another_machine_fails_the_start_with_the_option()
     {
@@ -87,6 +88,7 @@ public sealed class FirstRunTests
         Assert.Contains(cluster.Log.Lines, line => line.Text.Contains("set BindAddress to 0.0.0.0", StringComparison.Ordinal));
     }
 
+    [SystemTest] // binds beyond loopback
     [Fact]
     public async Task A_host_with_seeds_listens_on_every_address()
     {

@@ -162,7 +162,8 @@ public sealed class GossipNodeTests : IDisposable
     {
         await using var cluster = new TestCluster();
         var first = await cluster.StartAsync("a", options => options.DataFolder = folder);
-        await Assert.ThrowsAsync<StoreFault>(() => cluster.StartAsync("b", options => options.DataFolder = folder));
+        await Assert.ThrowsAsync<StoreFault>(() =>
+            cluster.StartAsync("b", options => (options.DataFolder, options.DataFolderTimeout) = (folder, TimeSpan.Zero)));
         await StoreAsync(first, thing);
     }
 

@@ -19,6 +19,7 @@ public sealed class GossipTests
         {
             (options.Name, options.Keyring, options.Port, options.Timings) = ("a",
                 Gossip.Node.Sealing.Keyring.Generate(), 0, NodeTimings.Local);
+            options.BindAddress = "127.0.0.1";
             configure(options);
         });
         return builder;
