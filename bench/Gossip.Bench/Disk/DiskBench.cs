@@ -1,12 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Gossip.Core;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
-using Gossip.Core.Wire;
 using Gossip.Node;
 using Gossip.Node.Sealing;
 using Gossip.Node.Store;
@@ -23,6 +20,8 @@ static class DiskBench
 
     /// <summary>The first writes of a process wait for its compiler, not for the disk.</summary>
     const int Warming = 1000;
+
+    static readonly Keyring Key = Keyring.Generate();
 
     public static Command Create()
     {
@@ -111,21 +110,8 @@ static class DiskBench
     static async Task StartAsync(string data)
     {
         var onDisk = new DirectoryInfo(data).GetFiles().Where(file => file.Name is "log" or "snapshot").Sum(file => file.Length);
+        Line("log + snapshot", $"{Text(onDisk / 1e6, 1)} MB");
         var clock = Stopwatch.StartNew();
-        using (var store = new FileStore(data, "bench"))
-        {
-            var contents = store.Open();
-            var read = clock.Elapsed;
-            var card = new NodeCard("bench", NodeAddress.V4(0x7F000001, 1), Labels.Empty, [], Resources.Zero, [], "");
-            var machine = new NodeMachine(new NodeConfig(card, [], NodeTimings.Lan, 1, 1), contents);
-            Line("start: files read", $"{Text(read.TotalSeconds, 2)} s");
-            Line("start: tables ready", $"{Text(clock.Elapsed.TotalSeconds, 2)} s");
-            var live = new WireBuffer(1 << 20);
-            machine.WriteSnapshot(live);
-            Line("live data", $"{Text(live.Length / 1e6, 1)} MB");
-            Line("log + snapshot", $"{Text(onDisk / 1e6, 1)} MB");
-        }
-        clock.Restart();
         await using var node = new GossipNode(Microsoft.Extensions.Options.Options.Create(Options(data)));
         await node.StartAsync(default);
         await node.LookAsync();
@@ -134,7 +120,7 @@ static class DiskBench
     }
 
     static GossipOptions Options(string data) =>
-        new() { Name = "bench", DataFolder = data, Keyring = Keyring.Generate(), Port = 0, LeaveWithin = TimeSpan.Zero };
+        new() { Name = "bench", DataFolder = data, Keyring = Key, Port = 0, LeaveWithin = TimeSpan.Zero };
 
     static async Task CreateAsync(GossipNode node, int number)
     {
