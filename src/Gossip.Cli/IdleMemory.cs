@@ -4,7 +4,7 @@ namespace Gossip.Cli;
 
 /// <summary>
 /// Gives memory back that the start or a burst of requests left behind. A heap is collected when somebody allocates, so a node that has
-/// become quiet keeps what it grew to. docs/reference/benchmarks.md has the figures.
+/// become quiet keeps what it grew to.
 /// </summary>
 sealed partial class IdleMemory : IDisposable
 {
