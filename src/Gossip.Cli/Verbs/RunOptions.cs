@@ -7,6 +7,7 @@ using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Networking;
 using Gossip.Node;
+using Gossip.Node.Configuration;
 using Gossip.Node.Transport;
 using Gossip.Runtimes.Docker;
 using Gossip.Runtimes.Oci;
@@ -131,6 +132,11 @@ sealed class RunOptions
         Description = "Encrypt pod traffic to other nodes that have this option, with WireGuard",
     };
 
+    readonly Option<string[]> legacy = new("--legacy")
+    {
+        Description = "A behaviour of release 0.2.0 to keep, by its name on the manual's upgrade page; repeatable",
+    };
+
     readonly RegistryOptions registries = new();
 
     public RunOptions()
@@ -148,7 +154,7 @@ sealed class RunOptions
         name, cluster, bind, port, advertise, join, discover, transport, expect, api, apiName, insecureApi, tokenFile, podSecurity,
         auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
-        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, .. registries.All, untilInputEnds,
+        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, .. registries.All, legacy, untilInputEnds,
     ];
 
     /// <summary>Parses the arguments of a <c>gossip run</c> that is to be started later.</summary>
@@ -181,6 +187,8 @@ sealed class RunOptions
         options.Timings = parsed.GetValue(profile) == "local" ? NodeTimings.Local : NodeTimings.Lan;
         if (parsed.GetValue(partitionGrace) is { } grace)
             options.Timings = options.Timings with { PartitionGrace = RunTexts.Duration("--partition-grace", grace) };
+        foreach (var behavior in parsed.GetValue(legacy) ?? [])
+            if (LegacyNames.Add(options, behavior) is { } problem) throw Wrong("--legacy", problem);
         ReadScheduling(parsed, options);
         registries.Read(parsed, options);
         var engines = ReadRuntimes(parsed, options);

@@ -20,6 +20,9 @@ public sealed record RuntimeFacts(
     /// <summary>Null on a node without an image store, and for the runtimes that clean up after a dead node.</summary>
     internal IImageSource? Images { get; init; }
 
+    /// <summary>Behaviours of an earlier release that the runtime must keep.</summary>
+    internal LegacyBehaviors Legacy { get; init; }
+
     /// <summary>Sets or clears a condition of the node, from any thread.</summary>
     internal Action<NodeCondition> SetCondition { get; init; } = _ => { };
 }

@@ -75,7 +75,7 @@ sealed class RunningNode
                 notes.Write(new NodeNote(NoteLevel.Warning, "DataMigrated", Folder,
                     $"migrated from format 1. The old files are in {copy}, unencrypted. Delete them when you no longer need to roll back"));
             var facts = new RuntimeFacts(
-                Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note);
+                Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note) { Legacy = options.Legacy };
             if (workloads.All.Count > 0)
                 inProcess = new InProcessRuntime(
                     new WorkloadHost(workloads, Name, app, meter), Address.ToIPAddress().ToString());

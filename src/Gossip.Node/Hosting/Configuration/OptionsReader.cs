@@ -42,6 +42,7 @@ static class OptionsReader
         [nameof(GossipOptions.Scheduling)] = ReadScheduling,
         [nameof(GossipOptions.Timings)] = ReadTimings,
         [nameof(GossipOptions.ApiUrl)] = Text((options, text) => options.ApiUrl = text),
+        [nameof(GossipOptions.Legacy)] = List(LegacyNames.Add),
         [nameof(GossipOptions.LeaveOnStop)] = Switch((options, leaves) => options.LeaveOnStop = leaves),
         [nameof(GossipOptions.LeaveWithin)] = (options, section) =>
             TryReadTime(section.Value, out var time) ? Set(() => options.LeaveWithin = time) : NoTime(section.Value),
