@@ -117,7 +117,7 @@ static class NodeHost
             hosts: settings.Names,
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
-            security: security, audit: audit, podSecurity: settings.PodSecurity, keys: keys)
+            security: security, audit: audit, podSecurity: new(settings.PodSecurity, options.Legacy), keys: keys)
         { Modules = [registry] };
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);

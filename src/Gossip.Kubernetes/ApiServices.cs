@@ -42,7 +42,8 @@ public static class ApiServices
         {
             var api = new KubernetesApi(
                 node.AskAsync, node.ClusterTime, pods: () => node.Pods, hosts: [new Uri(options.Value.ApiUrl).Authority],
-                changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring));
+                changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring),
+                podSecurity: new(default, options.Value.Legacy));
             server = await ApiServer.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), ct);
         }
 

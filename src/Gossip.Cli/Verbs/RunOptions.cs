@@ -183,7 +183,9 @@ sealed class RunOptions
         options.DataFolder = parsed.GetValue(data);
         var found = known ?? ClusterKey.Find(parsed.GetValue(key), parsed.GetValue(keyFile), address, options.Cluster);
         options.Keyring = found.Keyring;
-        if (found.File is { } file) options.HiddenFromPods.Add(file);
+        var audit = parsed.GetValue(auditLog);
+        foreach (var file in (string?[])[found.File, parsed.GetValue(tokenFile), audit, audit is null ? null : $"{audit}.1"])
+            if (file is not null) options.HiddenFromPods.Add(Path.GetFullPath(file));
         options.Timings = parsed.GetValue(profile) == "local" ? NodeTimings.Local : NodeTimings.Lan;
         if (parsed.GetValue(partitionGrace) is { } grace)
             options.Timings = options.Timings with { PartitionGrace = RunTexts.Duration("--partition-grace", grace) };
@@ -212,7 +214,7 @@ sealed class RunOptions
             KeyFile = found.File,
             Tokens = parsed.GetValue(tokenFile) is { } tokens ? RunTexts.Tokens(tokens) : null,
             PodSecurity = PodSecurity.Read(parsed.GetValue(podSecurity)!)!.Value,
-            AuditLog = parsed.GetValue(auditLog),
+            AuditLog = audit,
             HasNoUsers = parsed.GetValue(insecureApi),
             Names = [.. (parsed.GetValue(apiName) ?? []).Select(name => RunTexts.ApiName(name, at.Port))],
             KeyArguments = parsed.GetValue(keyFile) is { } named ? $" --key-file {named}"

@@ -32,7 +32,8 @@ sealed class OwnerBook(ITables tables, Catalog catalog, PodOwners pods) : ITable
 
     /// <summary>A dependent that is on its way out must go first. One that also owns the owner would wait for it in turn.</summary>
     public bool IsBlocked(Uid owner) => dependents.TryGetValue(owner, out var own) && own.Any(dependent =>
-        ownerless.Contains(dependent) && owners[dependent].Any(named => named.Uid == owner && named.Blocks) && !Owns(dependent, owner, []));
+        ownerless.Contains(dependent) && owners[dependent].Any(named => named.Uid == owner && named.Blocks) && !Owns(dependent, owner, [])
+        && MayBlock(dependent, owner));
 
     /// <summary>An object came, changed or went.</summary>
     public void Note(CatalogObject held, bool gone)
@@ -90,6 +91,10 @@ sealed class OwnerBook(ITables tables, Catalog catalog, PodOwners pods) : ITable
     bool IsGone(OwnerReference owner, CatalogObject dependent, Instant now) => owner.PodName is null
         ? tables.Covers(owner.Uid)
         : pods.IsGone(owner.Uid, ifReplaced: ObjectKinds.RoleOf(dependent.Name) != KindRole.PodMetadata, now);
+
+    /// <summary>Otherwise a user of one namespace could keep another's objects from being deleted.</summary>
+    bool MayBlock(Uid dependent, Uid owner) =>
+        catalog.Find(owner)?.Name.Namespace is not { Length: > 0 } home || catalog.Find(dependent)?.Name.Namespace == home;
 
     bool Waits(Uid owner) => catalog.Find(owner) is { IsDeleting: true } held && held.Finalizers.Contains(Foreground);
 

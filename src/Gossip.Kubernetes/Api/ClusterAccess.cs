@@ -42,8 +42,7 @@ sealed class ClusterAccess
 
     public TimeProvider Clock { get; }
 
-    /// <summary>Of namespaces that say none.</summary>
-    public SecurityLevel PodSecurity { get; init; }
+    public PodSecurityDefaults PodSecurity { get; init; }
 
     /// <summary>Of the keys that the node uses now; null where they are not known.</summary>
     public Func<IClusterCredentials>? Credentials { get; init; }

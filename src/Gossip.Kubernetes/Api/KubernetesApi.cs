@@ -58,7 +58,7 @@ sealed class KubernetesApi
     public KubernetesApi(
         Func<Request, CancellationToken, Task<Reply>> ask, TimeProvider? clock = null, Func<PodAccess?>? pods = null,
         IEnumerable<string>? hosts = null, Func<ulong, CancellationToken, Task<ClusterView>>? changes = null,
-        ApiSecurity? security = null, AuditLog? audit = null, SecurityLevel podSecurity = SecurityLevel.Privileged,
+        ApiSecurity? security = null, AuditLog? audit = null, PodSecurityDefaults podSecurity = default,
         ApiSecurity? keys = null)
     {
         clock ??= TimeProvider.System;

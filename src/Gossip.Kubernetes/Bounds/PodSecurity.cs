@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
@@ -6,6 +7,10 @@ using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Bounds;
+
+/// <summary>A node's own settings for pod security.</summary>
+/// <param name="Level">Of a namespace without the label.</param>
+readonly record struct PodSecurityDefaults(SecurityLevel Level, LegacyBehaviors Legacy = default);
 
 /// <summary>
 /// What a namespace's labels <c>pod-security.kubernetes.io/…</c> say to a document with pods: <c>enforce</c> refuses it, <c>warn</c> tells
@@ -31,16 +36,15 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
     };
 
     /// <param name="present">The object before. Who changes nothing about its pods, and wants no more of them, is let through.</param>
-    /// <param name="unlabelled">The level of a namespace that says none.</param>
     public static PodSecurity Judge(
-        JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster, SecurityLevel unlabelled)
+        JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster, PodSecurityDefaults node)
     {
         if (kind.PodOf(root) is not { } pod) return Fine;
         if (present is not null && kind.PodOf(present) is { } before && JsonNode.DeepEquals(before.Spec, pod.Spec)
             && kind.PodsOf(root) <= kind.PodsOf(present)) return Fine;
         var labels = cluster.Find(NamespaceKind.Instance.Name("", name.Namespace)) is { } held
             ? ManifestMapper.ToJson(held).Below("metadata", "labels") : null;
-        var refusal = Violations("enforce", unlabelled);
+        var refusal = Violations("enforce", node.Level);
         var warning = refusal.Length > 0 ? "" : Violations("warn", SecurityLevel.Privileged);
         var note = Violations("audit", SecurityLevel.Privileged);
         return new PodSecurity(
@@ -51,7 +55,7 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
         {
             // A level that nobody can read forbids as much as any.
             var level = labels.Below(Prefix + mode) is { } said ? Read(said.AsText()) ?? SecurityLevel.Restricted : otherwise;
-            var found = string.Join(", ", SecurityStandards.Violations(pod.Spec, level));
+            var found = string.Join(", ", SecurityStandards.Violations(pod.Spec, level, node.Legacy));
             return found.Length == 0 ? "" : $"PodSecurity \"{level.ToString().ToLowerInvariant()}:latest\": {found}";
         }
     }

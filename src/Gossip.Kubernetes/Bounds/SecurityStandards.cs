@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
+using Gossip.Core.Templates;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Bounds;
@@ -18,7 +20,7 @@ enum SecurityLevel : byte
 
 /// <summary>
 /// What of a pod a level forbids, in Kubernetes' words, so that its clients and people know them. One check is not Kubernetes' own: a
-/// process pod must keep off nodes that do not isolate, for there it is a process of the node's user.
+/// pod without an image has the machine's files, as if it had a hostPath, or runs inside an app that has the cluster key.
 /// </summary>
 static class SecurityStandards
 {
@@ -46,12 +48,12 @@ static class SecurityStandards
     static readonly string[] Hooks = ["livenessProbe", "readinessProbe", "startupProbe"], Events = ["postStart", "preStop"];
 
     /// <summary>Each in a sentence; none when the pod keeps to the level.</summary>
-    public static IEnumerable<string> Violations(JsonObject spec, SecurityLevel level)
+    public static IEnumerable<string> Violations(JsonObject spec, SecurityLevel level, LegacyBehaviors legacy)
     {
         if (level == SecurityLevel.Privileged) return [];
         SecuredPart[] containers = [.. SecuredPart.ContainersOf(spec)];
         SecuredPart[] all = [new("pod", spec), .. containers];
-        var baseline = Baseline(spec, all, containers);
+        var baseline = Baseline(spec, all, containers).Append(RuntimeClass(spec, legacy));
         return (level == SecurityLevel.Baseline ? baseline : baseline.Concat(Restricted(spec, all, containers))).OfType<string>();
     }
 
@@ -83,9 +85,19 @@ static class SecurityStandards
             .. (spec.Below("securityContext", "sysctls") as JsonArray ?? []).Select(one => one.Below("name").AsText()).Except(Sysctls),
         ];
         if (sysctls.Length > 0) yield return $"forbidden sysctls ({string.Join(", ", sysctls)})";
-        if (spec["runtimeClassName"].AsText() == "process" && spec.Below("nodeSelector", IsolationLabel).AsText() != Isolated)
-            yield return $"process isolation (pod must set spec.nodeSelector[\"{IsolationLabel}\"]=\"{Isolated}\", "
-                + "since other nodes run it as a process of their own user)";
+    }
+
+    static string? RuntimeClass(JsonObject spec, LegacyBehaviors legacy)
+    {
+        var runtime = spec["runtimeClassName"].AsText();
+        if (runtime.Length == 0 || RuntimeNames.RunsImages(runtime)) return null;
+        if (!legacy.HasFlag(LegacyBehaviors.BaselineProcessPods))
+            return $"runtime class (pod must run an image, since runtimeClassName={runtime} can read the node's files. "
+                + "Otherwise, use a namespace with the level privileged)";
+        return runtime == RuntimeNames.Process && spec.Below("nodeSelector", IsolationLabel).AsText() != Isolated
+            ? $"process isolation (pod must set spec.nodeSelector[\"{IsolationLabel}\"]=\"{Isolated}\", "
+                + "since other nodes run it as a process of their own user)"
+            : null;
     }
 
     static IEnumerable<string?> Restricted(JsonObject spec, SecuredPart[] all, SecuredPart[] containers)

@@ -120,6 +120,7 @@ public sealed class RunOptionsTests : IDisposable
             ["--registry-mirror"] = (["docker.io=https://mirror.test"], settings => Images(settings, images => images.Mirrors)),
             ["--registry-ca"] = ([AuthorityFile()], settings => Images(settings, images => images.AuthorityFiles)),
             ["--registry-http"] = (["registry.test:5000"], settings => Images(settings, images => images.PlainHttpRegistries)),
+            ["--legacy"] = (["shared-images"], settings => settings.Options.Legacy.ToString()),
             ["--until-input-ends"] = ([], settings => settings.UntilInputEnds.ToString()),
         };
         var declared = new RunOptions().All.Select(option => option.Name);
@@ -240,6 +241,22 @@ public sealed class RunOptionsTests : IDisposable
         var keyFile = Path.Combine(folder.FullName, "key");
         OwnerOnly.Write(keyFile, Key);
         Assert.Equal([keyFile], Node("--key-file", keyFile).HiddenFromPods);
+    }
+
+    [Fact]
+    public void So_are_the_token_file_and_the_audit_log()
+    {
+        var (tokens, audit) = (Path.Combine(folder.FullName, "tokens"), Path.Combine(folder.FullName, "audit"));
+        OwnerOnly.Write(tokens, "0123456789abcdef0123456789,ops,1");
+        Assert.Equal([tokens, audit, $"{audit}.1"], Node("--key", Key, "--token-file", tokens, "--audit-log", audit).HiddenFromPods);
+    }
+
+    [Fact]
+    public void Legacy_behaviours_add_up_and_an_unknown_one_lists_the_names()
+    {
+        Assert.Equal(LegacyBehaviors.SharedImages | LegacyBehaviors.NoOomScores,
+            Node("--key", Key, "--legacy", "shared-images", "--legacy", "NoOomScores").Legacy);
+        Assert.Contains("baseline-process-pods", Refused("--key", Key, "--legacy", "all"));
     }
 
     [Fact]

@@ -34,19 +34,23 @@ sealed class SecuredApi : IAsyncDisposable
             ApiServer.StartAsync(new KubernetesApi(api.Cluster.AskAsync, security: new ApiSecurity(() => api.Keyring), audit: audit), at));
 
     /// <summary>A client that trusts the authorities of a ring, and shows a certificate of it; without a user, none.</summary>
-    public HttpClient Client(Keyring keyring, string? user = null, params string[] groups)
+    public HttpClient Client(Keyring keyring, string? user = null, params string[] groups) =>
+        Client(keyring, user is null ? null : CertificateOf(keyring, user, groups));
+
+    public static X509Certificate2 CertificateOf(Keyring keyring, string user, string[] groups)
     {
         var now = DateTimeOffset.UtcNow;
-        return Client(keyring, user is null ? null
-            : new Authorities(keyring).Primary.IssueClient(user, groups, now - Authorities.Skew, now.AddHours(1)));
+        return new Authorities(keyring).Primary.IssueClient(user, groups, now - Authorities.Skew, now.AddHours(1));
     }
 
-    public HttpClient Client(Keyring trusted, X509Certificate2? shown)
+    public HttpClient Client(Keyring trusted, X509Certificate2? shown) => Client(Url, trusted, shown);
+
+    public static HttpClient Client(Uri url, Keyring trusted, X509Certificate2? shown)
     {
         var handler = new SocketsHttpHandler();
         handler.SslOptions.CertificateChainPolicy = new Authorities(trusted).Policy();
         if (shown is not null) handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(shown, null, offline: true);
-        return new HttpClient(handler) { BaseAddress = Url };
+        return new HttpClient(handler) { BaseAddress = url };
     }
 
     public static async Task<(HttpStatusCode Code, string Body)> GetAsync(HttpClient client, string path)
