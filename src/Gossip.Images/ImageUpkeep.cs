@@ -34,7 +34,8 @@ sealed class ImageUpkeep(ClusterLink cluster, CatalogStore records, CopyRepair r
             var view = catalog.View;
             var haveNodesChanged = before is null || !view.Nodes.Select(StateOf).SequenceEqual(before.Nodes.Select(StateOf));
             var changed = view.ObjectIndex.Since(before?.ObjectIndex ?? ObjectIndex.Empty).Select(change => change.After ?? change.Before!);
-            if (Has(ImageKinds.Manifest) && (haveNodesChanged || changed.Any(stored => stored.Name.Kind == ImageKinds.Manifest)))
+            if (Has(ImageKinds.Manifest)
+                && (haveNodesChanged || changed.Any(stored => stored.Name.Kind is ImageKinds.Manifest or NamespaceKind.Kind)))
                 CheckCopies();
             if (Has(ImageKinds.Pin) && (haveNodesChanged || view.PodIndex.All.Since(before!.PodIndex.All).Any(pod => pod.After is null)))
                 pinsDue.Writer.TryWrite(true);

@@ -53,9 +53,8 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
             PullAsync(request with { Container = request.Container with { Image = WithDigest(name, digest) } }, cancel);
     }
 
-    async Task<(ImageInspectResponse Image, string Name)> PullAsync(ImageRequest request, CancellationToken cancel) => (
-        await Images.EnsureAsync(engine, collector, request.Container, request.Credentials, request.Progress, cancel).ConfigureAwait(false),
-        request.Container.Image);
+    async Task<(ImageInspectResponse Image, string Name)> PullAsync(ImageRequest request, CancellationToken cancel) =>
+        (await Images.EnsureAsync(engine, collector, request, cancel).ConfigureAwait(false), request.Container.Image);
 
     async Task<ImageInspectResponse> LoadAsync(ImageRequest request, ImageExport pushed, CancellationToken cancel)
     {
@@ -72,8 +71,8 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
                         .ConfigureAwait(false);
                     return complaints.Last is not { } complaint ? true : throw Refused(complaint);
                 }, cancel), cancel).ConfigureAwait(false);
-                return await engine.FindImageAsync(pushed.Name, cancel).ConfigureAwait(false)
-                    ?? throw Refused("it does not list the image");
+                var loaded = await engine.FindImageAsync(pushed.Name, cancel).ConfigureAwait(false);
+                return (loaded ?? throw Refused("it does not list the image"), []);
             }, cancel).ConfigureAwait(false);
         }
         finally

@@ -68,6 +68,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
         {
             Name = name,
             Images = facts.Images,
+            Legacy = facts.Legacy,
         });
 
     /// <inheritdoc/>

@@ -28,6 +28,9 @@ public sealed record DockerRuntimeOptions(string Folder, NodeId Node, Uri Endpoi
     /// <summary>The node's image store; null if it has none.</summary>
     internal IImageSource? Images { get; init; }
 
+    /// <summary>Behaviours of an earlier release to keep.</summary>
+    internal LegacyBehaviors Legacy { get; init; }
+
     /// <summary>Measures the file system that holds the engine's images.</summary>
     internal Func<string, DiskRoom> MeasureDisk { get; init; } = DiskMeter.RoomOf;
 }

@@ -26,6 +26,7 @@ sealed class ImageCollector(
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
 
     readonly PulledImages pulled = new(root, reports);
+    readonly PrivateImages access = new(root);
     readonly ConcurrentDictionary<ulong, int> pulls = new(); // how many of ours are in progress, by NodeImages.IdOf
     readonly Lock following = new();
     readonly SemaphoreSlim collecting = new(1);
@@ -47,8 +48,25 @@ sealed class ImageCollector(
         });
     }
 
+    /// <summary>Whether a pod may run an image that the engine has, without showing that it could pull it.</summary>
+    /// <param name="credentials">Those of the pod for the image's registry.</param>
+    public bool IsOpenTo(ImageInspectResponse image, PodLaunch launch, IEnumerable<RegistryCredential> credentials)
+    {
+        if (options.Legacy.HasFlag(LegacyBehaviors.SharedImages)) return true;
+        // The engine lists an image just before its pull is recorded.
+        var isArriving = NamesOf(image.RepoTags, image.RepoDigests).Any(name => pulls.GetValueOrDefault(NodeImages.IdOf(name)) > 0);
+        var isRecorded = access.IsRecorded(image.ID);
+        if (!isRecorded && !isArriving && pulled.Find(image.ID) is null) return true; // the machine's owner put it there
+        // A restart needs no registry. Nor does a rollout of an image that was pulled before credentials were recorded.
+        return access.Admits(image.ID, credentials) || pods.Values.Any(pod =>
+            (pod.Launch.Pod == launch.Pod || (!isRecorded && pod.Launch.Namespace == launch.Namespace))
+            && pod.Containers().Any(container => container.Image == image.ID));
+    }
+
     /// <summary>Runs a pull, and records the image if the pull brought it to the engine.</summary>
-    public async Task<ImageInspectResponse> RecordAsync(string name, Func<Task<ImageInspectResponse>> pull, CancellationToken cancel)
+    /// <param name="pull">Also returns who may use the image from now on: see <see cref="PrivateImages.Add"/>.</param>
+    public async Task<ImageInspectResponse> RecordAsync(
+        string name, Func<Task<(ImageInspectResponse, RegistryCredential?[])>> pull, CancellationToken cancel)
     {
         var key = NodeImages.IdOf(name);
         pulls.AddOrUpdate(key, 1, (_, count) => count + 1);
@@ -56,10 +74,11 @@ sealed class ImageCollector(
         {
             var all = new ImagesListParameters { All = true };
             var before = await engine.AskAsync(token => engine.Client.Images.ListImagesAsync(all, token), cancel).ConfigureAwait(false);
-            var image = await pull().ConfigureAwait(false);
+            var (image, accepted) = await pull().ConfigureAwait(false);
             var old = before.FirstOrDefault(one => one.ID == image.ID);
             var names = NamesOf(image.RepoTags, image.RepoDigests).Except(NamesOf(old?.RepoTags, old?.RepoDigests), StringComparer.Ordinal);
             pulled.Add(image.ID, names, wasPresent: old is not null);
+            if (pulled.Find(image.ID) is not null || access.IsRecorded(image.ID)) access.Add(image.ID, accepted);
             FollowEvents();
             return image;
         }
@@ -136,6 +155,7 @@ sealed class ImageCollector(
             return false;
         }
         pulled.Remove(image.Id);
+        access.Remove(image.Id);
         reports.Note(NoteLevel.Information, "ImageRemoved", names.FirstOrDefault(image.Id), "it was unused, and the disk is nearly full");
         return true;
     }

@@ -2,7 +2,6 @@ using Docker.DotNet.Models;
 using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
-using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
 
 namespace Gossip.Runtimes.Docker;
 
@@ -20,33 +19,35 @@ sealed class NotStarted(string reason, string message) : Exception(message)
 /// <summary>Sees to it that a container's image is there, as its pull policy says.</summary>
 static class Images
 {
-    /// <param name="progress">Takes a reason (<c>Pulling</c>, <c>Pulled</c>) and words.</param>
     /// <exception cref="NotStarted">It is not there and cannot be.</exception>
     public static async Task<ImageInspectResponse> EnsureAsync(
-        Engine engine, ImageCollector collector, ContainerSpec container, IEnumerable<RegistryCredential> credentials,
-        Action<string, string> progress, CancellationToken cancel)
+        Engine engine, ImageCollector collector, ImageRequest request, CancellationToken cancel)
     {
+        var (launch, container, all, progress) = request;
         var image = container.Image;
         if (!ImageName.TryRead(image, out var name) || !IsHost(name.Registry))
             throw new NotStarted(NotStarted.NoName, $"'{image}' is not a valid image name");
+        RegistryCredential[] credentials = [.. RegistryKeyring.For(name, all)];
         if (container.PullPolicy != PullPolicy.Always)
         {
-            if (await engine.FindImageAsync(image, cancel).ConfigureAwait(false) is { } present)
+            if (await engine.FindImageAsync(image, cancel).ConfigureAwait(false) is { } present
+                && collector.IsOpenTo(present, launch, credentials))
             {
                 progress("Pulled", $"Container image \"{image}\" already present on machine");
                 return present;
             }
             if (container.PullPolicy == PullPolicy.Never)
-                throw new NotStarted(
-                    NotStarted.NeverPulled, $"image \"{image}\" is not present on this node's engine, and its pull policy is Never");
+                throw new NotStarted(NotStarted.NeverPulled, $"image \"{image}\" is not present on this node's engine, "
+                    + "or this pod has no credential that pulled it, and its pull policy is Never");
         }
         progress("Pulling", $"Pulling image \"{image}\"");
         var pulled = await collector.RecordAsync(image, async () =>
         {
-            await PullAsync(engine, name, credentials, cancel).ConfigureAwait(false);
-            return await engine.FindImageAsync(image, cancel).ConfigureAwait(false)
+            var accepted = await PullAsync(engine, name, credentials, cancel).ConfigureAwait(false);
+            var found = await engine.FindImageAsync(image, cancel).ConfigureAwait(false)
                 ?? throw new NotStarted(
                     NotStarted.PullFailed, $"the engine reported a successful pull of \"{image}\" but does not have the image");
+            return (found, [accepted]);
         }, cancel).ConfigureAwait(false);
         progress("Pulled", $"Successfully pulled image \"{image}\"");
         return pulled;
@@ -63,15 +64,18 @@ static class Images
         image.Digest.Length > 0 ? image.Digest : image.Tag.Length > 0 ? image.Tag : "latest");
 
     /// <summary>Tries each matching credential until one works. Like the kubelet, it pulls anonymously only if none matches.</summary>
-    static async Task PullAsync(Engine engine, ImageName image, IEnumerable<RegistryCredential> credentials, CancellationToken cancel)
+    /// <returns>The one that worked.</returns>
+    static async Task<RegistryCredential?> PullAsync(
+        Engine engine, ImageName image, RegistryCredential[] credentials, CancellationToken cancel)
     {
         var server = RegistryKeyring.RegistryOf(image);
-        var logins = RegistryKeyring.For(image, credentials)
-            .Select(credential => new AuthConfig { Username = credential.User, Password = credential.Password, ServerAddress = server });
         List<string> errors = [];
-        foreach (var auth in logins.DefaultIfEmpty(new AuthConfig()))
+        foreach (var credential in credentials.DefaultIfEmpty())
         {
-            if (await TryPullAsync(engine, image, auth, cancel).ConfigureAwait(false) is not { } error) return;
+            var auth = credential is null
+                ? new AuthConfig()
+                : new AuthConfig { Username = credential.User, Password = credential.Password, ServerAddress = server };
+            if (await TryPullAsync(engine, image, auth, cancel).ConfigureAwait(false) is not { } error) return credential;
             errors.Add(error);
         }
         // Podman 5 reports only the innermost cause, such as "connection refused".

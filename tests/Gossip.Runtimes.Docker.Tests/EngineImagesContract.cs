@@ -52,6 +52,50 @@ public abstract class EngineImagesContract(EngineFixture fixture) : EngineContra
         Assert.Equal("first", await OutputOfAsync(Pod() with { Pod = new PodRun(replicas[1].Id, new Epoch(1)) }, login));
     }
 
+    [Fact]
+    public async Task A_pulled_image_runs_only_for_pods_that_could_pull_it()
+    {
+        using var registry = new RegistryStub(Fixture.Machine, "user", "secret", await TestImage.ToolsTreeAsync());
+        var (image, login) = ($"{registry.Host}/closed/tools:1", new RegistryCredential(registry.Host, "user", "secret"));
+        registry.Publish("""{"Env":["VERSION=private"]}""");
+        PodLaunch Pod(string name, PullPolicy policy) => Launch(Shell("main", "printf $VERSION") with { Image = name, PullPolicy = policy });
+        Assert.Equal("private", await OutputOfAsync(Pod(image, PullPolicy.IfNotPresent), login));
+        await RestartRuntimeAsync();
+        Assert.Equal("private", await OutputOfAsync(Pod(image, PullPolicy.Never), login));
+
+        Assert.Equal("ErrImagePull", await RefusalOfAsync(Pod(image, PullPolicy.IfNotPresent)));
+        Assert.Equal("ErrImagePull", await RefusalOfAsync(Pod(image, PullPolicy.IfNotPresent), login with { Password = "guess" }));
+        Assert.Equal("ErrImageNeverPull", await RefusalOfAsync(Pod(image, PullPolicy.Never)));
+        Assert.Equal("ErrImageNeverPull", await RefusalOfAsync(Pod(await IdOfAsync(image), PullPolicy.Never)));
+    }
+
+    [Fact]
+    public async Task A_pushed_image_cannot_be_run_by_its_id()
+    {
+        await using var cluster = await ImageCluster.StartAsync(1);
+        ImageSource = cluster["n1"];
+        await RestartRuntimeAsync();
+        var tools = BuiltLayer.Of((await TestImage.ToolsTreeAsync()).ToArray());
+        var image = BuiltImage.Of(tools, BuiltLayer.Of(new TarBuilder().File("version", "hidden")));
+        await cluster.PushAsync("n1", "hidden", "1", image);
+        var launch = Launch(Shell("main", "cat /version") with { Image = "gossip.internal/hidden:1" });
+        Assert.Equal("hidden", await OutputOfAsync(launch));
+
+        var id = await IdOfAsync($"gossip.internal/hidden:sha256-{image.Digest.Hex}");
+
+        var byId = Launch(Shell("main", "true") with { Image = id, PullPolicy = PullPolicy.Never });
+        Assert.Equal("ErrImageNeverPull", await RefusalOfAsync(byId));
+    }
+
+    async Task<string> IdOfAsync(string image) => (await Engine.Client.Images.InspectImageAsync(image)).ID;
+
+    async Task<string> RefusalOfAsync(PodLaunch launch, params RegistryCredential[] logins)
+    {
+        await PrepareAsync(launch);
+        await Runtime.StartContainerAsync(launch.Pod, new ContainerStart("main", 0, [], [.. logins]), default);
+        return (await Reports.Await<ContainerNotStarted>(refused => refused.Pod == launch.Pod)).Reason;
+    }
+
     async Task<string> OutputOfAsync(PodLaunch launch, params RegistryCredential[] logins)
     {
         await PrepareAsync(launch);

@@ -13,6 +13,9 @@ static class ImageKinds
 
     public const string Tag = "ImageTag.gossip.dev";
 
+    /// <summary>Says that a namespace of this name has had images.</summary>
+    public const string Owner = "ImageOwner.gossip.dev";
+
     /// <summary>The digest that all pods of one template run for one image name.</summary>
     public const string Pin = "ImagePin.gossip.dev";
 }

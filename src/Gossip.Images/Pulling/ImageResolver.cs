@@ -1,7 +1,5 @@
 using Gossip.Core.Images;
-using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Images.Cache;
@@ -25,7 +23,8 @@ sealed record ResolvedImage(ImageReference Reference, Digest Digest, string Acce
 /// Decides which digest a container runs, and whether its pod may. A stored image is given to a pod only if it is public, or if the pod
 /// has a credential that the registry has accepted for it (Kubernetes' KEP-2535).
 /// </summary>
-sealed class ImageResolver(ClusterLink cluster, ImageCache cache, RegistryClient client, PushedImages pushed, ImagePins pins)
+sealed class ImageResolver(
+    ClusterLink cluster, ImageCache cache, RegistryClient client, PushedImages pushed, ImagePins pins, LegacyBehaviors legacy)
 {
     /// <param name="onPull">Called before the registry is asked.</param>
     /// <exception cref="ImageUnavailable">The name is invalid, or the image is absent and may not be pulled.</exception>
@@ -56,12 +55,12 @@ sealed class ImageResolver(ClusterLink cluster, ImageCache cache, RegistryClient
     }
 
     /// <summary>Otherwise whoever may create a pod could read the images that the registry's roles keep from them.</summary>
-    static void CheckNamespace(ImageReference image, string podNamespace, ClusterView view)
+    void CheckNamespace(ImageReference image, string podNamespace, ClusterView view)
     {
-        if (image.Repository.Split('/', 2) is [var owner and not "default", var name] && owner != podNamespace
-            && view.ObjectIndex.Find(new ObjectName(NamespaceKind.Kind, "", owner)) is not null)
-            throw new ImageUnavailable(ImageUnavailable.PullFailed,
-                $"the image {image.Repository} is only for pods in the namespace {owner}. To share it, push it as {name.Split('/')[^1]}");
+        var owner = ImageOwners.Of(image.Repository, view.ObjectIndex, countsDeleted: !legacy.HasFlag(LegacyBehaviors.SharedImages));
+        if (owner is not null && owner != podNamespace)
+            throw new ImageUnavailable(ImageUnavailable.PullFailed, $"the image {image.Repository} is only for pods in the namespace {owner}. "
+                + $"To share it, push it as {image.Repository.Split('/')[^1]}");
     }
 
     async Task<ResolvedImage> ResolveNameAsync(

@@ -46,6 +46,12 @@ sealed class CatalogStore(ClusterLink cluster)
             manifest with { Holders = manifest.Holders.AddRange(ImageRecords.ReadManifest(stored)?.Holders ?? []) }),
         cancel);
 
+    /// <summary>Keeps the repository private for good, if it belongs to a namespace.</summary>
+    public Task RecordOwnerAsync(string repository, ImageCatalog catalog, CancellationToken cancel) =>
+        ImageOwners.MissingRecord(repository, catalog.View.ObjectIndex) is { } name
+            ? WriteAsync(name, (stored, _) => stored is null ? [new("private", "true"u8.ToArray())] : null, cancel)
+            : Task.CompletedTask;
+
     public Task SetAsync(PushedTag tag, CancellationToken cancel) =>
         WriteAsync(ImageRecords.TagName(tag.Repository, tag.Tag), (_, _) => ImageRecords.ToFields(tag), cancel);
 

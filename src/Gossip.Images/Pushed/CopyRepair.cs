@@ -25,6 +25,9 @@ sealed class CopyRepair(
             TimeSpan? wait;
             try
             {
+                // The image may be older than its namespace, or than these records.
+                if (manifest.Holders.Contains(cluster.Node))
+                    await records.RecordOwnerAsync(manifest.Repository, catalog, cancel).ConfigureAwait(false);
                 wait = manifest.Holders.Contains(cluster.Node)
                     ? await KeepAsync(manifest, catalog.CopiesOf(manifest), cancel).ConfigureAwait(false)
                     : await TakeAsync(manifest, catalog.CopiesOf(manifest), earlier, cancel).ConfigureAwait(false);

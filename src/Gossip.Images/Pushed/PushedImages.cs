@@ -75,6 +75,7 @@ sealed class PushedImages(BlobStore blobs, CatalogStore records, PushedBlobs con
         var pushed = PushedManifest.Of(repository, manifest);
         using var hold = blobs.Hold(pushed.Content.Select(part => part.Digest));
         await CheckAsync(pushed, manifest, cancel).ConfigureAwait(false);
+        await records.RecordOwnerAsync(repository, await records.LookAsync(cancel).ConfigureAwait(false), cancel).ConfigureAwait(false);
         await blobs.WriteAsync(manifest.Digest, manifest.Bytes, cancel).ConfigureAwait(false);
         foreach (var blob in pushed.Blobs) await content.FetchAsync(repository, blob, cancel).ConfigureAwait(false);
         string[] names = [.. tags];

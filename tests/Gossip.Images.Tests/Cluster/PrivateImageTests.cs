@@ -1,4 +1,7 @@
 using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Tests.Images;
 
 namespace Gossip.Images.Tests.Cluster;
@@ -45,6 +48,26 @@ public sealed class PrivateImageTests
         Assert.EndsWith($"@{Image.Digest}", (await cluster.RunAsync("n1", "gossip.internal/acme/web:1")).Result);
         Assert.Contains("only for pods in the namespace shop", (await cluster.RunAsync("n1", "gossip.internal/shop/web:1")).Result);
         Assert.StartsWith("ErrImagePull", (await cluster.RunAsync("n1", $"gossip.internal/acme/other@{Image.Digest}")).Result);
+    }
+
+    [Theory]
+    [InlineData(true, LegacyBehaviors.None)]
+    [InlineData(false, LegacyBehaviors.None)]
+    [InlineData(true, LegacyBehaviors.SharedImages)]
+    public async Task It_stays_private_after_the_namespace_is_deleted(bool isNamespaceFirst, LegacyBehaviors legacy)
+    {
+        await using var cluster = await ImageCluster.StartAsync(1, options => options.Legacy = legacy);
+        var shop = new ObjectName(NamespaceKind.Kind, "", "shop");
+        if (!isNamespaceFirst) await cluster.PushAsync("n1", "shop/web", "1", Image);
+        await cluster.WriteAsync(shop.Kind, shop.Name, "{}");
+        if (isNamespaceFirst) await cluster.PushAsync("n1", "shop/web", "1", Image);
+        else await cluster.UntilAsync(view => view.ObjectIndex.OfKind(ImageKinds.Owner).Any());
+
+        await cluster.Nodes["n1"].AskAsync(new DeleteObject(shop, Grace: null));
+        await cluster.UntilAsync(view => view.ObjectIndex.Find(shop) is null);
+
+        Assert.Contains(legacy == LegacyBehaviors.None ? "only for pods in the namespace shop" : $"@{Image.Digest}",
+            (await cluster.RunAsync("n1", "gossip.internal/shop/web:1")).Result);
     }
 
     [Fact]
