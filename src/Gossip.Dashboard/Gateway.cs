@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Microsoft.AspNetCore.Http;
@@ -13,6 +14,7 @@ namespace Gossip.Dashboard;
 abstract class Gateway
 {
     const string Api = "api/", NodePrefix = "/gossip/v1/dashboard/";
+    const int MaxLoginBytes = 1024;
 
     /// <summary>Inline styles are for the terminal. Without inline scripts, markup that slipped through still could not run.</summary>
     const string ContentPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "
@@ -38,13 +40,30 @@ abstract class Gateway
     }
 
     /// <summary>Null if the visitor may load the page.</summary>
-    protected abstract ApiAnswer? RefuseVisitor(HttpContext context);
+    protected virtual ApiAnswer? RefuseVisitor(HttpContext context) => null;
 
     /// <summary>Handles a request of the dashboard's own script. Null if the response was written.</summary>
     /// <param name="path">Below <c>api/</c>.</param>
     protected abstract Task<ApiAnswer?> AnswerAsync(HttpContext context, string path, string sessionToken);
 
     protected static ApiAnswer Session(bool isDemo) => new(200, new JsonObject { ["demo"] = isDemo });
+
+    /// <param name="redeem">Trades a link's code for a token; null if the code is not valid.</param>
+    protected static async Task<ApiAnswer> LogInAsync(HttpRequest request, Func<string, string?> redeem, string howToLogIn)
+    {
+        if (request.ContentLength is not <= MaxLoginBytes) return Statuses.BadRequest($"The body may have {MaxLoginBytes} bytes.");
+        try
+        {
+            using var body = await JsonDocument.ParseAsync(request.Body, cancellationToken: request.HttpContext.RequestAborted);
+            return redeem(body.RootElement.GetProperty("code").GetString() ?? "") is { } token
+                ? new ApiAnswer(200, new JsonObject { ["token"] = token })
+                : Statuses.Unauthorized($"This link was used or has expired. {howToLogIn}");
+        }
+        catch (Exception malformed) when (malformed is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            return Statuses.BadRequest("The body must be a JSON object with the text field 'code'.");
+        }
+    }
 
     protected static PathString NodePathOf(string path) => new(NodePrefix + path);
 

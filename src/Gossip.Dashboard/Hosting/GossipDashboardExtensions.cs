@@ -19,8 +19,8 @@ public static class GossipDashboardExtensions
     const string Rest = "gossipDashboardPath";
 
     /// <summary>
-    /// Serves the dashboard of the cluster that <c>AddGossip</c> joins. It admits only local requests, unless you call
-    /// <c>RequireAuthorization</c> on the result: then it admits whoever meets that policy.
+    /// Serves the dashboard of the cluster that <c>AddGossip</c> joins. If you call <c>RequireAuthorization</c> on the result, it admits
+    /// whoever meets that policy. Otherwise visitors need a login link from the app's log, except local ones in Development.
     /// </summary>
     /// <param name="endpoints">The host app.</param>
     /// <param name="path">Where the page is.</param>
@@ -36,11 +36,13 @@ public static class GossipDashboardExtensions
         var services = endpoints.ServiceProvider;
         var node = services.GetService<GossipNode>() ?? throw new InvalidOperationException(
             "MapGossipDashboard needs a node. Call builder.Services.AddGossip(...) before building the app.");
-        var gateway = new HostGateway(node, isReadOnly, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+        var gateway = new HostGateway(node, isReadOnly, services);
+        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(gateway.OnStarted);
         // The app need not call UseWebSockets for the terminal.
         var sockets = new WebSocketMiddleware(HandleAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
         return endpoints.Map($"{path.TrimEnd('/')}/{{**{Rest}}}", sockets.Invoke)
             .WithDisplayName("Gossip dashboard")
+            .WithMetadata(gateway)
             .WithMetadata(new OutputCacheAttribute { NoStore = true }) // The app's cache would answer without asking who may visit.
             .DisableRequestTimeout()
             .ExcludeFromDescription();

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Microsoft.AspNetCore.Http;
@@ -18,7 +17,7 @@ sealed class LoopbackGateway(Sessions sessions, Func<NodeLink> findNode, Func<st
     protected override async Task<ApiAnswer?> AnswerAsync(HttpContext context, string path, string sessionToken)
     {
         var isPost = HttpMethods.IsPost(context.Request.Method);
-        if (path == "login" && isPost) return await LogInAsync(context.Request);
+        if (path == "login" && isPost) return await LogInAsync(context.Request, sessions.Redeem, HowToLogIn);
         if (!sessions.IsValid(sessionToken)) return Statuses.Unauthorized($"You are not logged in. {HowToLogIn}");
         if (path == "session") return Session(isDemo: powerNode is not null);
         if (powerNode is not null && isPost && path.Split('/') is ["demo", "nodes", var name, var action and ("kill" or "start")])
@@ -26,20 +25,5 @@ sealed class LoopbackGateway(Sessions sessions, Func<NodeLink> findNode, Func<st
                 ? Statuses.BadRequest(problem)
                 : new ApiAnswer(200, new JsonObject());
         return await new NodeForwarder(findNode(), NodePathOf(path), NodeHeadersOf(context.Request)).SendAsync(context);
-    }
-
-    async Task<ApiAnswer> LogInAsync(HttpRequest request)
-    {
-        try
-        {
-            using var body = await JsonDocument.ParseAsync(request.Body, cancellationToken: request.HttpContext.RequestAborted);
-            return sessions.Redeem(body.RootElement.GetProperty("code").GetString() ?? "") is { } token
-                ? new ApiAnswer(200, new JsonObject { ["token"] = token })
-                : Statuses.Unauthorized($"This link was used or has expired. {HowToLogIn}");
-        }
-        catch (Exception malformed) when (malformed is JsonException or KeyNotFoundException or InvalidOperationException)
-        {
-            return Statuses.BadRequest("The body must be a JSON object with the text field 'code'.");
-        }
     }
 }

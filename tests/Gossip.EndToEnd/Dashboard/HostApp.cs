@@ -21,7 +21,7 @@ sealed class HostApp : IAsyncDisposable
     /// <param name="markup">The error of a failed queue item.</param>
     public HostApp(NodeSetup seed, string markup)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = "Development" });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddGossip(gossip =>

@@ -27,7 +27,7 @@ public sealed class HostGatewayTests(HostGatewayTests.App app) : IClassFixture<H
     public void Dispose() => page.Dispose();
 
     [Fact]
-    public async Task A_local_visitor_gets_the_page_and_the_cluster()
+    public async Task In_Development_a_local_visitor_gets_the_page_and_the_cluster()
     {
         using var bare = await page.SendAsync("gossip");
         Assert.Equal("./gossip/", bare.Headers.Location!.OriginalString);
@@ -48,10 +48,10 @@ public sealed class HostGatewayTests(HostGatewayTests.App app) : IClassFixture<H
     public async Task Without_a_policy_nobody_else_does(string mount, string header)
     {
         Assert.Equal(OK, await page.CodeAsync($"{mount}/api/nodes/host-1"));
-        foreach (var path in (string[])["", "api/session", "api/nodes/host-1"])
+        foreach (var path in (string[])["api/session", "api/stream", "api/nodes/host-1"])
         {
             using var response = await page.SendAsync($"{mount}/{path}", null, header);
-            Assert.Equal(Forbidden, response.StatusCode);
+            Assert.Equal(Unauthorized, response.StatusCode);
             Assert.Contains("RequireAuthorization", await response.Content.ReadAsStringAsync());
         }
     }
@@ -60,7 +60,8 @@ public sealed class HostGatewayTests(HostGatewayTests.App app) : IClassFixture<H
     public async Task Nor_does_a_request_as_plain_nginx_passes_it_on()
     {
         using var http = new HttpClient { DefaultRequestVersion = HttpVersion.Version10 };
-        Assert.Equal(Forbidden, (await http.GetAsync($"{app.Url}gossip/")).StatusCode);
+        http.DefaultRequestHeaders.Add("Gossip-Session", "none");
+        Assert.Equal(Unauthorized, (await http.GetAsync($"{app.Url}gossip/api/session")).StatusCode);
     }
 
     [Fact]
@@ -119,19 +120,23 @@ public sealed class HostGatewayTests(HostGatewayTests.App app) : IClassFixture<H
 
     public sealed class App : IAsyncLifetime
     {
+        public string Environment { get; init; } = Environments.Development;
+        public Action<WebApplicationBuilder> Configure { get; init; } = _ => { };
+        public Keyring Key { get; init; } = Keyring.Generate();
         public WebApplication Web { get; private set; } = null!;
         public string Url => $"{Web.Urls.Single()}/";
 
         public async ValueTask InitializeAsync()
         {
-            var builder = WebApplication.CreateEmptyBuilder(new());
+            var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = Environment });
             builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
             builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromHours(1));
             builder.Services.AddRouting().AddCors().AddAuthorization().AddOutputCache(cache => cache.AddBasePolicy(all => all.Cache()));
             builder.Services.AddWebEncoders().AddAuthenticationCore(schemes => schemes.AddScheme<RoleHeader>("role", null));
             builder.Services.AddGossip(gossip =>
                 (gossip.Name, gossip.Keyring, gossip.BindAddress, gossip.Port, gossip.Timings) =
-                    ("host-1", Keyring.Generate(), "127.0.0.1", 0, NodeTimings.Local));
+                    ("host-1", Key, "127.0.0.1", 0, NodeTimings.Local));
+            Configure(builder);
             Web = builder.Build();
             Web.Use((context, next) =>
             {
