@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Security;
 using System.Text;
+using Gossip.Core.Network;
+using Gossip.Core.Ports;
 using Gossip.Core.View;
 using Gossip.Ingress.Access;
 using Gossip.Ingress.Acme;
@@ -85,9 +87,11 @@ sealed class IngressServer : IAsyncDisposable
     /// <param name="https">Null for none. A host without a certificate is refused there.</param>
     /// <param name="changes">The view that is newer than the one of a version; waits for it.</param>
     /// <param name="orders">Null for a node that orders no certificates. It answers challenges all the same.</param>
+    /// <param name="legacy">The checks to leave out.</param>
     /// <exception cref="IOException">A port is taken.</exception>
     public static async Task<IngressServer> StartAsync(
-        IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null)
+        IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null,
+        LegacyBehaviors legacy = LegacyBehaviors.None)
     {
         var server = new IngressServer(http, https);
         try
@@ -101,22 +105,23 @@ sealed class IngressServer : IAsyncDisposable
         }
         server.Urls = [.. server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(address => new Uri(address))];
         if (https is not null) server.handler.TlsPort = server.Urls[^1].Port;
-        server.following = server.FollowAsync(changes);
+        server.following = server.FollowAsync(changes, legacy);
         if (orders is not null)
             server.ordering = orders.RunAsync(
                 () => server.known is { } now ? (now.Sites, now.View) : (SiteTable.Empty, null), server.certificates, server.stop.Token);
         return server;
     }
 
-    async Task FollowAsync(Func<ulong, CancellationToken, Task<ClusterView>> changes)
+    async Task FollowAsync(Func<ulong, CancellationToken, Task<ClusterView>> changes, LegacyBehaviors legacy)
     {
+        var (policies, planner) = (new PolicyPlanner(), new NetworkPlanner { Legacy = legacy });
         try
         {
             while (true)
             {
                 var view = await changes(known?.View.Version ?? 0, stop.Token);
-                var sites = known is { } before && !SiteTable.Differs(before.View, view) ? before.Sites : SiteTable.Of(view);
-                known = new Snapshot(sites, new Backends(view), view);
+                var sites = known is { } before && !SiteTable.Differs(before.View, view) ? before.Sites : SiteTable.Of(view, legacy);
+                known = new Snapshot(sites, new Backends(view, new TargetGuard(view, policies.IndexOf(view), planner)), view);
                 await Task.Delay(Pace, stop.Token);
             }
         }

@@ -45,6 +45,8 @@ sealed class RequestHandler : IDisposable
     async ValueTask<LocalReply?> RespondAsync(Call call)
     {
         var sites = call.Cluster.Sites;
+        if (!call.Cluster.Backends.Guard.MayBeCalled(call.Caller, call.Context.Connection.LocalPort))
+            return new LocalReply(StatusCodes.Status403Forbidden, "your pod's NetworkPolicies allow no egress to the Ingress");
         if (CertificateOrders.Answer(call.Host, call.Path, sites, call.Cluster.View) is { } proof) return new LocalReply(200, proof);
         if (sites.CanonicalHostOf(call.Host) is { } canonical)
             return Moved(call, call.Request.Scheme, call.Request.Host.Port is { } port ? new(canonical, port) : new(canonical));

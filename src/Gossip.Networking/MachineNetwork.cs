@@ -48,6 +48,7 @@ public sealed class MachineNetwork : IPodNetwork
     volatile Order? wanted;
     volatile NetworkPlan applied = Nothing;
     RuleSet? rules; // null while the machine's may be others
+    string ipv6Rules = "";
     NameServer? names;
     ClusterRanges? served; // by the name server
     volatile string told = "";
@@ -138,6 +139,7 @@ public sealed class MachineNetwork : IPodNetwork
         await DisposeAsync().ConfigureAwait(false);
         if (rules is null) return; // another node of this machine does it
         await nft.RunAsync(["delete", "table", "ip", "gossip"]).ConfigureAwait(false);
+        await nft.RunAsync(["-f", "-"], Ipv6HostPorts.Script(Nothing)).ConfigureAwait(false);
         await forwarding.RemoveAsync().ConfigureAwait(false);
         await routes.RemoveAsync().ConfigureAwait(false);
         await links.RemoveAsync().ConfigureAwait(false);
@@ -205,6 +207,8 @@ public sealed class MachineNetwork : IPodNetwork
         FindDnsServers(plan);
         if (await WriteAsync(RuleSet.Of(plan, rules, dnsServers), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
             return Tell("rules", refused);
+        if (Ipv6HostPorts.Script(plan) is var script && (script != ipv6Rules || isCheck && !plan.HostPorts.IsEmpty))
+            await nft.RunAsync(["-f", "-"], ipv6Rules = script).ConfigureAwait(false); // fails on a kernel without IPv6
         if (conntrack is not null)
             foreach (var words in connections.Outdated(applied, plan)) await conntrack.RunAsync(words).ConfigureAwait(false);
         var isWorthALook = isCheck || isFresh || plan.Home != applied.Home;

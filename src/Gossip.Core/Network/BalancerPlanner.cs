@@ -3,6 +3,7 @@ using System.Globalization;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
@@ -22,7 +23,9 @@ sealed class BalancerPlanner
     }
 
     /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
-    public IEnumerable<Balancer> BalancersOf(ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints, bool isAtNodes)
+    /// <param name="isRejected">Whether it does not get one of its <c>externalIPs</c>.</param>
+    public IEnumerable<Balancer> BalancersOf(
+        ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints, bool isAtNodes, Func<Frontend, PortProtocol, bool> isRejected)
     {
         foreach (var port in spec.Ports)
         {
@@ -46,7 +49,7 @@ sealed class BalancerPlanner
                 {
                     Sources = spec.SourceRanges,
                 };
-            outside.AddRange(spec.ExternalIps.Select(ip => new Frontend(ip, port.Number)));
+            outside.AddRange(spec.ExternalIps.Select(ip => new Frontend(ip, port.Number)).Where(at => !isRejected(at, port.Protocol)));
             if (outside.Count > 0) yield return Make(" from outside", outside, spec.IsLocalOutside, spec.IsLocalOutside);
         }
     }

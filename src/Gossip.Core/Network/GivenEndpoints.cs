@@ -120,8 +120,7 @@ sealed class GivenEndpoints
     /// API goes by as well.)
     /// </summary>
     static Ipv4? ReadAddress(string? text) =>
-        Ipv4.TryParse(text) is { } address && address.Value >> 24 is not (0 or 127 or >= 224) && address.Value >> 16 != 0xA9FE
-            ? address : null;
+        Ipv4.TryParse(text) is { } address && !ClusterRanges.IsSpecial(address) ? address : null;
 
     static ImmutableArray<NamedPort> ReadPorts(JsonElement? ports) =>
     [

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -25,10 +26,9 @@ static class LoadBalancers
         var services = view.ObjectIndex.OfKind(ServiceKind.Kind).Where(IsOne);
         foreach (var service in services.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
-            taken ??= OfNodes(view);
+            taken ??= ReservedBy(view.Nodes.Select(node => node.Member.Card));
             (int Number, PortProtocol)[] ports = [.. ServiceSpec.Of(service).Ports.Select(port => (port.Number, port.Protocol))];
-            var lost = Array.Find(ports, port =>
-                taken.ContainsKey(port) || (uint)(port.Number - AddressPlan.FirstNodePort) < AddressPlan.NodePorts);
+            var lost = Array.Find(ports, port => taken.ContainsKey(port) || IsNodePort(port.Number));
             var owner = taken.GetValueOrDefault(lost, "the node ports");
             verdicts[service.Name] = lost.Number == 0 ? "" : string.Create(CultureInfo.InvariantCulture,
                 $"port {lost.Number} of the nodes belongs to {owner}: use another, or its node port");
@@ -43,7 +43,10 @@ static class LoadBalancers
         service is { Deleting: false, NameConflict: false } && service["spec.type"]?.Span.SequenceEqual("\"LoadBalancer\""u8) == true
         && service[ServiceSpec.ClassField] is not { Length: > 2 };
 
-    static Dictionary<(int, PortProtocol), string> OfNodes(ClusterView view)
+    public static bool IsNodePort(int port) => (uint)(port - AddressPlan.FirstNodePort) < AddressPlan.NodePorts;
+
+    /// <summary>The ports that these nodes need, each with its purpose.</summary>
+    public static Dictionary<(int, PortProtocol), string> ReservedBy(IEnumerable<NodeCard> nodes)
     {
         Dictionary<(int, PortProtocol), string> taken = new()
         {
@@ -51,7 +54,7 @@ static class LoadBalancers
             [(4789, Udp)] = "VXLAN",
             [(51820, Udp)] = "WireGuard",
         };
-        foreach (var card in view.Nodes.Select(node => node.Member.Card))
+        foreach (var card in nodes)
         {
             taken[(card.Address.Port, Tcp)] = taken[(card.Address.Port, Udp)] = "gossip";
             if (Uri.TryCreate(card.ApiUrl, UriKind.Absolute, out var api) && !api.IsLoopback) taken[(api.Port, Tcp)] = "the API";

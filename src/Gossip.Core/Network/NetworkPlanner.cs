@@ -20,6 +20,7 @@ sealed class NetworkPlanner
     ClusterView last = new(0, default, default, [], [], [], [], []);
     IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> written = new Dictionary<ObjectName, ImmutableArray<GivenEndpoint>>();
     Dictionary<ObjectName, string> balanced = [];
+    HashSet<(ObjectName Service, Frontend At, PortProtocol Protocol)> rejected = [];
     ImmutableArray<Ipv4> running = [];
 
     /// <summary>One service's part of a plan.</summary>
@@ -27,6 +28,8 @@ sealed class NetworkPlanner
 
     /// <summary>The port of the node's own API at the DNS server's address; null if it is not served there.</summary>
     public ushort? PodApiPort { get; init; }
+
+    public LegacyBehaviors Legacy { get; init; }
 
     public NetworkPlan Plan(ClusterView view)
     {
@@ -68,6 +71,8 @@ sealed class NetworkPlanner
             ApiPort = PodApiPort,
             HasPolicies = view.ObjectIndex.OfRole(KindRole.NetworkPolicy).Any(),
             Isolated = policies.Plan(view),
+            HostPorts = Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? [] : policies.HostPorts,
+            IngressCalls = policies.IngressCalls,
         };
 
         static (NodeId, MemberState, bool, NodeAddress, string?) WhereIs(NodeView node) =>
@@ -95,6 +100,9 @@ sealed class NetworkPlanner
         var verdicts = LoadBalancers.Judge(view);
         changed.UnionWith(verdicts.Where(one => balanced.GetValueOrDefault(one.Key) != one.Value).Select(one => one.Key));
         balanced = verdicts;
+        var former = rejected;
+        if (!Legacy.HasFlag(LegacyBehaviors.UncheckedTargets)) rejected = ExternalAddresses.Rejected(view, verdicts);
+        changed.UnionWith(former.Except(rejected).Concat(rejected.Except(former)).Select(one => one.Service));
         return changed;
     }
 
@@ -105,7 +113,8 @@ sealed class NetworkPlanner
         var spec = ServiceSpec.Of(service);
         var endpoints = ServiceEndpoint.Of(name, spec, view, written.GetValueOrDefault(name, []));
         var isAtNodes = balanced.GetValueOrDefault(name) is "" && LoadBalancers.IsOne(service);
-        return new Planned(name, [.. services.BalancersOf(name, spec, endpoints, isAtNodes)], services.NameOf(name, spec, endpoints));
+        var balancers = services.BalancersOf(name, spec, endpoints, isAtNodes, (at, protocol) => rejected.Contains((name, at, protocol)));
+        return new Planned(name, [.. balancers], services.NameOf(name, spec, endpoints));
     }
 
     /// <summary>This node's own API if pods can reach it, else those of the others.</summary>

@@ -7,7 +7,7 @@ using Gossip.Core.Templates;
 namespace Gossip.Core.Network;
 
 /// <summary>Who may be at an end of a connection.</summary>
-/// <param name="Template">Null for the node that answers for names.</param>
+/// <param name="Template">Null for what a node serves itself: DNS and the Ingress.</param>
 /// <param name="IsHere">On this machine.</param>
 readonly record struct Party(string Namespace, Labels Labels, Ipv4 Address, PodTemplate? Template, bool IsHere)
 {
@@ -19,9 +19,21 @@ readonly record struct Party(string Namespace, Labels Labels, Ipv4 Address, PodT
 
     static readonly Labels NameServerLabels = Labels.Of(("k8s-app", "kube-dns"));
 
+    public const string IngressNamespace = "ingress-nginx";
+
+    /// <summary>They count unless the cluster has a namespace of that name.</summary>
+    public static readonly Labels IngressNamespaceLabels = Labels.Of(
+        ("app.kubernetes.io/instance", IngressNamespace), ("app.kubernetes.io/name", IngressNamespace), ("name", IngressNamespace));
+
+    static readonly Labels IngressLabels = IngressNamespaceLabels.With(Labels.Of(("app.kubernetes.io/component", "controller")));
+
+    /// <summary>A node's Ingress has the namespace and labels of ingress-nginx, by which manifests admit it.</summary>
+    public static Party Ingress(Ipv4 address) => new(IngressNamespace, IngressLabels, address, null, IsHere: false);
+
     /// <summary>Which of its ports a policy means by a name; 0 for none.</summary>
     public ushort On(in PolicyPort port) =>
         Template is not null ? new ServicePort("", port.Protocol, 0, port.Name, 0).On(Template)
+        : Namespace == IngressNamespace ? (ushort)(port.Name switch { "http" => 80, "https" => 443, _ => 0 })
         : port.Name is "dns" or "dns-tcp" ? (ushort)53
         : (ushort)0;
 }

@@ -5,7 +5,6 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
-using Gossip.Core.Tables.Topology;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
@@ -19,13 +18,14 @@ sealed class PolicyPlanner
 {
     Dictionary<Uid, (ulong Version, Policy Policy)> read = []; // looked up only
 
-    Made last = new([], [], [], []);
+    static readonly Made Nothing = new([], [], [], null, []);
+
+    Made last = Nothing;
 
     /// <summary>A plan, and what it was made of.</summary>
     sealed record Made(
-        List<Party> Parties, List<Policy> Policies, List<(string Name, Labels Labels)> Namespaces, ImmutableArray<IsolatedPods> Plan);
-
-    sealed record Policy(ObjectName Name, PolicySpec Says);
+        List<Party> Parties, List<Policy> Policies, List<(string Name, Labels Labels)> Namespaces, (Ipv4, Ipv4)? Sources,
+        ImmutableArray<IsolatedPods> Plan);
 
     /// <summary>A pod with the policies that isolate it in one direction.</summary>
     readonly record struct Isolated(Traffic Way, ImmutableArray<Policy> By, Party Pod)
@@ -54,32 +54,56 @@ sealed class PolicyPlanner
         }
     }
 
+    /// <summary>Of the last plan.</summary>
+    public ImmutableArray<GuardedPort> HostPorts { get; private set; } = [];
+
+    /// <summary>Of the last plan.</summary>
+    public ImmutableArray<IngressCalls> IngressCalls { get; private set; } = [];
+
     /// <returns>First those for ingress; pods that are isolated alike are together.</returns>
     public ImmutableArray<IsolatedPods> Plan(ClusterView view)
     {
         var policies = Read(view);
-        if (policies.Count == 0) return [];
-        var (parties, namespaces) = (PartiesOf(view), NamespacesOf(view));
+        if (policies.Count == 0)
+        {
+            (last, HostPorts, IngressCalls) = (Nothing, [], []);
+            return [];
+        }
+        var (parties, namespaces, ingresses) = (PartiesOf(view), NamespacesOf(view), NodeTraffic.IngressRanges(view));
+        parties.AddRange(ingresses.Select(one => Party.Ingress(NodeTraffic.IngressAddress(one.Range))));
+        var sources = SourcesOf(view, ingresses);
         // Most of what a node hears moves none of this.
-        if (parties.SequenceEqual(last.Parties) && policies.SequenceEqual(last.Policies) && namespaces.SequenceEqual(last.Namespaces))
+        if (parties.SequenceEqual(last.Parties) && policies.SequenceEqual(last.Policies) && namespaces.SequenceEqual(last.Namespaces)
+            && sources == last.Sources)
             return last.Plan;
-        last = new Made(parties, policies, namespaces, Plan(parties, policies, namespaces));
+        var index = new PolicyIndex(policies, namespaces);
+        last = new Made(parties, policies, namespaces, sources, Plan(parties, index));
+        HostPorts = NodeTraffic.HostPorts(parties, last.Plan);
+        IngressCalls = sources is var (ingress, usual) ? NodeTraffic.CallsOfIngress(parties, index, ingress, usual) : [];
         return last.Plan;
     }
 
-    static ImmutableArray<IsolatedPods> Plan(List<Party> parties, List<Policy> policies, List<(string Name, Labels Labels)> namespaces)
+    /// <summary>Null without policies.</summary>
+    public PolicyIndex? IndexOf(ClusterView view) => Read(view) is [_, ..] policies ? new(policies, NamespacesOf(view)) : null;
+
+    /// <summary>The addresses by which this machine calls others' pods. Null if it serves no Ingress.</summary>
+    static (Ipv4 Ingress, Ipv4 Usual)? SourcesOf(ClusterView view, List<(string Machine, Ipv4Range Range)> ingresses)
+    {
+        if (view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Card is not { } self) return null;
+        if (ingresses.Find(one => one.Machine == self.Address.Host) is not ({ } machine, var range)) return null;
+        return (NodeTraffic.IngressAddress(range), self.TunnelKey is { Length: > 0 } ? range.First : Ipv4.TryParse(machine) ?? default);
+    }
+
+    static ImmutableArray<IsolatedPods> Plan(List<Party> parties, PolicyIndex policies)
     {
         var isolated =
             from way in (Traffic[])[Traffic.Ingress, Traffic.Egress]
             from pod in parties
             where pod.IsHere
-            let selecting = policies.Where(policy => policy.Name.Namespace == pod.Namespace && policy.Says.Rules(way) is not null
-                && policy.Says.Pods.Matches(pod.Labels)).ToImmutableArray()
+            let selecting = policies.Selecting(pod, way)
             where !selecting.IsEmpty
             select new Isolated(way, selecting, pod);
-        var labels = new NamespaceBook();
-        foreach (var one in namespaces) labels.Set(one.Name, one.Labels);
-        var peers = new PolicyPeers(parties, labels);
+        var peers = new PolicyPeers(parties, policies.Namespaces);
         return [.. isolated.GroupBy(one => one.Key, StringComparer.Ordinal).Select(alike => Isolate([.. alike], peers))];
     }
 

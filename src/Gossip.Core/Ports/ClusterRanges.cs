@@ -27,6 +27,9 @@ readonly record struct ClusterRanges(Ipv4Range Pods, Ipv4Range Services)
     /// <summary>How many of the first Service addresses are assigned only on request, by Kubernetes' formula.</summary>
     public long NamedServices => Math.Clamp(Services.Size / 16, 16, 256);
 
+    /// <summary>Whether the address is loopback, link-local, multicast or otherwise reserved.</summary>
+    public static bool IsSpecial(Ipv4 address) => Array.Exists(Special, range => range.Contains(address));
+
     /// <summary>The ranges of a new cluster: those given, and defaults that avoid them and the machine's routes if possible.</summary>
     public static ClusterRanges Choose(Ipv4Range? pods, Ipv4Range? services, IReadOnlyList<Ipv4Range> routes)
     {

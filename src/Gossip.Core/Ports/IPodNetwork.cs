@@ -101,12 +101,17 @@ sealed record NetworkPlan(
     /// <summary>Pods of this machine that NetworkPolicies select.</summary>
     public ImmutableArray<IsolatedPods> Isolated { get; init; } = [];
 
+    public ImmutableArray<GuardedPort> HostPorts { get; init; } = [];
+
+    public ImmutableArray<IngressCalls> IngressCalls { get; init; } = [];
+
     /// <inheritdoc/>
     public bool Equals(NetworkPlan? other) => other is not null && Balancers.AsSpan().SequenceEqual(other.Balancers.AsSpan())
         && (Home, Ranges, Self, ApiPort) == (other.Home, other.Ranges, other.Self, other.ApiPort)
         && Claimed.AsSpan().SequenceEqual(other.Claimed.AsSpan())
         && Names.AsSpan().SequenceEqual(other.Names.AsSpan()) && Routes.AsSpan().SequenceEqual(other.Routes.AsSpan())
         && Running.AsSpan().SequenceEqual(other.Running.AsSpan()) && Gossip.AsSpan().SequenceEqual(other.Gossip.AsSpan())
+        && HostPorts.AsSpan().SequenceEqual(other.HostPorts.AsSpan()) && IngressCalls.AsSpan().SequenceEqual(other.IngressCalls.AsSpan())
         && HasPolicies == other.HasPolicies && Isolated.AsSpan().SequenceEqual(other.Isolated.AsSpan());
 
     /// <inheritdoc/>

@@ -38,6 +38,8 @@ sealed record Passage(ImmutableArray<Interval> Peers, PortProtocol? Protocol, Im
     /// <summary>Every port there is.</summary>
     public static readonly Interval AnyPort = new(0, ushort.MaxValue);
 
+    public bool Has(Ipv4 peer) => Peers.Any(peers => peers.Contains(peer.Value));
+
     /// <inheritdoc/>
     public bool Equals(Passage? other) => other is not null && Protocol == other.Protocol
         && Peers.AsSpan().SequenceEqual(other.Peers.AsSpan()) && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan());

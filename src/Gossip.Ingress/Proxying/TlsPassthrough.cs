@@ -26,7 +26,8 @@ static class TlsPassthrough
             var host = await PeekServerNameAsync(connection.Transport.Input);
             if (host is null || cluster.Sites.PassthroughOf(host) is not { } site) return false;
             var (access, caller) = (site.Options.Access, Call.Unmapped((connection.RemoteEndPoint as IPEndPoint)?.Address));
-            if (site.Options.Problem is null && !access.Denies(caller) && access.Allows(caller))
+            if (site.Options.Problem is null && !access.Denies(caller) && access.Allows(caller)
+                && cluster.Backends.Guard.MayBeCalled(caller, (connection.LocalEndPoint as IPEndPoint)?.Port ?? 0))
                 await RelayAsync(connection, site, await cluster.Backends.OfAsync(site.Service, connection.ConnectionClosed));
         }
         catch (Exception gone) when (gone is IOException or SocketException or OperationCanceledException)

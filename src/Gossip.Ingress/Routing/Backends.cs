@@ -30,7 +30,7 @@ sealed record Backend(ImmutableArray<Server> Servers, string AppProtocol = "")
 }
 
 /// <summary>Finds the servers of Services in one view of the cluster, each when it is first needed. Thread-safe.</summary>
-sealed class Backends(ClusterView view)
+sealed class Backends(ClusterView view, TargetGuard guard)
 {
     /// <summary>A longer chain of ExternalNames is taken for a loop.</summary>
     const int MaxAliases = 8;
@@ -38,18 +38,29 @@ sealed class Backends(ClusterView view)
     readonly ConcurrentDictionary<ServiceRef, Backend> found = [];
     readonly Lazy<IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>>> given = new(() => new GivenEndpoints().Read(view));
 
+    public TargetGuard Guard => guard;
+
     public ValueTask<Backend> OfAsync(ServiceRef service, CancellationToken cancel) =>
-        ResolveAsync(found.GetOrAdd(service, wanted => Find(wanted, MaxAliases)), cancel);
+        ResolveAsync(found.GetOrAdd(service, wanted => Checked(Find(wanted, MaxAliases))), cancel);
 
     /// <summary>For the host of a URL: a Service's DNS name, or a name outside the cluster.</summary>
     public ValueTask<Backend> OfAsync(string host, int port, CancellationToken cancel) =>
-        ResolveAsync(Named(host, port, MaxAliases), cancel);
+        ResolveAsync(Checked(Named(host, port, MaxAliases)), cancel);
+
+    /// <summary>Only the servers that the node may call for a user.</summary>
+    Backend Checked(Backend backend)
+    {
+        if (backend.Servers.IsEmpty) return backend;
+        return backend.Servers.RemoveAll(server => guard.Objection(server.At) is not null) is [_, ..] allowed
+            ? backend with { Servers = allowed }
+            : Backend.None(guard.Objection(backend.Servers[0].At)!);
+    }
 
     /// <summary>
     /// The node makes these connections. So, as with endpoints that users write, no name may lead to what only the machine itself can
     /// reach: its loopback ports and the link-local metadata services.
     /// </summary>
-    static async ValueTask<Backend> ResolveAsync(Backend backend, CancellationToken cancel)
+    async ValueTask<Backend> ResolveAsync(Backend backend, CancellationToken cancel)
     {
         if (backend.External is not { } name) return backend;
         try
@@ -62,7 +73,7 @@ sealed class Backends(ClusterView view)
             ];
             return servers.IsEmpty
                 ? Backend.None($"{name.Host} has only loopback or link-local addresses")
-                : backend with { Servers = servers };
+                : Checked(backend with { Servers = servers });
         }
         catch (Exception unknown) when (unknown is SocketException or ArgumentException)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
@@ -45,7 +46,7 @@ sealed class SiteTable
     /// <summary>The values of <see cref="RetryAnnotation"/> on the Ingresses that order a Secret.</summary>
     public string RetryOf(ObjectName secret) => retries.GetValueOrDefault(secret, "");
 
-    public static SiteTable Of(ClusterView view)
+    public static SiteTable Of(ClusterView view, LegacyBehaviors legacy = LegacyBehaviors.None)
     {
         var cluster = new ClusterIndex(view);
         var ingresses = (
@@ -60,8 +61,11 @@ sealed class SiteTable
         foreach (var (root, site) in ingresses.OrderBy(one => one.Site.Options.Canary is not null))
         {
             table.AddRules(root, site);
-            table.AddSecrets(root, site.Service.Namespace);
+            foreach (var rule in Items(root.Below("spec", "rules")))
+                table.namespaces.TryAdd(rule.Below("host").AsText(), site.Service.Namespace);
         }
+        foreach (var (root, site) in ingresses.OrderBy(one => one.Site.Options.Canary is not null))
+            table.AddSecrets(root, site.Service.Namespace, isChecked: !legacy.HasFlag(LegacyBehaviors.UncheckedTargets));
         foreach (var (root, site) in ingresses) table.AddAliases(root, site.Options);
         foreach (var host in table.hosts.Values) host.Paths = [.. host.Paths.OrderByDescending(site => (site.IsExact, site.Path.Length))];
         // An Ingress that has only a default backend is meant for all other hosts.
@@ -120,13 +124,17 @@ sealed class SiteTable
         host.IndexOf('.', StringComparison.Ordinal) is > 0 and var dot ? [host, $"*{host[dot..]}", ""] : [host, ""];
 
     /// <summary>Who reads a Secret has the host's private key. So only the namespace that named the host first may order for it.</summary>
-    void AddSecrets(JsonObject ingress, string @namespace)
+    /// <param name="isChecked">As in ingress-nginx, a certificate for another namespace's host needs a rule for that host.</param>
+    void AddSecrets(JsonObject ingress, string @namespace, bool isChecked)
     {
         var asks = ingress.Below("metadata", "annotations", "kubernetes.io/tls-acme").AsText() == "true";
-        foreach (var rule in Items(ingress.Below("spec", "rules"))) namespaces.TryAdd(rule.Below("host").AsText(), @namespace);
+        var ruled = Items(ingress.Below("spec", "rules")).Select(rule => rule.Below("host").AsText())
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var tls in Items(ingress.Below("spec", "tls")))
             foreach (var host in Items(tls.Below("hosts")).DefaultIfEmpty().Select(host => host.AsText()))
             {
+                if (isChecked && host.Length > 0 && !ruled.Contains(host) && namespaces.GetValueOrDefault(host, @namespace) != @namespace)
+                    continue;
                 var secret = SecretKind.Instance.Name(@namespace, tls.Below("secretName").AsText());
                 if (!secrets.TryAdd(host, secret) || !asks || namespaces.GetValueOrDefault(host) != @namespace
                     || Uri.CheckHostName(host) != UriHostNameType.Dns || Names.Subdomain(secret.Name) is not null) continue;

@@ -10,6 +10,7 @@ namespace Gossip.Networking.Machine;
 sealed class MachineLinks(SystemTool ip, SystemTool? iptables)
 {
     public const string Device = "gossip0";
+    const string Port = "gossip0-port", Peer = "gossip0-peer";
     const string Mark = "gossip pods";
 
     static readonly string[] AcceptMarked =
@@ -26,6 +27,14 @@ sealed class MachineLinks(SystemTool ip, SystemTool? iptables)
             var (_, missing) = await ip.RunAsync(["link", "add", Device, "type", "bridge"]).ConfigureAwait(false);
             if (missing.Length > 0 && !missing.Contains("File exists", StringComparison.Ordinal)) return missing;
         }
+        // systemd-resolved ignores a device without carrier, and a bridge has one only while a port has. Pods get DNS without it.
+        if (!Directory.Exists($"/proc/sys/net/ipv4/conf/{Port}"))
+            await ip.RunAsync(["link", "add", Port, "type", "veth", "peer", "name", Peer]).ConfigureAwait(false);
+        await ip.RunAsync(["-batch", "-"], $"""
+            link set {Port} master {Device} up
+            link set {Peer} up
+
+            """).ConfigureAwait(false);
         var (_, problem) = await ip.RunAsync(["-batch", "-"], $"""
             address replace {ranges.Resolver}/32 dev {Device}
             link set {Device} up
@@ -82,6 +91,7 @@ sealed class MachineLinks(SystemTool ip, SystemTool? iptables)
     public async Task RemoveAsync()
     {
         await ip.RunAsync(["link", "delete", Device]).ConfigureAwait(false);
+        await ip.RunAsync(["link", "delete", Port]).ConfigureAwait(false);
         if (iptables is null) return;
         foreach (var rule in await ForwardRulesAsync().ConfigureAwait(false)) await ChangeAsync("-D", rule).ConfigureAwait(false);
         await iptables.RunAsync(["-w", "-D", "INPUT", .. AcceptMarked]).ConfigureAwait(false);

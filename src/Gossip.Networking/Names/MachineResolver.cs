@@ -23,6 +23,9 @@ static class MachineResolver
         foreach (var (setting, value) in new[] { ("domain", "~cluster.local"), ("dns", resolver.ToString()) })
             if (await tool.RunAsync([setting, MachineLinks.Device, value]).ConfigureAwait(false) is (_, { Length: > 0 } problem))
                 return $"{problem}; {byHand}";
+        // The node's DNS server has neither, whatever the machine demands of others. A build without these features may object.
+        foreach (var feature in (string[])["dnssec", "dnsovertls"])
+            await tool.RunAsync([feature, MachineLinks.Device, "no"]).ConfigureAwait(false);
         return "";
     }
 }

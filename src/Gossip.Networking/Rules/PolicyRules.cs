@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
@@ -24,6 +26,22 @@ static class PolicyRules
         }
         yield return Refuse;
     }
+
+    /// <summary>Rejects those who may not call a host port. An IPv6 address is left to <see cref="Ipv6HostPorts"/>.</summary>
+    public static IEnumerable<string> Of(GuardedPort port)
+    {
+        var at = "";
+        if (port.HostIp is not null)
+        {
+            if (!IPAddress.TryParse(port.HostIp, out var address) || address.AddressFamily != AddressFamily.InterNetwork) yield break;
+            if (!address.Equals(IPAddress.Any)) at = $"ip daddr {address} ";
+        }
+        if (!port.Denied.IsEmpty) yield return $"{at}ip saddr {{ {Join(port.Denied, Address)} }} {Refuse}";
+        if (port.Callers is { } callers) yield return $"{at}ip saddr != {{ {Join(callers, Address)} }} {Refuse}";
+    }
+
+    public static string Of(IngressCalls calls) =>
+        $"ip daddr {{ {Join(calls.Pods, Address)} }} tcp dport {Join([calls.Ports], Number)} snat to {calls.Source}";
 
     static string Join(IEnumerable<Interval> intervals, Func<uint, string> text) =>
         string.Join(", ", intervals.Select(one => one.First == one.Last ? text(one.First) : $"{text(one.First)}-{text(one.Last)}"));

@@ -78,7 +78,26 @@ sealed class RuleSet
             rules.Chains[chain] = passages;
             foreach (var pod in alike.Pods) rules.Add(alike.Way == Traffic.Ingress ? "ingress" : "egress", pod.ToString(), chain);
         }
+        rules.AddNodeTraffic(plan);
         return rules;
+    }
+
+    void AddNodeTraffic(NetworkPlan plan)
+    {
+        foreach (var port in plan.HostPorts.GroupBy(port => (port.Protocol, port.Port)))
+        {
+            var key = string.Create(CultureInfo.InvariantCulture, $"{port.Key.Protocol.ToString().ToLowerInvariant()} . {port.Key.Port}");
+            AddChain("hostports", key, port.SelectMany(PolicyRules.Of), "host port");
+        }
+        AddChain("asingress", "tcp", plan.IngressCalls.Select(PolicyRules.Of), "Ingress");
+
+        void AddChain(string map, string key, IEnumerable<string> rules, string note)
+        {
+            if (rules.Select(rule => Noted(rule, note)).ToImmutableArray() is not [_, ..] noted) return;
+            var chain = ChainOf(OfPolicy, string.Join('\n', noted));
+            Chains[chain] = noted;
+            Add(map, key, chain);
+        }
     }
 
     static Texts TextsOf(Balancer balancer)
@@ -189,6 +208,7 @@ sealed class RuleSet
           set dnsservers { type ipv4_addr; }
           map ingress { type ipv4_addr : verdict; }
           map egress { type ipv4_addr : verdict; }
+        {{NodeTraffic(ranges)}}
         {{Refusals(ranges)}}
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
@@ -232,6 +252,26 @@ sealed class RuleSet
         {{FirewallMarks(ranges)}}
         }
 
+        """;
+
+    /// <summary>
+    /// Policies for what the machine's programs relay. Callers of a host port are checked before its proxy accepts them. The first source
+    /// address that a connection gets is final, so the Ingress's comes before the chain <c>leave</c>.
+    /// </summary>
+    static string NodeTraffic(ClusterRanges ranges) => $$"""
+          map hostports { type inet_proto . inet_service : verdict; }
+          map asingress { type inet_proto : verdict; }
+          chain host-ports {
+            type filter hook input priority 1; policy accept;
+            ct state established,related accept
+            iifname "lo" accept
+            ip daddr {{ranges.Resolver}} th dport 53 accept
+            meta l4proto . th dport vmap @hostports
+          }
+          chain ingress-calls {
+            type nat hook postrouting priority 98; policy accept;
+            fib saddr type local meta l4proto vmap @asingress
+          }
         """;
 
     /// <summary>Rejects connections to a Service without endpoints, and keeps other machines from the DNS server.</summary>

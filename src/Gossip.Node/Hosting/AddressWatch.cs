@@ -11,14 +11,14 @@ namespace Gossip.Node;
 /// <summary>
 /// Moves the node to another address when the machine loses the one that it advertises, as after a new DHCP lease. A node bound to one
 /// address takes only a new address of the same device, so it never moves from a private network to a public one. A node on all addresses
-/// also follows the default route.
+/// also follows the default route. It never moves to a floating address.
 /// </summary>
 sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeLoop loop, Action<NodeNote> note)
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>An address of this machine.</summary>
-    internal readonly record struct Local(string Device, IPAddress Address, bool HasGateway);
+    /// <summary>Intervals without an address, after which the node takes a /32 in place of an ordinary one.</summary>
+    const int Patience = 5;
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -29,11 +29,17 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
         // An address that the machine does not have is that of a NAT, and the operator's to change.
         if (!IPAddress.IsLoopback(current) && !before.Exists(local => local.Address.Equals(current))) return;
         using var timer = new PeriodicTimer(Interval);
+        var missed = 0L;
         for (var reported = ""; await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);)
         {
-            if (!IPAddress.IsLoopback(current) && IsOwn(current)) continue;
+            if (!IPAddress.IsLoopback(current) && MachineFacts.CanSendFrom(current))
+            {
+                RememberFloating(before, current);
+                missed = 0;
+                continue;
+            }
             var now = Read(current.AddressFamily);
-            if (Successor(current, before, now, followsGateway) is not { } next) continue;
+            if (Successor(current, before, now, followsGateway, isPatient: ++missed < Patience) is not { } next) continue;
             try
             {
                 await transport.MoveAsync(next).ConfigureAwait(false);
@@ -46,50 +52,41 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
             }
             loop.Leave(NodeInput.AddressChanged(transport.Address));
             note(new NodeNote(NoteLevel.Warning, "AddressChanged", $"{next}", $"the node now uses this address instead of {current}"));
-            (current, before) = (next, now);
+            (current, before) = (next, [.. now, .. before.Where(old => old.IsAdded)]);
         }
     }
 
     /// <summary>The address to use in place of a lost one; null if there is none yet.</summary>
-    /// <param name="before">The machine's addresses when the node took the lost one.</param>
-    internal static IPAddress? Successor(IPAddress lost, List<Local> before, List<Local> now, bool followsGateway)
+    /// <param name="before">The machine's addresses when the node took the lost one, and the floating ones that came since.</param>
+    /// <param name="isPatient">The machine may still get an ordinary address, so a /32 that replaces one does not count yet.</param>
+    internal static IPAddress? Successor(
+        IPAddress lost, List<LocalAddress> before, List<LocalAddress> now, bool followsGateway, bool isPatient = false)
     {
-        if (now.Exists(local => local.Address.Equals(lost))) return null;
-        var device = before.Find(local => local.Address.Equals(lost)).Device;
-        return now.Find(local => local.Device == device && !before.Exists(old => old.Address.Equals(local.Address))).Address
-            ?? (followsGateway ? now.Find(local => local.HasGateway).Address : null);
+        if (!IPAddress.IsLoopback(lost) && now.Exists(local => local.Address.Equals(lost))) return null;
+        var former = before.Find(local => local.Address.Equals(lost));
+        var usable = LocalAddress.Rank(now).Where(local => !local.IsAdded
+            && !before.Exists(old => old.IsAdded && old.Address.Equals(local.Address))
+            && (!local.IsSingle || former?.IsSingle == true || local.HasGateway && !isPatient)).ToList();
+        return (usable.Find(local => local.Device == former?.Device && !before.Exists(old => old.Address.Equals(local.Address)))
+            ?? (followsGateway ? usable.Find(local => local.HasGateway) : null))?.Address;
     }
 
-    /// <summary>Much cheaper than listing the devices of a machine with many pods. It sends nothing.</summary>
-    static bool IsOwn(IPAddress address)
+    /// <summary>A fixed address that comes while the node has its own is floating: a new lease would have a lifetime.</summary>
+    static void RememberFloating(List<LocalAddress> known, IPAddress current)
+    {
+        var now = KernelAddresses.Read();
+        if (!now.ContainsKey(current)) return;
+        foreach (var (address, kernel) in now)
+            if (kernel is { IsLeased: false, IsFloatingShape: true } && !address.Equals(current)
+                && address.AddressFamily == current.AddressFamily && !known.Exists(old => old.IsAdded && old.Address.Equals(address)))
+                known.Add(new LocalAddress("", address, HasGateway: false) { IsAdded = true });
+    }
+
+    static List<LocalAddress> Read(AddressFamily family)
     {
         try
         {
-            using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            socket.Bind(new IPEndPoint(address, 0));
-            socket.Connect(socket.LocalEndPoint!); // ip_nonlocal_bind lets any bind succeed
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Without loopback, and without the link-local addresses that a device takes while it has no lease.</summary>
-    static List<Local> Read(AddressFamily family)
-    {
-        try
-        {
-            return
-            [
-                .. from device in NetworkInterface.GetAllNetworkInterfaces()
-                   let properties = device.GetIPProperties()
-                   from address in properties.UnicastAddresses.Select(one => one.Address)
-                   where address.AddressFamily == family && !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal
-                       && address.GetAddressBytes() is not [169, 254, _, _]
-                   select new Local(device.Name, address, properties.GatewayAddresses.Any(via => via.Address.AddressFamily == family)),
-            ];
+            return [.. LocalAddress.All().Where(local => local.Address.AddressFamily == family)];
         }
         catch (NetworkInformationException)
         {

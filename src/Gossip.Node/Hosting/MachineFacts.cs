@@ -39,17 +39,24 @@ static class MachineFacts
     public static bool HasAddress(IPAddress address) => IPAddress.IsLoopback(address) || NetworkInterface.GetAllNetworkInterfaces()
         .Any(network => network.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
 
-    /// <summary>An address where others may reach this machine: that of an interface with a gateway, else the loopback.</summary>
-    public static IPAddress Address(AddressFamily family)
+    /// <summary>An address where others may reach this machine, else the loopback.</summary>
+    public static IPAddress Address(AddressFamily family) =>
+        LocalAddress.Rank(LocalAddress.All()).FirstOrDefault(one => one.Address.AddressFamily == family)?.Address
+        ?? (family == AddressFamily.InterNetwork ? IPAddress.Loopback : IPAddress.IPv6Loopback);
+
+    /// <summary>Like <see cref="HasAddress"/>, and much cheaper on a machine with many pods. It sends nothing.</summary>
+    public static bool CanSendFrom(IPAddress address)
     {
-        var candidates =
-            from network in NetworkInterface.GetAllNetworkInterfaces()
-            where network.OperationalStatus == OperationalStatus.Up && network.NetworkInterfaceType != NetworkInterfaceType.Loopback
-            let properties = network.GetIPProperties()
-            from address in properties.UnicastAddresses
-            where address.Address.AddressFamily == family && !address.Address.IsIPv6LinkLocal
-            orderby properties.GatewayAddresses.Count > 0 descending, network.Name
-            select address.Address;
-        return candidates.FirstOrDefault() ?? (family == AddressFamily.InterNetwork ? IPAddress.Loopback : IPAddress.IPv6Loopback);
+        try
+        {
+            using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Bind(new IPEndPoint(address, 0));
+            socket.Connect(socket.LocalEndPoint!); // ip_nonlocal_bind lets any bind succeed
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
     }
 }

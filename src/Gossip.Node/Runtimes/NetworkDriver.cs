@@ -26,11 +26,14 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, IPodCredentials? 
     ulong kept; // the machine is as a view of this version says
     volatile NetworkPlan? last;
 
+    public LegacyBehaviors Legacy { get; init; }
+
     public async Task RunAsync(CancellationToken stop)
     {
         var planner = new NetworkPlanner
         {
             PodApiPort = credentials?.Server is var (host, port) && Ipv4.TryParse(host) == AddressPlan.Resolver ? (ushort)port : null,
+            Legacy = Legacy,
         };
         var version = 0UL;
         var done = Task.CompletedTask;

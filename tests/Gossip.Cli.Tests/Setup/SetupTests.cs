@@ -19,7 +19,7 @@ public sealed class SetupTests : IDisposable
     [Fact]
     public void The_address_with_the_default_route_wins_and_those_of_containers_are_left_out()
     {
-        var ranked = AddressPicker.Rank(
+        var ranked = LocalAddress.Rank(
         [
             At("lo", "127.0.0.1"), At("docker0", "172.17.0.1"), At("gossip0", "10.96.0.10"), At("eth0", "fe80::1", true),
             At("eth0", "fd00::5", true), At("eth1", "192.168.0.5"), At("eth2", "169.254.3.4"), At("eth0", "10.0.0.5", true),

@@ -114,7 +114,8 @@ public sealed class IngressTests : IAsyncLifetime
             """{"metadata":{"name":"old"},"subsets":[{"addresses":[{"ip":"192.0.2.9"}],"ports":[{"port":8080}]}]}""");
         await RouteAsync("shop", $$$"""{"rules":[{"http":{"paths":[{{{To("old", "/")}}}]}}]}""");
         var view = served.Cluster.View();
-        var backend = await new Backends(view).OfAsync(SiteTable.Of(view).Find("any", "/")!.Service, default);
+        var backends = new Backends(view, new TargetGuard(view, null, new()));
+        var backend = await backends.OfAsync(SiteTable.Of(view).Find("any", "/")!.Service, default);
         Assert.Equal(IPEndPoint.Parse("192.0.2.9:8080"), Assert.Single(backend.Servers).At);
     }
 

@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Gossip.Core.Membership;
+using Gossip.Core.Network;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Gossip.Node;
+
+namespace Gossip.Ingress.Routing;
+
+/// <summary>
+/// Decides, in one view of the cluster, where the Ingress may connect. The kernel lets a machine reach its own pods and ports, so the
+/// Ingress must apply NetworkPolicies itself. It checks addresses, since many names lead to one. Thread-safe.
+/// </summary>
+sealed class TargetGuard
+{
+    readonly ClusterView view;
+    readonly PolicyIndex? policies;
+    readonly bool checksPorts;
+    readonly ConcurrentDictionary<IPEndPoint, string?> objections = [];
+    readonly ConcurrentDictionary<(IPAddress, int), bool> callers = [];
+    readonly Lazy<ILookup<string, (Party Pod, string Machine)>> pods;
+    readonly Lazy<NetworkPlan> plan;
+    readonly Lazy<Ipv4[]> sources;
+
+    /// <param name="policies">Null if the cluster has none.</param>
+    /// <param name="planner">Shared by the guards of all views, so that it plans only what changed.</param>
+    public TargetGuard(ClusterView view, PolicyIndex? policies, NetworkPlanner planner)
+    {
+        this.view = view;
+        this.policies = planner.Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? null : policies;
+        checksPorts = !planner.Legacy.HasFlag(LegacyBehaviors.UncheckedTargets);
+        (pods, sources) = (new(PodsByAddress), new(SourceAddresses));
+        plan = new(() =>
+        {
+            lock (planner) return planner.Plan(view);
+        });
+    }
+
+    IEnumerable<NodeCard> Nodes => view.Nodes.Select(node => node.Member.Card);
+
+    string Here => view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host ?? "";
+
+    /// <summary>Why the Ingress must not connect there; null if it may.</summary>
+    public string? Objection(IPEndPoint target) => objections.GetOrAdd(target, at =>
+        checksPorts && IsOfNode(at) ? "the backend is a node's API or gossip port, which no Ingress may lead to"
+        : policies is not null && !IsAdmitted(at)
+            ? $"the backend's NetworkPolicies do not admit the Ingress: allow the namespace {Party.IngressNamespace}"
+        : null);
+
+    /// <summary>False for a pod of this machine whose egress rules do not lead to the Ingress. Other machines check their own.</summary>
+    public bool MayBeCalled(IPAddress? caller, int port) => policies is null || caller is null || IPAddress.IsLoopback(caller)
+        || !pods.Value.Contains(caller.ToString())
+        || callers.GetOrAdd((caller, port), _ => pods.Value[caller.ToString()].All(one => Allows(one.Pod, Traffic.Egress, port)));
+
+    bool IsOfNode(IPEndPoint at) => Nodes.Any(card => Serves(card, at.Port) && IsAddressOf(card.Address.Host, at.Address));
+
+    /// <summary>An API with a loopback URL listens only there, and one with a name may be behind the Ingress.</summary>
+    static bool Serves(NodeCard node, int port) => node.Address.Port == port
+        || Uri.TryCreate(node.ApiUrl, UriKind.Absolute, out var api) && api.Port == port
+            && api is { IsLoopback: false, HostNameType: not UriHostNameType.Dns };
+
+    bool IsAddressOf(string machine, IPAddress address) =>
+        machine == address.ToString() || machine == Here && MachineFacts.CanSendFrom(address);
+
+    /// <summary>Follows the address as the kernel and the proxies of host ports would: every pod that it may lead to must agree.</summary>
+    bool IsAdmitted(IPEndPoint at)
+    {
+        if (pods.Value.Contains(at.Address.ToString())) return IsAdmittedByPods(at);
+        var address = Ipv4.TryParse(at.Address.ToString());
+        return plan.Value.Balancers
+            .Where(service => service.Protocol == PortProtocol.Tcp && service.At.Any(front => front.Port == at.Port
+                && (front.Address is { } named ? named == address : IsOfAnyMachine(at.Address))))
+            .SelectMany(service => service.To).Select(to => new IPEndPoint(IPAddress.Parse(to.Address.ToString()), to.Port))
+            .Append(at).All(IsAdmittedByPods);
+    }
+
+    bool IsOfAnyMachine(IPAddress address) => Nodes.Any(card => IsAddressOf(card.Address.Host, address));
+
+    bool IsAdmittedByPods(IPEndPoint at)
+    {
+        if (pods.Value[at.Address.ToString()].ToArray() is [_, ..] owners)
+            return owners.All(one => Allows(one.Pod, Traffic.Ingress, at.Port));
+        var behindHostPort =
+            from one in pods.Value.SelectMany(same => same)
+            where !one.Pod.Template!.HostPorts.IsDefaultOrEmpty
+            from port in one.Pod.Template!.AllContainers.SelectMany(container => container.Ports)
+            where port.HostPort == at.Port && port.Protocol == PortProtocol.Tcp && IsAddressOf(one.Machine, at.Address)
+            select Allows(one.Pod, Traffic.Ingress, port.Number);
+        return !behindHostPort.Contains(false);
+    }
+
+    bool Allows(Party pod, Traffic way, int port) =>
+        sources.Value.Any(source => policies!.TcpPorts(pod, way, source, isIngress: true).Any(ports => ports.Contains((uint)port)));
+
+    /// <summary>The addresses by which an <c>ipBlock</c> can name this Ingress.</summary>
+    Ipv4[] SourceAddresses()
+    {
+        var here = Here;
+        return
+        [
+            Ipv4.TryParse(here) ?? default,
+            .. NodeTraffic.IngressRanges(view).Where(one => one.Machine == here)
+                .SelectMany(one => (Ipv4[])[one.Range.First, NodeTraffic.IngressAddress(one.Range)]),
+        ];
+    }
+
+    /// <summary>Pods that share their machine's address are the machine, to which no policy applies.</summary>
+    ILookup<string, (Party Pod, string Machine)> PodsByAddress()
+    {
+        var (machines, here) = (view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member.Address.Host), Here);
+        var all =
+            from pod in view.PodIndex.Placed
+            where !pod.Template.HostNetwork
+            from run in pod.Admissions
+            where run.Status.Phase is PodPhase.Pending or PodPhase.Running
+            let machine = machines.GetValueOrDefault(run.Node, "")
+            let address = Ipv4.TryParse(run.Status.Ip)
+            // Another machine's loopback address means a different pod here.
+            where address is not null && run.Status.Ip != machine && (machine == here || !ClusterRanges.IsSpecial(address.Value))
+            select (new Party(pod.Namespace, pod.LabelsOf(run.Run.Epoch), address.Value, pod.Template, machine == here), machine);
+        return all.ToLookup(one => one.Item1.Address.ToString(), StringComparer.Ordinal);
+    }
+}

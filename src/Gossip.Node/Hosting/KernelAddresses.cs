@@ -1,0 +1,79 @@
+using System.Net;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gossip.Node;
+
+/// <summary>What Linux knows about an address, and .NET does not show.</summary>
+/// <param name="IsSecondary">Its device has an earlier address in the same subnet.</param>
+/// <param name="IsSingle">It is an IPv4 /32.</param>
+/// <param name="Preferred">Seconds until it is deprecated.</param>
+/// <param name="Valid">Seconds until the kernel removes it.</param>
+readonly record struct KernelAddress(bool IsSecondary, bool IsSingle, uint Preferred, uint Valid)
+{
+    /// <summary>A DHCP client renews a lease long before so little is left.</summary>
+    const uint ShortLifetime = 15;
+
+    /// <summary>Deprecated, or kept alive by a program that renews it every few seconds.</summary>
+    public bool IsTransient => Preferred == 0 || Valid <= ShortLifetime;
+
+    public bool IsLeased => Valid != uint.MaxValue && !IsTransient;
+
+    /// <summary>As keepalived and kube-vip add theirs.</summary>
+    public bool IsFloatingShape => IsSecondary || IsSingle;
+}
+
+/// <summary>Lists the machine's addresses through rtnetlink(7).</summary>
+static partial class KernelAddresses
+{
+    const int Netlink = 16, RawAndCloseOnExec = 3 | 0x8_0000, HeaderBytes = 16, AddressHeaderBytes = 8;
+    const ushort NewAddress = 20, GetAddress = 22, DumpRequest = 0x301, PeerAttribute = 1, LocalAttribute = 2, LifetimeAttribute = 6;
+
+    /// <summary>Empty on other systems, and where netlink is not allowed.</summary>
+    public static Dictionary<IPAddress, KernelAddress> Read()
+    {
+        var found = new Dictionary<IPAddress, KernelAddress>();
+        if (!OperatingSystem.IsLinux() || socket(Netlink, RawAndCloseOnExec, 0) is not (>= 0 and var descriptor)) return found;
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        Span<byte> buffer = stackalloc byte[8192]; // the kernel sends no more at once than a reader has offered
+        var request = buffer[..(HeaderBytes + AddressHeaderBytes)];
+        request.Clear();
+        BitConverter.TryWriteBytes(request, request.Length);
+        BitConverter.TryWriteBytes(request[4..], GetAddress);
+        BitConverter.TryWriteBytes(request[6..], DumpRequest);
+        if (send(descriptor, request, request.Length, 0) < 0) return found;
+        while (recv(descriptor, buffer, buffer.Length, 0) is > 0 and var received)
+            for (var rest = buffer[..(int)received]; rest.Length >= HeaderBytes;)
+            {
+                var length = BitConverter.ToInt32(rest);
+                if (BitConverter.ToUInt16(rest[4..]) != NewAddress || length > rest.Length) return found; // the end, or an error
+                Add(rest[HeaderBytes..length], found);
+                rest = rest[Math.Min(Aligned(length), rest.Length)..];
+            }
+        return found;
+    }
+
+    static void Add(ReadOnlySpan<byte> message, Dictionary<IPAddress, KernelAddress> found)
+    {
+        var (address, preferred, valid) = ((IPAddress?)null, uint.MaxValue, uint.MaxValue);
+        for (var rest = message[AddressHeaderBytes..]; rest.Length >= 4 && BitConverter.ToUInt16(rest) is >= 4 and var length;)
+        {
+            var kind = BitConverter.ToUInt16(rest[2..]);
+            var value = rest[4..length];
+            if (value.Length is 4 or 16 && (kind == LocalAttribute || kind == PeerAttribute && address is null)) address = new(value);
+            if (kind == LifetimeAttribute) (preferred, valid) = (BitConverter.ToUInt32(value), BitConverter.ToUInt32(value[4..]));
+            rest = rest[Math.Min(Aligned(length), rest.Length)..];
+        }
+        const byte Internet = 2, Secondary = 1;
+        if (address is not null)
+            found[address] = new((message[2] & Secondary) != 0, message[0] == Internet && message[1] == 32, preferred, valid);
+    }
+
+    static int Aligned(int length) => (length + 3) & ~3;
+
+    [LibraryImport("libc")] private static partial int socket(int family, int type, int protocol);
+
+    [LibraryImport("libc")] private static partial nint send(int socket, ReadOnlySpan<byte> bytes, nint length, int flags);
+
+    [LibraryImport("libc")] private static partial nint recv(int socket, Span<byte> bytes, nint length, int flags);
+}
