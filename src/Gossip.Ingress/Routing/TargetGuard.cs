@@ -18,6 +18,7 @@ namespace Gossip.Ingress.Routing;
 sealed class TargetGuard
 {
     readonly ClusterView view;
+    readonly ClusterRanges ranges;
     readonly PolicyIndex? policies;
     readonly bool checksPorts;
     readonly ConcurrentDictionary<IPEndPoint, string?> objections = [];
@@ -30,7 +31,7 @@ sealed class TargetGuard
     /// <param name="planner">Shared by the guards of all views, so that it plans only what changed.</param>
     public TargetGuard(ClusterView view, PolicyIndex? policies, NetworkPlanner planner)
     {
-        this.view = view;
+        (this.view, ranges) = (view, RangesRecord.RangesOf(view));
         this.policies = planner.Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? null : policies;
         checksPorts = !planner.Legacy.HasFlag(LegacyBehaviors.UncheckedTargets);
         (pods, sources) = (new(PodsByAddress), new(SourceAddresses));
@@ -56,7 +57,9 @@ sealed class TargetGuard
         || !pods.Value.Contains(caller.ToString())
         || callers.GetOrAdd((caller, port), _ => pods.Value[caller.ToString()].All(one => Allows(one.Pod, Traffic.Egress, port)));
 
-    bool IsOfNode(IPEndPoint at) => Nodes.Any(card => Serves(card, at.Port) && IsAddressOf(card.Address.Host, at.Address));
+    bool IsOfNode(IPEndPoint at) =>
+        Ipv4.TryParse(at.Address.ToString()) is { } address && (address == ranges.Api || address == ranges.Resolver)
+        || Nodes.Any(card => Serves(card, at.Port) && IsAddressOf(card.Address.Host, at.Address));
 
     /// <summary>An API with a loopback URL listens only there, and one with a name may be behind the Ingress.</summary>
     static bool Serves(NodeCard node, int port) => node.Address.Port == port

@@ -71,13 +71,13 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
             ?? (followsGateway ? usable.Find(local => local.HasGateway) : null))?.Address;
     }
 
-    /// <summary>A fixed address that comes while the node has its own is floating: a new lease would have a lifetime.</summary>
+    /// <summary>A fixed address that comes beside the node's own is floating: a new lease would have a lifetime.</summary>
     static void RememberFloating(List<LocalAddress> known, IPAddress current)
     {
         var now = KernelAddresses.Read();
-        if (!now.ContainsKey(current)) return;
+        if (!now.TryGetValue(current, out var own)) return;
         foreach (var (address, kernel) in now)
-            if (kernel is { IsLeased: false, IsFloatingShape: true } && !address.Equals(current)
+            if (kernel is { IsLeased: false, IsFloatingShape: true } && kernel.Device == own.Device && !address.Equals(current)
                 && address.AddressFamily == current.AddressFamily && !known.Exists(old => old.IsAdded && old.Address.Equals(address)))
                 known.Add(new LocalAddress("", address, HasGateway: false) { IsAdded = true });
     }

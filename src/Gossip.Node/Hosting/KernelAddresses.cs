@@ -14,6 +14,9 @@ readonly record struct KernelAddress(bool IsSecondary, bool IsSingle, uint Prefe
     /// <summary>A DHCP client renews a lease long before so little is left.</summary>
     const uint ShortLifetime = 15;
 
+    /// <summary>The index of its device.</summary>
+    public int Device { get; init; }
+
     /// <summary>Deprecated, or kept alive by a program that renews it every few seconds.</summary>
     public bool IsTransient => Preferred == 0 || Valid <= ShortLifetime;
 
@@ -65,8 +68,11 @@ static partial class KernelAddresses
             rest = rest[Math.Min(Aligned(length), rest.Length)..];
         }
         const byte Internet = 2, Secondary = 1;
-        if (address is not null)
-            found[address] = new((message[2] & Secondary) != 0, message[0] == Internet && message[1] == 32, preferred, valid);
+        if (address is null) return;
+        found[address] = new((message[2] & Secondary) != 0, message[0] == Internet && message[1] == 32, preferred, valid)
+        {
+            Device = BitConverter.ToInt32(message[4..]),
+        };
     }
 
     static int Aligned(int length) => (length + 3) & ~3;

@@ -28,7 +28,8 @@ sealed record LocalAddress(string Device, IPAddress Address, bool HasGateway)
     public static List<LocalAddress> All()
     {
         var kernel = KernelAddresses.Read();
-        return [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(device => Of(device, kernel))];
+        var devices = NetworkInterface.GetAllNetworkInterfaces().OrderBy(device => device.Name, StringComparer.Ordinal);
+        return [.. devices.SelectMany(device => Of(device, kernel))];
     }
 
     /// <summary>
@@ -55,7 +56,7 @@ sealed record LocalAddress(string Device, IPAddress Address, bool HasGateway)
             KernelAddress Known(UnicastIPAddressInformation one) =>
                 kernel.GetValueOrDefault(one.Address, new(IsSecondary: false, IsSingle: false, uint.MaxValue, uint.MaxValue));
             // In some clouds a /32 is the device's own address, and a subnet beside it does not lead to the gateway.
-            var hasOwn = family.Any(one => Known(one) switch
+            var hasOwn = kernel.Count > 0 && family.Any(one => Known(one) switch
             {
                 { IsTransient: true } => false,
                 { IsLeased: true } => true,

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Networking.Machine;
 using Gossip.Networking.Rules;
 
@@ -24,6 +25,27 @@ public class KernelTests
         Assert.False(ReadRules.Match(await ListAsync($"{script}flush chain ip gossip {before.Chains.Keys.First()}\n"), before));
         Assert.False(ReadRules.Match(await ListAsync(script + "flush chain ip gossip leave\n"), before));
         Assert.False(ReadRules.Match(await ListAsync(script + "flush map ip gossip services\n"), before));
+    }
+
+    [Fact]
+    public async Task Rules_for_host_ports_and_the_Ingress_are_written_and_removed()
+    {
+        Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
+        var (open, pod) = (RuleSetTests.Plan(1), Interval.Of(0x6440_0001));
+        var plan = open with
+        {
+            HostPorts =
+            [
+                new(null, PortProtocol.Tcp, 80, [pod], []), new("192.0.2.1", PortProtocol.Udp, 53, null, [pod]),
+                new("2001:db8::1", PortProtocol.Udp, 53, null, [pod]),
+            ],
+            IngressCalls = [new([pod], new Interval(80, 90), new Ipv4(0x6440_0300))],
+        };
+        var (with, without) = (RuleSet.Of(plan), RuleSet.Of(open));
+        var script = Ipv6HostPorts.Script(plan) + RuleSet.Fixed(with.Ranges) + with.Since(new RuleSet());
+        Assert.Contains("ip6 daddr 2001:db8::1 ip6 saddr fe80::/10 udp dport 53 reject", script, StringComparison.Ordinal);
+        Assert.True(ReadRules.Match(await ListAsync(script), with));
+        Assert.True(ReadRules.Match(await ListAsync(script + without.Since(with)), without));
     }
 
     [Fact]

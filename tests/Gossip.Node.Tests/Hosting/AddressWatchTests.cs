@@ -14,6 +14,21 @@ public sealed class AddressWatchTests
         next,
         AddressWatch.Successor(IPAddress.Parse("10.0.0.5"), Read("lan 10.0.0.5, lan 198.51.100.1"), Read(now), followsGateway)?.ToString());
 
-    static List<AddressWatch.Local> Read(string text) =>
-        [.. text.Split(", ").Select(one => new AddressWatch.Local(one[..3], IPAddress.Parse(one[4..]), one[..3] == "wan"))];
+    [Theory]
+    [InlineData(true, true, false, null)]
+    [InlineData(false, true, true, null)]
+    [InlineData(false, false, false, null)]
+    [InlineData(false, true, false, "10.0.0.50")]
+    public void A_single_address_counts_only_if_it_came_alone_with_a_gateway_and_no_other_follows(
+        bool cameBeside, bool hasGateway, bool isPatient, string? next)
+    {
+        var single = new LocalAddress("lan", IPAddress.Parse("10.0.0.50"), hasGateway) { IsSingle = true };
+        var before = Read("lan 10.0.0.5");
+        if (cameBeside) before.Add(single with { IsAdded = true });
+
+        Assert.Equal(next, AddressWatch.Successor(before[0].Address, before, [single], followsGateway: true, isPatient)?.ToString());
+    }
+
+    static List<LocalAddress> Read(string text) =>
+        [.. text.Split(", ").Select(one => new LocalAddress(one[..3], IPAddress.Parse(one[4..]), one[..3] == "wan"))];
 }

@@ -1,0 +1,79 @@
+using System.Net;
+using Gossip.Core.Network;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Ingress.Routing;
+
+namespace Gossip.Kubernetes.Tests.Ingresses;
+
+/// <summary>What a user gets who aims Services and Ingresses at what belongs to others. The node is at 127.0.0.1:7000.</summary>
+public sealed class TargetTests : IAsyncLifetime
+{
+    const string Policies = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies";
+
+    IngressRig rig = null!;
+
+    public async ValueTask InitializeAsync() => rig = await IngressRig.StartAsync();
+
+    public ValueTask DisposeAsync() => rig.DisposeAsync();
+
+    Task<string> IsolateAsync(string app, string rules) => rig.CreateAsync(Policies, $$$"""
+        {"metadata":{"name":"{{{app}}}"},"spec":{"podSelector":{"matchLabels":{"app":"{{{app}}}"}},"ingress":[{{{rules}}}]}}
+        """);
+
+    [Theory]
+    [InlineData("", "503")]
+    [InlineData("""{"from":[{"podSelector":{}}]}""", "503")]
+    [InlineData("""{"from":[{"ipBlock":{"cidr":"203.0.113.0/24"}}]}""", "503")]
+    [InlineData("""{"ports":[{"port":1},{"protocol":"UDP"}]}""", "503")]
+    [InlineData("{}", "200")]
+    [InlineData("""{"from":[{"ipBlock":{"cidr":"127.0.0.1/32"}}]}""", "200")]
+    [InlineData("""{"from":[{"namespaceSelector":{}}]}""", "200")]
+    [InlineData("""{"from":[{"namespaceSelector":{"matchLabels":{"app.kubernetes.io/name":"ingress-nginx"}}}]}""", "200")]
+    public async Task A_pod_gets_requests_only_if_its_policies_admit_the_Ingress(string rules, string status)
+    {
+        await rig.ServeAsync("web");
+        await rig.RouteAsync("/", "web");
+        await IsolateAsync("web", rules);
+
+        Assert.Equal(status, await rig.StatusAsync("/"));
+    }
+
+    [Fact]
+    public async Task A_closed_pod_is_not_called_as_an_auth_url()
+    {
+        var calls = 0;
+        await rig.ServeAsync("ledger", (_, stream) => IngressRig.RespondAsync(stream, "200 OK", body: $"{++calls}"));
+        await rig.RouteAsync("/", "ledger", "auth-url=http://ledger.default.svc/");
+        await IsolateAsync("ledger", "");
+
+        Assert.Equal(("500", 0), (await rig.StatusAsync("/"), calls));
+    }
+
+    [Theory]
+    [InlineData(7000, LegacyBehaviors.None, false)]
+    [InlineData(7000, LegacyBehaviors.UncheckedTargets, true)]
+    [InlineData(3000, LegacyBehaviors.None, true)]
+    public void A_nodes_API_or_gossip_port_is_no_backend(int port, LegacyBehaviors legacy, bool isAllowed)
+    {
+        var guard = new TargetGuard(rig.Served.Cluster.View(), null, new NetworkPlanner { Legacy = legacy });
+
+        Assert.Equal(isAllowed, guard.Objection(new IPEndPoint(IPAddress.Loopback, port)) is null);
+        Assert.Equal(legacy != LegacyBehaviors.None, guard.Objection(IPEndPoint.Parse("10.96.0.1:443")) is null);
+        Assert.Null(guard.Objection(new IPEndPoint(IPAddress.Parse("203.0.113.5"), port)));
+    }
+
+    [Theory, InlineData(LegacyBehaviors.None, null), InlineData(LegacyBehaviors.UncheckedTargets, "mine")]
+    public async Task A_certificate_for_another_namespaces_host_is_ignored(LegacyBehaviors legacy, string? secret)
+    {
+        await rig.RouteAsync("/", "web");
+        await rig.CreateAsync("/api/v1/namespaces", """{"metadata":{"name":"other"}}""");
+        await rig.CreateAsync("/apis/networking.k8s.io/v1/namespaces/other/ingresses", """
+            {"metadata":{"name":"tls"},"spec":{"tls":[{"hosts":["shop.test"],"secretName":"mine"}],"rules":[{"host":"other.test"}]}}
+            """);
+
+        ObjectName? found = SiteTable.Of(rig.Served.Cluster.View(), legacy).SecretOf("shop.test");
+
+        Assert.Equal(secret, found?.Name);
+    }
+}
