@@ -211,6 +211,9 @@ public sealed class MachineNetwork : IPodNetwork
             await nft.RunAsync(["-f", "-"], ipv6Rules = script).ConfigureAwait(false); // fails on a kernel without IPv6
         if (conntrack is not null)
             foreach (var words in connections.Outdated(applied, plan)) await conntrack.RunAsync(words).ConfigureAwait(false);
+        foreach (var rejected in plan.RejectedAddresses.Except(applied.RejectedAddresses))
+            note(new NodeNote(NoteLevel.Warning, "ServiceNotOpened", rejected,
+                "this belongs to a node, a pod or another Service; choose another port, or other externalIPs"));
         var isWorthALook = isCheck || isFresh || plan.Home != applied.Home;
         applied = plan;
         if (isWorthALook) looks.Release();

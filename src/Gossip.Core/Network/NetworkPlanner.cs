@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -73,6 +74,12 @@ sealed class NetworkPlanner
             Isolated = policies.Plan(view),
             HostPorts = Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? [] : policies.HostPorts,
             IngressCalls = policies.IngressCalls,
+            RejectedAddresses =
+            [
+                .. rejected.Select(one => string.Create(
+                        CultureInfo.InvariantCulture, $"{one.Service.Namespace}/{one.Service.Name} at {one.At.Address}:{one.At.Port}"))
+                    .Distinct().OrderBy(text => text, StringComparer.Ordinal),
+            ],
         };
 
         static (NodeId, MemberState, bool, NodeAddress, string?) WhereIs(NodeView node) =>

@@ -105,6 +105,9 @@ sealed record NetworkPlan(
 
     public ImmutableArray<IngressCalls> IngressCalls { get; init; } = [];
 
+    /// <summary>The <c>externalIPs</c> that Services do not get, for people, in order.</summary>
+    public ImmutableArray<string> RejectedAddresses { get; init; } = [];
+
     /// <inheritdoc/>
     public bool Equals(NetworkPlan? other) => other is not null && Balancers.AsSpan().SequenceEqual(other.Balancers.AsSpan())
         && (Home, Ranges, Self, ApiPort) == (other.Home, other.Ranges, other.Self, other.ApiPort)
@@ -112,6 +115,7 @@ sealed record NetworkPlan(
         && Names.AsSpan().SequenceEqual(other.Names.AsSpan()) && Routes.AsSpan().SequenceEqual(other.Routes.AsSpan())
         && Running.AsSpan().SequenceEqual(other.Running.AsSpan()) && Gossip.AsSpan().SequenceEqual(other.Gossip.AsSpan())
         && HostPorts.AsSpan().SequenceEqual(other.HostPorts.AsSpan()) && IngressCalls.AsSpan().SequenceEqual(other.IngressCalls.AsSpan())
+        && RejectedAddresses.AsSpan().SequenceEqual(other.RejectedAddresses.AsSpan())
         && HasPolicies == other.HasPolicies && Isolated.AsSpan().SequenceEqual(other.Isolated.AsSpan());
 
     /// <inheritdoc/>

@@ -20,10 +20,12 @@ sealed class TargetGuard
     readonly ClusterView view;
     readonly ClusterRanges ranges;
     readonly PolicyIndex? policies;
+    readonly string here;
     readonly bool checksPorts;
     readonly ConcurrentDictionary<IPEndPoint, string?> objections = [];
     readonly ConcurrentDictionary<(IPAddress, int), bool> callers = [];
     readonly Lazy<ILookup<string, (Party Pod, string Machine)>> pods;
+    readonly Lazy<ILookup<int, string>> machinesByPort;
     readonly Lazy<NetworkPlan> plan;
     readonly Lazy<Ipv4[]> sources;
 
@@ -33,8 +35,11 @@ sealed class TargetGuard
     {
         (this.view, ranges) = (view, RangesRecord.RangesOf(view));
         this.policies = planner.Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? null : policies;
+        here = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host ?? "";
         checksPorts = !planner.Legacy.HasFlag(LegacyBehaviors.UncheckedTargets);
         (pods, sources) = (new(PodsByAddress), new(SourceAddresses));
+        machinesByPort = new(() => Nodes.SelectMany(PortsOf, (node, port) => (node.Address.Host, Port: port))
+            .ToLookup(one => one.Port, one => one.Host));
         plan = new(() =>
         {
             lock (planner) return planner.Plan(view);
@@ -42,8 +47,6 @@ sealed class TargetGuard
     }
 
     IEnumerable<NodeCard> Nodes => view.Nodes.Select(node => node.Member.Card);
-
-    string Here => view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host ?? "";
 
     /// <summary>Why the Ingress must not connect there; null if it may.</summary>
     public string? Objection(IPEndPoint target) => objections.GetOrAdd(target, at =>
@@ -59,15 +62,16 @@ sealed class TargetGuard
 
     bool IsOfNode(IPEndPoint at) =>
         Ipv4.TryParse(at.Address.ToString()) is { } address && (address == ranges.Api || address == ranges.Resolver)
-        || Nodes.Any(card => Serves(card, at.Port) && IsAddressOf(card.Address.Host, at.Address));
+        || machinesByPort.Value[at.Port].Any(machine => IsAddressOf(machine, at.Address));
 
     /// <summary>An API with a loopback URL listens only there, and one with a name may be behind the Ingress.</summary>
-    static bool Serves(NodeCard node, int port) => node.Address.Port == port
-        || Uri.TryCreate(node.ApiUrl, UriKind.Absolute, out var api) && api.Port == port
-            && api is { IsLoopback: false, HostNameType: not UriHostNameType.Dns };
+    static int[] PortsOf(NodeCard node) =>
+        Uri.TryCreate(node.ApiUrl, UriKind.Absolute, out var api) && api is { IsLoopback: false, HostNameType: not UriHostNameType.Dns }
+            ? [node.Address.Port, api.Port]
+            : [node.Address.Port];
 
     bool IsAddressOf(string machine, IPAddress address) =>
-        machine == address.ToString() || machine == Here && MachineFacts.CanSendFrom(address);
+        machine == address.ToString() || machine == here && MachineFacts.CanSendFrom(address);
 
     /// <summary>Follows the address as the kernel and the proxies of host ports would: every pod that it may lead to must agree.</summary>
     bool IsAdmitted(IPEndPoint at)
@@ -100,21 +104,17 @@ sealed class TargetGuard
         sources.Value.Any(source => policies!.TcpPorts(pod, way, source, isIngress: true).Any(ports => ports.Contains((uint)port)));
 
     /// <summary>The addresses by which an <c>ipBlock</c> can name this Ingress.</summary>
-    Ipv4[] SourceAddresses()
-    {
-        var here = Here;
-        return
-        [
-            Ipv4.TryParse(here) ?? default,
-            .. NodeTraffic.IngressRanges(view).Where(one => one.Machine == here)
-                .SelectMany(one => (Ipv4[])[one.Range.First, NodeTraffic.IngressAddress(one.Range)]),
-        ];
-    }
+    Ipv4[] SourceAddresses() =>
+    [
+        Ipv4.TryParse(here) ?? default,
+        .. NodeTraffic.IngressRanges(view).Where(one => one.Machine == here)
+            .SelectMany(one => (Ipv4[])[one.Range.First, NodeTraffic.IngressAddress(one.Range)]),
+    ];
 
     /// <summary>Pods that share their machine's address are the machine, to which no policy applies.</summary>
     ILookup<string, (Party Pod, string Machine)> PodsByAddress()
     {
-        var (machines, here) = (view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member.Address.Host), Here);
+        var machines = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member.Address.Host);
         var all =
             from pod in view.PodIndex.Placed
             where !pod.Template.HostNetwork

@@ -26,9 +26,10 @@ public class ExternalAddressTests
         new Uid(1, (ulong)age), new ObjectName("Service", @namespace, $"s{age}"), "v1", Stamp.At(new WallTime(age)), 1, 1, null, false,
         [new(field, Encoding.UTF8.GetBytes(json)), new("spec.ports", Encoding.UTF8.GetBytes($$"""[{"port":{{port}}}]"""))]);
 
+    static ClusterView View(ObjectView[] objects) => new(1, default, Card.Id, [Node], [.. objects], [], [], []);
+
     static bool Gets(NetworkPlanner planner, ObjectView[] objects) =>
-        planner.Plan(new ClusterView(1, default, Card.Id, [Node], [.. objects], [], [], [])).Balancers
-            .Any(balancer => balancer.Name.StartsWith("a-shop/", StringComparison.Ordinal));
+        planner.Plan(View(objects)).Balancers.Any(balancer => balancer.Name.StartsWith("a-shop/", StringComparison.Ordinal));
 
     [Theory]
     [InlineData("10.96.0.10", 53, false), InlineData("10.96.7.7", 80, false), InlineData("127.0.0.1", 8080, false)]
@@ -49,7 +50,7 @@ public class ExternalAddressTests
     {
         var (planner, shop) = (new NetworkPlanner(), Service(3, "a-shop", 25, "spec.externalIPs", """["203.0.113.9"]"""));
 
-        Assert.False(Gets(planner, [shop, .. Bank]));
+        Assert.Equal(["a-shop/s3 at 203.0.113.9:25"], planner.Plan(View([shop, .. Bank])).RejectedAddresses);
         Assert.True(Gets(planner, [shop]));
     }
 }
