@@ -49,6 +49,7 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
         # Pods outlive the node's process: the next one adopts them.
         KillMode=process
         Delegate=yes
+        TasksMax=infinity
         LimitNOFILE=1048576
 
         [Install]

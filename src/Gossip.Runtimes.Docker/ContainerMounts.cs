@@ -24,6 +24,9 @@ static class ContainerMounts
             var isOurs = template.Volumes.FirstOrDefault(volume => volume.Name == mount.Volume) is not (HostPathVolume or NfsVolume);
             Add(volumes.Source(mount), mount.Path, volumes.IsReadOnly(mount), mount.Propagation, isOurs);
         }
+        // Not a tmpfs, into which Podman would copy the files that it covers.
+        foreach (var (at, isFolder) in volumes.MasksOf(container))
+            Add(isFolder ? volumes.EmptyDirectory() : "/dev/null", at, isReadOnly: true, propagation: "", isOurs: false);
         foreach (var (at, file) in files.Where(file => !container.Mounts.Any(mount => mount.Path == file.At)))
             Add(file, at, isReadOnly: false, propagation: "", isOurs: true);
         return (mounts, binds);

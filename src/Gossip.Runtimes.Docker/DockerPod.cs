@@ -8,14 +8,14 @@ namespace Gossip.Runtimes.Docker;
 /// <summary>A pod of this node, prepared or about to be.</summary>
 /// <param name="run">How the pod is called in labels and on disk.</param>
 /// <remarks>Thread-safe.</remarks>
-sealed class DockerPod(PodLaunch launch, string run, PodFolder folder)
+sealed class DockerPod(PodLaunch launch, string run, PodFolder folder, PodPolicy policy)
 {
     readonly Dictionary<string, List<DockerContainer>> attempts = new(StringComparer.Ordinal); // the latest last
 
     public PodLaunch Launch { get; private set; } = launch;
     public string Run => run;
     public PodFolder Folder => folder;
-    public PodVolumes Volumes { get; } = new(folder, launch.Template);
+    public PodVolumes Volumes { get; } = new(folder, launch.Template, policy);
 
     /// <summary>Empty until the pod is prepared.</summary>
     public string Ip { get; set; } = "";

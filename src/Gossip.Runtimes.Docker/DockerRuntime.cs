@@ -68,7 +68,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
         {
             Name = name,
             Images = facts.Images,
-            Legacy = facts.Legacy,
+            Policy = PodPolicy.Of(facts),
         });
 
     /// <inheritdoc/>
@@ -111,7 +111,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
             return;
         }
         var folder = PodFolder.Of(root, run);
-        var pod = new DockerPod(launch, Path.GetFileName(folder.Path), folder);
+        var pod = new DockerPod(launch, Path.GetFileName(folder.Path), folder, options.Policy);
         try
         {
             if (launch.Template.AllContainers.FirstOrDefault(container => !PodFolder.IsName(container.Name)) is { } nameless)
@@ -179,6 +179,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
                 pod.Launch, PodVolumes.Expand(spec, asked), asked, image, pod.Volumes, files, pod.Pause, pod.Run, labels, options,
                 relabel: pod.IsLabelled.Value, await engine.VersionAsync(cancel).ConfigureAwait(false));
             recipe.Image = imageName;
+            await EngineDevices.AddAsync(recipe, asked, image, engine, options.Policy, Tell, cancel).ConfigureAwait(false);
             if (!pod.Launch.Template.HostProcesses && pod.Find(spec.Target) is { End: null } target)
                 recipe.HostConfig!.PidMode = $"container:{target.Id}";
             await VolumeFiller.FillAsync(engine, pod.Launch.Template, spec, pod.Volumes, recipe, pod.Folder.ContainerPath(name), cancel)

@@ -28,8 +28,10 @@ public sealed record DockerRuntimeOptions(string Folder, NodeId Node, Uri Endpoi
     /// <summary>The node's image store; null if it has none.</summary>
     internal IImageSource? Images { get; init; }
 
-    /// <summary>Behaviours of an earlier release to keep.</summary>
-    internal LegacyBehaviors Legacy { get; init; }
+    internal PodPolicy Policy { get; init; } = PodPolicy.Default;
+
+    /// <summary>An engine without root has its socket in its user's runtime directory.</summary>
+    internal bool IsRootless => Endpoint.AbsolutePath.StartsWith("/run/user/", StringComparison.Ordinal);
 
     /// <summary>Measures the file system that holds the engine's images.</summary>
     internal Func<string, DiskRoom> MeasureDisk { get; init; } = DiskMeter.RoomOf;

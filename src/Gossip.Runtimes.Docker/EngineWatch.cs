@@ -55,7 +55,7 @@ sealed class EngineWatch(
     {
         if (folder.TryRead() is { } file && PodFolder.Of(root, file.Launch.Pod).Path == folder.Path)
         {
-            pods[file.Launch.Pod] = new DockerPod(file.Launch, Path.GetFileName(folder.Path), folder) { Ip = file.Ip };
+            pods[file.Launch.Pod] = new DockerPod(file.Launch, Path.GetFileName(folder.Path), folder, options.Policy) { Ip = file.Ip };
             return;
         }
         reports.Note(NoteLevel.Warning, "PodFolderUnreadable", folder.Path, "removed it and its containers");

@@ -53,6 +53,7 @@ static class Recipe
                     group => group.Key, IList<PortBinding> (group) => [.. group.Select(Binding)], StringComparer.Ordinal),
                 LogConfig = Log(options),
                 ReadonlyRootfs = true,
+                OomScoreAdj = OomScores.OnEngine(template, container: null, options.Policy, options.IsRootless),
             },
         };
     }
@@ -80,6 +81,8 @@ static class Recipe
         var cpu = Math.Min(container.Limits.Cpu.Value, MaxMilliCpu);
         var variables = start.Environment.ToDictionary(variable => variable.Key, variable => variable.Value, StringComparer.Ordinal);
         if (!launch.Template.HostNetwork) variables.TryAdd("HOSTNAME", PodHostname.Of(launch)); // Docker would, Podman does not
+        var keepsImageHostname = !options.Policy.Keeps(LegacyBehaviors.PodHostname) && Sets(image, "HOSTNAME")
+            && !start.Environment.Any(variable => variable.Key == "HOSTNAME");
         var security = container.Security;
         return new CreateContainerParameters
         {
@@ -91,7 +94,8 @@ static class Recipe
                 ? null!
                 : [.. container.Command.Select(part => Expansion.Expand(part, variables))],
             Cmd = container.Args.IsDefaultOrEmpty ? null! : [.. container.Args.Select(part => Expansion.Expand(part, variables))],
-            Env = [.. variables.Select(variable => $"{variable.Key}={variable.Value}")],
+            Env = [.. variables.Where(variable => !keepsImageHostname || variable.Key != "HOSTNAME")
+                .Select(variable => $"{variable.Key}={variable.Value}")],
             WorkingDir = container.WorkingDirectory,
             User = User(security, image),
             Tty = container.Terminal,
@@ -110,6 +114,7 @@ static class Recipe
                 CPUShares = Math.Clamp(container.Requests.Cpu.Value * SharesOfACore / 1000, FewestShares, MaxShares), // 0 means a core
                 Memory = container.Limits.Memory.Value,
                 MemorySwap = container.Limits.Memory.Value, // as much as the memory alone: no swap
+                OomScoreAdj = OomScores.OnEngine(launch.Template, container, options.Policy, options.IsRootless),
                 PidsLimit = launch.Template.PidsLimit,
                 GroupAdd = [.. security.Groups.Concat(launch.Template.FsGroup is { } group ? [group] : [])
                     .Select(gid => gid.ToString(CultureInfo.InvariantCulture)).Distinct(StringComparer.Ordinal)],
@@ -117,14 +122,20 @@ static class Recipe
                 Privileged = security.Privileged,
                 CapAdd = [.. security.AddCapabilities],
                 CapDrop = [.. security.DropCapabilities],
-                SecurityOpt =
-                [
-                    .. security.NoNewPrivileges ? ["no-new-privileges"] : Array.Empty<string>(),
-                    .. security.Unconfined ? ["seccomp=unconfined"] : Array.Empty<string>(),
-                ],
+                SecurityOpt = [.. SecurityOptions(security, options.Policy)],
                 LogConfig = Log(options),
             },
         };
+    }
+
+    public static bool Sets(ImageInspectResponse image, string variable) =>
+        image.Config?.Env?.Any(entry => entry.StartsWith($"{variable}=", StringComparison.Ordinal)) is true;
+
+    static IEnumerable<string> SecurityOptions(SecuritySettings security, PodPolicy policy)
+    {
+        if (security.NoNewPrivileges) yield return "no-new-privileges";
+        if (security.Unconfined) yield return "seccomp=unconfined";
+        if (security.AppArmorProfile is { } profile && !policy.Keeps(LegacyBehaviors.NoAppArmor)) yield return $"apparmor={profile}";
     }
 
     /// <summary>Tells what it is to a person who lists containers, and is the same each time we would create it.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
@@ -29,9 +30,9 @@ static class OciRuntime
         return null;
     }
 
-    public static IPodRuntime? TryCreate(RuntimeFacts facts, string? runc)
+    public static IPodRuntime? TryCreate(RuntimeFacts facts, string? runc, PodPolicy? policy = null)
     {
-        var options = OptionsOf(facts, runc);
+        var options = OptionsOf(facts, runc) with { Policy = policy ?? PodPolicy.Of(facts) };
         var mayRun = OciSupport.Missing(runc) is null;
         if (mayRun) OwnerOnly.CreateFolder(options.Folder);
         var problem = OciSupport.Check(facts.Folder, runc);

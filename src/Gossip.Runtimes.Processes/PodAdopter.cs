@@ -43,7 +43,7 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
 
     async Task<SurvivingPod> AdoptAsync(PodFolder folder, PodFile file)
     {
-        var pod = new ProcessPod(file.Launch, file.Ip, folder, remover.FindSandbox(folder));
+        var pod = new ProcessPod(file.Launch, file.Ip, folder, remover.FindSandbox(folder), context.Policy);
         var survivors = ImmutableArray.CreateBuilder<SurvivingContainer>();
         foreach (var spec in file.Launch.Template.AllContainers)
         {

@@ -76,9 +76,9 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
             try
             {
                 folder.Write(new PodFile(ip, launch));
-                if (!context.Isolates) return new ProcessPod(launch, ip, folder, sandbox: null);
+                if (!context.Isolates) return new ProcessPod(launch, ip, folder, sandbox: null, context.Policy);
                 var (sandbox, problem) = await IsolateAsync(launch, folder, ip).ConfigureAwait(false);
-                if (sandbox is not null) return new ProcessPod(launch, ip, folder, sandbox);
+                if (sandbox is not null) return new ProcessPod(launch, ip, folder, sandbox, context.Policy);
                 await remover.EndGroupAsync(Path.GetFileName(folder.Path)).ConfigureAwait(false);
                 if (PodNetwork.IsTaken(problem)) continue; // another node of this machine has it; ours will not try it again
                 throw new PrepareError("FailedCreatePodSandBox", problem);

@@ -23,14 +23,20 @@ sealed class ProcessContext : IDisposable
         Reports = new RuntimeNews(options.Note);
         Root = VolumeCalls.RealPath(options.Folder);
         Hidden = [.. options.Hidden.IsDefault ? [] : options.Hidden, Root, .. OperatingSystem.IsLinux() ? Credentials.Paths() : []];
+        Policy = options.Policy with { Hidden = [.. options.Policy.Hidden, .. options.Hidden.IsDefault ? [] : options.Hidden, Root] };
         Groups = IsolationTools.FindGroups(Root);
         Isolates = options.Isolation != ProcessIsolation.None && CheckIsolation();
+        AppArmor = Isolates && !Policy.Keeps(LegacyBehaviors.NoAppArmor) ? AppArmor.OfMachine : AppArmor.Off;
+        if (AppArmor.Problem is { Length: > 0 } problem)
+            Reports.Note(NoteLevel.Warning, "AppArmorNotLoaded", AppArmor.Name, $"containers get no default AppArmor profile: {problem}");
         Addresses = Isolates ? options.Addresses ?? new(options.Node, AddressRange.Shared) : new(options.Node, AddressRange.Loopback);
         Watcher = new ProcessWatcher();
         Logs = new LogWatcher((path, fault) => Reports.Note(NoteLevel.Warning, "LogNotWatched", path, fault));
     }
 
     public ProcessRuntimeOptions Options { get; }
+    public PodPolicy Policy { get; }
+    public AppArmor AppArmor { get; }
 
     /// <summary>The real path of the folder that holds the pods' folders.</summary>
     public string Root { get; }

@@ -10,7 +10,7 @@ namespace Gossip.Runtimes.Processes;
 
 /// <summary>A prepared pod of this node.</summary>
 /// <param name="sandbox">Null for a plain pod.</param>
-sealed class ProcessPod(PodLaunch launch, string ip, PodFolder folder, PodSandbox? sandbox)
+sealed class ProcessPod(PodLaunch launch, string ip, PodFolder folder, PodSandbox? sandbox, PodPolicy policy)
 {
     readonly Dictionary<string, ContainerProcess> containers = new(StringComparer.Ordinal);
 
@@ -19,7 +19,8 @@ sealed class ProcessPod(PodLaunch launch, string ip, PodFolder folder, PodSandbo
     public PodFolder Folder => folder;
     public PodSandbox? Sandbox => sandbox;
 
-    public PodVolumes Volumes { get; } = new(folder, launch.Template);
+    public PodPolicy Policy => policy;
+    public PodVolumes Volumes { get; } = new(folder, launch.Template, policy);
 
     /// <summary>Null before they are open.</summary>
     public HostPorts? HostPorts { get; set; }

@@ -60,9 +60,13 @@ public sealed class ProcessRuntime : IPodRuntime, IPodStatistics
             Isolation = isolation,
             HostAddress = IPAddress.Parse(facts.Address.Host).ToString(),
             Hidden = facts.Hidden,
+            Policy = PodPolicy.Of(facts),
             SetCondition = facts.SetCondition,
             Addresses = PodAddresses.Of(facts),
         });
+
+    /// <inheritdoc cref="OomScores.ProtectNode"/>
+    internal static void ProtectNode(LegacyBehaviors legacy) => OomScores.ProtectNode(legacy);
 
     internal static ProcessRuntime? TryCreate(ProcessRuntimeOptions options)
     {

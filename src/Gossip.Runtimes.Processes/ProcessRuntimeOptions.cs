@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Logs;
 using Gossip.Runtimes.Processes.Network;
@@ -40,6 +41,8 @@ public sealed record ProcessRuntimeOptions(
 
     /// <summary>The path of runc; null if it is not installed.</summary>
     internal string? Runc { get; init; } = IsolationTools.Runc;
+
+    internal PodPolicy Policy { get; init; } = PodPolicy.Default;
 
     internal Action<NodeCondition>? SetCondition { get; init; }
 

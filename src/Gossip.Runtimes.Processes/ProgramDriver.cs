@@ -51,8 +51,10 @@ sealed class ProgramDriver(ProcessContext context) : IContainerDriver
             var first = isIsolated ? command[0] : Executable.Find(command[0], variables.GetValueOrDefault("PATH", ""), directory);
             var clean = CleanStart.Of([first, .. command.Skip(1)], variables);
             var words = hasRunc ? IsolatedContainer.Exec(context.Runc, clean, spec, running.Folder, pod.Folder, mark, console.IsTerminal)
-                : isIsolated ? PreRuncContainer.Exec(clean, spec, running, pod.Launch.Template.FsGroup)
-                : [.. clean];
+                : [
+                    .. PlainContainer.WithOomScore(pod, spec),
+                    .. isIsolated ? PreRuncContainer.Exec(clean, spec, running, pod.Launch.Template.FsGroup) : clean,
+                ];
             variables = hasRunc ? ContainerShell.Outside(mark) : variables;
             variables[PodEnvironment.Mark] = mark;
             return ExecSession.RunAsync(words, start =>

@@ -30,6 +30,7 @@ public sealed class PodmanEngine(params string[] machine) : TestEngine
               runtime = "{CurrentTools}/bin/runc"
               conmon_path = ["{CurrentTools}/bin/conmon"]
               helper_binaries_dir = ["{CurrentTools}/lib/podman"]
+              cdi_spec_dirs = ["{At("cdi")}"]
               lock_type = "file"
               retry = 0
               """

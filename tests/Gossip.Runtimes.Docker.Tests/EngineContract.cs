@@ -11,7 +11,7 @@ using Resources = Gossip.Core.Primitives.Resources;
 namespace Gossip.Runtimes.Docker.Tests;
 
 /// <summary>The whole contract on a container engine, and what only container engines promise.</summary>
-public abstract class EngineContract(EngineFixture fixture) : PodVolumesContract
+public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
 {
     readonly TestEngine engine = fixture.Engine;
     readonly ITestOutputHelper? output = TestContext.Current.TestOutputHelper;
@@ -19,6 +19,8 @@ public abstract class EngineContract(EngineFixture fixture) : PodVolumesContract
 
     protected string Folder { get; } = Directory.CreateTempSubdirectory("gossip-docker-").FullName;
     protected virtual string EngineName => RuntimeNames.Docker;
+    protected override string CdiDirectory => $"{engine.Folder}/cdi";
+    protected override bool HasCdi => false; // Debian 12's engines are too old
     protected TestEngine Engine => engine;
     protected EngineFixture Fixture => fixture;
 
@@ -48,6 +50,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodVolumesContract
         Name = EngineName,
         MeasureDisk = _ => Disk,
         Images = ImageSource,
+        Policy = Policy,
     });
 
     void Log(NodeNote note) => output?.WriteLine(note.ToString());

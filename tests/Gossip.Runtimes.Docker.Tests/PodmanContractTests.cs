@@ -14,5 +14,6 @@ public sealed class PodmanContractTests(PodmanFixture fixture) : EngineHostContr
 public sealed class CurrentPodmanContractTests(CurrentPodmanFixture fixture)
     : EngineHostContract(fixture), IClassFixture<CurrentPodmanFixture>
 {
+    protected override bool HasCdi => true;
     protected override string EngineName => RuntimeNames.Podman;
 }

@@ -100,13 +100,51 @@ public sealed class RecipeTests
         {
             Volumes = [new EmptyDirVolume("own", false, null), new HostPathVolume("host", "/usr", "")],
         };
-        var volumes = new PodVolumes(new PodFolder("/data/run"), template);
+        var volumes = new PodVolumes(new PodFolder("/data/run"), template, PodPolicy.Default);
         var docker = new EngineVersion(false, "", "", new System.Version(1, 44));
         var (mounts, binds) = ContainerMounts.Of(template, spec, volumes, [("/etc/hosts", "/data/run/hosts")], relabel: true, docker);
 
         Assert.Equal(["/data/run/volumes/own:/own:ro,z", "/data/run/hosts:/etc/hosts:rw,z"], binds);
         Assert.Equal(("/usr", true), (Assert.Single(mounts).Source, mounts[0].BindOptions!.ReadOnlyNonRecursive));
         Assert.Empty(ContainerMounts.Of(template, spec, volumes, [], relabel: false, docker).Binds);
+    }
+
+    [Theory]
+    [InlineData(LegacyBehaviors.None, "", "")]
+    [InlineData(LegacyBehaviors.None, "mine", "HOSTNAME=mine")]
+    [InlineData(LegacyBehaviors.PodHostname, "", "HOSTNAME=web")]
+    public void Only_the_manifest_overrides_the_HOSTNAME_of_an_image(LegacyBehaviors legacy, string declared, string sent)
+    {
+        var (launch, policy) = (Launch(Spec()), new PodPolicy([], legacy));
+        var start = new ContainerStart("main", 0, declared.Length > 0 ? [new("HOSTNAME", declared)] : [], []);
+        var image = new ImageInspectResponse { Config = new DockerOCIImageConfig { Env = ["HOSTNAME=0.0.0.0"] } };
+        var recipe = Recipe.Container(
+            launch, Spec(), start, image, new PodVolumes(new PodFolder("/data/run"), launch.Template, policy), [], "pause", "run",
+            ContainerLabels, Options with { Policy = policy });
+
+        Assert.Equal(sent, string.Join(' ', recipe.Env));
+    }
+
+    [Fact]
+    public void The_AppArmor_profile_of_the_manifest_goes_to_the_engine() =>
+        Assert.Equal(["apparmor=strict"], Of(Spec() with { Security = new() { AppArmorProfile = "strict" } }).HostConfig!.SecurityOpt);
+
+    [Theory]
+    [InlineData(null, "all")]
+    [InlineData(0, "void")]
+    [InlineData(2, "1,2")]
+    public async Task A_variable_does_not_get_a_container_GPUs_that_it_was_not_assigned(int? assigned, string visible)
+    {
+        var recipe = Of(Spec());
+        recipe.Env = ["NVIDIA_VISIBLE_DEVICES=all"];
+        var start = new ContainerStart("main", 0, [new("NVIDIA_VISIBLE_DEVICES", "all")], [])
+        {
+            Devices = assigned is { } count ? [.. Enumerable.Range(1, count).Select(at => new NodeDevice("gpu", "T4", at, at))] : null,
+        };
+        using var engine = new Engine(new Uri("unix:///absent"));
+        await EngineDevices.AddAsync(recipe, start, new(), engine, PodPolicy.Default with { CdiDirectories = [] }, (_, _) => { }, default);
+
+        Assert.Equal([$"NVIDIA_VISIBLE_DEVICES={visible}"], recipe.Env);
     }
 
     static ContainerSpec Spec(string name = "main") => new(name, "image", [], [], [], "", [], Resources.Zero, Resources.Zero);
@@ -122,7 +160,8 @@ public sealed class RecipeTests
         var launch = Launch(spec);
         var image = new ImageInspectResponse { Config = new DockerOCIImageConfig { User = imageUser } };
         return Recipe.Container(
-            launch, spec, ContainerStart.Bare("main", 0), image, new PodVolumes(new PodFolder("/data/run"), launch.Template), [], "pause",
+            launch, spec, ContainerStart.Bare("main", 0), image,
+            new PodVolumes(new PodFolder("/data/run"), launch.Template, PodPolicy.Default), [], "pause",
             "run", ContainerLabels, Options);
     }
 }

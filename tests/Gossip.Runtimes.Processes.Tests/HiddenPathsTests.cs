@@ -1,4 +1,3 @@
-using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Processes.Tests;

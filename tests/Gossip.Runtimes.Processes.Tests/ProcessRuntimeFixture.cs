@@ -10,7 +10,7 @@ using Gossip.Tests.Runtimes;
 namespace Gossip.Runtimes.Processes.Tests;
 
 /// <summary>The contract over real processes, with a folder of the test's own.</summary>
-public abstract class ProcessRuntimeFixture : PodVolumesContract
+public abstract class ProcessRuntimeFixture : PodPolicyContract
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-pods-");
 
@@ -23,12 +23,14 @@ public abstract class ProcessRuntimeFixture : PodVolumesContract
             // With the same node id, tests that run in parallel would reuse each other's addresses and device names.
             new ProcessRuntimeOptions(folder.FullName, NodeId.Of(folder.Name), Notes.Add, LogLimit: 100_000)
             {
-                Isolation = Isolation, Runc = Runc,
+                Isolation = Isolation, Runc = Runc, Policy = Policy,
             });
 
     protected virtual string? Runc => Processes.Isolation.IsolationTools.Runc;
 
     protected virtual ProcessIsolation Isolation => ProcessIsolation.None;
+
+    protected override bool HasOwnFiles => Isolation != ProcessIsolation.None;
 
     protected override string At(string mountPath) => "$GOSSIP_ROOT" + mountPath;
 

@@ -87,6 +87,9 @@ public sealed record ContainerStart(
     /// <summary>For a host app's code: its replica number, and its workload's desired count as of this start.</summary>
     internal (int Ordinal, int Count)? Replica { get; init; }
 
+    /// <summary>The devices that the container may use; null on a node that declares none. Nothing in a manifest can add one.</summary>
+    internal ImmutableArray<NodeDevice>? Devices { get; init; }
+
     /// <summary>A start that needs neither variables nor secrets.</summary>
     public static ContainerStart Bare(string container, int attempt) => new(container, attempt, [], []);
 }

@@ -60,6 +60,11 @@ public readonly record struct DeviceGroup(string Kind, string Model, ImmutableAr
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DeviceGrant(int Group, ulong Mask);
 
+/// <summary>One device of a node.</summary>
+/// <param name="Index">Among those of its model.</param>
+/// <param name="Number">Among those of its kind, in the order in which the node declares them.</param>
+readonly record struct NodeDevice(string Kind, string Model, int Index, int Number);
+
 /// <summary>
 /// What is free of a node's devices, device by device: a share fits on one of them or not at all, so a sum would not do.
 /// Immutable. Which device a pod gets is no choice: of those that fit the fullest, and of these the first.
@@ -124,12 +129,20 @@ public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Dev
     /// </summary>
     public string NamesOf(DeviceGrant grant)
     {
-        if (grant.Group >= groups.Length) return ""; // of a life in which the node had other devices
-        var (kind, model, _) = groups[grant.Group];
-        var names = new List<string>();
-        for (var mask = grant.Mask; mask != 0; mask &= mask - 1)
-            names.Add(string.Create(CultureInfo.InvariantCulture, $"{kind}:{model}:{BitOperations.TrailingZeroCount(mask)}"));
+        var names = Of(grant).Select(one => string.Create(CultureInfo.InvariantCulture, $"{one.Kind}:{one.Model}:{one.Index}"));
         return string.Join(',', names);
+    }
+
+    internal IEnumerable<NodeDevice> Of(DeviceGrant grant)
+    {
+        if (grant.Group >= groups.Length) yield break; // of a life in which the node had other devices
+        var (kind, model, _) = groups[grant.Group];
+        var before = groups.Take(grant.Group).Where(group => group.Kind == kind).Sum(group => group.Free.Length);
+        for (var mask = grant.Mask; mask != 0; mask &= mask - 1)
+        {
+            var index = BitOperations.TrailingZeroCount(mask);
+            yield return new NodeDevice(kind, model, index, before + index);
+        }
     }
 
     /// <summary>What is free once a grant is in use. <paramref name="milli"/> is in thousandths of one device.</summary>

@@ -102,6 +102,8 @@ public readonly record struct VolumeMount(string Volume, string Path, string Sub
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SecuritySettings
 {
+    internal const string NoAppArmorProfile = "unconfined";
+
     /// <summary>Nothing is asked for.</summary>
     public static readonly SecuritySettings None = new();
 
@@ -125,6 +127,10 @@ public sealed record SecuritySettings
 
     /// <summary>Whether it may call all of the kernel's functions, also those that are usually kept from containers.</summary>
     public bool Unconfined { get; init; }
+
+    /// <summary>A profile that is loaded on the node, or <c>unconfined</c>; null for the runtime's default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] // the pod file stays as earlier releases wrote it
+    public string? AppArmorProfile { get; init; }
 
     /// <summary>Whether its programs cannot gain rights.</summary>
     public bool NoNewPrivileges { get; init; }

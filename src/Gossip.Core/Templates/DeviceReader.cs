@@ -14,6 +14,9 @@ sealed class DeviceReader(TemplateFaults faults, Labels annotations)
     const string Share = "-milli";
     const int ModelsMost = 16;
 
+    public static bool IsRequestedBy(ContainerSpec container) =>
+        Devices.Kinds.Any(kind => container.Requests.CountOf(Prefix + kind) > 0 || container.Requests.CountOf(Prefix + kind + Share) > 0);
+
     /// <summary>The pod's one request for devices; they are no longer among the amounts then.</summary>
     public DeviceRequest? Take(ref Resources requests)
     {

@@ -130,6 +130,9 @@ public sealed record PodTemplate(
     /// <summary>Group that owns the volumes.</summary>
     public long? FsGroup { get; init; }
 
+    /// <summary><c>fsGroupChangePolicy: OnRootMismatch</c>. Not stored with a running pod.</summary>
+    internal bool ChangesGroupOnRootMismatch { get; init; }
+
     /// <summary>From its start on the node; beyond it the pod has failed.</summary>
     public TimeSpan? ActiveDeadline { get; init; }
 

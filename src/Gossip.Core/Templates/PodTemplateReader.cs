@@ -123,6 +123,7 @@ public sealed class PodTemplateReader
             MayPreempt = ReadPreemptionPolicy(spec),
             HostNetwork = JsonTexts.IsTrue(spec, "hostNetwork"), HostProcesses = JsonTexts.IsTrue(spec, "hostPID"),
             HostIpc = JsonTexts.IsTrue(spec, "hostIPC"), FsGroup = security.FsGroup, Sysctls = security.Sysctls,
+            ChangesGroupOnRootMismatch = security.ChangesGroupOnRootMismatch,
             ActiveDeadline = ReadActiveDeadline(spec),
             PullSecrets = ReadPullSecrets(spec),
         };

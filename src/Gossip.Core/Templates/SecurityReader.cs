@@ -23,6 +23,7 @@ sealed class SecurityReader
         var pod = JsonTexts.Member(spec, "securityContext", JsonValueKind.Object) ?? default;
         const string path = "spec.securityContext";
         FsGroup = Id(pod, "fsGroup", path);
+        ChangesGroupOnRootMismatch = JsonTexts.Text(pod, "fsGroupChangePolicy") == "OnRootMismatch";
         var groups = ImmutableArray.CreateBuilder<long>();
         foreach (var (item, field) in faults.Items(pod, "supplementalGroups", path, GroupsMax))
             if (item.ValueKind == JsonValueKind.Number && item.TryGetInt64(out var group) && group is >= 0 and <= int.MaxValue)
@@ -38,10 +39,13 @@ sealed class SecurityReader
             RunAsNonRoot = JsonTexts.IsTrue(pod, "runAsNonRoot"),
             Groups = groups.DrainToImmutable(),
             Unconfined = IsUnconfined(pod) == true,
+            AppArmorProfile = AppArmorOf(pod),
         };
     }
 
     public long? FsGroup { get; }
+
+    public bool ChangesGroupOnRootMismatch { get; }
 
     public ImmutableArray<KeyValuePair<string, string>> Sysctls { get; }
 
@@ -59,6 +63,9 @@ sealed class SecurityReader
             ReadOnlyRoot = JsonTexts.IsTrue(own, "readOnlyRootFilesystem"),
             Privileged = JsonTexts.IsTrue(own, "privileged"),
             Unconfined = IsUnconfined(own) ?? ofPod.Unconfined,
+            AppArmorProfile = JsonTexts.Member(own, "appArmorProfile", JsonValueKind.Object) is null
+                ? ofPod.AppArmorProfile
+                : AppArmorOf(own),
             NoNewPrivileges = JsonTexts.Member(own, "allowPrivilegeEscalation", JsonValueKind.False) is not null,
             AddCapabilities = Capabilities(capabilities, "add", $"{path}.capabilities"),
             DropCapabilities = Capabilities(capabilities, "drop", $"{path}.capabilities"),
@@ -107,6 +114,17 @@ sealed class SecurityReader
         JsonTexts.Member(of, "seccompProfile", JsonValueKind.Object) is { } profile
             ? JsonTexts.Text(profile, "type") == "Unconfined"
             : null;
+
+    static string? AppArmorOf(JsonElement of) => JsonTexts.Member(of, "appArmorProfile", JsonValueKind.Object) is not { } profile ? null
+        : JsonTexts.Text(profile, "type") switch
+        {
+            "Unconfined" => SecuritySettings.NoAppArmorProfile,
+            // Pod Security admits any Localhost profile, so that must not be a way to have none.
+            "Localhost" when JsonTexts.Text(profile, "localhostProfile") is { } name && name.Length > 0
+                && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/')
+                && name != SecuritySettings.NoAppArmorProfile => name,
+            _ => null,
+        };
 
     long? Id(JsonElement of, string name, string path) => faults.Number(of, name, path, 0, int.MaxValue);
 }

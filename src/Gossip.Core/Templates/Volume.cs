@@ -33,7 +33,11 @@ public sealed record EmptyDirVolume(string Name, bool InMemory, Bytes? SizeLimit
 /// <param name="Type">As in Kubernetes: empty, <c>Directory</c>, <c>DirectoryOrCreate</c>, <c>File</c>, <c>FileOrCreate</c>, <c>Socket</c>
 /// …</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HostPathVolume(string Name, string Path, string Type) : Volume(Name);
+public sealed record HostPathVolume(string Name, string Path, string Type) : Volume(Name)
+{
+    /// <summary>In a launch: a <c>local</c> PersistentVolume, to which <c>fsGroup</c> applies.</summary>
+    internal bool IsLocalVolume { get; init; }
+}
 
 /// <summary>A PersistentVolumeClaim's volume: it outlives the pod, on the node that first ran one with it.</summary>
 /// <param name="Claim">The claim's name; to a runtime its path, <c>NAMESPACE/FOLDER</c>.</param>
@@ -64,7 +68,11 @@ public sealed record NfsVolume(string Name, string Server, string Path) : Volume
 /// <param name="Mode">Of files that name none, as in chmod.</param>
 /// <param name="InMemory">It holds secrets: a tmpfs where the runtime can.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FilesVolume(string Name, int Mode, bool InMemory, ImmutableArray<FileSource> Sources) : Volume(Name);
+public sealed record FilesVolume(string Name, int Mode, bool InMemory, ImmutableArray<FileSource> Sources) : Volume(Name)
+{
+    /// <summary>In a launch: a <c>projected</c> or <c>downwardAPI</c> volume, which has the mode of a tmpfs.</summary>
+    internal bool IsProjected { get; init; }
+}
 
 /// <summary>Where some of the files of a volume come from.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "from")]

@@ -50,8 +50,8 @@ sealed class VolumeReader(TemplateFaults faults)
                 },
                 "configMap" => Files(name, Mode(of, "defaultMode", field), [ReadConfig(of, isSecret: false, "name", field)]),
                 "secret" => Files(name, Mode(of, "defaultMode", field), [ReadConfig(of, isSecret: true, "secretName", field)]),
-                "downwardAPI" => Files(name, Mode(of, "defaultMode", field), ReadFields(of, field)),
-                "projected" => Files(name, Mode(of, "defaultMode", field), ReadProjected(of, field)),
+                "downwardAPI" => Files(name, Mode(of, "defaultMode", field), ReadFields(of, field)) with { IsProjected = true },
+                "projected" => Files(name, Mode(of, "defaultMode", field), ReadProjected(of, field)) with { IsProjected = true },
                 _ => read,
             };
             if (member.Name is not ("emptyDir" or "hostPath" or "nfs" or "configMap" or "secret" or "downwardAPI" or "projected"
@@ -83,7 +83,7 @@ sealed class VolumeReader(TemplateFaults faults)
     public Volume? ReadLasting(string kind, JsonElement of, string name, ImmutableArray<string> options) => kind switch
     {
         "hostPath" => ReadHostPath(of, name, "spec.hostPath"),
-        "local" => ReadHostPath(of, name, "spec.local") with { Type = "Directory" },
+        "local" => ReadHostPath(of, name, "spec.local") with { Type = "Directory", IsLocalVolume = true },
         "nfs" => ReadNfs(of, name, "spec.nfs", options),
         _ => null,
     };

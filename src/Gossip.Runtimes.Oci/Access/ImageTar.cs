@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using Gossip.Runtimes.Oci.Files;
+using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Oci.Access;
 

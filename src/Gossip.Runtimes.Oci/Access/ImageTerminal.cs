@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Gossip.Core.Ports;
 using Gossip.Runtimes.Oci.Containers;
-using Gossip.Runtimes.Oci.Files;
+using Gossip.Runtimes.Volumes;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Runtimes.Oci.Access;

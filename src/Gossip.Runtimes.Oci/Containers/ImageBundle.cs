@@ -1,11 +1,11 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
-using Gossip.Runtimes.Oci.Files;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
+using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Oci.Containers;
 
@@ -32,13 +32,13 @@ static class ImageBundle
         using var files = OpenFile.At(root);
         var user = ImageUser.Resolve(image.Settings.User, spec.Security, files);
         var hostname = template.HostNetwork ? System.Net.Dns.GetHostName() : PodHostname.Of(pod.Launch);
-        var command = ImageCommand.Of(spec, start, image.Settings, hostname, user.Home);
+        var command = ImageCommand.Of(spec, start, image.Settings, hostname, user.Home, pod.Policy.Legacy);
         var mounts = new ImageMounts(pod, spec, files, scratch, staging).Make(image.Settings.Volumes, hostname);
         var namespaces = IsolatedContainer.Entered(pod, spec).Where(shared => !(template.HostNetwork && shared.Type == "uts"));
         var security = spec.Security with { RunAsUser = user.User, RunAsGroup = user.Group, Groups = user.Groups };
         var config = ContainerConfig.Build(
             spec with { Security = security }, template.FsGroup is { } owner && !user.Groups.Contains(owner) ? owner : null,
-            command.Arguments, command.Variables, (root, mounts), namespaces, group.Path);
+            command.Arguments, command.Variables, (root, mounts), namespaces, group.Path, pod.Policy, isImage: true);
 
         var process = config["process"]!;
         process["cwd"] = command.Directory;

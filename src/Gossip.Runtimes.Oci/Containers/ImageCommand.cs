@@ -12,7 +12,8 @@ sealed record ImageCommand(ImmutableArray<string> Arguments, IReadOnlyDictionary
     const string DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     /// <exception cref="CreateError">Neither names a program.</exception>
-    public static ImageCommand Of(ContainerSpec spec, ContainerStart start, ImageSettings image, string hostname, string home)
+    public static ImageCommand Of(
+        ContainerSpec spec, ContainerStart start, ImageSettings image, string hostname, string home, LegacyBehaviors legacy = default)
     {
         // $(NAME) refers to the manifest's variables only, and is not expanded in the image's own words.
         var declared = start.Environment.ToDictionary(StringComparer.Ordinal);
@@ -24,11 +25,12 @@ sealed record ImageCommand(ImmutableArray<string> Arguments, IReadOnlyDictionary
         if (arguments is [] or ["", ..])
             throw new CreateError(CreateError.Failed, "no command specified: the image has no entrypoint or cmd, so set `command`");
 
-        var variables = new OrderedDictionary<string, string>(StringComparer.Ordinal) { ["PATH"] = DefaultPath };
+        var variables = new OrderedDictionary<string, string>(StringComparer.Ordinal) { ["PATH"] = DefaultPath, ["HOSTNAME"] = hostname };
         if (spec.Terminal) variables["TERM"] = "xterm";
         foreach (var entry in image.Environment)
             if (entry.Split('=', 2) is [{ Length: > 0 } name, var value]) variables[name] = value;
-        foreach (var (name, value) in declared) variables[name] = value;
+        if (legacy.HasFlag(LegacyBehaviors.PodHostname)) variables["HOSTNAME"] = hostname;
+        foreach (var (name, value) in start.Environment) variables[name] = value;
         variables.TryAdd("HOME", home);
 
         var directory = spec.WorkingDirectory.Length > 0 ? spec.WorkingDirectory : image.WorkingDirectory;

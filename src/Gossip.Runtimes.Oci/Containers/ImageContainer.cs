@@ -50,7 +50,8 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
         try
         {
             Overlay.Mount(root, image.Layers.Select(layer => Path.Combine(image.LayerDirectory, layer)), scratch);
-            ContainerConfig.Write(Folder, ImageBundle.Build(pod, spec, start, image, Group, root, scratch, Staging));
+            var config = ImageBundle.Build(pod, spec, start, image, Group, root, scratch, Staging);
+            ContainerConfig.Write(Folder, ContainerConfig.Complete(config, context, pod, spec, start));
             Group.Remove();
             Group.Create();
             Group.Limit(spec.Requests, spec.Limits);

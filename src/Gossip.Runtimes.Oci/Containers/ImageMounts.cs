@@ -34,7 +34,9 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
     /// <exception cref="VolumeError">A mount has no source.</exception>
     public JsonArray Make(ImmutableArray<string> declared, string hostname)
     {
+        var masks = pod.Volumes.MasksOf(spec);
         foreach (var mount in spec.Mounts) AddVolume(mount);
+        mounts.AddRange(masks.Select(mask => (mask.Path, ContainerConfig.Mask(mask.Path, mask.IsFolder))));
         AddDeclared(declared);
         AddKernels();
         AddFile("/etc/hostname", hostname + "\n");

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Core.Templates;
-using Gossip.Runtimes.Oci.Files;
 using Gossip.Runtimes.Processes.Containers;
+using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Oci.Containers;
 

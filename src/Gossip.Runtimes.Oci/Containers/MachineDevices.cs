@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Gossip.Runtimes.Oci.Files;
+using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Oci.Containers;
 

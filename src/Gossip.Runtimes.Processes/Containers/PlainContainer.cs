@@ -24,9 +24,15 @@ static class PlainContainer
         System.IO.Directory.CreateDirectory(Path.GetDirectoryName(folder.WorkPath + spec.MessagePath)!);
         var command = CleanStart.Of([program, .. words[1..], .. ContainerShell.Arguments(spec, variables)], variables);
         await ContainerShell.StartPlainAsync(
-            folder, asked.Attempt, [.. privileges, .. command], directory, folder.Input(spec), variables, PodLease.Of(pod))
-            .ConfigureAwait(false);
+            folder, asked.Attempt, [.. WithOomScore(pod, spec), .. privileges, .. command], directory, folder.Input(spec), variables,
+            PodLease.Of(pod)).ConfigureAwait(false);
     }
+
+    /// <summary>The words before a command that runc does not start, which would otherwise inherit the node's score.</summary>
+    public static string[] WithOomScore(ProcessPod pod, ContainerSpec spec) =>
+        OomScores.OfChild(pod.Launch.Template, spec, pod.Policy) is { } score
+            ? [ContainerShell.ShellPath, "-c", FormattableString.Invariant($"echo {score} >{OomScores.OwnFile}; exec \"$@\""), "gossip-start"]
+            : [];
 
     /// <exception cref="StartError">It does not exist.</exception>
     public static string Directory(ContainerSpec spec, ContainerFolder folder)

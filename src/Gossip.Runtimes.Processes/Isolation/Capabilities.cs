@@ -29,14 +29,15 @@ static class Capabilities
     /// <summary>Those of the node: it cannot give more away.</summary>
     static readonly Lazy<FrozenSet<string>> own = new(() => ReadOwn().ToFrozenSet(StringComparer.Ordinal));
 
+    /// <param name="isImage">It may also create device nodes, as with containerd. The cgroup keeps it from opening them.</param>
     /// <exception cref="IOException">The machine does not tell what the node may do.</exception>
-    public static IReadOnlySet<string> Of(SecuritySettings security)
+    public static IReadOnlySet<string> Of(SecuritySettings security, bool isImage = false)
     {
         var (added, dropped) = (Names(security.AddCapabilities), Names(security.DropCapabilities));
         IEnumerable<string> kept = security.Privileged ? own.Value
             : added.Contains(Every) ? own.Value.Except(dropped)
             : dropped.Contains(Every) ? added
-            : Usual.Where(own.Value.Contains).Except(dropped).Union(added);
+            : Usual.Concat(isImage ? ["MKNOD"] : []).Where(own.Value.Contains).Except(dropped).Union(added);
         return kept.Select(name => Prefix + name).ToFrozenSet(StringComparer.Ordinal);
     }
 

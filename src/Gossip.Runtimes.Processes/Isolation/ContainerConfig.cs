@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Devices;
+using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
 
 namespace Gossip.Runtimes.Processes.Isolation;
@@ -24,26 +27,32 @@ static class ContainerConfig
 
     public static bool IsIn(ContainerFolder folder) => File.Exists(PathIn(folder));
 
-    /// <param name="first">The words of the container's first process.</param>
-    /// <param name="root">The directory that becomes its <c>/</c>, and what is mounted below that.</param>
-    /// <param name="shared">The namespaces that it enters; it gets others of its own.</param>
-    /// <param name="group">Its control group below the root of each hierarchy.</param>
-    public static void Write(
-        ContainerFolder folder, ContainerSpec spec, long? volumes, IEnumerable<string> first, IReadOnlyDictionary<string, string> variables,
-        (string Path, JsonArray Mounts) root, IEnumerable<(string Type, string Path)> shared, string group) =>
-        Write(folder, Build(spec, volumes, first, variables, root, shared, group));
+    /// <summary>Adds what the node decides for a pod's container: its OOM score, its AppArmor profile and its devices.</summary>
+    public static JsonObject Complete(JsonObject config, ProcessContext context, ProcessPod pod, ContainerSpec spec, ContainerStart start)
+    {
+        if (OomScores.OfChild(pod.Launch.Template, spec, pod.Policy) is { } score) config["process"]!["oomScoreAdj"] = score;
+        if (context.AppArmor.ProfileOf(spec.Security) is { } profile) config["process"]!["apparmorProfile"] = profile;
+        CdiEdits.Apply(CdiDevices.Find(start.Devices, pod.Policy.CdiDirectories, problem => context.Reports.Report(
+            new ContainerProgress(pod.Launch.Pod, spec.Name, start.Attempt, CdiDevices.NotPassed, problem))), config);
+        return config;
+    }
 
     public static void Write(ContainerFolder folder, JsonObject config) => OwnerOnly.Write(PathIn(folder), config.ToJsonString());
 
     /// <exception cref="IOException">There is none.</exception>
     public static JsonNode Read(ContainerFolder folder) => JsonNode.Parse(File.ReadAllText(PathIn(folder)))!;
 
+    /// <param name="first">The words of the container's first process.</param>
+    /// <param name="root">The directory that becomes its <c>/</c>, and what is mounted below that.</param>
+    /// <param name="shared">The namespaces that it enters; it gets others of its own.</param>
+    /// <param name="group">Its control group below the root of each hierarchy.</param>
     public static JsonObject Build(
         ContainerSpec spec, long? volumes, IEnumerable<string> first, IReadOnlyDictionary<string, string> variables,
-        (string Path, JsonArray Mounts) root, IEnumerable<(string Type, string Path)> shared, string group)
+        (string Path, JsonArray Mounts) root, IEnumerable<(string Type, string Path)> shared, string group, PodPolicy policy,
+        bool isImage = false)
     {
         var security = spec.Security;
-        var capabilities = Capabilities.Of(security);
+        var capabilities = Capabilities.Of(security, isImage);
         var linux = new JsonObject
         {
             ["cgroupsPath"] = group,
@@ -59,7 +68,8 @@ static class ContainerConfig
         {
             linux["readonlyPaths"] = Texts(ReadOnly);
             linux["maskedPaths"] = Texts(Masked);
-            if (!security.Unconfined) linux["seccomp"] = SeccompProfile.For(capabilities);
+            if (!security.Unconfined)
+                linux["seccomp"] = SeccompProfile.For(capabilities, policy.Keeps(LegacyBehaviors.WideSystemCalls));
         }
         return new JsonObject
         {
@@ -84,6 +94,11 @@ static class ContainerConfig
         var words = Texts(options.Split(','));
         return new JsonObject { ["source"] = source, ["destination"] = target, ["type"] = type, ["options"] = words };
     }
+
+    /// <summary>Covers a path with an empty directory or file.</summary>
+    public static JsonObject Mask(string target, bool isFolder) => isFolder
+        ? Mount("gossip", target, "tmpfs", "mode=755,size=1m")
+        : Mount("/dev/null", target, "bind", "bind,rprivate");
 
     /// <summary>The variables with which a container was started.</summary>
     /// <exception cref="IOException">There is none.</exception>

@@ -55,12 +55,18 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
         Add(At("tmp"), "/tmp", Bind, "bind,nosuid,nodev");
         AddProgram(machine, hidden);
         Add(folder.WorkPath, folder.WorkPath, Bind, "bind");
-        foreach (var mount in spec.Mounts)
+        var masks = volumes.MasksOf(spec);
+        foreach (var mount in spec.Mounts.OrderBy(mount => mount.Path.TrimEnd('/').Count(letter => letter == '/'))) // parents first
         {
             var source = volumes.Source(mount);
             Add(source, mount.Path, Bind, (Directory.Exists(source) ? "rbind" : "bind")
                 + (volumes.IsReadOnly(mount) ? ",ro" : ""), mount.Propagation);
         }
+        Hide(masks);
+        // A unit mounts /var, in which the mask of the data directory covers these again.
+        bool IsMasked(string path) => masks.Exists(mask => HiddenPaths.Below(path, mask.Path) is not null);
+        if (IsMasked(VolumeCalls.RealPath(AppContext.BaseDirectory))) AddProgram(machine, hidden);
+        if (IsMasked(folder.WorkPath)) Add(folder.WorkPath, folder.WorkPath, Bind, "bind");
         if (!spec.Mounts.Any(mount => mount.Path == spec.MessagePath)) Add(MessageFile.Make(folder.Path), spec.MessagePath, Bind, "bind");
         return mounts;
     }
@@ -107,9 +113,7 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
 
     void Hide(IEnumerable<(string Path, bool IsFolder)> places)
     {
-        foreach (var (path, isFolder) in places)
-            if (isFolder) Add("gossip", path, "tmpfs", "mode=755,size=1m");
-            else Add("/dev/null", path, Bind, "bind");
+        foreach (var (path, isFolder) in places) mounts.Add((JsonNode)ContainerConfig.Mask(path, isFolder));
     }
 
     void AddKernels(bool isPrivileged)

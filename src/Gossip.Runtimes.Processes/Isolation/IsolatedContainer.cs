@@ -69,8 +69,9 @@ static class IsolatedContainer
         if (Directory.Exists(state)) Directory.Delete(state, recursive: true); // of the attempt before
         var layer = memory.NewLayer(spec.Name);
         var mounts = new ContainerRoot(folder, context.Hidden).Make(pod.Launch, spec, pod.Volumes, pod.Ip, memory, layer);
-        ContainerConfig.Write(
-            folder, spec, pod.Launch.Template.FsGroup, first, variables, (layer.Root, mounts), Entered(pod, spec), group.Path);
+        var config = ContainerConfig.Build(
+            spec, pod.Launch.Template.FsGroup, first, variables, (layer.Root, mounts), Entered(pod, spec), group.Path, pod.Policy);
+        ContainerConfig.Write(folder, ContainerConfig.Complete(config, context, pod, spec, asked));
         group.Remove();
         group.Create();
         group.Limit(spec.Requests, spec.Limits);

@@ -53,7 +53,8 @@ static class TestContainer
         var mounts = new JsonArray(ContainerConfig.Mount("proc", "/proc", "proc", "nosuid"));
         var spec = new ContainerSpec(Name, "", [], [], [], "", [], Resources.Zero, Resources.Zero);
         string[] first = [ContainerShell.ShellPath, "-c", ":"];
-        ContainerConfig.Write(folder, spec, volumes: null, first, new Dictionary<string, string>(), (layer.Root, mounts), [], group.Path);
+        ContainerConfig.Write(folder, ContainerConfig.Build(
+            spec, volumes: null, first, new Dictionary<string, string>(), (layer.Root, mounts), [], group.Path, PodPolicy.Default));
         layer.Mount();
         string[] command = [runc, "--root", memory.StateOf(Name), "run", "--bundle", folder.Path, Name];
         return Tool.RunAsync(command, "", Timeout).GetAwaiter().GetResult();

@@ -4,6 +4,11 @@ using Gossip.Core.Ports;
 
 namespace Gossip.Runtimes.Volumes;
 
+/// <param name="Group">Who may read the files as well; null for nobody but their owner and whom the mode lets.</param>
+/// <param name="Private">The files that others may not read.</param>
+/// <param name="User">Who owns those; null for the node's user.</param>
+sealed record FileOwners(long? Group, int DirectoryMode, ImmutableArray<string> Private, long? User);
+
 /// <summary>
 /// Puts a volume's files in place all at once, as Kubernetes does: they are written into a folder of their own, and
 /// <c>..data</c>, a link to the current folder, is turned to it in one step. What a container sees under the plain names are
@@ -14,8 +19,7 @@ static class FileTree
     const string Current = "..data";
     const string Next = "..data_next";
 
-    /// <param name="group">Who may read them as well; null for nobody but their owner and whom the mode lets.</param>
-    public static void Write(string volume, ImmutableArray<VolumeFile> files, long? group)
+    public static void Write(string volume, ImmutableArray<VolumeFile> files, FileOwners owners)
     {
         var current = Path.Combine(volume, Current);
         var old = new FileInfo(current).LinkTarget;
@@ -25,8 +29,8 @@ static class FileTree
         var version = FormattableString.Invariant($"..{number}");
         var folder = Path.Combine(volume, version);
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true); // from a write that was cut short
-        NewFolder(folder, group);
-        foreach (var file in files) WriteFile(folder, file, group);
+        NewFolder(folder, owners);
+        foreach (var file in files) WriteFile(folder, file, owners);
 
         // New names are linked before the swap and old ones unlinked after it. A dangling link reads as a missing file,
         // so for a reader the set of files changes in the same step as their content.
@@ -41,7 +45,7 @@ static class FileTree
         if (old is not null) Directory.Delete(Path.Combine(volume, old), recursive: true);
     }
 
-    static void WriteFile(string folder, VolumeFile file, long? group)
+    static void WriteFile(string folder, VolumeFile file, FileOwners owners)
     {
         var parts = file.Path.Split('/');
         if (file.Path.Contains('\0') || parts.Any(part => part is "" or "." or ".."))
@@ -49,19 +53,22 @@ static class FileTree
         foreach (var part in parts[..^1])
         {
             folder = Path.Combine(folder, part);
-            if (!Directory.Exists(folder)) NewFolder(folder, group);
+            if (!Directory.Exists(folder)) NewFolder(folder, owners);
         }
         var path = Path.Combine(folder, parts[^1]);
         File.WriteAllBytes(path, file.Content.Span);
-        if (group is { } reader) VolumeCalls.ChangeGroup(path, reader);
-        VolumeCalls.Chmod(path, group is null ? file.Mode : file.Mode | 0b100_000); // g+r
+        var isPrivate = owners.Private.Contains(file.Path);
+        var mode = isPrivate ? 0b110_000_000 : file.Mode; // 600
+        if (isPrivate && owners.User is { } user) VolumeCalls.ChangeUser(path, user);
+        if (owners.Group is { } reader) VolumeCalls.ChangeGroup(path, reader);
+        VolumeCalls.Chmod(path, owners.Group is null ? mode : mode | 0b100_100_000); // ug+r
     }
 
-    static void NewFolder(string folder, long? group)
+    static void NewFolder(string folder, FileOwners owners)
     {
         Directory.CreateDirectory(folder);
-        if (group is { } reader) VolumeCalls.ChangeGroup(folder, reader);
-        VolumeCalls.Chmod(folder, PodVolumes.ReadableFolder);
+        if (owners.Group is { } reader) VolumeCalls.ChangeGroup(folder, reader);
+        VolumeCalls.Chmod(folder, owners.DirectoryMode);
     }
 
     static void LinkNames(string volume, HashSet<string> names)

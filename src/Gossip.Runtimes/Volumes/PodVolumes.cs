@@ -18,16 +18,25 @@ sealed class VolumeError(string message) : Exception(message)
 /// A pod's volumes on this machine: folders below the pod's own, or the host's paths. They live as long as the pod's
 /// folder; <see cref="PodFolder.Delete"/> ends them.
 /// </summary>
-sealed class PodVolumes(PodFolder folder, PodTemplate template)
+sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy)
 {
     internal const int ReadableFolder = 0b111_101_101; // 755
     const int OpenFolder = 0b111_111_111; // 777: whoever a container runs as, the volume is its own
     const int ReadableFile = 0b110_100_100; // 644
     const int KeepsGroup = 0b010_000_000_000; // setgid: what is made in it belongs to its group too
+    const int Sticky = 0b001_000_000_000; // as a new tmpfs is
+
+    readonly HostPathMasks masks = new(template, policy);
+
+    bool IsLegacy => policy.Keeps(LegacyBehaviors.VolumeOwners);
+
+    /// <summary>Only root can give files away.</summary>
+    bool SetsOwners => !IsLegacy && OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess;
 
     /// <exception cref="VolumeError">One cannot be had on this node.</exception>
     public void Create(ImmutableArray<VolumeFiles> files)
     {
+        masks.Check();
         foreach (var volume in template.Volumes) Guard(volume, () => Create(volume));
         Update(files);
     }
@@ -38,7 +47,18 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
     {
         foreach (var content in files)
             if (Find(content.Volume) is FilesVolume volume)
-                Guard(volume, () => FileTree.Write(folder.VolumePath(volume.Name), content.Files, template.FsGroup));
+                Guard(volume, () => FileTree.Write(folder.VolumePath(volume.Name), content.Files, OwnersOf(volume)));
+    }
+
+    /// <inheritdoc cref="HostPathMasks.Of"/>
+    public List<(string Path, bool IsFolder)> MasksOf(ContainerSpec container) => masks.Of(container, Source);
+
+    /// <summary>For masks.</summary>
+    public string EmptyDirectory()
+    {
+        var path = Path.Combine(folder.Path, "empty");
+        VolumeCalls.MakeFolder(path, ReadableFolder);
+        return path;
     }
 
     /// <summary>A container as it starts: its mounts name their parts of volumes by its variables.</summary>
@@ -68,12 +88,14 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             _ => folder.VolumePath(volume.Name),
         };
         if (volume is ClaimVolume && !Directory.Exists(whole)) throw Lost(volume, whole); // an engine would create it, empty
+        if (volume is HostPathVolume { Type: "", MustExist: false } && !IsLegacy) TryCreateHostPath(whole);
         if (mount.SubPath.Length == 0) return whole;
         var part = Path.Combine(whole, mount.SubPath);
+        if (VolumeCalls.Resolve(part) is null && volume is FilesVolume && !IsLegacy) return AbsentKey(volume);
         if (VolumeCalls.Resolve(part) is null && volume is not FilesVolume) Guard(volume, () => CreatePart(whole, mount.SubPath));
         var (root, found) = (VolumeCalls.Resolve(whole), VolumeCalls.Resolve(part));
         if (found is null) throw new VolumeError($"volume '{volume.Name}' has no '{mount.SubPath}'");
-        return found == root || found.StartsWith(root + "/", StringComparison.Ordinal)
+        return root is not null && HiddenPaths.Below(found, root) is not null
             ? found
             : throw new VolumeError($"'{mount.SubPath}' leads out of volume '{volume.Name}'");
     }
@@ -110,6 +132,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
         {
             if (host.MustExist && !Path.Exists(host.Path)) throw Lost(host, host.Path);
             CheckHostPath(host);
+            if (host.IsLocalVolume) GiveToGroup(host, host.Path);
             return;
         }
         if (!PodFolder.IsName(volume.Name)) throw new VolumeError($"'{volume.Name}' is not a valid volume name");
@@ -121,6 +144,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             var isBounded = ClaimImages.Possible && claim.Size.Value > 0 && !Directory.Exists(folder.ClaimPath(claim.Claim));
             if (isBounded || File.Exists(ImageOf(claim))) ClaimImages.Mount(ImageOf(claim), claim.Size, path);
             CreateClaim(FilesOf(claim));
+            GiveToGroup(claim, FilesOf(claim));
             return;
         }
         if (volume is NfsVolume share)
@@ -128,7 +152,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             NetworkMounts.Mount(share, path); // whose files they are says the server
             return;
         }
-        var mode = volume is FilesVolume ? ReadableFolder : OpenFolder;
+        var mode = ModeOf(volume);
         if (volume is EmptyDirVolume { InMemory: true } memory) MemoryMounts.Mount(path, mode, memory.SizeLimit?.Value);
         if (volume is FilesVolume { InMemory: true }) MemoryMounts.Mount(path, mode, size: null);
         if (template.FsGroup is { } group)
@@ -137,6 +161,62 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             mode |= KeepsGroup;
         }
         VolumeCalls.Chmod(path, mode);
+    }
+
+    int ModeOf(Volume volume) => volume switch
+    {
+        FilesVolume when IsLegacy => ReadableFolder,
+        _ when IsLegacy => OpenFolder,
+        EmptyDirVolume { InMemory: true } or FilesVolume { InMemory: true } or FilesVolume { IsProjected: true } => OpenFolder | Sticky,
+        _ => OpenFolder,
+    };
+
+    FileOwners OwnersOf(FilesVolume volume)
+    {
+        if (!SetsOwners) return new FileOwners(template.FsGroup, ReadableFolder, [], null);
+        var users = template.InitContainers.Concat(template.Containers).Select(container => container.Security.RunAsUser).Distinct();
+        var user = users.ToList() is [var only] ? only : null;
+        // A token is private as soon as the pod says who is to read it.
+        var tokens = user is null && template.FsGroup is null ? [] : volume.Sources.OfType<TokenSource>().Select(token => token.Path);
+        return new FileOwners(template.FsGroup, ReadableFolder | (template.FsGroup is null ? 0 : KeepsGroup), [.. tokens], user);
+    }
+
+    void GiveToGroup(Volume volume, string path)
+    {
+        if (SetsOwners && !volume.ReadOnly && template.FsGroup is { } group)
+            VolumeOwnership.GiveToGroup(path, group, template.ChangesGroupOnRootMismatch);
+    }
+
+    /// <summary>The kubelet mounts an empty directory, so a pod starts without an optional key.</summary>
+    string AbsentKey(Volume volume)
+    {
+        var path = folder.VolumePath($"{volume.Name}.absent");
+        Guard(volume, () =>
+        {
+            VolumeCalls.MakeFolder(path, ModeOf(volume) | (template.FsGroup is null ? 0 : KeepsGroup));
+            if (template.FsGroup is { } group) VolumeCalls.ChangeGroup(path, group);
+        });
+        return path;
+    }
+
+    static void TryCreateHostPath(string path)
+    {
+        try
+        {
+            CreateHostPath(path);
+        }
+        catch (Exception denied) when (denied is IOException or UnauthorizedAccessException)
+        {
+            // A plain process can do without it, and the other runtimes report that it is missing.
+        }
+    }
+
+    /// <summary>With its parents, and whatever the node's umask.</summary>
+    static void CreateHostPath(string path)
+    {
+        if (Path.Exists(path)) return;
+        CreateHostPath(Path.GetDirectoryName(path)!);
+        VolumeCalls.MakeFolder(path, ReadableFolder);
     }
 
     bool LocalClaimExists(ClaimVolume claim) => Directory.Exists(folder.ClaimPath(claim.Claim)) || File.Exists(ImageOf(claim));
@@ -167,9 +247,8 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
         var path = volume.Path;
         switch (volume.Type)
         {
-            case "DirectoryOrCreate" when !Directory.Exists(path):
-                Directory.CreateDirectory(path);
-                VolumeCalls.Chmod(path, ReadableFolder);
+            case "DirectoryOrCreate" when !Path.Exists(path):
+                CreateHostPath(path);
                 return;
             case "FileOrCreate" when !File.Exists(path):
                 File.WriteAllBytes(path, []);
@@ -183,7 +262,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
     }
 
     /// <summary>Step by step, each inside the volume: a link on the way must not lead the creation out of it.</summary>
-    static void CreatePart(string whole, string part)
+    void CreatePart(string whole, string part)
     {
         var root = VolumeCalls.Resolve(whole) ?? throw new VolumeError($"{whole} does not exist");
         var path = root;
@@ -192,11 +271,11 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template)
             path = Path.Combine(path, name);
             if (VolumeCalls.Resolve(path) is null)
             {
-                Directory.CreateDirectory(path);
-                VolumeCalls.Chmod(path, ReadableFolder);
+                if (OperatingSystem.IsLinux()) VolumeOwnership.CreateDirectory(root, path, IsLegacy ? ReadableFolder : null);
+                else VolumeCalls.MakeFolder(path, IsLegacy ? ReadableFolder : OpenFolder);
             }
             path = VolumeCalls.Resolve(path)!;
-            if (path != root && !path.StartsWith(root + "/", StringComparison.Ordinal)) return; // refused by the one who asked
+            if (HiddenPaths.Below(path, root) is null) return; // refused by the one who asked
         }
     }
 

@@ -16,6 +16,8 @@ static partial class VolumeCalls
     public static void ChangeOwner(string path, long user, long group) =>
         Throw(ChangeOwner(path, (uint)user, (uint)group), path, "chown");
 
+    public static void ChangeUser(string path, long user) => Throw(ChangeOwner(path, (uint)user, Unchanged), path, "chown");
+
     public static void ChangeGroup(string path, long group) => Throw(ChangeOwner(path, Unchanged, (uint)group), path, "chgrp");
 
     /// <summary>As rename(2): what is at <paramref name="to"/>, also a link to a folder, is replaced in one step.</summary>

@@ -9,7 +9,7 @@ using Gossip.Tests.Runtimes;
 namespace Gossip.Runtimes.Processes.Tests.Oci;
 
 /// <summary>The runtime contract over images, with a data directory of the test's own.</summary>
-public abstract class OciContract : PodVolumesContract
+public abstract class OciContract : PodPolicyContract
 {
     readonly DirectoryInfo data = Directory.CreateTempSubdirectory("gossip-oci-");
 
@@ -32,7 +32,7 @@ public abstract class OciContract : PodVolumesContract
             Images = Images,
             SetCondition = Conditions.Enqueue,
         };
-        return OciRuntime.TryCreate(Facts, Runc) ?? throw new InvalidOperationException(Conditions.Last().Message);
+        return OciRuntime.TryCreate(Facts, Runc, Policy) ?? throw new InvalidOperationException(Conditions.Last().Message);
     }
 
     protected override ContainerSpec Shell(string name, string script) =>

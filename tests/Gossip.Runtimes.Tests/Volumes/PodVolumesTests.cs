@@ -10,6 +10,7 @@ namespace Gossip.Runtimes.Tests.Volumes;
 public sealed class PodVolumesTests : IDisposable
 {
     readonly string root = Directory.CreateTempSubdirectory("gossip-volumes").FullName;
+    PodPolicy policy = PodPolicy.Default;
     PodFolder Folder => new(Path.Combine(root, "pod"));
 
     public void Dispose()
@@ -73,14 +74,63 @@ public sealed class PodVolumesTests : IDisposable
     }
 
     [Fact]
-    public void A_part_of_a_folder_is_made_and_a_part_of_files_must_be_there()
+    public void A_part_of_a_folder_is_made_and_an_absent_part_of_files_is_an_empty_directory()
     {
         var volumes = Of(new EmptyDirVolume("data", false, null), new FilesVolume("config", 0, false, []));
         volumes.Create([new("config", [File("redis.conf", "")])]);
 
         Assert.True(Directory.Exists(volumes.Source(new VolumeMount("data", "/data", "a/b", false))));
         Assert.EndsWith("/redis.conf", volumes.Source(new VolumeMount("config", "/redis.conf", "redis.conf", false)));
-        Assert.Throws<VolumeError>(() => volumes.Source(new VolumeMount("config", "/x", "absent", false)));
+        Assert.Empty(Directory.GetFileSystemEntries(volumes.Source(new VolumeMount("config", "/x", "absent", false))));
+    }
+
+    [Theory]
+    [InlineData(LegacyBehaviors.None, 0b111_111_111, true)]
+    [InlineData(LegacyBehaviors.VolumeOwners, 0b111_101_101, false)]
+    public void A_new_part_has_the_mode_of_its_volume_and_a_host_path_is_created(LegacyBehaviors legacy, int mode, bool isCreated)
+    {
+        policy = new PodPolicy([], legacy);
+        var volumes = Of(new EmptyDirVolume("data", false, null), new HostPathVolume("host", $"{root}/new/deep", ""));
+        volumes.Create([]);
+
+        Assert.Equal(mode, (int)new FileInfo(volumes.Source(new VolumeMount("data", "/data", "a/b", false))).UnixFileMode);
+        Assert.Equal(isCreated, Directory.Exists(volumes.Source(new VolumeMount("host", "/host", "", false))));
+    }
+
+    [Theory]
+    [SystemTest]
+    [InlineData(LegacyBehaviors.None, "2777 2770 660 600")]
+    [InlineData(LegacyBehaviors.VolumeOwners, "777 700 600 600")]
+    public void A_used_claim_is_given_to_the_fsGroup_and_no_link_is_followed(LegacyBehaviors legacy, string modes)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        var folder = new PodFolder($"{root}/pods/pod");
+        var template = Template(new ClaimVolume("data", "default/data"));
+        new PodVolumes(folder, template, policy).Create([]);
+        var claim = folder.ClaimPath("default/data");
+        OwnerOnly.CreateFolder($"{claim}/old");
+        foreach (var file in (string[])[$"{claim}/old/file", $"{root}/outside"]) OwnerOnly.Write(file, "");
+        System.IO.File.CreateSymbolicLink($"{claim}/link", $"{root}/outside");
+        new PodVolumes(folder, template with { FsGroup = 2000 }, new PodPolicy([], legacy)).Create([]);
+
+        string[] paths = [claim, $"{claim}/old", $"{claim}/old/file", $"{root}/outside"];
+        Assert.Equal(modes, string.Join(' ', paths.Select(path => Convert.ToString((int)new FileInfo(path).UnixFileMode, 8))));
+    }
+
+    [Theory]
+    [InlineData(LegacyBehaviors.None, "/", "/host", true)]
+    [InlineData(LegacyBehaviors.None, "/", "/host/", true)]
+    [InlineData(LegacyBehaviors.None, "/usr", "/host", false)]
+    [InlineData(LegacyBehaviors.VisibleNodeFiles, "/", "/host", false)]
+    public void The_node_s_data_is_masked_in_a_parent_directory(LegacyBehaviors legacy, string path, string target, bool isMasked)
+    {
+        policy = new PodPolicy([root], legacy);
+        var container = new ContainerSpec("main", "", [], [], [], "", [], Resources.Zero, Resources.Zero)
+        {
+            Mounts = [new("host", target, "", true)],
+        };
+
+        Assert.Equal(isMasked, Of(new HostPathVolume("host", path, "")).MasksOf(container).Contains(($"/host{root}", true)));
     }
 
     [Theory]
@@ -96,9 +146,11 @@ public sealed class PodVolumesTests : IDisposable
         else Assert.Contains("absent", Assert.Throws<VolumeError>(() => volumes.Create([])).Message);
     }
 
-    PodVolumes Of(params Volume[] volumes) => new(Folder, new PodTemplate(
+    PodVolumes Of(params Volume[] volumes) => new(Folder, Template(volumes), policy);
+
+    static PodTemplate Template(params Volume[] volumes) => new(
         1, Labels.Empty, Labels.Empty, [], Resources.Zero, Labels.Empty, [], [], "", "", PodRestartPolicy.Always, TimeSpan.Zero,
-        null) { Volumes = [.. volumes] });
+        null) { Volumes = [.. volumes] };
 
     string At(string volume, string path) => Path.Combine(Folder.VolumePath(volume), path);
     IEnumerable<string> Names(string volume) =>

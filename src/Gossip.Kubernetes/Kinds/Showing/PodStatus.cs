@@ -105,17 +105,7 @@ static class PodStatus
     }
 
     /// <summary>Guaranteed when every container has what it may have at most, best effort when none asks for anything.</summary>
-    public static string Quality(PodTemplate template)
-    {
-        var (all, none) = (true, true);
-        foreach (var container in template.InitContainers.Concat(template.Containers))
-        {
-            var (asked, most) = (container.Requests, container.Limits);
-            none &= asked.Cpu.Value == 0 && asked.Memory.Value == 0 && most.Cpu.Value == 0 && most.Memory.Value == 0;
-            all &= most.Cpu.Value > 0 && most.Memory.Value > 0 && asked.Cpu == most.Cpu && asked.Memory == most.Memory;
-        }
-        return none ? "BestEffort" : all ? "Guaranteed" : "Burstable";
-    }
+    public static string Quality(PodTemplate template) => Qos.ClassOf(template).ToString();
 
     static string Time(WallTime at) => ShownTime.Of(at.UnixMilliseconds);
 }

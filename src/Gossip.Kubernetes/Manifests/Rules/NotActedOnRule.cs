@@ -18,10 +18,8 @@ sealed class NotActedOnRule : ManifestRule
             "schedulerName=default-scheduler", "resourceClaims", "resources"),
         [typeof(V1PodOS)] = Of("name=linux"),
         [typeof(V1Container)] = Of("resizePolicy", "stdinOnce"),
-        [typeof(V1PodSecurityContext)] = Of(
-            "seLinuxOptions", "appArmorProfile", "windowsOptions", "fsGroupChangePolicy", "seLinuxChangePolicy",
-            "supplementalGroupsPolicy=Merge"),
-        [typeof(V1SecurityContext)] = Of("seLinuxOptions", "appArmorProfile", "windowsOptions", "procMount=Default"),
+        [typeof(V1PodSecurityContext)] = Of("seLinuxOptions", "windowsOptions", "seLinuxChangePolicy", "supplementalGroupsPolicy=Merge"),
+        [typeof(V1SecurityContext)] = Of("seLinuxOptions", "windowsOptions", "procMount=Default"),
         [typeof(V1SeccompProfile)] = Of("localhostProfile"),
         [typeof(V1GRPCAction)] = Of("mode"),
         [typeof(V1HTTPGetAction)] = Of("protocol"),

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Runtimes.Oci.Files;
+namespace Gossip.Runtimes.Volumes;
 
 /// <summary>The type bits of a file's mode.</summary>
 enum FileType
@@ -76,6 +76,9 @@ sealed partial class OpenFile : IDisposable
     public OpenFile? Find(string path, bool followsLast = true) =>
         TryOpen(Descriptor, path, PathOnly | (followsLast ? 0 : NoFollow), InRoot | NoMagicLinks) is { } found ? new(found) : null;
 
+    /// <summary>One entry of this directory; a link is not followed. Null if it is absent.</summary>
+    public OpenFile? Child(string name) => TryOpen(Descriptor, name, PathOnly | NoFollow, 0) is { } found ? new(found) : null;
+
     /// <summary>The entries of a directory, in order. Each is closed when the next is taken.</summary>
     public IEnumerable<(string Name, OpenFile File)> Entries()
     {
@@ -114,7 +117,9 @@ sealed partial class OpenFile : IDisposable
         ReadOnlySpan<ulong> how = [flags | CloseOnExec, 0, resolve];
         while (true)
         {
-            var descriptor = syscall(OpenAt2, directory, path, in how[0], (nuint)(how.Length * sizeof(ulong)));
+            var descriptor = resolve == 0
+                ? openat(directory, path, (int)how[0], 0) // also on kernels without openat2
+                : syscall(OpenAt2, directory, path, in how[0], (nuint)(how.Length * sizeof(ulong)));
             if (descriptor >= 0) return new SafeFileHandle(descriptor, ownsHandle: true);
             var error = Marshal.GetLastPInvokeError();
             if (error is NoEntry or NotDirectory) return null;
@@ -139,6 +144,9 @@ sealed partial class OpenFile : IDisposable
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial nint syscall(nint number, nint directory, string path, in ulong how, nuint size);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int openat(int directory, string path, int flags, uint mode);
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int statx(int directory, string path, int flags, uint mask, out Status status);

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Runtimes.Volumes;
 
-namespace Gossip.Runtimes.Processes.Isolation;
+namespace Gossip.Runtimes.Volumes;
 
 /// <summary>
 /// The files and folders of the machine that pods must not see, with every link in their paths followed. A file system may be
@@ -39,6 +38,24 @@ sealed class HiddenPaths
         let rest = Below(hidden.Inside, mount.Root)
         where rest is not null
         select (Join(mount.Path, rest), hidden.IsFolder);
+
+    /// <summary>What to cover in a recursive bind mount of a real path, relative to it. An empty path means all of it.</summary>
+    public List<(string Path, bool IsFolder)> Within(string source, ImmutableArray<MountPoint> mounts)
+    {
+        var shown = mounts.Where(mount => Below(mount.Path, source) is { Length: > 0 }).Append(AsMount(source, mounts));
+        var places = (from mount in shown
+                      from path in Cover(mount.Path) || CoverAll(mount) ? [mount.Path] : SeenAt(mount).Select(place => place.Path)
+                      where path == source || (Path.Exists(path) && MountOf(path, mounts).Device == mount.Device)
+                      select path).ToHashSet(StringComparer.Ordinal);
+        // Replacing a file, as a key rotation does, removes what is mounted on it. So a directory of only such files is covered whole.
+        places.UnionWith([.. places.Where(File.Exists).Select(path => Path.GetDirectoryName(path)!)
+            .Where(parent => Below(parent, source) is { Length: > 0 } && HoldsOnly(parent, places))]);
+        return [.. places.Where(path => !places.Any(other => Below(path, other) is { Length: > 0 }))
+            .Order(StringComparer.Ordinal).Select(path => (Below(path, source)!, Directory.Exists(path)))];
+    }
+
+    static bool HoldsOnly(string folder, HashSet<string> paths) =>
+        Directory.EnumerateFileSystemEntries(folder, "*", new EnumerationOptions { AttributesToSkip = 0 }).All(paths.Contains);
 
     /// <summary>The mount that shows a path: the longest, and of several at one place the last.</summary>
     public static MountPoint MountOf(string path, ImmutableArray<MountPoint> mounts) =>
