@@ -34,8 +34,12 @@ static class EngineDevices
         ];
     }
 
-    static async Task<bool> HasCdiAsync(Engine engine, CancellationToken cancel) =>
-        await engine.VersionAsync(cancel).ConfigureAwait(false) is { IsPodman: true } podman
-            ? System.Version.TryParse(podman.Release.Split('-')[0], out var release) && release >= new System.Version(5, 4)
-            : (await engine.InfoAsync(cancel).ConfigureAwait(false)).CDISpecDirs is { Count: > 0 };
+    /// <summary>An older Podman would ignore the request without a word.</summary>
+    static async Task<bool> HasCdiAsync(Engine engine, CancellationToken cancel)
+    {
+        if (!(await engine.VersionAsync(cancel).ConfigureAwait(false)).IsPodman)
+            return (await engine.InfoAsync(cancel).ConfigureAwait(false)).CDISpecDirs is { Count: > 0 };
+        var podman = await engine.AskAsync(token => engine.Client.System.GetVersionAsync(token), cancel).ConfigureAwait(false);
+        return System.Version.TryParse(podman.Version?.Split('-')[0], out var release) && release >= new System.Version(5, 4);
+    }
 }

@@ -9,6 +9,12 @@ namespace Gossip.Tests.Engines;
 /// <param name="machine">Words before a command that put it on another machine's network, where the engine is to be.</param>
 public sealed class DockerEngine(params string[] machine) : TestEngine
 {
+    static readonly Lazy<bool> hasCdi = new(() =>
+    {
+        using var help = Process.Start(new ProcessStartInfo("dockerd", "--help") { RedirectStandardOutput = true })!;
+        return help.StandardOutput.ReadToEnd().Contains("--cdi-spec-dir", StringComparison.Ordinal);
+    });
+
     static int engines;
 
     readonly int number = Interlocked.Increment(ref engines);
@@ -16,6 +22,9 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
 
     /// <summary>Why there can be none here; null when there can.</summary>
     public static string? Obstacle { get; } = Missing("dockerd", "containerd", "runc", "ip", "iptables");
+
+    /// <summary>Debian 12's does not, and that of scripts/test-current-docker does.</summary>
+    public static bool HasCdi => hasCdi.Value;
 
     string Bridge => FormattableString.Invariant($"gsp{Environment.ProcessId % 100_000}x{number}");
 
@@ -50,6 +59,7 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
         [
             .. machine, "dockerd", "--containerd", At("containerd.sock"), "--data-root", At("data"), "--exec-root", At("exec"),
             "--pidfile", At("engine.pid"), "--host", $"unix://{Socket}", "--live-restore", "--log-level", "warn",
+            .. HasCdi ? (string[])["--cdi-spec-dir", At("cdi")] : [],
             .. machine.Length == 0 ? (string[])["--bridge", Bridge, "--iptables=false"] : [],
         ]);
         await UntilAnswersAsync();

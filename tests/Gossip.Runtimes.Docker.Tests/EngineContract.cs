@@ -20,7 +20,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
     protected string Folder { get; } = Directory.CreateTempSubdirectory("gossip-docker-").FullName;
     protected virtual string EngineName => RuntimeNames.Docker;
     protected override string CdiDirectory => $"{engine.Folder}/cdi";
-    protected override bool HasCdi => false; // Debian 12's engines are too old
+    protected override bool HasCdi => EngineName == RuntimeNames.Docker && DockerEngine.HasCdi;
     protected TestEngine Engine => engine;
     protected EngineFixture Fixture => fixture;
 

@@ -43,9 +43,24 @@ public abstract class PodPolicyContract : PodVolumesContract
         await PrepareAsync(launch);
         await StartAsync(launch);
 
+        Assert.Equal("", (await Reports.Await<ContainerExited>(report => report.Container == "privileged")).Message);
         const string All = "state token key other state end\n";
         Assert.Equal(HasOwnFiles ? "other end\n" : All, await UntilSaidAsync(launch.Pod, "usual", "end\n"));
         Assert.Equal(All, await UntilSaidAsync(launch.Pod, "privileged", "end\n"));
+    }
+
+    /// <summary>As a unit mounts /var, which holds the data directory and so the pod's own working directory.</summary>
+    [Fact]
+    public async Task A_parent_of_the_node_s_files_can_be_mounted_at_its_own_path()
+    {
+        WriteMachine();
+        var parent = machine.Parent!.FullName;
+        var script = $"touch written && cat {At(Machine)}/lib/data/state {At(Machine)}/lib/other 2>/dev/null; echo end";
+        var launch = With(Launch(Shell("main", script) with { Mounts = [new("host", parent, "", false)] }), new HostPathVolume("host", parent, ""));
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+
+        Assert.Equal(HasOwnFiles ? "other end\n" : "state other end\n", await UntilSaidAsync(launch.Pod, "main", "end\n"));
     }
 
     [Theory]

@@ -35,11 +35,21 @@ looks_right_inside() {
   [ "$seen" = "$(</etc/debian_version)"$'\nno key\nno journal' ]
 }
 was_killed_for_memory() { kubectl get pod greedy -o jsonpath='{..terminated.reason}' | grep -q OOMKilled; }
+unit() { systemctl show --value --property "$1" gossip; }
+score_is() { [ "$(<"/proc/$1/oom_score_adj")" = "$2" ]; }
+spare_goes_first() { [ "$(kubectl logs spare)" = 1000 ]; }
+resolves() { resolvectl query "$1" && getent hosts "$1"; }
 
 check_pod() {
   check "the pod runs" eventually server
   check "it reaches its Service by name, and sees neither the key nor other processes" eventually looks_right_inside
   check "it has its limits" has_limits
+  check "the Guaranteed pod is killed late" score_is "$(server)" -997
+  check "the node is killed last" score_is "$(unit MainPID)" -999
+  check "the unit has no limit on tasks" test "$(unit TasksMax)" = infinity
+  check "the pod has an AppArmor profile" grep -x 'gossip-default (enforce)' "/proc/$(server)/attr/current"
+  check "systemd-resolved resolves a Service" eventually resolves web.default.svc.cluster.local
+  check "systemd-resolved resolves the API" eventually resolves kubernetes.default.svc.cluster.local
 }
 
 if [ -e /opt/rebooted ]; then
@@ -88,9 +98,18 @@ spec:
     image: none
     command: [tail, /dev/zero]
     resources: {limits: {memory: 32Mi}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: spare}
+spec:
+  runtimeClassName: process
+  restartPolicy: Never
+  containers: [{name: spare, image: none, command: [cat, /proc/self/oom_score_adj]}]
 YAML
 check_pod
 check "a pod above its memory limit is killed" eventually was_killed_for_memory
+check "a BestEffort pod is killed first" eventually spare_goes_first
 
 before=$(server)
 check "the unit restarts" sh -c 'systemctl daemon-reload && systemctl restart gossip'

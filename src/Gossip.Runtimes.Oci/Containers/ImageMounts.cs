@@ -65,7 +65,8 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
     void AddVolume(VolumeMount mount)
     {
         var source = pod.Volumes.Source(mount);
-        if (mount.SubPath.Length > 0) source = Pin(mount, source);
+        var isReplaceable = !Template.Volumes.Any(volume => volume is FilesVolume && volume.Name == mount.Volume);
+        if (mount.SubPath.Length > 0 && isReplaceable) source = Pin(mount, source);
         else if (pod.Volumes.IsFilledFromImage(mount) && !Directory.EnumerateFileSystemEntries(source).Any()) Fill(source, mount.Path);
         else if (!Path.Exists(source)) throw new VolumeError($"volume '{mount.Volume}': {source} does not exist on this node");
         Bind(source, mount.Path, pod.Volumes.IsReadOnly(mount), mount.Propagation);
@@ -116,7 +117,7 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
         var path = NextPath(scratch);
         File.WriteAllText(path, text);
         VolumeCalls.Chmod(path, ReadableFile);
-        Bind(path, target, spec.Security.ReadOnlyRoot);
+        Bind(path, target, spec.Security.ReadOnlyRoot && target != "/etc/hosts"); // as on the kubelet
     }
 
     void Bind(string source, string target, bool isReadOnly, string propagation = "") =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -12,6 +13,8 @@ namespace Gossip.Runtimes.Processes.Containers;
 /// </summary>
 static class PlainContainer
 {
+    const string SetScore = $"""echo "$0" 2>/dev/null >{OomScores.OwnFile}; exec "$@" """;
+
     /// <exception cref="StartError">It cannot be started here.</exception>
     public static async Task StartAsync(ContainerStart asked, ContainerSpec spec, ContainerFolder folder, ProcessPod pod)
     {
@@ -31,7 +34,7 @@ static class PlainContainer
     /// <summary>The words before a command that runc does not start, which would otherwise inherit the node's score.</summary>
     public static string[] WithOomScore(ProcessPod pod, ContainerSpec spec) =>
         OomScores.OfChild(pod.Launch.Template, spec, pod.Policy) is { } score
-            ? [ContainerShell.ShellPath, "-c", FormattableString.Invariant($"echo {score} >{OomScores.OwnFile}; exec \"$@\""), "gossip-start"]
+            ? [ContainerShell.ShellPath, "-c", SetScore, score.ToString(CultureInfo.InvariantCulture)]
             : [];
 
     /// <exception cref="StartError">It does not exist.</exception>

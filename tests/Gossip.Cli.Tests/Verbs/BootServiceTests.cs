@@ -8,6 +8,7 @@ public class BootServiceTests
         var unit = BootService.Systemd(["/opt/gossip", "run", "--label", "a=50% \"of\" $x"]).Content;
         Assert.Contains("""ExecStart="/opt/gossip" "run" "--label" "a=50%% \"of\" $$x" """.TrimEnd(), unit, StringComparison.Ordinal);
         Assert.Contains("Type=notify", unit, StringComparison.Ordinal);
+        Assert.Contains("TasksMax=infinity", unit, StringComparison.Ordinal);
         Assert.Contains("KillMode=process", unit, StringComparison.Ordinal);
     }
 

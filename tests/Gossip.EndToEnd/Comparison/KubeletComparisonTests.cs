@@ -55,14 +55,13 @@ public sealed class KubeletComparisonTests
         await File.WriteAllTextAsync($"{host}/all.yaml", text.Replace("$HOST", host).Replace("$IMAGE", image));
         await kubectl(["create", "--validate=false", "-f", $"{host}/all.yaml"]);
 
+        await LocalCluster.UntilAsync("all pods have completed", async () =>
+            await kubectl(["get", "pods", "--field-selector", "status.phase!=Succeeded", "-o", "jsonpath={.items[*].status}"]) is { Length: > 0 } left
+                ? throw new CommandFailed(left)
+                : true);
         List<string> lines = [];
         foreach (var pod in (await kubectl(["get", "pods", "-o", "jsonpath={.items[*].metadata.name}"])).Split(' '))
-        {
-            var log = "";
-            await LocalCluster.UntilAsync(
-                $"{pod} has run in {host}", async () => (log = await kubectl(["logs", pod])).EndsWith("end\n", StringComparison.Ordinal));
-            lines.AddRange(log.TrimEnd().Split('\n').Select(line => $"{pod}: {line}"));
-        }
+            lines.AddRange((await kubectl(["logs", pod])).TrimEnd().Split('\n').Select(line => $"{pod}: {line}"));
         return lines;
     }
 

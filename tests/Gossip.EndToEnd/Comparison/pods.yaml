@@ -1,4 +1,8 @@
 apiVersion: v1
+kind: ServiceAccount
+metadata: {name: app}
+---
+apiVersion: v1
 kind: ConfigMap
 metadata: {name: files}
 data: {a: text}
@@ -13,6 +17,7 @@ kind: Pod
 metadata: {name: guaranteed}
 spec:
   restartPolicy: Never
+  serviceAccountName: app
   containers:
   - name: main
     image: $IMAGE
@@ -25,6 +30,7 @@ kind: Pod
 metadata: {name: burstable}
 spec:
   restartPolicy: Never
+  serviceAccountName: app
   hostname: named
   containers:
   - name: main
@@ -37,6 +43,7 @@ kind: Pod
 metadata: {name: restricted}
 spec:
   restartPolicy: Never
+  serviceAccountName: app
   securityContext: {runAsUser: 101, runAsNonRoot: true, supplementalGroups: [7]}
   containers:
   - name: main
@@ -49,6 +56,7 @@ kind: Pod
 metadata: {name: privileged}
 spec:
   restartPolicy: Never
+  serviceAccountName: app
   containers:
   - name: main
     image: $IMAGE

@@ -19,6 +19,7 @@ kind: Pod
 metadata: {name: $NAME}
 spec:
   restartPolicy: Never
+  serviceAccountName: app
   securityContext: $CONTEXT
   volumes:
   - {name: empty, emptyDir: {}}
