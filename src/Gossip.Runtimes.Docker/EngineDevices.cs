@@ -20,7 +20,7 @@ static class EngineDevices
         var names = CdiDevices.Find(devices, policy.CdiDirectories, problem => report(CdiDevices.NotPassed, problem)).Names;
         if (!names.IsEmpty && !await HasCdiAsync(engine, cancel).ConfigureAwait(false))
         {
-            report(CdiDevices.NotPassed, "the engine does not support CDI: use Podman 5.4 or later, or Docker 25 or later with CDI enabled");
+            report(CdiDevices.NotPassed, "the engine lacks CDI: use Podman 5.4 or later, or Docker 25 or later with CDI enabled");
             names = [];
         }
         if (!names.IsEmpty) recipe.HostConfig!.DeviceRequests = [new DeviceRequest { Driver = "cdi", DeviceIDs = [.. names] }];

@@ -12,6 +12,9 @@ public sealed class DockerContractTests(DockerFixture fixture) : EngineHostContr
 {
     DockerEngine Docker => (DockerEngine)Engine;
 
+    /// <summary>Debian 12's Docker gives a privileged container every capability, and fails where root lacks one.</summary>
+    protected override bool RunsPrivileged => DockerEngine.HasCdi;
+
     [Fact]
     public async Task An_engine_that_is_killed_and_returns_finds_its_pods_adopted_and_not_restarted()
     {

@@ -87,8 +87,8 @@ public abstract class EngineHostContract(EngineFixture fixture) : EngineImagesCo
         var folder = PodFolder.Of(Folder, launch.Pod);
         var options = new DockerRuntimeOptions(Folder, NodeId.Of("node-1"), Engine.Endpoint, "") { Name = EngineName };
         var recipe = Recipe.Container(
-            launch, spec, ContainerStart.Bare("main", 0), new ImageInspectResponse(), new PodVolumes(folder, launch.Template, PodPolicy.Default),
-            [],
+            launch, spec, ContainerStart.Bare("main", 0), new ImageInspectResponse(),
+            new PodVolumes(folder, launch.Template, PodPolicy.Default), [],
             await IdAsync(launch, ""), Path.GetFileName(folder.Path), new ContainerLabels(options.Node.ToString(), Folder), options,
             relabel: true);
         var id = (await Engine.Client.Containers.CreateContainerAsync(recipe)).ID;

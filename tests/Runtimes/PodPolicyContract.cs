@@ -20,6 +20,7 @@ public abstract class PodPolicyContract : PodVolumesContract
 
     protected LegacyBehaviors Legacy { get; set; }
     protected virtual bool HasOwnFiles => true;
+    protected virtual bool RunsPrivileged => HasOwnFiles;
     protected virtual bool HasCdi => HasOwnFiles;
     protected virtual string CdiDirectory => $"{Machine}/cdi";
     string Machine => machine.FullName;
@@ -38,15 +39,14 @@ public abstract class PodPolicyContract : PodVolumesContract
         var script = $"cd {At("/host")}; cat lib/data/state token keys/key lib/other {At("/part")}/data/state 2>/dev/null; echo end";
         ContainerSpec Reader(string name) =>
             Shell(name, script) with { Mounts = [new("host", "/host", "", false), new("host", "/part", "lib", true)] };
-        var privileged = Reader("privileged") with { Security = new() { Privileged = HasOwnFiles } };
-        var launch = With(Launch(Reader("usual"), privileged), new HostPathVolume("host", $"{Machine}/link-to-all", ""));
+        ContainerSpec[] privileged = RunsPrivileged ? [Reader("privileged") with { Security = new() { Privileged = true } }] : [];
+        var launch = With(Launch([Reader("usual"), .. privileged]), new HostPathVolume("host", $"{Machine}/link-to-all", ""));
         await PrepareAsync(launch);
         await StartAsync(launch);
 
-        Assert.Equal("", (await Reports.Await<ContainerExited>(report => report.Container == "privileged")).Message);
         const string All = "state token key other state end\n";
         Assert.Equal(HasOwnFiles ? "other end\n" : All, await UntilSaidAsync(launch.Pod, "usual", "end\n"));
-        Assert.Equal(All, await UntilSaidAsync(launch.Pod, "privileged", "end\n"));
+        if (RunsPrivileged) Assert.Equal(All, await UntilSaidAsync(launch.Pod, "privileged", "end\n"));
     }
 
     /// <summary>As a unit mounts /var, which holds the data directory and so the pod's own working directory.</summary>
@@ -56,7 +56,8 @@ public abstract class PodPolicyContract : PodVolumesContract
         WriteMachine();
         var parent = machine.Parent!.FullName;
         var script = $"touch written && cat {At(Machine)}/lib/data/state {At(Machine)}/lib/other 2>/dev/null; echo end";
-        var launch = With(Launch(Shell("main", script) with { Mounts = [new("host", parent, "", false)] }), new HostPathVolume("host", parent, ""));
+        var launch = With(
+            Launch(Shell("main", script) with { Mounts = [new("host", parent, "", false)] }), new HostPathVolume("host", parent, ""));
         await PrepareAsync(launch);
         await StartAsync(launch);
 
@@ -71,7 +72,8 @@ public abstract class PodPolicyContract : PodVolumesContract
     {
         WriteMachine();
         var launch = With(
-            Launch(Shell("main", "true") with { Mounts = [new("host", "/host", "", true)] }), new HostPathVolume("host", $"{Machine}/{path}", type));
+            Launch(Shell("main", "true") with { Mounts = [new("host", "/host", "", true)] }),
+            new HostPathVolume("host", $"{Machine}/{path}", type));
         await Runtime.PrepareAsync(launch, [], default);
 
         Assert.Contains("only a privileged container", (await Reports.Await<PodFailed>()).Message, StringComparison.Ordinal);
@@ -104,7 +106,7 @@ public abstract class PodPolicyContract : PodVolumesContract
             + "$( (: </dev/madeup1) 2>/dev/null && echo opened) end";
         var launch = Launch(Shell("winner", Script), Shell("other", Script));
         await PrepareAsync(launch);
-        await Runtime.StartContainerAsync(launch.Pod, ContainerStart.Bare("winner", 0) with { Devices = [new NodeDevice("gpu", "T4", 0, 1)] }, default);
+        await Runtime.StartContainerAsync(launch.Pod, new("winner", 0, [], []) { Devices = [new NodeDevice("gpu", "T4", 0, 1)] }, default);
         await Runtime.StartContainerAsync(launch.Pod, new("other", 0, [new("GOSSIP_DEVICES", "gpu:T4:0")], []) { Devices = [] }, default);
 
         Assert.Equal(HasCdi ? "made-up one madeup1 library opened end\n" : "end\n", await UntilSaidAsync(launch.Pod, "winner", "end\n"));

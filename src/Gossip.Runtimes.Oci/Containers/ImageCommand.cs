@@ -25,12 +25,13 @@ sealed record ImageCommand(ImmutableArray<string> Arguments, IReadOnlyDictionary
         if (arguments is [] or ["", ..])
             throw new CreateError(CreateError.Failed, "no command specified: the image has no entrypoint or cmd, so set `command`");
 
-        var variables = new OrderedDictionary<string, string>(StringComparer.Ordinal) { ["PATH"] = DefaultPath, ["HOSTNAME"] = hostname };
+        var variables = new OrderedDictionary<string, string>(StringComparer.Ordinal) { ["PATH"] = DefaultPath };
         if (spec.Terminal) variables["TERM"] = "xterm";
         foreach (var entry in image.Environment)
             if (entry.Split('=', 2) is [{ Length: > 0 } name, var value]) variables[name] = value;
         if (legacy.HasFlag(LegacyBehaviors.PodHostname)) variables["HOSTNAME"] = hostname;
         foreach (var (name, value) in start.Environment) variables[name] = value;
+        variables.TryAdd("HOSTNAME", hostname);
         variables.TryAdd("HOME", home);
 
         var directory = spec.WorkingDirectory.Length > 0 ? spec.WorkingDirectory : image.WorkingDirectory;

@@ -18,8 +18,8 @@ static class CdiEdits
         }
         catch (Exception error) when (error is InvalidOperationException or FormatException or OverflowException or IOException)
         {
-            throw new CreateError(
-                CreateError.Failed, $"cannot pass {string.Join(", ", devices.Names)}: {error.Message}. Generate its CDI specification again");
+            var names = string.Join(", ", devices.Names);
+            throw new CreateError(CreateError.Failed, $"cannot pass {names}: {error.Message}. Generate its CDI specification again");
         }
     }
 
@@ -41,7 +41,8 @@ static class CdiEdits
         }
         foreach (var hook in Items(edits["hooks"]))
         {
-            var added = new JsonObject { ["path"] = Text(hook, "path"), ["args"] = hook["args"]?.DeepClone(), ["env"] = hook["env"]?.DeepClone() };
+            var added = new JsonObject { ["path"] = Text(hook, "path"), ["args"] = hook["args"]?.DeepClone() };
+            added["env"] = hook["env"]?.DeepClone();
             if (Number(hook["timeout"]) is { } timeout) added["timeout"] = timeout;
             List(config["hooks"] ??= new JsonObject(), Text(hook, "hookName")).Add((JsonNode)added);
         }

@@ -26,12 +26,13 @@ sealed record CdiDevices(ImmutableArray<string> Names, ImmutableArray<JsonObject
     {
         if (devices is not { IsEmpty: false } wanted) return None;
         List<string> errors = [];
-        var known = directories.Reverse().SelectMany(directory => ReadAll(directory, errors)).DistinctBy(one => (one.Kind, one.Name)).ToList();
+        var known = directories.Reverse().SelectMany(directory => ReadAll(directory, errors))
+            .DistinctBy(one => (one.Kind, one.Name)).ToList();
         List<Entry> found = [];
         foreach (var (kind, model, index, number) in wanted)
         {
             string[] names = [FormattableString.Invariant($"{model}-{index}"), FormattableString.Invariant($"{number}")];
-            var matches = names.Select(name => known.FindAll(one => one.Name == name && one.Kind.Split('/') is [_, var last] && last == kind))
+            var matches = names.Select(name => known.FindAll(one => one.Name == name && one.Kind.Split('/')[^1] == kind))
                 .FirstOrDefault(list => list.Count > 0) ?? [];
             if (matches is not [var match])
             {

@@ -23,7 +23,8 @@ public sealed class KubeletComparisonTests
         await using var link = await Link.CreateAsync(1);
         await using var other = await Link.CreateAsync(1);
         await using var registry = await FakeRegistry.StartAsync();
-        using IDisposable forward = link.Machines[0].Forward(registry.Url.Port), otherForward = other.Machines[0].Forward(registry.Url.Port);
+        using var forward = link.Machines[0].Forward(registry.Url.Port);
+        using var otherForward = other.Machines[0].Forward(registry.Url.Port);
         var image = await AddImageAsync(registry);
         await using var kubernetes = new RealKubernetes(other.Machines[0], registry);
         await using var gossip = await MachineCluster.StartAsync(link, hasUsers: true);
@@ -55,10 +56,9 @@ public sealed class KubeletComparisonTests
         await File.WriteAllTextAsync($"{host}/all.yaml", text.Replace("$HOST", host).Replace("$IMAGE", image));
         await kubectl(["create", "--validate=false", "-f", $"{host}/all.yaml"]);
 
+        string[] unfinished = ["get", "pods", "--field-selector", "status.phase!=Succeeded", "-o", "jsonpath={.items[*].status}"];
         await LocalCluster.UntilAsync("all pods have completed", async () =>
-            await kubectl(["get", "pods", "--field-selector", "status.phase!=Succeeded", "-o", "jsonpath={.items[*].status}"]) is { Length: > 0 } left
-                ? throw new CommandFailed(left)
-                : true);
+            await kubectl(unfinished) is { Length: > 0 } statuses ? throw new CommandFailed(statuses) : true);
         List<string> lines = [];
         foreach (var pod in (await kubectl(["get", "pods", "-o", "jsonpath={.items[*].metadata.name}"])).Split(' '))
             lines.AddRange((await kubectl(["logs", pod])).TrimEnd().Split('\n').Select(line => $"{pod}: {line}"));

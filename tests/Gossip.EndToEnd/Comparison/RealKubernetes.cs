@@ -10,6 +10,9 @@ sealed class RealKubernetes : IAsyncDisposable
     static readonly string Programs = Path.Combine(
         Environment.GetEnvironmentVariable("GOSSIP_KUBERNETES") is { Length: > 0 } path ? path : "/opt/gossip-tools/kubernetes", "bin");
 
+    static readonly string[] Needed =
+        [$"{Programs}/kubelet", $"{Programs}/etcd", "/usr/bin/containerd", "/usr/lib/cni/ptp", "/usr/bin/openssl", "/bin/busybox"];
+
     readonly DirectoryInfo state = Directory.CreateTempSubdirectory("gossip-kubernetes-");
     readonly NetworkNamespace machine;
     readonly Process process;
@@ -33,15 +36,14 @@ sealed class RealKubernetes : IAsyncDisposable
     }
 
     /// <summary>Why it cannot run here; null if it can.</summary>
-    public static string? Obstacle { get; } = Link.Obstacle
-        ?? ((string[])[$"{Programs}/kubelet", $"{Programs}/etcd", "/usr/bin/containerd", "/usr/lib/cni/ptp", "/usr/bin/openssl", "/bin/busybox"])
+    public static string? Obstacle { get; } = Link.Obstacle ?? Needed
         .Where(file => !File.Exists(file)).Select(file => $"{file} is missing: run scripts/install-test-tools").FirstOrDefault();
 
     public async Task UntilReadyAsync()
     {
         await LocalCluster.UntilAsync("the API server is ready", async () => await KubectlAsync("get", "--raw", "/readyz") == "ok");
-        await LocalCluster.UntilAsync("the node takes pods", async () =>
-            await KubectlAsync("get", "node/node-1", "serviceaccount/default", "configmap/kube-root-ca.crt", "-o", "jsonpath={..taints}") == "");
+        await LocalCluster.UntilAsync("the node takes pods", async () => await KubectlAsync(
+            "get", "node/node-1", "serviceaccount/default", "configmap/kube-root-ca.crt", "-o", "jsonpath={..taints}") == "");
     }
 
     public Task<string> KubectlAsync(params string[] words) =>
