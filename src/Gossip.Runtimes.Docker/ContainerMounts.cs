@@ -19,10 +19,11 @@ static class ContainerMounts
         EngineVersion? version)
     {
         (List<Mount> mounts, List<string> binds) = ([], []);
-        foreach (var mount in container.Mounts)
+        foreach (var (index, mount) in container.Mounts.Index())
         {
             var isOurs = template.Volumes.FirstOrDefault(volume => volume.Name == mount.Volume) is not (HostPathVolume or NfsVolume);
-            Add(volumes.Source(mount), mount.Path, volumes.IsReadOnly(mount), mount.Propagation, isOurs);
+            var source = volumes.PinnedSource(mount, volumes.PinPath(container, index));
+            Add(source, mount.Path, volumes.IsReadOnly(mount), mount.Propagation, isOurs);
         }
         // Not a tmpfs, into which Podman would copy the files that it covers.
         foreach (var (at, isFolder) in volumes.MasksOf(container))

@@ -52,7 +52,7 @@ sealed class ImageCollector(
     /// <param name="credentials">Those of the pod for the image's registry.</param>
     public bool IsOpenTo(ImageInspectResponse image, PodLaunch launch, IEnumerable<RegistryCredential> credentials)
     {
-        if (options.Legacy.HasFlag(LegacyBehaviors.SharedImages)) return true;
+        if (options.Policy.Keeps(LegacyBehaviors.SharedImages)) return true;
         // The engine lists an image just before its pull is recorded.
         var isArriving = NamesOf(image.RepoTags, image.RepoDigests).Any(name => pulls.GetValueOrDefault(NodeImages.IdOf(name)) > 0);
         var isRecorded = access.IsRecorded(image.ID);

@@ -184,7 +184,9 @@ sealed class RunOptions
         var found = known ?? ClusterKey.Find(parsed.GetValue(key), parsed.GetValue(keyFile), address, options.Cluster);
         options.Keyring = found.Keyring;
         var audit = parsed.GetValue(auditLog);
-        foreach (var file in (string?[])[found.File, parsed.GetValue(tokenFile), audit, audit is null ? null : $"{audit}.1"])
+        // An installed node's whole directory, because a mask on the key file would not survive its rotation.
+        var keyPath = found.File == Setup.NodePaths.Current.KeyFile ? Setup.NodePaths.Current.Config : found.File;
+        foreach (var file in (string?[])[keyPath, parsed.GetValue(tokenFile), audit, audit is null ? null : $"{audit}.1"])
             if (file is not null) options.HiddenFromPods.Add(Path.GetFullPath(file));
         options.Timings = parsed.GetValue(profile) == "local" ? NodeTimings.Local : NodeTimings.Lan;
         if (parsed.GetValue(partitionGrace) is { } grace)

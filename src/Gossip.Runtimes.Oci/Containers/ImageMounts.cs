@@ -64,26 +64,10 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
 
     void AddVolume(VolumeMount mount)
     {
-        var source = pod.Volumes.Source(mount);
-        var isReplaceable = !Template.Volumes.Any(volume => volume is FilesVolume && volume.Name == mount.Volume);
-        if (mount.SubPath.Length > 0 && isReplaceable) source = Pin(mount, source);
-        else if (pod.Volumes.IsFilledFromImage(mount) && !Directory.EnumerateFileSystemEntries(source).Any()) Fill(source, mount.Path);
+        var source = pod.Volumes.PinnedSource(mount, NextPath(staging));
+        if (pod.Volumes.IsFilledFromImage(mount) && !Directory.EnumerateFileSystemEntries(source).Any()) Fill(source, mount.Path);
         else if (!Path.Exists(source)) throw new VolumeError($"volume '{mount.Volume}': {source} does not exist on this node");
         Bind(source, mount.Path, pod.Volumes.IsReadOnly(mount), mount.Propagation);
-    }
-
-    /// <summary>Mounts a subPath where no container can replace it with a link before runc has used it.</summary>
-    string Pin(VolumeMount mount, string source)
-    {
-        var whole = VolumeCalls.RealPath(pod.Volumes.Source(mount with { SubPath = "" }));
-        using var volume = OpenFile.At(whole);
-        using var part = volume.Find(Path.GetRelativePath(whole, source))
-            ?? throw new VolumeError($"volume '{mount.Volume}' has no '{mount.SubPath}'");
-        var pinned = NextPath(staging);
-        OwnerOnly.CreateFolder(part.Type == FileType.Directory ? pinned : staging);
-        if (part.Type != FileType.Directory) OwnerOnly.Write(pinned, "");
-        VolumeCalls.Bind(part.Path, pinned);
-        return pinned;
     }
 
     /// <summary>One at or below a mount of the manifest is left out: it would hide the volume that is meant to keep the data.</summary>

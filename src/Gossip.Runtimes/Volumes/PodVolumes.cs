@@ -100,6 +100,33 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
             : throw new VolumeError($"'{mount.SubPath}' leads out of volume '{volume.Name}'");
     }
 
+    /// <summary>
+    /// Like <see cref="Source"/>, but a subPath is mounted at <paramref name="pin"/> if the node is root. Otherwise a running container could
+    /// replace it with a link to the machine's files before the runtime has used it.
+    /// </summary>
+    /// <inheritdoc cref="Source" path="/exception"/>
+    public string PinnedSource(VolumeMount mount, string pin)
+    {
+        var source = Source(mount);
+        if (mount.SubPath.Length == 0 || !MemoryMounts.Possible || Find(mount.Volume) is not ({ } volume and not FilesVolume)) return source;
+        Guard(volume, () =>
+        {
+            var whole = VolumeCalls.RealPath(Source(mount with { SubPath = "" }));
+            using var root = OpenFile.At(whole);
+            using var part = root.Find(Path.GetRelativePath(whole, source))
+                ?? throw new VolumeError($"volume '{mount.Volume}' has no '{mount.SubPath}'");
+            VolumeCalls.Unbind(pin); // of the container's last start
+            OwnerOnly.CreateFolder(part.Type == FileType.Directory ? pin : Path.GetDirectoryName(pin)!);
+            if (part.Type != FileType.Directory && !File.Exists(pin)) OwnerOnly.Write(pin, "");
+            VolumeCalls.Bind(part.Path, pin);
+        });
+        return pin;
+    }
+
+    /// <summary>For a runtime that needs the pin until the pod is removed.</summary>
+    public string PinPath(ContainerSpec container, int mount) =>
+        Path.Combine(folder.Path, "subpaths", FormattableString.Invariant($"{container.Name}.{mount}"));
+
     /// <summary>Files are the cluster's to change, not the containers'.</summary>
     public bool IsReadOnly(VolumeMount mount) => mount.ReadOnly || Find(mount.Volume) is FilesVolume or { ReadOnly: true };
 

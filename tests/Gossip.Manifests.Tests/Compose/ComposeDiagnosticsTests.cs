@@ -23,7 +23,7 @@ public class ComposeDiagnosticsTests
     [InlineData("depends_on: [db]", "is not a service")]
     [InlineData("extends: web", "forms a cycle")]
     [InlineData("env_file: gone.env", "services.web.env_file: names /app/gone.env")]
-    [InlineData("security_opt: ['apparmor=strict']", "is not supported")]
+    [InlineData("security_opt: ['seccomp=strict.json']", "is not supported")]
     [InlineData("network_mode: 'service:vpn'", "a pod of its own")]
     [InlineData("restart: sometimes", "must be \"no\", always")]
     [InlineData("deploy: {placement: {constraints: [engine.labels.a==b]}}", "compare node.hostname")]

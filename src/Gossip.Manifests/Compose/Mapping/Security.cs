@@ -25,13 +25,19 @@ sealed class Security(Service service, Diagnostics diagnostics)
                 case "seccomp:unconfined":
                     (context ??= [])["seccompProfile"] = Map(("type", "Unconfined"));
                     break;
+                case "apparmor:unconfined":
+                    (context ??= [])["appArmorProfile"] = Map(("type", "Unconfined"));
+                    break;
+                case var text when text.Split(':', 2) is ["apparmor", { Length: > 0 } profile]:
+                    (context ??= [])["appArmorProfile"] = Map(("type", "Localhost"), ("localhostProfile", profile));
+                    break;
                 case "no-new-privileges:false":
                     break;
-                case "apparmor:unconfined" or "label:disable" or "systempaths:unconfined":
+                case "label:disable" or "systempaths:unconfined":
                     diagnostics.Warn(option, $"'{option.Text}' has no effect: the engine's default applies");
                     break;
                 default:
-                    diagnostics.Error(option, "is not supported: only no-new-privileges and seccomp=unconfined are");
+                    diagnostics.Error(option, "is not supported: only no-new-privileges, apparmor and seccomp=unconfined are");
                     break;
             }
         }

@@ -105,7 +105,7 @@ static class ComposeKeys
         .. Yes("services", "The security context", ("cap_add", Texts), ("cap_drop", Texts), ("privileged", Flag), ("read_only", Flag),
             ("sysctls", Pairs)),
         .. Yes("services", "Numbers, or `root`", ("user", Text), ("group_add", Texts)),
-        .. Yes("services", "`no-new-privileges` and `seccomp=unconfined`", ("security_opt", Texts)),
+        .. Yes("services", "`no-new-privileges`, `apparmor` and `seccomp=unconfined`", ("security_opt", Texts)),
         .. Yes("services", "`host`", ("pid", Text), ("ipc", Text)),
         .. No("services", "remove it, since the node's engine decides this", ("runtime", Text), ("isolation", Text), ("userns_mode", Text),
             ("uts", Text), ("cgroup", Text), ("cgroup_parent", Text), ("credential_spec", Opaque)),
@@ -126,7 +126,7 @@ static class ComposeKeys
         .. Warn("services", Engine, ("oom_kill_disable", Flag), ("oom_score_adj", Number)),
         .. No("services", "remove it, or limit the service with `cpus` and `mem_limit`", ("cpuset", Text), ("cpu_count", Count),
             ("cpu_percent", Count), ("cpu_rt_period", Text), ("cpu_rt_runtime", Text), ("blkio_config", Opaque), ("storage_opt", Opaque)),
-        .. No("services", "remove it, since the runtime passes no devices to containers", ("gpus", Opaque),
+        .. No("services", "remove it, or request `gossip.dev/gpu` in a Kubernetes manifest", ("gpus", Opaque),
             ("deploy.resources.reservations.devices", Opaque), ("deploy.resources.reservations.generic_resources", Opaque)),
     ];
 
