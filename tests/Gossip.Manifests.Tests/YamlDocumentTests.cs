@@ -42,7 +42,7 @@ public sealed class YamlDocumentTests
             "k0: &k0 a\n" + string.Concat(Enumerable.Range(1, links).Select(i => $"k{i}: &k{i} {around($"*k{i - 1}")}\n"));
 
         Assert.Contains("nests deeper than 60", ErrorOf(Chain(3, alias => new string('[', 30) + alias + new string(']', 30))));
-        Assert.Contains("has more than 524288 values", ErrorOf(Chain(4, alias => $"[{string.Join(',', Enumerable.Repeat(alias, 200))}]")));
+        Assert.Contains("is larger than 16 MiB", ErrorOf(Chain(4, alias => $"[{string.Join(',', Enumerable.Repeat(alias, 200))}]")));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class YamlDocumentTests
             var (text, diagnostics) = (TextOf(random, 12), new Diagnostics());
 
             var input = InputFiles.Read(["f"], new MemoryFiles().Add("f", text));
-            YamlDocument.ReadAll(new SourceFile("f", text), diagnostics);
+            YamlDocument.ReadAll(new SourceFile("f", text), diagnostics, new());
 
             Assert.True(input.Diagnostics.Errors.Count + input.Kubernetes.Count + input.Compose.Count + input.Units.Count > 0, text);
             Assert.All(diagnostics.Errors, error => Assert.NotEmpty(error.Message));
@@ -78,12 +78,12 @@ public sealed class YamlDocumentTests
 
     static string TextOf(Random random, int most) => string.Concat(random.GetItems(Pieces, random.Next(most + 1)));
 
-    static YamlDocument Read(string text) => Assert.Single(YamlDocument.ReadAll(new SourceFile("f.yaml", text), new Diagnostics()));
+    static YamlDocument Read(string text) => Assert.Single(YamlDocument.ReadAll(new SourceFile("f.yaml", text), new(), new()));
 
     static string ErrorOf(string text)
     {
         var diagnostics = new Diagnostics();
-        YamlDocument.ReadAll(new SourceFile("f.yaml", text), diagnostics);
+        YamlDocument.ReadAll(new SourceFile("f.yaml", text), diagnostics, new());
         return Assert.Single(diagnostics.Errors).ToString();
     }
 }

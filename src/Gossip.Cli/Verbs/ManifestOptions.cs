@@ -30,13 +30,19 @@ sealed class ManifestOptions
     readonly Option<string[]> envFiles = new("--env-file") { Description = "Variables for Compose, in place of .env; repeatable" };
     readonly Option<string[]> instances = new("--instance") { Description = "An instance to make of a template unit; repeatable" };
 
+    readonly Option<bool> uncheckedComponents = new("--unchecked-components")
+    {
+        Description = "Let the namespace's components and inventories use all your rights, as in 0.2.0, although its users can edit them",
+    };
+
     public Option<string> Server { get; } = ServerOption.Create();
 
     public Option<bool> Json { get; } = ServerOption.Json();
 
     public Command AddTo(Command command, params Option[] own)
     {
-        foreach (var option in (Option[])[files, .. own, ns, name, profiles, envFiles, instances, Server, Json]) command.Add(option);
+        foreach (var option in (Option[])[files, .. own, ns, name, profiles, envFiles, instances, uncheckedComponents, Server, Json])
+            command.Add(option);
         return command;
     }
 
@@ -58,7 +64,7 @@ sealed class ManifestOptions
             input.Kubernetes[i] = input.Kubernetes[i] with { Root = SealedSecrets.Open(input.Kubernetes[i].Root, null) };
             FormerVersions.Upgrade(input.Kubernetes[i].Root);
         }
-        var options = OptionsOf(parsed);
+        var (options, trustsNamespace) = (OptionsOf(parsed), parsed.GetValue(uncheckedComponents));
         var (builds, unreachable) = (new ImageBuilds(), default(CliFailure));
         IReadOnlyList<Inventory> applied = [];
         try
@@ -69,7 +75,7 @@ sealed class ManifestOptions
         {
             unreachable = failure;
         }
-        var conversion = Conversion.Of(input, options, applied, builds);
+        var conversion = Conversion.Of(input, options, applied, builds, trustsNamespace);
         if (unreachable is not null)
         {
             // A mistake in the files is worth telling even when no node answers.
@@ -77,7 +83,7 @@ sealed class ManifestOptions
             Output.Note($"converted without the cluster's units and components: {unreachable.Message}");
         }
         return findDigests is not null && builds.All.Count > 0 && new CheckedFiles(conversion, Namespace(parsed)).Offline.IsSound
-            ? Conversion.Of(input, options, applied, new ImageBuilds(await findDigests(builds.All)))
+            ? Conversion.Of(input, options, applied, new ImageBuilds(await findDigests(builds.All)), trustsNamespace)
             : conversion;
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Applying;
 
@@ -9,6 +10,7 @@ namespace Gossip.Kubernetes.Applying;
 sealed class FieldSet
 {
     const string Itself = ".", Field = "f:", Item = "k:";
+    const int MaxPathLength = 1_000;
 
     readonly SortedDictionary<string, FieldSet> below = new(StringComparer.Ordinal);
 
@@ -37,6 +39,14 @@ sealed class FieldSet
     public FieldSet And(FieldSet other) => Combine(this, other, (mine, others) => mine && others);
     public FieldSet Without(FieldSet other) => Combine(this, other, (mine, others) => mine && !others);
 
+    /// <summary>Adds another set in place, at the cost of that set alone.</summary>
+    public FieldSet Add(FieldSet other)
+    {
+        IsIn |= other.IsIn;
+        foreach (var (step, set) in other.below) At(step).Add(set);
+        return this;
+    }
+
     /// <summary>As <c>fieldsV1</c> has it.</summary>
     public JsonObject ToJson()
     {
@@ -63,7 +73,7 @@ sealed class FieldSet
     {
         if (IsIn) yield return above;
         foreach (var (step, set) in below)
-            foreach (var path in set.Paths(above + Words(step)))
+            foreach (var path in set.Paths(Names.Shorten(above + Words(step), MaxPathLength)))
                 yield return path;
     }
 
@@ -78,7 +88,8 @@ sealed class FieldSet
     static FieldSet Combine(FieldSet? one, FieldSet? other, Func<bool, bool, bool> rule)
     {
         var made = new FieldSet { IsIn = rule(one is { IsIn: true }, other is { IsIn: true }) };
-        foreach (var step in (one?.below.Keys ?? Enumerable.Empty<string>()).Union(other?.below.Keys ?? Enumerable.Empty<string>()))
+        var steps = one?.below.Keys ?? Enumerable.Empty<string>();
+        foreach (var step in rule(false, true) ? steps.Union(other?.below.Keys ?? Enumerable.Empty<string>()) : steps)
             if (Combine(one?.Find(step), other?.Find(step), rule) is { IsEmpty: false } inner) made.below[step] = inner;
         return made;
     }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Applying;
 
@@ -38,6 +39,9 @@ static class OwnedFields
     /// <summary>Takes fields out, with what is left empty by that; but nothing in which others own anything.</summary>
     public static void Remove(JsonNode? from, FieldSet fields, FieldSet others, Shape shape)
     {
+        var gone = new HashSet<string>(StringComparer.Ordinal);
+        var listed = (from as JsonArray ?? []).ToLookup(shape.StepTo, StringComparer.Ordinal);
+        var goneItems = new HashSet<JsonNode?>();
         foreach (var (step, below) in fields.Steps)
         {
             var owned = others.Find(step);
@@ -45,14 +49,16 @@ static class OwnedFields
             if (from is JsonObject document && FieldSet.FieldOf(step) is { } name)
             {
                 if (!isGone) Remove(document[name], below, owned ?? new FieldSet(), shape.Of(name));
-                if (isGone || document[name] is JsonObject { Count: 0 } or JsonArray { Count: 0 }) document.Remove(name);
+                if (isGone || document[name] is JsonObject { Count: 0 } or JsonArray { Count: 0 }) gone.Add(name);
             }
-            else if (from is JsonArray items && items.FirstOrDefault(item => shape.StepTo(item) == step) is { } found)
+            else if (listed[step].FirstOrDefault() is { } found)
             {
-                if (isGone) items.Remove(found);
+                if (isGone) goneItems.Add(found);
                 else Remove(found, below, owned ?? new FieldSet(), shape.Item);
             }
         }
+        (from as JsonObject)?.RemoveWhere((name, _) => gone.Contains(name));
+        (from as JsonArray)?.RemoveAll(goneItems.Contains);
     }
 
     static void Add(FieldSet set, JsonNode? value, Shape shape)
@@ -107,20 +113,18 @@ static class OwnedFields
     {
         var merged = new JsonArray();
         var wanted = ByStep(items, shape);
-        var left = held.ToList();
+        var (steps, isTaken, next) = (held.Select(shape.StepTo).ToArray(), new bool[held.Count], 0);
+        var places = steps.Index().DistinctBy(each => each.Item).ToDictionary(each => each.Item, each => each.Index);
         foreach (var (step, item) in wanted)
         {
-            var at = left.FindIndex(one => shape.StepTo(one) == step);
-            while (at > 0 && !wanted.ContainsKey(shape.StepTo(left[0])))
-            {
-                merged.Add(left[0]?.DeepClone());
-                left.RemoveAt(0);
-                at--;
-            }
-            merged.Add(Merge(at < 0 ? null : left[at], item!, shape.Item));
-            if (at >= 0) left.RemoveAt(at);
+            var at = places.GetValueOrDefault(step, -1);
+            for (; next < at && (isTaken[next] || !wanted.ContainsKey(steps[next])); next++)
+                if (!isTaken[next]) merged.Add(held[next]?.DeepClone());
+            merged.Add(Merge(at < 0 ? null : held[at], item!, shape.Item));
+            if (at >= 0) isTaken[at] = true;
         }
-        foreach (var other in left) merged.Add(other?.DeepClone());
+        for (; next < held.Count; next++)
+            if (!isTaken[next]) merged.Add(held[next]?.DeepClone());
         return merged;
     }
 

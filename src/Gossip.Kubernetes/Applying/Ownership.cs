@@ -16,6 +16,9 @@ static class Ownership
 
     const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration", Kubectl = "kubectl";
 
+    /// <summary>That are reported.</summary>
+    const int MaxConflicts = 1_000;
+
     /// <summary>The entries after somebody replaced a document: who changes a field owns it from then on.</summary>
     public static JsonArray AfterUpdate(JsonObject before, JsonObject after, FieldManager by, ServedKind kind, DateTimeOffset now)
     {
@@ -47,13 +50,13 @@ static class Ownership
             var others = all.Where(one => one.Manager != by).Select(one => (Owner: one, Contested: one.Fields.And(changed))).ToArray();
             var conflicts = others.Where(one => !one.Contested.IsEmpty).SelectMany(
                 one => one.Contested.Paths().Select(path =>
-                    new FieldConflict(one.Owner.Manager.Name, one.Owner.ApiVersion, path))).ToArray();
+                    new FieldConflict(one.Owner.Manager.Name, one.Owner.ApiVersion, path))).Take(MaxConflicts).ToArray();
             if (conflicts.Length > 0 && !force) return (null, conflicts);
             all = [.. all.Where(one => one.Manager == by),
                 .. others.Select(one => one.Owner with { Fields = one.Owner.Fields.Without(one.Contested) })];
             if (all.FirstOrDefault(one => one.Manager == by) is { } before)
             {
-                var kept = all.Where(one => one.Manager != by).Aggregate(wanted, (fields, one) => fields.Or(one.Fields));
+                var kept = all.Where(one => one.Manager != by).Aggregate(wanted.Or(new()), (fields, one) => fields.Add(one.Fields));
                 OwnedFields.Remove(merged, before.Fields.Without(wanted), kept, shape);
             }
             FollowLastApplied(merged, config, by);

@@ -110,15 +110,15 @@ sealed class CustomKind : ServedKind
         var root = base.Show(held, cluster);
         root["metadata"]!.AsObject().Remove(StoredVersion);
         root["apiVersion"] = HasConversionWebhook ? StoredVersionOf(held) : ApiVersion;
-        // The schema may have got new defaults since the object was written.
-        if (root["apiVersion"].AsText() == ApiVersion) StructuralSchema.Complete(root, Schema);
+        // The schema may have got new defaults since the object was written. It stays readable even if they do not all fit.
+        if (root["apiVersion"].AsText() == ApiVersion) StructuralSchema.TryComplete(root, Schema, new(ExpansionBudget.RequestBytes));
         return root;
     }
 
     public override JsonObject Normalize(JsonObject root)
     {
         var normal = (JsonObject)root.DeepClone();
-        StructuralSchema.Complete(normal, Schema);
+        StructuralSchema.TryComplete(normal, Schema, new(ExpansionBudget.RequestBytes)); // CustomSchemaRule reports a failure
         Prune(normal);
         return normal;
     }

@@ -11,9 +11,16 @@ sealed class CustomSchemaRule : ManifestRule
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         if (kind is not CustomKind custom) return;
+        var budget = new ExpansionBudget(ExpansionBudget.RequestBytes);
         foreach (var field in custom.Prune((JsonObject)manifest.Root.DeepClone()))
             findings.Warn(field, manifest.Root, FaultReason.UnknownField, "is not a field of its schema; it is dropped");
-        foreach (var (field, message) in StructuralSchema.Check(custom.Normalize(manifest.Root), custom.Schema))
+        if (!StructuralSchema.TryComplete(manifest.Root.DeepClone(), custom.Schema, budget))
+        {
+            findings.Fault("", manifest.Root, FaultReason.TooLarge,
+                $"gets defaults of over {budget.Limit} from its schema: use fewer items");
+            return;
+        }
+        foreach (var (field, message) in Faults(custom.Normalize(manifest.Root), custom.Schema))
             findings.Fault(field, manifest.Root, FaultReason.Invalid, message);
     }
 
@@ -25,8 +32,9 @@ sealed class CustomSchemaRule : ManifestRule
         IReadOnlyCollection<ManifestFault> faults, ServedKind kind, JsonObject root, JsonObject? old)
     {
         if (faults.Count == 0 || old is null || kind.Schema is not { } schema) return faults;
-        var before = StructuralSchema.Check(old, schema).ToHashSet();
-        var now = StructuralSchema.Check(kind.Normalize(root), schema).ToArray();
+        var before = Faults(old, schema).ToHashSet();
+        var now = Faults(kind.Normalize(root), schema).ToArray();
+        if (now.Length == StructuralSchema.MaxFindings) return faults; // a new one could be among the rest
         // Findings are capped, so old faults could crowd out a new one.
         var added = now.Where(fault => !before.Contains(fault) || !JsonNode.DeepEquals(At(old, fault.Field), At(root, fault.Field)));
         return
@@ -37,4 +45,8 @@ sealed class CustomSchemaRule : ManifestRule
 
         static JsonNode? At(JsonObject document, string field) => SimplePath.Find(document, $".{field}");
     }
+
+    static IEnumerable<(string Field, string Message)> Faults(JsonObject root, JsonObject schema) =>
+        StructuralSchema.Check(root, schema).Take(StructuralSchema.MaxFindings)
+            .Select(fault => (fault.Field, Names.Shorten(fault.Message, Findings.MaxLength)));
 }

@@ -14,22 +14,27 @@ static class StructuralSchema
     const string Preserve = "x-kubernetes-preserve-unknown-fields", IntOrString = "x-kubernetes-int-or-string",
         Embedded = "x-kubernetes-embedded-resource";
 
+    /// <summary>More than anyone reads. A short list of empty items can have a fault for each item and each required field.</summary>
+    public const int MaxFindings = 1_000;
+
     /// <summary>The fields that identify an item of a list of type map, in the order that managed fields have them.</summary>
     public static IEnumerable<string> MapKeys(JsonObject list) =>
         (list["x-kubernetes-list-map-keys"] as JsonArray ?? []).Select(key => key.AsText()).Order(StringComparer.Ordinal);
 
     /// <summary>Fills in defaults where a field is absent; a default's own fields too. A null is absent, unless it is nullable.</summary>
-    public static void Complete(JsonNode? value, JsonObject schema)
+    /// <returns>False if the defaults exceed the budget. Only some are filled in then.</returns>
+    public static bool TryComplete(JsonNode? value, JsonObject schema, ExpansionBudget budget)
     {
-        if (value is JsonArray items && schema["items"] is JsonObject of)
-            foreach (var item in items) Complete(item, of);
-        if (value is not JsonObject fields) return;
-        foreach (var (name, _) in fields.Where(field => field.Value is null).ToArray())
-            if (Of(schema, name) is { } inner && !IsTrue(inner["nullable"])) fields.Remove(name);
+        if (value is JsonArray items && schema["items"] is JsonObject of) return items.All(item => TryComplete(item, of, budget));
+        if (value is not JsonObject fields) return true;
+        fields.RemoveWhere((name, field) => field is null && Of(schema, name) is { } inner && !IsTrue(inner["nullable"]));
         foreach (var (name, property) in schema["properties"] as JsonObject ?? [])
-            if (!fields.ContainsKey(name) && property.Below("default") is { } filled) fields[name] = filled.DeepClone();
-        foreach (var (name, field) in fields)
-            if (Of(schema, name) is { } inner) Complete(field, inner);
+        {
+            var filled = fields.ContainsKey(name) ? null : property.Below("default");
+            if (!budget.TrySpend(filled is null ? 1 : name.Length + ExpansionBudget.SizeOf(filled))) return false;
+            if (filled is not null) fields[name] = filled.DeepClone();
+        }
+        return fields.All(field => Of(schema, field.Key) is not { } inner || TryComplete(field.Value, inner, budget));
     }
 
     /// <summary>Takes out what the schema does not know, and tells where it was.</summary>
@@ -37,20 +42,22 @@ static class StructuralSchema
     public static IEnumerable<string> Prune(JsonNode? value, JsonObject schema, string path = "", bool keeps = false)
     {
         if (value is JsonArray items && schema["items"] is JsonObject of)
-            return [.. items.SelectMany((item, at) => Prune(item, of, $"{path}[{at}]", keeps || IsTrue(schema[Preserve])))];
+            return [.. items.SelectMany((item, at) => Prune(item, of, $"{path}[{at}]", keeps || IsTrue(schema[Preserve])))
+                .Where((_, at) => at < MaxFindings)]; // Take would stop pruning
         if (value is not JsonObject fields) return [];
-        var pruned = new List<string>();
-        foreach (var (name, field) in fields.ToArray())
+        var (pruned, unknown) = (new List<string>(), new HashSet<string>(StringComparer.Ordinal));
+        foreach (var (name, field) in fields)
         {
             if (IsTrue(schema[Embedded]) && name is "apiVersion" or "kind" or "metadata") continue;
-            var place = Findings.Key(path, name);
+            var place = PathOf(path, name);
             if (Of(schema, name) is { } inner) pruned.AddRange(Prune(field, inner, place));
             else if (!keeps && !IsTrue(schema[Preserve]))
             {
-                fields.Remove(name);
-                pruned.Add(place);
+                unknown.Add(name);
+                if (pruned.Count < MaxFindings) pruned.Add(place);
             }
         }
+        fields.RemoveWhere((name, _) => unknown.Contains(name));
         return pruned;
     }
 
@@ -80,9 +87,9 @@ static class StructuralSchema
             return items.SelectMany((item, at) => Check(item, of, $"{path}[{at}]")).Concat(Duplicates(items, schema, path));
         if (value is not JsonObject fields) return [];
         var missing = (schema["required"] as JsonArray ?? []).Select(name => name.AsText()).Where(name => !fields.ContainsKey(name));
-        return missing.Select(name => (Findings.Key(path, name), "is missing"))
+        return missing.Select(name => (PathOf(path, name), "is missing"))
             .Concat(fields.Where(field => Of(schema, field.Key) is not null)
-                .SelectMany(field => Check(field.Value, Of(schema, field.Key)!, Findings.Key(path, field.Key))));
+                .SelectMany(field => Check(field.Value, Of(schema, field.Key)!, PathOf(path, field.Key))));
     }
 
     static IEnumerable<(string Field, string Message)> Duplicates(JsonArray items, JsonObject schema, string path)
@@ -148,6 +155,8 @@ static class StructuralSchema
             _ => true,
         };
     }
+
+    static string PathOf(string path, string key) => Names.Shorten(Findings.Key(path, key));
 
     /// <summary>The schema of a field; null for one that is not known.</summary>
     static JsonObject? Of(JsonObject schema, string field) =>

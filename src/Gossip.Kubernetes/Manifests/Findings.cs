@@ -7,6 +7,9 @@ sealed class Findings(Manifest manifest)
 {
     const int Max = 32;
 
+    /// <summary>Of a message, which may quote a value.</summary>
+    public const int MaxLength = 4_000;
+
     public List<ManifestFault> Faults { get; } = [];
     public List<ManifestFault> Warnings { get; } = [];
 
@@ -41,7 +44,8 @@ sealed class Findings(Manifest manifest)
     void Add(List<ManifestFault> list, string field, JsonNode? near, FaultReason reason, string message)
     {
         if (list.Count >= Max) return;
-        var about = manifest.Name.Length == 0 ? manifest.Kind : $"{manifest.Kind} {manifest.Name}";
+        var about = Names.Shorten(manifest.Name.Length == 0 ? manifest.Kind : $"{manifest.Kind} {manifest.Name}", MaxLength);
+        (field, message) = (Names.Shorten(field, MaxLength), Names.Shorten(message, MaxLength));
         var at = manifest.Where(near);
         list.Add(new ManifestFault(manifest.Source, manifest.Document, at, about, field, reason, message) { Rule = Rule });
     }

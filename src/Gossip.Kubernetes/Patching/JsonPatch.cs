@@ -13,6 +13,9 @@ static class JsonPatch
     /// <summary>As Kubernetes has it.</summary>
     const int OperationsMax = 10_000;
 
+    /// <summary>Removing a key moves all later keys of its object.</summary>
+    const int MovedKeysMax = 2_000 * OperationsMax;
+
     /// <summary>The patched document; <paramref name="root"/> is changed on the way, even by a patch that fails.</summary>
     /// <exception cref="BadPatch"/>
     public static JsonObject Apply(JsonObject root, JsonArray patch)
@@ -20,12 +23,14 @@ static class JsonPatch
         if (patch.Count > OperationsMax)
             throw new BadPatch($"the patch has {patch.Count} operations: send at most {OperationsMax} at once", isMalformed: true);
         JsonNode? document = root;
-        var copied = 0L;
+        var (copied, moved) = (0L, 0L);
         for (var i = 0; i < patch.Count; i++)
         {
             if (patch[i] is not JsonObject operation) throw new BadPatch($"operation {i} is not an object", isMalformed: true);
             try
             {
+                if ((moved += KeysMovedBy(document, operation)) > MovedKeysMax)
+                    throw new BadPatch("the patch removes too many keys of a large object: use a merge patch", isMalformed: false);
                 document = Apply(document, operation, ref copied);
             }
             catch (BadPatch bad)
@@ -70,6 +75,14 @@ static class JsonPatch
                 return root;
             default: throw new BadPatch("op must be add, remove, replace, move, copy or test", isMalformed: true);
         }
+    }
+
+    static int KeysMovedBy(JsonNode? root, JsonObject operation)
+    {
+        var op = operation["op"].AsText();
+        if (op is not ("remove" or "replace" or "move")) return 0;
+        return Pointer(operation, op == "move" ? "from" : "path") is [.. var parent, var last]
+            && JsonPointer.Find(root, parent) is JsonObject fields && fields.IndexOf(last) is >= 0 and var at ? fields.Count - at : 0;
     }
 
     /// <summary>Unlike in the RFC, in Kubernetes such a field can be replaced, and equals null. Webhooks rely on it.</summary>

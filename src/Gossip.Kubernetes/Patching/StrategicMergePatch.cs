@@ -11,6 +11,7 @@ namespace Gossip.Kubernetes.Patching;
 static class StrategicMergePatch
 {
     const string Patch = "$patch", RetainKeys = "$retainKeys", Order = "$setElementOrder/", Taken = "$deleteFromPrimitiveList/";
+    const int MaxPasses = 8;
 
     /// <summary>Changes <paramref name="target"/> in place; a patch that fails may have changed a part.</summary>
     /// <param name="model">The typed view of the target; null for what no model knows: its lists are replaced.</param>
@@ -30,6 +31,7 @@ static class StrategicMergePatch
             case var other: throw new BadPatch($"$patch is '{other}': must be merge, replace or delete", isMalformed: true);
         }
         Retain(target, patch);
+        target.RemoveWhere((key, _) => !key.StartsWith('$') && patch.TryGetPropertyValue(key, out var value) && value is null);
         foreach (var (key, value) in patch)
             if (key.StartsWith(Taken, StringComparison.Ordinal)) TakeOut(target, key[Taken.Length..], value);
         foreach (var (key, value) in patch)
@@ -43,9 +45,7 @@ static class StrategicMergePatch
     {
         switch (value)
         {
-            case null:
-                target.Remove(key);
-                break;
+            case null: break;
             case JsonObject inner:
                 if (target[key] is not JsonObject below || ListMerging.IsReplaced(model, key)) target[key] = below = [];
                 Apply(below, inner, FieldTypesRule.ModelOf(model, key));
@@ -68,8 +68,7 @@ static class StrategicMergePatch
         if (!patch.TryGetPropertyValue(RetainKeys, out var kept)) return;
         if (kept is not JsonArray names) throw new BadPatch("$retainKeys must be a list of names", isMalformed: true);
         var retained = names.Select(name => name.AsText()).ToHashSet(StringComparer.Ordinal);
-        foreach (var key in target.Select(pair => pair.Key).ToArray())
-            if (!retained.Contains(key)) target.Remove(key);
+        target.RemoveWhere((key, _) => !retained.Contains(key));
     }
 
     static void TakeOut(JsonObject target, string key, JsonNode? values)
@@ -91,6 +90,8 @@ static class StrategicMergePatch
         }
         if (items.Any(one => one is JsonObject entry && entry[Patch].AsText() == "replace")) held.Clear();
         var (merged, places) = (held.ToList(), Places(held, merging.Key));
+        // An item is walked again each time that the patch names it.
+        var budget = new ExpansionBudget(MaxPasses * (ExpansionBudget.SizeOf(held) + ExpansionBudget.SizeOf(items)));
         // Deletions first, as Kubernetes does: a patch may delete one and add another of the same key.
         foreach (var isDeletion in (bool[])[true, false])
             foreach (var one in items)
@@ -111,6 +112,8 @@ static class StrategicMergePatch
                 }
                 var isHeld = places.TryGetValue(id, out var at);
                 var target = isHeld && directive != "replace" && merged[at] is JsonObject present ? present : [];
+                if (!budget.TrySpend(ExpansionBudget.SizeOf(target)))
+                    throw new BadPatch($"{field}: the same {merging.Key} appears too often: name each item once", isMalformed: false);
                 Apply(target, WithoutDirective(entry), item);
                 if (isHeld) merged[at] = target;
                 else

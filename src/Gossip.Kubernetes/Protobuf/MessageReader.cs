@@ -10,18 +10,21 @@ namespace Gossip.Kubernetes.Protobuf;
 /// One message as the JSON that Kubernetes writes of it, by its descriptor. A required field is one that is always on the wire: its zero
 /// says nothing and is left out. A field with the JSON name "-" is embedded: its fields are those of the message around it.
 /// </summary>
-static class MessageReader
+sealed class MessageReader
 {
     const string Embedded = "-";
+
+    /// <summary>Two bytes can be a field with a long name. Clients also send every empty field, which needs a larger budget.</summary>
+    readonly ExpansionBudget budget = new(2 * ExpansionBudget.RequestBytes);
 
     public static JsonObject Read(ByteString bytes, MessageDescriptor type)
     {
         var fields = new JsonObject();
-        ReadInto(fields, bytes, type, 0);
+        new MessageReader().ReadInto(fields, bytes, type, 0);
         return fields;
     }
 
-    static void ReadInto(JsonObject into, ByteString bytes, MessageDescriptor type, int depth)
+    void ReadInto(JsonObject into, ByteString bytes, MessageDescriptor type, int depth)
     {
         if (depth > ManifestLimits.Depth) throw new BadProtobuf($"the body is nested deeper than {ManifestLimits.Depth}");
         var input = bytes.CreateCodedInput();
@@ -34,6 +37,8 @@ static class MessageReader
             }
             if (WireFormat.GetTagWireType(tag) != WireTypeOf(field))
                 throw new BadProtobuf($"{type.Name}.{field.Name} has the wrong wire type");
+            if (!budget.TrySpend(ExpansionBudget.ValueBytes + field.JsonName.Length))
+                throw new BadProtobuf($"the body expands to over {budget.Limit}: make the object smaller");
             if (field.IsMap) ReadPair(into[field.JsonName] as JsonObject ?? Put(into, field.JsonName, new JsonObject()), input.ReadBytes(),
                 field.MessageType, depth);
             else if (field.JsonName == Embedded) ReadInto(into, input.ReadBytes(), field.MessageType, depth + 1);
@@ -58,14 +63,14 @@ static class MessageReader
                 + "and cannot be read as protobuf: send JSON");
     }
 
-    static void ReadPair(JsonObject into, ByteString bytes, MessageDescriptor entry, int depth)
+    void ReadPair(JsonObject into, ByteString bytes, MessageDescriptor entry, int depth)
     {
         var pair = new JsonObject();
         ReadInto(pair, bytes, entry, depth + 1);
-        into[pair["key"].AsText()] = pair["value"]?.DeepClone() ?? "";
+        into[pair["key"].AsText()] = Take(pair, "value") ?? "";
     }
 
-    static JsonNode? ReadValue(CodedInputStream input, FieldDescriptor field, int depth) => field.FieldType switch
+    JsonNode? ReadValue(CodedInputStream input, FieldDescriptor field, int depth) => field.FieldType switch
     {
         FieldType.String => input.ReadString(),
         FieldType.Bool => input.ReadBool(),
@@ -78,7 +83,7 @@ static class MessageReader
     };
 
     /// <summary>Some messages are not objects in JSON.</summary>
-    static JsonNode? ReadMessage(ByteString bytes, MessageDescriptor type, int depth)
+    JsonNode? ReadMessage(ByteString bytes, MessageDescriptor type, int depth)
     {
         var read = new JsonObject();
         ReadInto(read, bytes, type, depth + 1);
@@ -95,18 +100,21 @@ static class MessageReader
             case "IntOrString":
                 return read["type"].AsInteger() == 1 ? read["strVal"].AsText() : (int)(read["intVal"].AsInteger() ?? 0);
             case "JSONSchemaPropsOrArray" or "JSONSchemaPropsOrStringArray":
-                return read.FirstOrDefault().Value?.DeepClone();
+                return Take(read, read.FirstOrDefault().Key ?? "");
             case "JSONSchemaPropsOrBool":
-                return (read["schema"] ?? read["allows"])?.DeepClone() ?? false;
+                return Take(read, "schema") ?? Take(read, "allows") ?? false;
             case "RawExtension" or "FieldsV1" or "JSON":
                 var json = Convert.FromBase64String((read["raw"] ?? read["Raw"]).AsText());
                 return json.Length == 0 ? null : JsonNode.Parse(json);
             case "ExtraValue" or "Verbs":
-                return read["items"]?.DeepClone() ?? new JsonArray();
+                return Take(read, "items") ?? new JsonArray();
             default:
                 return read;
         }
     }
+
+    /// <summary>A copy would be made again at each level of nesting.</summary>
+    static JsonNode? Take(JsonObject from, string name) => from.Remove(name, out var value) ? value : null;
 
     static WireFormat.WireType WireTypeOf(FieldDescriptor field) => field.FieldType switch
     {

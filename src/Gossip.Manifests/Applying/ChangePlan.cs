@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Formats.Score;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Applying;
@@ -13,8 +14,9 @@ sealed class ChangePlan
 {
     readonly IObjectStore store;
     readonly Dictionary<ObjectName, Inventory> before = [];
+    readonly bool trustsInventories;
 
-    ChangePlan(IObjectStore store) => this.store = store;
+    ChangePlan(IObjectStore store, bool trustsInventories) => (this.store, this.trustsInventories) = (store, trustsInventories);
 
     /// <summary>In the order in which they are written.</summary>
     public List<PlannedChange> Writes { get; } = [];
@@ -102,7 +104,7 @@ sealed class ChangePlan
     static async Task<ChangePlan> ReadInventoriesAsync(
         IObjectStore store, IReadOnlyList<Application> applications, CancellationToken cancel)
     {
-        var plan = new ChangePlan(store);
+        var plan = new ChangePlan(store, applications.Any(application => application.TrustsInventory));
         foreach (var group in applications.Where(application => application.IsTracked).GroupBy(application => application.Namespace))
         {
             foreach (var inventory in await store.InventoriesAsync(group.Key, cancel)) plan.before[inventory.StoredAs] = inventory;
@@ -131,13 +133,25 @@ sealed class ChangePlan
         foreach (var name in names.Except(Removals.Select(removal => removal.Name)).ToArray())
         {
             if (await store.FindAsync(name, cancel) is not { } present || ObjectUpdate.IsDeleting(present)) continue;
-            // Whoever can edit an inventory must not be able to have any object deleted by listing it there.
-            if (owner.Name.Length > 0 && present.Label(ObjectMeta.InventoryNamespace) != owner.Namespace) continue;
+            if (owner.Name.Length > 0 && !IsOwn(owner, name, present)) continue;
             var stays = !volumes && HoldsData(present) || others.Any(other => other.Objects.Contains(name));
             planned.Add(new(name, stays ? ObjectAction.Kept : ObjectAction.Deleted, null, present));
         }
         Removals.AddRange(planned);
         return planned;
+    }
+
+    /// <summary>
+    /// Whoever can edit an inventory must not be able to have an object deleted by listing it there. One that the role edit cannot delete
+    /// must therefore say itself that it comes from this application.
+    /// </summary>
+    bool IsOwn(Inventory owner, ObjectName name, JsonObject present)
+    {
+        if (present.Label(ObjectMeta.InventoryNamespace) != owner.Namespace) return false;
+        if (trustsInventories || EditRole.Writes(name.Kind) && name.Namespace == owner.Namespace) return true;
+        var isShared = present.Annotation(ObjectMeta.Shared) == "true";
+        if (owner.Format == FileFormats.Kubernetes) return isShared || present.Label(ObjectMeta.ApplicationName) == owner.Name;
+        return owner.Format == FileFormats.Score && isShared && present.Label(ComponentRenderer.InstanceLabel).Length > 0;
     }
 
     /// <summary>

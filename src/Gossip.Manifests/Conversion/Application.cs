@@ -21,6 +21,12 @@ sealed class Application(string format, string name, string @namespace)
     /// <summary>The name of its file, if that format can have several applications in one.</summary>
     public string? FileName { get; set; }
 
+    /// <summary>Whether a component that the namespace's users can change has a part in its objects.</summary>
+    public bool HasUserContent { get; init; }
+
+    /// <summary>As <see cref="ConvertContext.TrustsNamespace"/>, for the objects that its inventory lists.</summary>
+    public bool TrustsInventory { get; set; }
+
     /// <summary>In the order in which they are written.</summary>
     public List<Manifest> Objects { get; } = [];
 
@@ -41,4 +47,7 @@ sealed class Application(string format, string name, string @namespace)
 static class FileFormats
 {
     public const string Kubernetes = "kubernetes", Unit = "unit", Compose = "compose", Score = "score", Component = "component";
+
+    /// <summary>Of a namespace's component, by an administrator. Like a component, it has a record and no objects.</summary>
+    public const string Approval = "approval";
 }

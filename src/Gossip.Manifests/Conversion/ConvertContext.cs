@@ -1,4 +1,5 @@
 using System.Collections;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats;
 
@@ -11,6 +12,11 @@ sealed record ConvertContext(ApplicationOptions Options, IFileSystem Files, IRea
     /// <summary>Null where nothing can be built, as in a host app.</summary>
     public ImageBuilds? Builds { get; init; }
 
+    public ExpansionBudget Budget { get; } = new();
+
+    /// <summary>What users can write in the namespace is used with all the rights of whoever applies the files, as in 0.2.0.</summary>
+    public bool TrustsNamespace { get; init; }
+
     public IReadOnlyDictionary<string, string> Environment { get; } = Options.Environment
         ?? System.Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
             .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? "", StringComparer.Ordinal);
@@ -20,7 +26,9 @@ sealed record ConvertContext(ApplicationOptions Options, IFileSystem Files, IRea
     {
         try
         {
-            return Files.Read(path, SourceFile.MaxBytes) is { } bytes ? SourceFile.Decode(path, bytes, Diagnostics) : null;
+            if (Files.Read(path, SourceFile.MaxBytes) is not { } bytes) return null;
+            Budget.Spend(bytes.Length, path, default, "");
+            return SourceFile.Decode(path, bytes, Diagnostics);
         }
         catch (IOException failed)
         {

@@ -5,7 +5,7 @@ namespace Gossip.Formats;
 /// <summary>Collects the errors and warnings of a conversion. One error is enough for nothing to be applied.</summary>
 sealed class Diagnostics
 {
-    const int MaxReported = 1_000;
+    const int MaxReported = 1_000, MaxLength = 4_000;
 
     readonly List<ManifestFault> errors = [], warnings = [];
     readonly HashSet<ManifestFault> seen = [];
@@ -29,7 +29,9 @@ sealed class Diagnostics
     /// <summary>A template or an anchor repeats the same line many times, and it is reported once.</summary>
     void Add(List<ManifestFault> list, ManifestFault fault)
     {
-        if (list.Count > MaxReported || !seen.Add(fault)) return;
+        if (list.Count > MaxReported) return;
+        fault = fault with { Field = Names.Shorten(fault.Field, MaxLength), Message = Names.Shorten(fault.Message, MaxLength) };
+        if (!seen.Add(fault)) return;
         list.Add(list.Count < MaxReported ? fault : fault with { Field = "", Message = "there are more messages, which are not shown" });
     }
 }

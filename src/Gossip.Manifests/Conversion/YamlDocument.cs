@@ -8,17 +8,15 @@ namespace Gossip.Formats;
 sealed record YamlDocument(SourceFile File, int Number, JsonObject Root, Dictionary<JsonNode, Position> Positions, YamlKeys Keys)
 {
     /// <summary>The file's documents, without the empty ones. After an error, those before it.</summary>
-    public static List<YamlDocument> ReadAll(SourceFile file, Diagnostics diagnostics)
+    public static List<YamlDocument> ReadAll(SourceFile file, Diagnostics diagnostics, ExpansionBudget budget)
     {
         var (documents, positions, keys) = (new List<YamlDocument>(), new Dictionary<JsonNode, Position>(), new YamlKeys());
         var yaml = new YamlTree(
-            file.Text, positions, (at, key) => diagnostics.Error(file.Path, at, key, "appears twice: remove one"), keys);
+            file.Text, positions, (at, key) => diagnostics.Error(file.Path, at, key, "appears twice: remove one"), budget, keys);
         try
         {
             for (var number = 1; yaml.TryRead(out var document, out var at); number++)
             {
-                if (positions.Count > ManifestLimits.Nodes)
-                    throw new BadText(at, $"has more than {ManifestLimits.Nodes} values after its aliases are expanded");
                 if (document is JsonObject root) documents.Add(new YamlDocument(file, number, root, positions, keys));
                 else if (document is not null) throw new BadText(at, "is not a mapping: write lines of the form 'key: value'");
             }

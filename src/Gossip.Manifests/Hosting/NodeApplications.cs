@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Input;
@@ -53,6 +54,14 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
     async Task<(ChangePlan Plan, string[] Warnings)> PlanChangesAsync(ApplicationFiles files, CancellationToken cancel)
     {
         var conversion = await ReadAsync(files, cancel);
+        foreach (var application in conversion.Applications.Where(application => application.HasUserContent))
+        {
+            var @namespace = await store.FindAsync(new("Namespace", "", application.Namespace), cancel);
+            foreach (var manifest in application.Objects)
+                if (UserPods.Check(manifest.Root, @namespace) is { } problem)
+                    conversion.Diagnostics.Error(
+                        manifest.Source, manifest.Where(manifest.Root), $"{manifest.Kind} {manifest.Name}", problem);
+        }
         var plan = await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, cancel);
         ThrowIfInvalid(conversion.Diagnostics);
         return (plan, [.. conversion.Diagnostics.Warnings.Select(warning => warning.ToString())]);
@@ -70,7 +79,9 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
         var input = InputFiles.Read(files.Paths, files.Files);
         ThrowIfInvalid(input.Diagnostics);
         await new NodeGossip(node).JoinedAsync(cancel);
-        var conversion = Conversion.Of(input, files.Options, await new Applier(store).ReadAppliedAsync(files.Options.Namespace, cancel));
+        var conversion = Conversion.Of(
+            input, files.Options, await new Applier(store).ReadAppliedAsync(files.Options.Namespace, cancel),
+            trustsNamespace: node.Options.Legacy.HasFlag(LegacyBehaviors.UncheckedComponents));
         var (distinct, seen) = (conversion.Objects.ToHashSet<Manifest>(ReferenceEqualityComparer.Instance), new HashSet<ObjectName>());
         foreach (var application in conversion.Applications)
             foreach (var manifest in application.Objects.Where(distinct.Contains))

@@ -25,14 +25,29 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
     }
 
     /// <param name="applied">As <see cref="ConvertContext.Applied"/>.</param>
-    public static Conversion Of(InputFiles input, ApplicationOptions options, IReadOnlyList<Inventory> applied, ImageBuilds? builds = null)
+    /// <param name="trustsNamespace">As <see cref="ConvertContext.TrustsNamespace"/>.</param>
+    public static Conversion Of(
+        InputFiles input, ApplicationOptions options, IReadOnlyList<Inventory> applied, ImageBuilds? builds = null,
+        bool trustsNamespace = false)
     {
-        var context = new ConvertContext(options, input.Files, applied, input.Diagnostics) { Builds = builds };
+        try
+        {
+            return Of(input, new(options, input.Files, applied, input.Diagnostics) { Builds = builds, TrustsNamespace = trustsNamespace });
+        }
+        catch (BudgetExceededException exceeded)
+        {
+            input.Diagnostics.Error(exceeded.Fault);
+            return new Conversion([], input.Diagnostics);
+        }
+    }
+
+    static Conversion Of(InputFiles input, ConvertContext context)
+    {
         CheckOptions(input, context);
         List<Application> applications = [];
         if (input.Kubernetes.Count > 0)
         {
-            var name = input.Compose.Count == 0 ? options.Name : null;
+            var name = input.Compose.Count == 0 ? context.Options.Name : null;
             if (name is not null && Names.Label(name) is { } problem) context.Diagnostics.Error("--name", default, "", problem);
             applications.Add(new Application(FileFormats.Kubernetes, name ?? "", context.Namespace));
             applications[0].Objects.AddRange(input.Kubernetes);
@@ -42,6 +57,7 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
         if (input.Units.Count > 0) applications.AddRange(UnitConverter.Convert(input.Units, context));
         RecordScoreFiles(input.Score, applications);
         foreach (var application in applications.Where(application => application.IsTracked)) Mark(application);
+        foreach (var application in applications) application.TrustsInventory = context.TrustsNamespace;
         return new Conversion(applications, input.Diagnostics);
     }
 

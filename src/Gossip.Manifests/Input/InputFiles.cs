@@ -10,6 +10,9 @@ sealed partial class InputFiles
 {
     static readonly string[] ComposeKeys = ["services", "include", "version", "networks", "volumes", "secrets", "configs"];
 
+    /// <summary>For the aliases of all files together.</summary>
+    readonly ExpansionBudget budget = new();
+
     InputFiles(IFileSystem files) => Files = files;
 
     public IFileSystem Files { get; }
@@ -77,7 +80,7 @@ sealed partial class InputFiles
 
     void AddByContent(string path, byte[] bytes)
     {
-        var set = DocumentReader.ReadFile(path, bytes);
+        var set = DocumentReader.ReadFile(path, bytes, budget);
         var untyped = set.Manifests.Any(HasType) ? null : Preview(bytes);
         if (untyped is not null && UnitStart().IsMatch(untyped)) AddText(Units, path, bytes);
         else if (untyped is not null && IsCompose(path, untyped, set)) AddText(Compose, path, bytes);
@@ -100,7 +103,7 @@ sealed partial class InputFiles
         foreach (var warning in set.Warnings.Where(warning => !score.Contains(warning.Document))) Diagnostics.Warn(warning);
         if (set.Manifests.IsEmpty && set.Faults.IsEmpty) Diagnostics.Error(path, default, "", "contains no object");
         if (score.Count > 0 && set.Faults.IsEmpty && SourceFile.Decode(path, bytes, Diagnostics) is { } file)
-            Score.AddRange(YamlDocument.ReadAll(file, Diagnostics).Where(document => score.Contains(document.Number)));
+            Score.AddRange(YamlDocument.ReadAll(file, Diagnostics, budget).Where(document => score.Contains(document.Number)));
     }
 
     void AddText(List<SourceFile> list, string path, byte[] bytes)

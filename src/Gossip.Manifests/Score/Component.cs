@@ -56,8 +56,11 @@ sealed record Component(Field Root, string Namespace, Origin Origin, string Text
     /// <param name="diagnostics">Gets the errors that come up when it is used.</param>
     public static Component? Parse(string name, string text, string @namespace, Origin origin, Diagnostics diagnostics)
     {
+        if (text.Length > MaxLength) return null;
         var problems = new Diagnostics();
-        if (YamlDocument.ReadAll(new SourceFile($"component {name}", text), problems) is not [var document]) return null;
+        // Publishing expands aliases, so the text needs at most one value for each character.
+        var budget = new ExpansionBudget(text.Length * ExpansionBudget.ValueBytes);
+        if (YamlDocument.ReadAll(new SourceFile($"component {name}", text), problems, budget) is not [var document]) return null;
         var root = Field.RootOf(document, problems);
         return ComponentKeys.Schema.Check(root) && ComponentCheck.Run(root["spec"])
             ? new Component(Field.RootOf(document, diagnostics), @namespace, origin, text)

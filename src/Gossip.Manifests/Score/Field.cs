@@ -19,7 +19,7 @@ sealed record Field(YamlDocument Document, Diagnostics Diagnostics, JsonNode? Va
     public string Text => Value.AsText();
 
     public Field this[string key] => new(
-        Document, Diagnostics, Value.Below(key), key, Path.Length == 0 ? key : $"{Path}.{key}",
+        Document, Diagnostics, Value.Below(key), key, Names.Shorten(Path.Length == 0 ? key : $"{Path}.{key}"),
         Value is JsonObject owner ? OrOwn(Document.Keys.PositionOf(owner, key)) : At);
 
     /// <summary>The entries of a mapping or the items of a list, as they were written.</summary>
@@ -42,11 +42,18 @@ sealed record Field(YamlDocument Document, Diagnostics Diagnostics, JsonNode? Va
 
     /// <summary>Names for a message, such as <c>a, b, c</c>.</summary>
     public static string List(IEnumerable<string> names) =>
-        string.Join(", ", names.Distinct().Order(StringComparer.Ordinal).Take(50).DefaultIfEmpty("none"));
+        string.Join(", ", names.Distinct().Order(StringComparer.Ordinal).Take(50).Select(name => Names.Shorten(name))
+            .DefaultIfEmpty("none"));
 
     public void Error(string message) => Diagnostics.Error(Document.File.Path, At, Path, message);
 
     public void Warn(string message) => Diagnostics.Warn(Document.File.Path, At, Path, message);
 
     Position OrOwn(Position at) => at.IsKnown ? at : At;
+}
+
+static class FieldBudget
+{
+    public static void Spend(this ExpansionBudget budget, long bytes, Field at) =>
+        budget.Spend(bytes, at.Document.File.Path, at.At, at.Path);
 }

@@ -14,6 +14,8 @@ sealed class Instance
 
     public required Component Component { get; init; }
 
+    public required Author Author { get; init; }
+
     public required GivenParams Params { get; init; }
 
     public required Use[] Needs { get; init; }

@@ -7,7 +7,7 @@ using Gossip.Kubernetes.Manifests;
 namespace Gossip.Formats.Score;
 
 /// <summary>Collects the files and volumes of a workload's containers.</summary>
-sealed class PodMounts(Workload workload, Scope scope, IFileSystem disk)
+sealed class PodMounts(Workload workload, Scope scope, IFileSystem disk, ExpansionBudget budget)
 {
     /// <summary>What a ConfigMap of 1 MiB holds if all of it is base64.</summary>
     public const int MaxFileBytes = 700 << 10;
@@ -77,6 +77,7 @@ sealed class PodMounts(Workload workload, Scope scope, IFileSystem disk)
     JsonObject? MountFile(Field file, string identity)
     {
         if (fileBytes > MaxFileBytes || Read(file) is not { } bytes) return null;
+        budget.Spend(bytes.Length, file);
         var text = Utf8.IsValid(bytes) && !bytes.Contains((byte)0) && !file["binaryContent"].Exists ? Encoding.UTF8.GetString(bytes) : null;
         if (text is not null && !file["noExpand"].IsTrue) text = scope.ExpandText(file[file["source"].Exists ? "source" : "content"], text);
         string?[] parts = SecretText.IsIn(text ?? "") ? [.. SecretText.Split(text!).Take(MaxParts + 1)] : [text];

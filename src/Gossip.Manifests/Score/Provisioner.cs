@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Score;
 
@@ -15,7 +16,12 @@ sealed class Provisioner(ComponentCatalog catalog, Neighbours neighbours, Conver
     readonly Dictionary<Workload, Scope> scopes = [];
     readonly List<Resource> chain = [];
     readonly HashSet<Resource> checkedNeeds = [];
-    readonly ExpansionBudget budget = new();
+    readonly HashSet<Instance> used = [];
+    readonly ExpansionBudget budget = context.Budget;
+    readonly ComponentRights rights = new(context);
+
+    /// <summary>Counts the reads of outputs that a user of the namespace may have chosen.</summary>
+    int userReads;
 
     readonly JsonObject variables = new(context.Environment.Where(variable => !SecretText.IsIn(variable.Value))
         .Select(variable => KeyValuePair.Create(variable.Key, (JsonNode?)variable.Value)));
@@ -26,7 +32,7 @@ sealed class Provisioner(ComponentCatalog catalog, Neighbours neighbours, Conver
         var values = new JsonObject { ["metadata"] = workload.Root["metadata"].Value!.DeepClone() };
         return scopes[workload] = new Scope(
             values, workload.Resources,
-            each => each.Type == Resource.Environment ? variables : Provide(each, workload.Name, null)?.Outputs, budget);
+            each => each.Type == Resource.Environment ? variables : OutputsOf(Provide(each, workload.Name, null)), budget);
     }
 
     /// <summary>Without those that have an error.</summary>
@@ -35,6 +41,20 @@ sealed class Provisioner(ComponentCatalog catalog, Neighbours neighbours, Conver
         foreach (var resource in workload.Resources.Where(each => each is { Type: Resource.Environment, HasParams: true }))
             resource.Params.Warn("has no effect: an environment has no inputs");
         return Provide(workload.Resources.Where(each => each.Type != Resource.Environment), workload.Name, null);
+    }
+
+    /// <summary>Each further workload gets copies of a shared instance.</summary>
+    public void AddUser(Instance instance, Workload workload)
+    {
+        if (used.Add(instance)) return;
+        JsonNode?[] copied = [.. instance.Objects, instance.Outputs, instance.Params.Params];
+        budget.Spend(copied.Sum(ExpansionBudget.SizeOf) + instance.Component.Text.Length, workload.Root["resources"]);
+    }
+
+    JsonObject? OutputsOf(Instance? instance)
+    {
+        if (instance is { Author: not Author.Trusted }) userReads++;
+        return instance?.Outputs;
     }
 
     Use[] Provide(IEnumerable<Resource> resources, string workload, Scope? parent) =>
@@ -85,7 +105,7 @@ sealed class Provisioner(ComponentCatalog catalog, Neighbours neighbours, Conver
 
     Instance? Create(Resource resource, Component component, string workload, Scope? parent)
     {
-        var (binder, errors) = (new InputBinder(component, neighbours), context.Diagnostics.Errors.Count);
+        var (binder, errors, readsBefore) = (new InputBinder(component, neighbours), context.Diagnostics.Errors.Count, userReads);
         List<GivenParams> given = [.. from each in neighbours.Declarations(resource.Uid)
                                       where each.Resource.HasParams
                                       let read = binder.Read(each.Resource.Params, ScopeOf(each.Workload))
@@ -94,15 +114,23 @@ sealed class Provisioner(ComponentCatalog catalog, Neighbours neighbours, Conver
         if (neighbours.ChooseParams(resource, workload, given) is not { } chosen) return null;
 
         var (values, needs) = (ValuesOf(resource, component, chosen.Workload), Resource.AllOf(component.Spec["resources"], resource.Id));
+        var isStored = chosen.At is null && (chosen.Params!.Count > 0 || chosen.Workload != workload);
+        var author = !rights.IsTrusted(component) || parent?.Author == Author.User ? Author.User
+            : isStored || userReads > readsBefore || parent?.Author == Author.UserValues ? Author.UserValues
+            : Author.Trusted;
         Scope scope = null!;
-        scope = new Scope(values, needs, need => Provide(need, chosen.Workload, scope)?.Outputs, budget);
+        scope = new Scope(values, needs, need => OutputsOf(Provide(need, chosen.Workload, scope)), budget) { Author = author };
         values["inputs"] = binder.Complete(chosen, chosen.At ?? resource.Params, scope);
-        if (context.Diagnostics.Errors.Count > errors || !budget.TrySpend(resource.Field, JsonValue.Create(component.Text))) return null;
+        if (context.Diagnostics.Errors.Count > errors) return null;
+        budget.Spend(ExpansionBudget.SizeOf(component.Root.Value), resource.Field);
 
         var uses = Provide(needs, chosen.Workload, scope);
         string[] awaited = [.. uses.SelectMany(use => use.Instance.Services).Distinct()];
+        budget.Spend(awaited.Sum(service => service.Length) * (1L + component.Spec["objects"].Children.Count()), resource.Field);
         var renderer = new ComponentRenderer(component, resource.InstanceName, scope);
-        var objects = renderer.Objects(awaited);
+        var (objects, outputs) = (renderer.Objects(awaited), renderer.Outputs());
+        if (author == Author.Trusted && userReads > readsBefore) author = Author.UserValues;
+        rights.Check(component, author, objects, resource.Field["type"]);
         return new Instance
         {
             Uid = resource.Uid,
@@ -110,7 +138,8 @@ sealed class Provisioner(ComponentCatalog catalog, Neighbours neighbours, Conver
             Component = component,
             Params = chosen,
             Needs = uses,
-            Outputs = renderer.Outputs(),
+            Author = author,
+            Outputs = outputs,
             Objects = objects,
             Services = [.. renderer.Services(objects).Union(awaited)],
             Ports = binder.Ports,

@@ -5,28 +5,6 @@ using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Score;
 
-/// <summary>Bounds what placeholders insert in one conversion, since each component may multiply its inputs.</summary>
-sealed class ExpansionBudget
-{
-    public const int MaxLength = 8 << 20, MaxValueDepth = 20;
-
-    /// <summary>So that many small values count too.</summary>
-    const int CostOfValue = 16;
-
-    long spent;
-
-    /// <returns>False, with an error, if the value is over a limit.</returns>
-    public bool TrySpend(Field at, JsonNode? value, int depth = 0)
-    {
-        spent += CostOfValue + value.AsText().Length + ((value as JsonObject)?.Sum(entry => entry.Key.Length) ?? 0);
-        if (spent > MaxLength) at.Error($"placeholders insert more than {MaxLength >> 20} MiB in all: use fewer or smaller values");
-        else if (depth > MaxValueDepth) at.Error($"inserts a value that nests deeper than {MaxValueDepth} levels");
-        else if (value is JsonObject map) return map.All(entry => TrySpend(at, entry.Value, depth + 1));
-        else return value is not JsonArray list || list.All(item => TrySpend(at, item, depth + 1));
-        return false;
-    }
-}
-
 /// <summary>What the placeholders of one workload or instance can read. What they insert is never expanded again.</summary>
 /// <param name="values">Everything but <c>resources</c>.</param>
 /// <param name="outputsOf">Null if the resource has an error, which is then reported.</param>
@@ -35,10 +13,15 @@ sealed class Scope(JsonObject values, Resource[] resources, Func<Resource, JsonO
     /// <summary>A text can have far more placeholders than anyone wants errors.</summary>
     const int MaxErrors = 100;
 
+    const int MaxValueDepth = 20;
+
     readonly HashSet<string> readKeys = new(StringComparer.Ordinal);
 
     /// <summary>A component may pass on an output that has no value. A workload that reads one would get an empty variable.</summary>
     bool IsOfWorkload => values.ContainsKey("metadata");
+
+    /// <summary>Of the instance, as far as that is known before its needs are provided.</summary>
+    public Author Author { get; init; }
 
     /// <summary>Whether a placeholder has read this key of the workload's metadata.</summary>
     public bool HasRead(string key) => readKeys.Contains(key);
@@ -93,6 +76,7 @@ sealed class Scope(JsonObject values, Resource[] resources, Func<Resource, JsonO
                 : Fail($"names no output: add one of {Field.List(outputs.Select(entry => entry.Key))}");
         if (steps.Length != 3) return Fail("must end in the name of one variable");
         if (outputs.ContainsKey(steps[2])) return Follow(outputs, 2);
+        budget.Spend(ExpansionBudget.ValueBytes, at);
         at.Warn($"{placeholder} is empty, because the variable {steps[2]} is not set");
         return "";
 
@@ -105,7 +89,10 @@ sealed class Scope(JsonObject values, Resource[] resources, Func<Resource, JsonO
                     return Fail($"does not exist: {steps[i - 1]} has {Field.List(entries.Select(entry => entry.Key))}");
             }
             if (value is null && steps[0] == "resources" && IsOfWorkload) return Fail("has no value: check the params of the resource");
-            return budget.TrySpend(at, value) ? value?.DeepClone() : null;
+            budget.Spend(ExpansionBudget.SizeOf(value), at);
+            if (DepthOf(value) <= MaxValueDepth) return value?.DeepClone();
+            at.Error($"inserts a value that nests deeper than {MaxValueDepth} levels");
+            return null;
         }
 
         JsonNode? Fail(string problem)
@@ -114,4 +101,8 @@ sealed class Scope(JsonObject values, Resource[] resources, Func<Resource, JsonO
             return null;
         }
     }
+
+    static int DepthOf(JsonNode? value) =>
+        ((value as JsonObject)?.Select(entry => entry.Value) ?? value as JsonArray ?? []).Select(inner => DepthOf(inner) + 1)
+            .DefaultIfEmpty().Max();
 }

@@ -24,6 +24,9 @@ static class ScoreConverter
         var kept = context.Applied.Where(stored => !components.Any(each => (each.Name, each.Namespace) == (stored.Name, stored.Namespace)));
         Component[] all = [.. components, .. ComponentCatalog.Published(kept, diagnostics), .. ComponentCatalog.BuiltIn(diagnostics)];
         List<Application> applications = [.. components.Select(component => Publish(component, all))];
+        var approvals = components.Select(each => new ComponentRights(context).ApprovalOf(each, ComponentCatalog.For(each.Namespace, all)));
+        // Approvals come first, so that a user who cannot write one publishes nothing.
+        applications.InsertRange(0, approvals.OfType<Application>());
 
         var copies = applied.Where(record => workloads.Any(each => each.Name == record.Name))
             .SelectMany(record => record.Copies(diagnostics));

@@ -21,6 +21,7 @@ sealed class WorkloadConverter
     {
         (this.workload, this.context, scope, Uses) = (workload, context, provisioner.ScopeOf(workload), provisioner.UsesOf(workload));
         instances = Instance.Closure(Uses);
+        foreach (var instance in instances) provisioner.AddUser(instance, workload);
         Record = Remember();
     }
 
@@ -30,13 +31,16 @@ sealed class WorkloadConverter
 
     public Application Convert()
     {
-        var application = new Application(FileFormats.Score, workload.Name, context.Namespace);
+        var application = new Application(FileFormats.Score, workload.Name, context.Namespace)
+        {
+            HasUserContent = instances.Exists(instance => instance.Author == Author.User),
+        };
         var objects = Uses.SelectMany(use => Instance.Closure([use]), (use, instance) => (use.Resource.Field, instance))
             .DistinctBy(each => each.instance).SelectMany(each => each.instance.Objects, (each, root) => (each.Field, root));
         // Passwords come first. A node without a majority fails there, before it has made a claim that would compete with the other side's.
         foreach (var (at, root) in objects.OrderBy(each => each.root.Annotation(ObjectMeta.Generate).Length == 0))
             Add(root.DeepClone(), at);
-        var mounts = new PodMounts(workload, scope, context.Files);
+        var mounts = new PodMounts(workload, scope, context.Files, context.Budget);
         var deployment = Deployment(mounts);
         if (mounts.ConfigMap is { } files) Add(files, workload.Root["containers"]);
         if (workload.Ports.Count > 0) Add(Service(), workload.Root["service"]);

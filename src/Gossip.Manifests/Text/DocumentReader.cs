@@ -12,12 +12,12 @@ static class DocumentReader
     static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
 
     /// <summary>The documents of a file in UTF-8, UTF-16 or UTF-32, at most 32 MiB.</summary>
-    public static ManifestSet ReadFile(string source, ReadOnlySpan<byte> bytes)
+    public static ManifestSet ReadFile(string source, ReadOnlySpan<byte> bytes, ExpansionBudget? budget = null)
     {
         try
         {
             // Input over the limit was cut off. Converted, it could fit, and be taken for the whole.
-            return Read(source, bytes.Length > ManifestLimits.InputBytes ? bytes : TextEncodings.ToUtf8(bytes));
+            return Read(source, bytes.Length > ManifestLimits.InputBytes ? bytes : TextEncodings.ToUtf8(bytes), budget);
         }
         catch (DecoderFallbackException)
         {
@@ -29,7 +29,8 @@ static class DocumentReader
     /// <summary>The documents of a text in UTF-8, at most 32 MiB.</summary>
     /// <param name="source">What faults call it.</param>
     /// <param name="utf8">YAML or JSON.</param>
-    public static ManifestSet Read(string source, ReadOnlySpan<byte> utf8)
+    /// <param name="budget">For aliases. By default that of one request.</param>
+    public static ManifestSet Read(string source, ReadOnlySpan<byte> utf8, ExpansionBudget? budget = null)
     {
         if (utf8.StartsWith(Encoding.UTF8.Preamble)) utf8 = utf8[Encoding.UTF8.Preamble.Length..];
         var positions = new Dictionary<JsonNode, Position>();
@@ -49,7 +50,7 @@ static class DocumentReader
             }
             else
             {
-                var yaml = new YamlTree(Strict.GetString(utf8), positions, documents.Twice);
+                var yaml = new YamlTree(Strict.GetString(utf8), positions, documents.Twice, budget ?? new(ExpansionBudget.RequestBytes));
                 while (documents.HasRoom && yaml.TryRead(out var document, out var at)) documents.Add(document, at);
             }
         }
@@ -70,6 +71,8 @@ static class DocumentReader
         /// <summary>Each becomes a header of the answer.</summary>
         const int WarningsMost = 16;
 
+        const int FaultsMost = 101;
+
         readonly List<Manifest> manifests = [];
         readonly List<ManifestFault> faults = [], warnings = [];
         int number = 1;
@@ -78,8 +81,12 @@ static class DocumentReader
         {
             get
             {
-                if (manifests.Count <= ManifestLimits.Documents) return true;
-                Fault(default, FaultReason.TooLarge, $"has more than {ManifestLimits.Documents} objects: apply it in parts");
+                var exceeded = manifests.Count > ManifestLimits.Documents ? $"{ManifestLimits.Documents} objects"
+                    : positions.Count > ManifestLimits.FileNodes ? $"{ManifestLimits.FileNodes} values"
+                    : faults.Count >= FaultsMost ? $"{FaultsMost - 1} errors"
+                    : null;
+                if (exceeded is null) return true;
+                Fault(default, FaultReason.TooLarge, $"has more than {exceeded}: apply it in parts");
                 return false;
             }
         }
@@ -108,13 +115,12 @@ static class DocumentReader
                 manifests.Add(new Manifest(source, number, root, positions));
                 return;
             }
-            var inside = items.ToArray();
+            var (inside, kind) = (items.ToArray(), Names.Shorten(root["kind"].AsText()));
             items.Clear();
-            for (var i = 0; i < inside.Length && manifests.Count <= ManifestLimits.Documents; i++)
+            for (var i = 0; i < inside.Length && manifests.Count <= ManifestLimits.Documents && faults.Count < FaultsMost; i++)
             {
                 if (inside[i] is JsonObject item) AddObject(item);
-                else faults.Add(new ManifestFault(
-                    source, number, default, root["kind"].AsText(), $"items[{i}]", FaultReason.Invalid, "is not an object"));
+                else faults.Add(new ManifestFault(source, number, default, kind, $"items[{i}]", FaultReason.Invalid, "is not an object"));
             }
         }
 

@@ -22,6 +22,15 @@ static class JsonText
         : value.TryGetValue<long>(out var number) ? number
         : value.TryGetValue<int>(out var small) ? small : null;
 
+    /// <summary>Removing keys one by one takes quadratic time, because each removal moves the later keys.</summary>
+    public static void RemoveWhere(this JsonObject fields, Func<string, JsonNode?, bool> isRemoved)
+    {
+        var kept = fields.Where(field => !isRemoved(field.Key, field.Value)).ToArray();
+        if (kept.Length == fields.Count) return;
+        fields.Clear();
+        foreach (var field in kept) fields.Add(field);
+    }
+
     /// <summary>An object's pairs of texts; anything else in it is left out.</summary>
     public static IEnumerable<KeyValuePair<string, string>> AsTexts(this JsonNode? node)
     {

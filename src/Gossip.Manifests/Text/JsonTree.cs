@@ -50,7 +50,7 @@ ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> posi
             JsonTokenType.StartObject => ReadObject(),
             JsonTokenType.StartArray => ReadArray(),
             JsonTokenType.String => JsonValue.Create(reader.GetString()!),
-            JsonTokenType.Number => JsonNode.Parse(reader.ValueSpan),
+            JsonTokenType.Number => JsonNumbers.Of(reader.ValueSpan),
             JsonTokenType.True => JsonValue.Create(true),
             JsonTokenType.False => JsonValue.Create(false),
             _ => null,

@@ -14,6 +14,9 @@ static class ManifestLimits
     /// <summary>Nodes of one document after its aliases are spelled out: 1 MiB of JSON at its shortest, "0,".</summary>
     public const int Nodes = Limits.ObjectBytes / 2;
 
+    /// <summary>Nodes of all documents of one file: a hundred for each of <see cref="Documents"/>.</summary>
+    public const int FileNodes = 1_000_000;
+
     public const int Documents = 10_000;
 
     public const int Replicas = Gossip.Core.Kinds.WorkloadSpec.ReplicasMax;

@@ -46,4 +46,8 @@ static class Names
     static string IsNot(string text, string what, string use) => $"'{Short(text)}' is not {what}: use {use}";
 
     static string Short(string text) => text.Length <= 80 ? text : $"{text[..80]}…";
+
+    /// <summary>A path or a message without its middle, if a long key or value has made it too long to read or to repeat.</summary>
+    public static string Shorten(string text, int maxLength = 256) =>
+        text.Length <= maxLength ? text : $"{text.AsSpan(0, maxLength / 2)}…{text.AsSpan(text.Length - maxLength / 2 + 1)}";
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace Gossip.Kubernetes.Manifests;
@@ -27,8 +28,8 @@ static class YamlScalar
                 return null;
         }
         if (text[0] is not ((>= '0' and <= '9') or '-' or '+' or '.')) return JsonValue.Create(text);
-        if (IsJsonNumber(text)) return (JsonValue)JsonNode.Parse(text)!;
-        return TryOther(text, out var number) ? (JsonValue)JsonNode.Parse(number)! : JsonValue.Create(text);
+        if (IsJsonNumber(text)) return JsonNumbers.Of(Encoding.ASCII.GetBytes(text));
+        return TryOther(text, out var number) ? JsonNumbers.Of(Encoding.ASCII.GetBytes(number)) : JsonValue.Create(text);
     }
 
     /// <summary>As go-yaml 3 reads it, for Compose and Score: <c>yes</c> and <c>off</c> are text. So is what JSON cannot say.</summary>

@@ -22,13 +22,17 @@ sealed class YamlTree
     readonly Dictionary<string, (JsonNode? Node, int Size, int Height)> anchors = new(StringComparer.Ordinal);
     readonly Action<Position, string> twice;
     readonly YamlKeys? keys;
+    readonly ExpansionBudget budget;
     int nodes, deepest;
 
     /// <param name="twice">Hears of each key that appears again; its last value counts.</param>
     /// <param name="keys">If given, the text is YAML 1.2, and the positions and tags of its keys are recorded here.</param>
-    public YamlTree(string text, Dictionary<JsonNode, Position> positions, Action<Position, string> twice, YamlKeys? keys = null)
+    /// <param name="budget">Pays for what aliases and merge keys repeat. With <paramref name="keys"/>, it pays for every value.</param>
+    public YamlTree(
+        string text, Dictionary<JsonNode, Position> positions, Action<Position, string> twice, ExpansionBudget budget,
+        YamlKeys? keys = null)
     {
-        (this.positions, this.twice, this.keys) = (positions, twice, keys);
+        (this.positions, this.twice, this.budget, this.keys) = (positions, twice, budget, keys);
         parser = new Parser(new StringReader(text));
     }
 
@@ -77,6 +81,7 @@ sealed class YamlTree
         var start = parser.Current as NodeEvent ?? throw Bad("is not YAML: a value was expected");
         if (keys is not null && TagOf(start) is ['!', _, ..] and not (YamlKeys.Reset or YamlKeys.Override))
             throw Bad($"the tag {TagOf(start)} is not supported: remove it");
+        if (keys is not null) Spend(ExpansionBudget.ValueBytes, at);
         var deepestBefore = deepest;
         deepest = depth;
         JsonNode? node = start switch
@@ -95,6 +100,7 @@ sealed class YamlTree
     JsonNode? Expand(AnchorAlias alias, int depth)
     {
         if (!anchors.TryGetValue(alias.Value.Value, out var anchor)) throw Bad($"the alias *{alias.Value.Value} has no anchor before it");
+        Spend(ExpansionBudget.SizeOf(anchor.Node), Here());
         Count(anchor.Size);
         if (depth + anchor.Height > ManifestLimits.Depth) throw Bad($"nests deeper than {ManifestLimits.Depth} levels");
         deepest = Math.Max(deepest, depth + anchor.Height);
@@ -134,7 +140,10 @@ sealed class YamlTree
             Next();
             if (key is { Value: "<<", Style: ScalarStyle.Plain })
             {
-                (merged ??= []).AddRange(Merged(Read(depth + 1), at));
+                var (isAlias, value) = (parser.Current is AnchorAlias, Read(depth + 1));
+                // An alias has paid already. A mapping that is written here is copied again at each level that merges it.
+                if (!isAlias) Spend(ExpansionBudget.SizeOf(value), at);
+                (merged ??= []).AddRange(Merged(value, at));
                 continue;
             }
             if (fields.ContainsKey(key.Value)) twice(at, key.Value);
@@ -178,6 +187,12 @@ sealed class YamlTree
         if (nodes > ManifestLimits.Nodes)
             throw Bad(
                 string.Create(CultureInfo.InvariantCulture, $"has more than {ManifestLimits.Nodes} values after its aliases are expanded"));
+    }
+
+    void Spend(long bytes, Position at)
+    {
+        if (!budget.TrySpend(bytes))
+            throw new BadText(at, $"is larger than {budget.Limit} after its aliases are expanded: repeat less, or apply it in parts");
     }
 
     BadText Bad(string message) => new(Here(), message);

@@ -1,3 +1,5 @@
+using Gossip.Kubernetes.Manifests;
+
 namespace Gossip.Formats.Units;
 
 /// <summary>A unit with its drop-ins. A value of the wrong type is reported at its line, and then counts as absent.</summary>
@@ -6,10 +8,18 @@ sealed class Unit
     readonly Diagnostics diagnostics;
 
     /// <param name="files">The unit file, then its drop-ins.</param>
-    public Unit(UnitName name, IReadOnlyList<SourceFile> files, Diagnostics diagnostics)
+    public Unit(UnitName name, IReadOnlyList<SourceFile> files, Diagnostics diagnostics, ExpansionBudget budget)
     {
         (Name, Files, this.diagnostics) = (name, files, diagnostics);
-        Entries = [.. files.SelectMany(file => UnitSyntax.Read(file, diagnostics)).Where(IsSupported)];
+        foreach (var file in files) budget.Spend(ExpansionBudget.SizeOf(file.Text), file.Path, default, "");
+        UnitEntry[] entries = [.. files.SelectMany(file => UnitSyntax.Read(file, diagnostics))];
+        // Each word may become a value, and each specifier the unit's name.
+        foreach (var (file, at, _, key, value) in entries)
+        {
+            var (words, specifiers) = (1L + value.AsSpan().CountAny(' ', '\t'), value.AsSpan().Count('%'));
+            budget.Spend(words * ExpansionBudget.ValueBytes + (long)specifiers * $"{name}".Length, file, at, key);
+        }
+        Entries = [.. entries.Where(IsSupported)];
     }
 
     public UnitName Name { get; }

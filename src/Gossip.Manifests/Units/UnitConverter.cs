@@ -50,7 +50,7 @@ static class UnitConverter
                     : null)))];
 
         Unit? Stored(UnitName name, string? text) =>
-            text is null ? null : new Unit(name, [new SourceFile($"{name} (as applied)", text)], context.Diagnostics);
+            text is null ? null : new Unit(name, [new SourceFile($"{name} (as applied)", text)], context.Diagnostics, context.Budget);
     }
 
     static void CheckLinks(UnitWorkload workload, Dictionary<string, AppliedUnit> all)

@@ -51,7 +51,7 @@ sealed class UnitLoader(ConvertContext context)
     {
         var instances = context.Options.Instances;
         if (instances.Count == 0 && isUsed) yield break;
-        if (instances.Count == 0 && new Unit(template, [file], new Diagnostics()).Last("DefaultInstance") is { } entry)
+        if (instances.Count == 0 && new Unit(template, [file], new Diagnostics(), context.Budget).Last("DefaultInstance") is { } entry)
             instances = [entry.Value];
         if (instances.Count == 0)
             Error(file, $"is a template: name an instance, with --instance 1 or as {template with { Instance = "1" }}");
@@ -62,7 +62,7 @@ sealed class UnitLoader(ConvertContext context)
         }
     }
 
-    Unit Read(UnitName name, SourceFile file) => new(name, [file, .. DropIns(name, file)], context.Diagnostics);
+    Unit Read(UnitName name, SourceFile file) => new(name, [file, .. DropIns(name, file)], context.Diagnostics, context.Budget);
 
     /// <summary>In the order of their file names. Of two with one name, the one in the more specific directory counts.</summary>
     List<SourceFile> DropIns(UnitName name, SourceFile file)

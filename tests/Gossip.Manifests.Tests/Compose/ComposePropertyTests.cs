@@ -22,16 +22,16 @@ public class ComposePropertyTests
     [Fact]
     public void Any_text_survives_quoting_in_a_value_an_env_file_and_a_command()
     {
-        var interpolator = new Interpolator(diagnostics);
+        var interpolator = new Interpolator(diagnostics, new());
         for (var i = 0; i < 2_000; i++)
         {
             string[] words = [Text(), Text()];
             var quoted = words.Select(word => $"\"{word.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"").ToArray();
             Assert.Equal(words[0], interpolator.Expand(words[0].Replace("$", "$$"), _ => null, Anywhere));
             Assert.Equal(words[0], interpolator.Expand("${NO:-${A}}", name => name == "A" ? words[0] : null, Anywhere));
-            Assert.Equal(words, ShellWords.Split(Anywhere.AsText(string.Join(' ', quoted)), diagnostics));
+            Assert.Equal(words, ShellWords.Split(Anywhere.AsText(string.Join(' ', quoted)), diagnostics, new()));
             var file = new SourceFile(".env", $"A={quoted[0]} # note\nexport B={quoted[1]}".Replace("$", "\\$").Replace("\n", "\r\n"));
-            var read = new EnvFile(file, interpolator, diagnostics).Read(_ => null, new Dictionary<string, string>());
+            var read = new EnvFile(file, interpolator, diagnostics, new()).Read(_ => null, new Dictionary<string, string>());
             Assert.Equal(words, new[] { read["A"].Text, read["B"].Text });
         }
         Assert.Empty(diagnostics.Errors.Concat(diagnostics.Warnings));

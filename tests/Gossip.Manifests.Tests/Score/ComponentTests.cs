@@ -154,7 +154,7 @@ public sealed class ComponentTests
 
     [Theory]
     [SystemTest]
-    [InlineData("'${inputs.a}${inputs.a}${inputs.a}${inputs.a}${inputs.a}${inputs.a}'", "string", "more than 8 MiB")]
+    [InlineData("'${inputs.a}${inputs.a}${inputs.a}${inputs.a}${inputs.a}${inputs.a}'", "string", "over 16 MiB")]
     [InlineData("[[['${inputs.a}']]]", "list", "deeper than 20")]
     [InlineData("a", "string", "of 16 that depend on each other")]
     public void Components_that_multiply_their_inputs_reach_a_limit(string passed, string type, string expected)

@@ -79,7 +79,7 @@ public sealed class ScoreFuzzTests
             Example("own-component/component.yaml"), Example("own-component/score.yaml"), Worker,
             Example("score.yaml").Replace("source: notes.pl", "content: text, mode: '0600'").Replace("type: redis", "type: redis, id: a"),
         ];
-        var originals = texts.Select(text => YamlDocument.ReadAll(new SourceFile("a", text), new()).Single().Root).ToArray();
+        var originals = texts.Select(text => YamlDocument.ReadAll(new SourceFile("a", text), new(), new()).Single().Root).ToArray();
         var (applied, valid) = (Convert(texts).Valid().Inventories, 0);
         for (var round = 0; round < rounds; round++)
         {

@@ -54,7 +54,7 @@ public sealed class ScoreKeysTests
                     ? new JsonArray(value)
                     : new JsonObject { [at.Last.Replace("*", "any")] = value };
             var diagnostics = new Diagnostics();
-            var document = Assert.Single(YamlDocument.ReadAll(new SourceFile("a.yaml", value.ToJsonString()), diagnostics));
+            var document = Assert.Single(YamlDocument.ReadAll(new SourceFile("a.yaml", value.ToJsonString()), diagnostics, new()));
             Assert.False(schema.Check(Field.RootOf(document, diagnostics)));
             return diagnostics.Errors.Where(error => error.At.IsKnown);
         }

@@ -5,7 +5,7 @@ using Gossip.Kubernetes.Manifests;
 namespace Gossip.Formats.Compose.Loading;
 
 /// <summary>Reads <c>.env</c>, <c>env_file</c> and <c>label_file</c>.</summary>
-sealed class EnvFile(SourceFile file, Interpolator interpolator, Diagnostics diagnostics)
+sealed class EnvFile(SourceFile file, Interpolator interpolator, Diagnostics diagnostics, ExpansionBudget budget)
 {
     readonly string[] lines = file.Text.Replace("\r\n", "\n", StringComparison.Ordinal).Split('\n');
     int next;
@@ -27,6 +27,7 @@ sealed class EnvFile(SourceFile file, Interpolator interpolator, Diagnostics dia
             var isName = name.Length > 0 && name.All(c => char.IsLetterOrDigit(c) || c is '_' or '.' or '-' or '[' or ']');
             // A line that is no assignment may be part of a secret, so it is not quoted.
             var at = new Entry(new Origin(file.Path, new Position(next, 1), isName && split >= 0 ? name : ""));
+            budget.Spend(at.Size() + ExpansionBudget.SizeOf(split < 0 ? outer(name) : null), at);
             if (!isName) diagnostics.Error(at, "is not a variable: write NAME=value, or start a comment with #");
             else if ((split < 0 ? outer(name) : isRaw ? line[(split + 1)..] : Value(line[(split + 1)..].TrimStart(), at, Find)) is { } text)
                 values[name] = at.AsText(text);

@@ -1,10 +1,11 @@
 using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Compose.Loading;
 
 /// <summary>Merges each service with the one that it extends.</summary>
 /// <param name="load">Reads the file that an entry names. Null after an error.</param>
-sealed class Extends(Diagnostics diagnostics, Func<Entry, Entry?> load)
+sealed class Extends(Diagnostics diagnostics, ExpansionBudget budget, Func<Entry, Entry?> load)
 {
     readonly Dictionary<string, Entry?> files = new(StringComparer.Ordinal);
 
@@ -22,9 +23,13 @@ sealed class Extends(Diagnostics diagnostics, Func<Entry, Entry?> load)
         if (depth == ComposeLimits.Depth) diagnostics.Error(extends, $"forms a cycle, or a chain of over {depth} services: break it");
         else if (!home["services"].Fields.TryGetValue(name, out var under))
             diagnostics.Error(extends, $"names the service '{name}', which {extends["file"].Text ?? "this file"} lacks: check the name");
-        else return Merger.Merge(Merger.WithoutResets(Resolve(under, home, depth + 1)), own with { Tag = "" }, "services")
-            with
-        { Origin = own.Origin, Tag = own.Tag };
+        else
+        {
+            under = Resolve(under, home, depth + 1);
+            budget.Spend(under.Size(), extends);
+            var merged = Merger.Merge(Merger.WithoutResets(under), own with { Tag = "" }, "services", budget);
+            return merged with { Origin = own.Origin, Tag = own.Tag };
+        }
         return own;
     }
 }

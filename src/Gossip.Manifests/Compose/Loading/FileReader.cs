@@ -16,13 +16,15 @@ sealed class FileReader(
     ConvertContext context)
 {
     readonly Diagnostics diagnostics = context.Diagnostics;
-    readonly ShortSyntax shortSyntax = new(context.Diagnostics);
+    readonly ShortSyntax shortSyntax = new(context.Diagnostics, context.Budget);
+    readonly ExpansionBudget budget = context.Budget;
 
     public Entry Read() => Section(Raw(document.Root, "", document.Where(document.Root)), "")!;
 
     Entry Raw(JsonNode? node, string key, Position at)
     {
         var entry = new Entry(new Origin(document.File.Path, at, key));
+        budget.Spend(ExpansionBudget.ValueBytes + key.Length, entry);
         switch (node)
         {
             case JsonObject fields:
@@ -73,7 +75,7 @@ sealed class FileReader(
             key.Path)),
         Shape.Named => Named(entry, key.Path),
         Shape.Pairs => Pairs(entry, key.Path),
-        Shape.Command when entry.Text is not null => entry.AsList(ShellWords.Split(entry, diagnostics).Select(entry.AsText)),
+        Shape.Command when entry.Text is not null => entry.AsList(ShellWords.Split(entry, diagnostics, budget).Select(entry.AsText)),
         Shape.Command => Texts(entry),
         Shape.Texts => Texts(entry) is { } texts ? texts.AsList(Merger.Unique(texts.Items, key.Path)) : null,
         _ => entry.Text is { } text ? Scalar(entry, text, key) : Fail(entry, "must be a single value, not a list or a mapping"),
@@ -129,7 +131,7 @@ sealed class FileReader(
             { Tag: YamlKeys.Reset } => value.AsText(null),
             { Text: not null } => value,
             { IsSet: true } => Fail(value, "must be a single value: put it in quotes") ?? value.AsText(""),
-            _ => value.AsText(path == "services.environment" ? variables.GetValueOrDefault(name) : ""),
+            _ => path == "services.environment" ? Repeat(value, variables.GetValueOrDefault(name)) : value.AsText(""),
         });
     }
 
@@ -187,7 +189,14 @@ sealed class FileReader(
         if (entry.Text is ['/', ..]) return entry;
         var home = variables.GetValueOrDefault("HOME") ?? variables.GetValueOrDefault("USERPROFILE");
         var path = entry.Text is "~" or ['~', '/', ..] && home is not null ? home + entry.Text[1..] : Path.Combine(directory, entry.Text!);
+        budget.Spend(ExpansionBudget.SizeOf(path), entry);
         return entry.AsText(Path.TrimEndingDirectorySeparator(context.Files.FullPath(path))) with { WasRelative = true };
+    }
+
+    Entry Repeat(Entry at, string? text)
+    {
+        budget.Spend(ExpansionBudget.SizeOf(text), at);
+        return at.AsText(text);
     }
 
     Entry? Fail(Entry at, string message)

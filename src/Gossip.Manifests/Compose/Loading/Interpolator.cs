@@ -1,13 +1,12 @@
 using System.Text;
 using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Compose.Loading;
 
 /// <summary>Expands <c>$VAR</c>, <c>${VAR}</c> and the forms with <c>-</c>, <c>+</c> and <c>?</c>. One instance serves a project.</summary>
-sealed class Interpolator(Diagnostics diagnostics)
+sealed class Interpolator(Diagnostics diagnostics, ExpansionBudget budget)
 {
-    int budget = ComposeLimits.ExpandedText;
-
     /// <param name="at">Where problems are reported.</param>
     public string Expand(string text, Func<string, string?> find, Entry at) =>
         text.Contains('$', StringComparison.Ordinal) ? Expand(text, find, at, 0) : text;
@@ -43,6 +42,7 @@ sealed class Interpolator(Diagnostics diagnostics)
 
     string Braced(ReadOnlySpan<char> inside, Func<string, string?> find, Entry at, int depth)
     {
+        budget.Spend(ExpansionBudget.ValueBytes + inside.Length, at);
         var name = inside[..NameLength(inside)].ToString();
         var (value, rest) = (find(name), inside[name.Length..].ToString());
         if (name.Length == 0 || rest is not ("" or ['-' or '+' or '?', ..] or [':', '-' or '+' or '?', ..]))
@@ -67,8 +67,7 @@ sealed class Interpolator(Diagnostics diagnostics)
     /// <summary>Each line of an env file can double the one before it.</summary>
     string Spend(string value, Entry at)
     {
-        if (value.Length > budget) return Fail(at, $"makes the variables expand to over {ComposeLimits.ExpandedText >> 20} MiB: use files");
-        budget -= value.Length;
+        budget.Spend(ExpansionBudget.SizeOf(value), at);
         return value;
     }
 

@@ -9,19 +9,20 @@ static class Merger
     /// <summary>A reset key stays as a marker, because it also applies to the next merge: first <c>extends</c>, then the files.</summary>
     /// <param name="path">As <see cref="ComposeKey.Path"/>.</param>
     /// <param name="isNamed">The keys of these mappings are names, which are no part of a path.</param>
-    public static Entry Merge(Entry under, Entry over, string path, bool isNamed = false)
+    public static Entry Merge(Entry under, Entry over, string path, ExpansionBudget budget, bool isNamed = false)
     {
         if (over.Tag.Length > 0 || !under.IsSet) return over;
         if (!over.IsSet) return under.Map is null ? over : under;
         if (under.List is not null && over.List is not null)
-            return IsReplaced(path) ? over : over.AsList(Unique([.. under.List, .. over.List], path));
+            return IsReplaced(path) ? over : budget.Spend(over.AsList(Unique([.. under.List, .. over.List], path)));
         if (under.Map is null || over.Map is null) return over;
         if (path == "services.logging" && (under["driver"].Text, over["driver"].Text) is ({ } one, { } other) && one != other) return over;
         var merged = under with { Tag = "" };
         foreach (var (key, value) in over.Map)
         {
+            budget.Spend(ExpansionBudget.ValueBytes + path.Length + key.Length, value);
             var below = isNamed ? path : ComposeKeys.Join(path, key);
-            merged = merged.With(key, Merge(under[key], value, below, !isNamed && ComposeKeys.Find(below)?.Shape == Shape.Named));
+            merged = merged.With(key, Merge(under[key], value, below, budget, !isNamed && ComposeKeys.Find(below)?.Shape == Shape.Named));
         }
         return merged;
     }

@@ -11,7 +11,8 @@ sealed class ProjectLoader(ConvertContext context)
     const string NameVariable = "COMPOSE_PROJECT_NAME";
 
     readonly Diagnostics diagnostics = context.Diagnostics;
-    readonly Interpolator interpolator = new(context.Diagnostics);
+    readonly ExpansionBudget budget = context.Budget;
+    readonly Interpolator interpolator = new(context.Diagnostics, context.Budget);
     readonly HashSet<string> including = new(StringComparer.Ordinal);
     int filesRead;
 
@@ -19,7 +20,7 @@ sealed class ProjectLoader(ConvertContext context)
     public Project? Load(IReadOnlyList<SourceFile> files)
     {
         var errors = diagnostics.Errors.Count;
-        YamlDocument[] documents = [.. files.SelectMany(file => YamlDocument.ReadAll(file, diagnostics))];
+        YamlDocument[] documents = [.. files.SelectMany(file => YamlDocument.ReadAll(file, diagnostics, budget))];
         if (diagnostics.Errors.Count > errors) return null;
         var start = new Entry(new Origin(files[0].Path, new Position(1, 1), ""));
         var directory = context.Files.FullPath(files[0].Directory);
@@ -37,7 +38,7 @@ sealed class ProjectLoader(ConvertContext context)
         string?[] choices =
         [
             context.Options.Name, variables.GetValueOrDefault(NameVariable),
-            new Interpolator(new Diagnostics()).Expand(written?.ToString() ?? "", variables.GetValueOrDefault, start),
+            new Interpolator(new Diagnostics(), budget).Expand(written?.ToString() ?? "", variables.GetValueOrDefault, start),
             Path.GetFileName(Path.TrimEndingDirectorySeparator(directory)),
         ];
         var chosen = choices.FirstOrDefault(choice => !string.IsNullOrEmpty(choice)) ?? "";
@@ -52,7 +53,7 @@ sealed class ProjectLoader(ConvertContext context)
         var variables = new Variables(outer, StringComparer.Ordinal);
         var usual = directory == "." ? ".env" : Path.Combine(directory, ".env");
         foreach (var file in named.Count > 0 ? named.Select(Open).OfType<SourceFile>() : context.ReadText(usual) is { } one ? [one] : [])
-            foreach (var (name, value) in new EnvFile(file, interpolator, diagnostics).Read(outer.GetValueOrDefault, earlier: variables))
+            foreach (var (name, value) in new EnvFile(file, interpolator, diagnostics, budget).Read(outer.GetValueOrDefault, variables))
             {
                 if (!outer.ContainsKey(name)) variables[name] = value.Text!;
                 if (name == "COMPOSE_FILE") diagnostics.Warn(value, "has no effect: name each file with -f");
@@ -63,21 +64,21 @@ sealed class ProjectLoader(ConvertContext context)
     Entry Combine(IEnumerable<YamlDocument> documents, string directory, Variables variables)
     {
         var merged = new Entry(new Origin("", default, ""));
-        var bases = new Extends(diagnostics, file => Open(file) is { } source
-            ? Read(YamlDocument.ReadAll(source, diagnostics), source.Directory, variables)
+        var bases = new Extends(diagnostics, budget, file => Open(file) is { } source
+            ? Read(YamlDocument.ReadAll(source, diagnostics, budget), source.Directory, variables)
             : null);
         foreach (var document in documents)
         {
             var root = Read([document], directory, variables);
             foreach (var include in root["include"].Items) root = Import(root, Include(include, variables));
-            merged = Merger.Merge(merged, bases.Resolve(root.Without("include")), "");
+            merged = Merger.Merge(merged, bases.Resolve(root.Without("include")), "", budget);
         }
         return Merger.WithoutResets(merged);
     }
 
     Entry Read(IEnumerable<YamlDocument> documents, string directory, Variables variables) => documents
         .Select(document => new FileReader(document, directory, variables, interpolator, context).Read())
-        .Aggregate(new Entry(new Origin("", default, "")), (under, over) => Merger.Merge(under, over, ""));
+        .Aggregate(new Entry(new Origin("", default, "")), (under, over) => Merger.Merge(under, over, "", budget));
 
     Entry Include(Entry include, Variables outer)
     {
@@ -92,15 +93,16 @@ sealed class ProjectLoader(ConvertContext context)
         if (files.Length == 0) return nothing;
         var directory = include["project_directory"].Text ?? files[0].Directory;
         including.UnionWith(paths);
+        budget.Spend(outer.Count * sizeof(long), include); // they are copied
         var included = Combine(
-            files.SelectMany(file => YamlDocument.ReadAll(file, diagnostics)), directory,
+            files.SelectMany(file => YamlDocument.ReadAll(file, diagnostics, budget)), directory,
             ReadVariables(outer, include["env_file"].Items, directory));
         including.ExceptWith(paths);
         return included;
     }
 
     /// <summary>What the including file says of an included resource overrides it.</summary>
-    static Entry Import(Entry root, Entry included) => Merger.Merge(included.Without("name").Without("version"), root, "");
+    Entry Import(Entry root, Entry included) => Merger.Merge(included.Without("name").Without("version"), root, "", budget);
 
     SourceFile? Open(Entry path)
     {

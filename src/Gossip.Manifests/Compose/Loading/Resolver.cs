@@ -5,6 +5,8 @@ namespace Gossip.Formats.Compose.Loading;
 /// <summary>Finishes the merged files: applies the profiles, reads env files, adds what is implied, and checks references.</summary>
 sealed class Resolver(Project project, Interpolator interpolator, ConvertContext context)
 {
+    const int MaxProfiles = 10_000;
+
     readonly Diagnostics diagnostics = context.Diagnostics;
 
     public Project Resolve()
@@ -27,18 +29,18 @@ sealed class Resolver(Project project, Interpolator interpolator, ConvertContext
         return project with { Root = root };
     }
 
-    string[] Profiles()
+    HashSet<string> Profiles()
     {
-        string[] profiles = context.Options.Profiles.Count > 0
+        HashSet<string> profiles = context.Options.Profiles.Count > 0
             ? [.. context.Options.Profiles]
-            : project.Variables.GetValueOrDefault("COMPOSE_PROFILES", "").Split(',', StringSplitOptions.TrimEntries);
+            : [.. project.Variables.GetValueOrDefault("COMPOSE_PROFILES", "").Split(',', MaxProfiles, StringSplitOptions.TrimEntries)];
         var known = project.Services.Fields.Values.SelectMany(service => service["profiles"].Texts);
         foreach (var unknown in profiles.Except([.. known, "*", ""]))
             diagnostics.Warn("--profile", default, "", $"no service has the profile '{unknown}'");
         return profiles;
     }
 
-    static bool IsEnabled(Entry service, string[] profiles) =>
+    static bool IsEnabled(Entry service, HashSet<string> profiles) =>
         service["profiles"].Items.Count == 0 || profiles.Contains("*") || service["profiles"].Texts.Any(profiles.Contains);
 
     Entry Complete(Entry service)
@@ -50,7 +52,7 @@ sealed class Resolver(Project project, Interpolator interpolator, ConvertContext
             diagnostics.Error(service["network_mode"], "cannot be combined with networks: remove one");
         foreach (var link in service["links"].Items)
         {
-            var name = link.Text!.Split(':')[0];
+            var name = link.Text!.Split(':', 2)[0];
             if (service["depends_on"][name].IsSet) continue;
             var implied = link.AsMap(("condition", "service_started"), ("restart", "true"), ("required", "true"));
             service = service.With("depends_on", service["depends_on"].With(name, implied));
@@ -67,9 +69,9 @@ sealed class Resolver(Project project, Interpolator interpolator, ConvertContext
         string? Find(string name) => project.Variables.GetValueOrDefault(name) ?? own[name].Text;
         foreach (var item in service[filesKey].Items)
         {
-            var path = item["path"].Or(item);
+            var (path, isRaw) = (item["path"].Or(item), item["format"].IsSet);
             if ((item["required"].Text == "false" ? context.ReadText(path.Text!) : context.ReadRequired(path)) is not { } file) continue;
-            foreach (var (name, value) in new EnvFile(file, interpolator, diagnostics).Read(Find, earlier, item["format"].IsSet))
+            foreach (var (name, value) in new EnvFile(file, interpolator, diagnostics, context.Budget).Read(Find, earlier, isRaw))
             {
                 values.Add((name, value));
                 earlier[name] = value.Text!;
@@ -111,14 +113,17 @@ sealed class Resolver(Project project, Interpolator interpolator, ConvertContext
                 continue;
             }
             resource ??= use.AsText(null);
-            used.Add((name, resource.WithDefault("name", resource["external"].IsTrue ? name : $"{project.Name}_{name}")));
+            resource = resource.WithDefault("name", resource["external"].IsTrue ? name : $"{project.Name}_{name}");
+            context.Budget.Spend(resource["name"].Size(), use);
+            used.Add((name, resource));
         }
         // Builds checks these itself, and only for a service that is built.
-        var inBuilds = services.Fields.Values.SelectMany(service => service["build"][kind].Items).Select(use => use["source"].Or(use).Text);
-        used.AddRange(declared.Fields.Where(each => inBuilds.Contains(each.Key) && !used.Exists(other => other.Item1 == each.Key))
-            .Select(each => (each.Key, each.Value.WithDefault("name", $"{project.Name}_{each.Key}"))).ToArray());
+        var inBuilds = services.Fields.Values.SelectMany(service => service["build"][kind].Items).Select(use => use["source"].Or(use).Text)
+            .OfType<string>().ToArray();
+        used.AddRange(declared.Fields.Keys.Intersect(inBuilds).Except(used.Select(each => each.Item1))
+            .Select(key => (key, context.Budget.Spend(declared[key].WithDefault("name", $"{project.Name}_{key}")))).ToArray());
         var inAnyProfile = Uses(kind, project.Services).Concat(Uses(kind, services)).Select(use => use.Name);
-        foreach (var unused in declared.Fields.Keys.Except(inAnyProfile.Concat(inBuilds.OfType<string>())))
+        foreach (var unused in declared.Fields.Keys.Except(inAnyProfile.Concat(inBuilds)))
             diagnostics.Warn(declared[unused], "has no effect: no service uses it");
         return declared.AsMap(used);
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Compose.Loading;
 
@@ -8,7 +9,7 @@ static class ShellWords
 {
     const string UseShell = "no shell runs the command, so write sh -c '...' or quote it";
 
-    public static List<string> Split(Entry command, Diagnostics diagnostics)
+    public static List<string> Split(Entry command, Diagnostics diagnostics, ExpansionBudget budget)
     {
         var (text, words, word) = (command.Text ?? "", new List<string>(), new StringBuilder());
         var (quote, inWord) = ('\0', false);
@@ -28,6 +29,7 @@ static class ShellWords
                 inWord = false;
                 continue;
             }
+            if (!inWord) budget.Spend(2 * ExpansionBudget.ValueBytes, command);
             inWord = true;
             if (c == '\\' && quote != '\'')
             {

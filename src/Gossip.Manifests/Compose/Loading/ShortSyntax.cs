@@ -1,10 +1,14 @@
 using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Compose.Loading;
 
 /// <summary>Rewrites the short forms of Compose as the long ones. Whatever is not a short form passes unchanged.</summary>
-sealed class ShortSyntax(Diagnostics diagnostics)
+sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
 {
+    /// <summary>More than any valid port or mount has.</summary>
+    const int MaxParts = 32;
+
     /// <param name="path">As <see cref="ComposeKey.Path"/>.</param>
     public Entry Expand(string path, Entry entry) => (path, entry) switch
     {
@@ -20,7 +24,7 @@ sealed class ShortSyntax(Diagnostics diagnostics)
         ("services.networks", { List: not null }) => ByName(entry, item => item.AsText(null)),
         ("services.depends_on", { List: not null }) => ByName(entry, item => item.AsMap(("condition", "service_started"))),
         ("services.extra_hosts", { Map: not null }) => entry.AsList(entry.Fields.SelectMany(host =>
-            (host.Value.List ?? [host.Value]).Select(address => Host(address.AsText($"{host.Key}={address.Text}"))))),
+            (host.Value.List ?? [host.Value]).Select(address => Host(budget.Spend(address.AsText($"{host.Key}={address.Text}")))))),
         ("services.extra_hosts", { List: not null }) => EachText(entry, item => [Host(item)]),
         ("networks" or "volumes" or "secrets" or "configs", { Map: not null }) => entry.Select((_, resource) => External(resource)),
         _ => entry,
@@ -47,7 +51,7 @@ sealed class ShortSyntax(Diagnostics diagnostics)
     IEnumerable<Entry> Ports(Entry port)
     {
         var halves = port.Text!.Split('/', 2);
-        var parts = halves[0].Split(':');
+        var parts = halves[0].Split(':', MaxParts);
         var address = parts.Length > 2 && string.Join(':', parts[..^2]).Trim('[', ']') is { Length: > 0 } named ? named : null;
         var published = parts.Length > 1 && parts[^2].Length > 0 ? parts[^2] : null;
         var outer = published is null ? null : Scalars.PortRange(published);
@@ -56,22 +60,22 @@ sealed class ShortSyntax(Diagnostics diagnostics)
         if (count > 1 && outer is { } range && range.Count != count) return Fail(port, "has ranges of different lengths: make them equal");
         if (count > ComposeLimits.PortsPerService)
             return Fail(port, $"has more than {ComposeLimits.PortsPerService} ports: use network_mode: host");
-        return Enumerable.Range(0, count).Select(i => port.AsMap(
+        return Enumerable.Range(0, count).Select(i => budget.Spend(port.AsMap(
             ("target", Scalars.Format(first + i)), ("host_ip", address),
             ("published", count > 1 && outer is { } from ? Scalars.Format(from.First + i) : published),
-            ("protocol", halves is [_, { Length: > 0 } protocol] ? protocol.ToLowerInvariant() : null)));
+            ("protocol", halves is [_, { Length: > 0 } protocol] ? protocol.ToLowerInvariant() : null))));
     }
 
     /// <summary><c>[SOURCE:]TARGET[:OPTIONS]</c>.</summary>
     IEnumerable<Entry> Mount(Entry item)
     {
-        var parts = item.Text!.Split(':');
+        var parts = item.Text!.Split(':', MaxParts);
         if (parts is [[_], ['\\', ..] or ['/', ..], ['/', ..], ..]) parts = [$"{parts[0]}:{parts[1]}", .. parts[2..]]; // a Windows drive
         if (parts.Length > 3 || parts.Contains("")) return Fail(item, "is not a mount: write SOURCE:TARGET or SOURCE:TARGET:ro");
         var source = parts.Length > 1 ? parts[0] : null;
         var type = source is ['.' or '/' or '~' or '\\', ..] or [_, ':', ..] ? "bind" : "volume";
         var mount = item.AsMap(("type", type), ("source", source), ("target", parts[Math.Min(1, parts.Length - 1)]));
-        foreach (var option in parts.Length == 3 ? parts[2].Split(',') : [])
+        foreach (var option in parts.Length == 3 ? parts[2].Split(',', MaxParts) : [])
         {
             Entry Set(string section, string key, string text) => mount.With(section, mount[section].With(key, item.AsText(text)));
             if (option is "ro" or "rw") mount = mount.With("read_only", item.AsText(option == "ro" ? "true" : "false"));

@@ -15,12 +15,15 @@ sealed record Carried((string Kind, JsonObject Fields) Source, string? SubPath, 
 sealed class CarriedFiles(Target target)
 {
     const int Readable = 0b100_100_100, Plain = 0b110_100_100, Executable = 0b111_101_101, Permissions = 0b111_111_111;
+
+    /// <summary>A file is a key of its object, and a key, a path and a mode of its volume.</summary>
+    const int EntryBytes = 4 * ExpansionBudget.ValueBytes;
     const string UseImage = "put the files in the image, or use a named volume";
 
     readonly IFileSystem disk = target.Context.Files;
     readonly Diagnostics diagnostics = target.Diagnostics;
     readonly Dictionary<(string Kind, string Key), string?> stored = []; // their hashes
-    int budget = ComposeLimits.ProjectBytes;
+    readonly ExpansionBudget budget = target.Context.Budget;
 
     /// <param name="Path">Below the mount.</param>
     /// <param name="IsPrivate">Not for a ConfigMap, which more users may read.</param>
@@ -78,7 +81,10 @@ sealed class CarriedFiles(Target target)
             else if (TryCollect(file.Text!, "file", file, files, ref entries)) return files[0].Content;
         }
         else if ((content.Text ?? target.Project.Variables.GetValueOrDefault(variable.Text!)) is { } text)
+        {
+            if (variable.IsSet) budget.Spend(ExpansionBudget.SizeOf(text), variable);
             return Encoding.UTF8.GetBytes(text);
+        }
         else Fail(variable, $"needs the variable {variable.Text}: set it, or add it to .env");
         return null;
     }
@@ -88,12 +94,13 @@ sealed class CarriedFiles(Target target)
     {
         try
         {
+            budget.Spend(EntryBytes + path.Length, at);
             var facts = disk.Describe(path);
             var problem = ++entries > ComposeLimits.MountEntries ? $"has more than {ComposeLimits.MountEntries} entries: {UseImage}"
                 : below.Count(c => c == '/') > ComposeLimits.Depth ? $"nests deeper than {ComposeLimits.Depth} levels: {UseImage}"
                 : facts is null || facts.IsLink && entries > 1 ? $"contains the link {below}: replace it with a copy"
                 : facts.IsDirectory ? null
-                : Add(path, below, facts, files);
+                : Add(path, below, facts, files, at);
             if (problem is not null) Fail(at, problem);
             foreach (var child in problem is null && facts!.IsDirectory ? disk.List(path) ?? [] : [])
                 if (!TryCollect(child, $"{below}/{Path.GetFileName(child)}".TrimStart('/'), at, files, ref entries)) return false;
@@ -107,13 +114,13 @@ sealed class CarriedFiles(Target target)
     }
 
     /// <returns>The problem, if there is one.</returns>
-    string? Add(string path, string below, FileFacts facts, List<File> files)
+    string? Add(string path, string below, FileFacts facts, List<File> files, Entry at)
     {
         // Pipes and devices have no length, and reading one might never end.
         var content = facts.Length == 0 ? [] : disk.Read(path, ComposeLimits.MountBytes) ?? [];
+        budget.Spend(content.Length, at);
         if (content.Length + files.Sum(file => file.Content.Length) > ComposeLimits.MountBytes)
             return $"is larger than {ComposeLimits.MountBytes >> 10} KiB: {UseImage}";
-        if ((budget -= content.Length) < 0) return $"brings the project's files over {ComposeLimits.ProjectBytes >> 20} MiB: {UseImage}";
         var isPrivate = facts.IsPrivate || content.AsSpan().IndexOf("PRIVATE KEY-----"u8) >= 0
             || Path.GetFileName(path).Split('.').Contains("env");
         var key = Names.ConfigKey(below) is null ? below : $"{Target.LabelOf(below)}.{ObjectMeta.HashOf(below)}";

@@ -80,6 +80,7 @@ sealed class Networks(Target target)
     {
         var links = from other in target.Services
                     from link in other["links"].Items
+                    where link.Text!.StartsWith(service.Key, StringComparison.Ordinal)
                     let parts = link.Text!.Split(':', 2)
                     where parts[0] == service.Key
                     select link.AsText(parts[^1]);

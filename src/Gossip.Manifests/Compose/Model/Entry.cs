@@ -46,6 +46,10 @@ sealed record Entry(Origin Origin)
     /// <summary>An absent key gives an unset entry with this one's origin.</summary>
     public Entry this[string key] => Fields.TryGetValue(key, out var field) ? field : new Entry(Origin);
 
+    /// <summary>What a copy costs of an <see cref="ExpansionBudget"/>. It will be an entry, and then a value of an object.</summary>
+    public long Size() => 2 * ExpansionBudget.ValueBytes + ExpansionBudget.SizeOf(Text) + Items.Sum(item => item.Size())
+        + (Map?.Sum(field => ExpansionBudget.SizeOf(field.Key) + field.Value.Size()) ?? 0);
+
     public Entry Or(Entry other) => IsSet ? this : other;
 
     public Entry AsText(string? text) => new(Origin) { Text = text, Tag = Tag };
@@ -85,6 +89,16 @@ static class EntryDiagnostics
 
     public static void Warn(this Diagnostics diagnostics, Entry at, string message) =>
         diagnostics.Warn(at.Origin.File, at.Origin.At, at.Origin.Key, message);
+
+    /// <summary>Pays for an entry that is a copy, and returns it.</summary>
+    public static Entry Spend(this ExpansionBudget budget, Entry copy)
+    {
+        budget.Spend(copy.Size(), copy);
+        return copy;
+    }
+
+    public static void Spend(this ExpansionBudget budget, long bytes, Entry at) =>
+        budget.Spend(bytes, at.Origin.File, at.Origin.At, at.Origin.Key);
 
     /// <summary>The file that an entry names. Null, with an error, if it cannot be read.</summary>
     public static SourceFile? ReadRequired(this ConvertContext context, Entry path)

@@ -16,12 +16,6 @@ static class ComposeLimits
     /// <summary>Of <c>extends</c>, of variables in defaults, and of directories in a bind mount.</summary>
     public const int Depth = 32;
 
-    /// <summary>The characters that all variables of a project expand to.</summary>
-    public const int ExpandedText = 16 << 20;
-
     /// <summary>Of one mount, secret or config. In Base64 it still fits an object.</summary>
     public const int MountBytes = 700 << 10, MountEntries = 512;
-
-    /// <summary>Of all mounts together. Every node stores them.</summary>
-    public const int ProjectBytes = 16 << 20;
 }
