@@ -61,7 +61,7 @@ sealed class ComponentRights(ConvertContext context)
                     + $"{context.Namespace} can change it or what needs it: have an administrator check that and publish it again");
             else if (Placeholders.In(template).Any(each => each.Placeholder.Steps[0] != "instance"))
                 at.Error($"the component {component.Name} would create a {kind} from values that users of the namespace "
-                    + $"{context.Namespace} can change: give the params here, and name the namespace's components with -f");
+                    + $"{context.Namespace} can change: name the workloads and components that give them with -f");
         }
     }
 

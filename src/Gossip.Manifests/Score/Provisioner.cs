@@ -114,7 +114,9 @@ sealed class Provisioner(ComponentCatalog catalog, Neighbours neighbours, Conver
         if (neighbours.ChooseParams(resource, workload, given) is not { } chosen) return null;
 
         var (values, needs) = (ValuesOf(resource, component, chosen.Workload), Resource.AllOf(component.Spec["resources"], resource.Id));
-        var isStored = chosen.At is null && (chosen.Params!.Count > 0 || chosen.Workload != workload);
+        // Params and the name of their workload may come from an inventory. Needs inherit that name.
+        var isStored = chosen.At is null && (given.Count == 0 && chosen.Params!.Count > 0
+            || chosen.Workload != workload && (needs.Length > 0 || component.Text.Contains("${workload.", StringComparison.Ordinal)));
         var author = !rights.IsTrusted(component) || parent?.Author == Author.User ? Author.User
             : isStored || userReads > readsBefore || parent?.Author == Author.UserValues ? Author.UserValues
             : Author.Trusted;

@@ -20,7 +20,7 @@ static class UnitFiles
     public static Converted Service(string more) => Convert(("web.service", Minimal + more));
 
     public static Unit Read(string name, string text, Diagnostics diagnostics) =>
-        new(UnitName.Parse(name)!, [new SourceFile(name, text)], diagnostics);
+        new(UnitName.Parse(name)!, [new SourceFile(name, text)], diagnostics, new());
 
     public static JsonNode Template(this JsonObject workload) =>
         workload.Below("spec", "template") ?? workload.Below("spec", "jobTemplate", "spec", "template")!;
