@@ -42,6 +42,11 @@ static class CommandLine
         {
             return 141; // 128 + SIGPIPE, as other programs end then
         }
+        catch (OutOfMemoryException) when (Environment.GetEnvironmentVariable(TraceVariable) is null)
+        {
+            Output.Note("out of memory: give the command more, or split its input");
+            return 1;
+        }
         catch (Exception bug) when (Environment.GetEnvironmentVariable(TraceVariable) is null)
         {
             Output.Note($"a bug in Gossip ({bug.GetType().Name}): {bug.Message}. Please report it; {TraceVariable}=1 shows the stack");

@@ -11,8 +11,9 @@ sealed record YamlDocument(SourceFile File, int Number, JsonObject Root, Diction
     public static List<YamlDocument> ReadAll(SourceFile file, Diagnostics diagnostics, ExpansionBudget budget)
     {
         var (documents, positions, keys) = (new List<YamlDocument>(), new Dictionary<JsonNode, Position>(), new YamlKeys());
+        using var text = new StringReader(file.Text);
         var yaml = new YamlTree(
-            file.Text, positions, (at, key) => diagnostics.Error(file.Path, at, key, "appears twice: remove one"), budget, keys);
+            text, positions, (at, key) => diagnostics.Error(file.Path, at, key, "appears twice: remove one"), budget, keys);
         try
         {
             for (var number = 1; yaml.TryRead(out var document, out var at); number++)

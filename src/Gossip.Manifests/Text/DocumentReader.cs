@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.Unicode;
 
 namespace Gossip.Kubernetes.Manifests;
 
@@ -9,8 +10,6 @@ namespace Gossip.Kubernetes.Manifests;
 /// </summary>
 static class DocumentReader
 {
-    static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
-
     /// <summary>The documents of a file in UTF-8, UTF-16 or UTF-32, at most 32 MiB.</summary>
     public static ManifestSet ReadFile(string source, ReadOnlySpan<byte> bytes, ExpansionBudget? budget = null)
     {
@@ -48,19 +47,18 @@ static class DocumentReader
                 var json = new JsonTree(utf8, positions, documents.Twice);
                 while (documents.HasRoom && json.TryRead(out var document, out var at)) documents.Add(document, at);
             }
+            else if (!Utf8.IsValid(utf8)) documents.Fault(default, FaultReason.Malformed, "is not UTF-8 text");
             else
             {
-                var yaml = new YamlTree(Strict.GetString(utf8), positions, documents.Twice, budget ?? new(ExpansionBudget.RequestBytes));
+                // As a string, the text would take twice the memory.
+                using var text = new StreamReader(new MemoryStream(utf8.ToArray()));
+                var yaml = new YamlTree(text, positions, documents.Twice, budget ?? new(ExpansionBudget.RequestBytes));
                 while (documents.HasRoom && yaml.TryRead(out var document, out var at)) documents.Add(document, at);
             }
         }
         catch (BadText bad)
         {
             documents.Fault(bad.At, FaultReason.Malformed, bad.Message);
-        }
-        catch (DecoderFallbackException)
-        {
-            documents.Fault(default, FaultReason.Malformed, "is not UTF-8 text");
         }
         return documents.ToSet();
     }
@@ -82,7 +80,6 @@ static class DocumentReader
             get
             {
                 var exceeded = manifests.Count > ManifestLimits.Documents ? $"{ManifestLimits.Documents} objects"
-                    : positions.Count > ManifestLimits.FileNodes ? $"{ManifestLimits.FileNodes} values"
                     : faults.Count >= FaultsMost ? $"{FaultsMost - 1} errors"
                     : null;
                 if (exceeded is null) return true;

@@ -44,6 +44,7 @@ ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> posi
     JsonNode? ReadValue()
     {
         if (++nodes > ManifestLimits.Nodes) throw new BadText(Here(), $"has more than {ManifestLimits.Nodes} values");
+        if (positions.Count > ManifestLimits.FileNodes) throw new BadText(Here(), ManifestLimits.TooManyFileNodes);
         var at = Here();
         JsonNode? node = reader.TokenType switch
         {

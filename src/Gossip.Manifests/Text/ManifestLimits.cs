@@ -17,6 +17,8 @@ static class ManifestLimits
     /// <summary>Nodes of all documents of one file: a hundred for each of <see cref="Documents"/>.</summary>
     public const int FileNodes = 1_000_000;
 
+    public static readonly string TooManyFileNodes = $"brings the file to more than {FileNodes} values: apply it in parts";
+
     public const int Documents = 10_000;
 
     public const int Replicas = Gossip.Core.Kinds.WorkloadSpec.ReplicasMax;

@@ -29,11 +29,11 @@ sealed class YamlTree
     /// <param name="keys">If given, the text is YAML 1.2, and the positions and tags of its keys are recorded here.</param>
     /// <param name="budget">Pays for what aliases and merge keys repeat. With <paramref name="keys"/>, it pays for every value.</param>
     public YamlTree(
-        string text, Dictionary<JsonNode, Position> positions, Action<Position, string> twice, ExpansionBudget budget,
+        TextReader text, Dictionary<JsonNode, Position> positions, Action<Position, string> twice, ExpansionBudget budget,
         YamlKeys? keys = null)
     {
         (this.positions, this.twice, this.budget, this.keys) = (positions, twice, budget, keys);
-        parser = new Parser(new StringReader(text));
+        parser = new Parser(text);
     }
 
     /// <summary>The next document, null for an empty one; false at the end.</summary>
@@ -184,6 +184,7 @@ sealed class YamlTree
     void Count(int more)
     {
         nodes += more;
+        if (positions.Count > ManifestLimits.FileNodes) throw Bad(ManifestLimits.TooManyFileNodes);
         if (nodes > ManifestLimits.Nodes)
             throw Bad(
                 string.Create(CultureInfo.InvariantCulture, $"has more than {ManifestLimits.Nodes} values after its aliases are expanded"));
