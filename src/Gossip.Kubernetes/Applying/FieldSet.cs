@@ -19,6 +19,9 @@ sealed class FieldSet
 
     public bool IsEmpty => !IsIn && below.Count == 0;
 
+    /// <summary>The steps at all levels.</summary>
+    public int CountSteps() => below.Count + below.Values.Sum(set => set.CountSteps());
+
     public IEnumerable<KeyValuePair<string, FieldSet>> Steps => below;
 
     public FieldSet? Find(string step) => below.GetValueOrDefault(step);

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Patching;
 
 namespace Gossip.Kubernetes.Applying;
 
@@ -18,6 +19,9 @@ static class Ownership
 
     /// <summary>That are reported.</summary>
     const int MaxConflicts = 1_000;
+
+    /// <summary>An owned field is a value of the object, and another in its managedFields.</summary>
+    const int MaxOwnedFields = ManifestLimits.RequestNodes / 2;
 
     /// <summary>The entries after somebody replaced a document: who changes a field owns it from then on.</summary>
     public static JsonArray AfterUpdate(JsonObject before, JsonObject after, FieldManager by, ServedKind kind, DateTimeOffset now)
@@ -37,12 +41,15 @@ static class Ownership
     /// <summary>Lays an applied configuration over an object, or says with whom it is in conflict.</summary>
     /// <param name="live">As shown; null to create it.</param>
     /// <param name="force">Takes the fields from whoever owns them.</param>
+    /// <exception cref="BadPatch">There are too many fields.</exception>
     public static (JsonObject? Applied, IReadOnlyList<FieldConflict> Conflicts) Apply(
         JsonObject? live, JsonObject config, FieldManager by, bool force, ServedKind kind, DateTimeOffset now)
     {
         var shape = Shape.Of(kind);
         var wanted = OwnedFields.Of(UsersOf(config, by.Subresource), shape);
         var all = live is null ? [] : EntriesOf(live, by, kind, now);
+        if (wanted.CountSteps() + all.Where(one => one.Manager != by).Sum(one => one.Fields.CountSteps()) > MaxOwnedFields)
+            throw new BadPatch($"the object would have more than {MaxOwnedFields} managed fields: use a merge patch", isMalformed: false);
         var merged = live is null ? (JsonObject)config.DeepClone() : (JsonObject)OwnedFields.Merge(live, config, shape);
         if (live is not null)
         {

@@ -65,7 +65,7 @@ static class Patcher
         }
         try
         {
-            var tree = new JsonTree(body, [], (_, key) => throw Twice(key));
+            var tree = new JsonTree(body, [], (_, key) => throw Twice(key), ManifestLimits.RequestNodes);
             if (tree.TryRead(out var list, out _) && list is JsonArray operations && !tree.TryRead(out _, out _)) return operations;
         }
         catch (BadText bad)

@@ -66,7 +66,7 @@ sealed partial class InputFiles
     }
 
     bool ReadsAsKubernetes(string path) =>
-        Files.Read(path, ManifestLimits.InputBytes) is { } bytes && DocumentReader.ReadFile(path, bytes).Manifests.Any(HasType);
+        Files.Read(path, ManifestLimits.InputBytes) is { } bytes && DocumentReader.ReadFile(path, bytes, new()).Manifests.Any(HasType);
 
     void AddFile(string path)
     {

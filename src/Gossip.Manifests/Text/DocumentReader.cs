@@ -28,7 +28,7 @@ static class DocumentReader
     /// <summary>The documents of a text in UTF-8, at most 32 MiB.</summary>
     /// <param name="source">What faults call it.</param>
     /// <param name="utf8">YAML or JSON.</param>
-    /// <param name="budget">For aliases. By default that of one request.</param>
+    /// <param name="budget">For the aliases of files. Null for a request, which has lower limits.</param>
     public static ManifestSet Read(string source, ReadOnlySpan<byte> utf8, ExpansionBudget? budget = null)
     {
         if (utf8.StartsWith(Encoding.UTF8.Preamble)) utf8 = utf8[Encoding.UTF8.Preamble.Length..];
@@ -40,11 +40,13 @@ static class DocumentReader
                 default, FaultReason.TooLarge, $"is {utf8.Length} bytes, more than {ManifestLimits.InputBytes}: apply it in parts");
             return documents.ToSet();
         }
+        var maxNodes = budget is null ? ManifestLimits.RequestNodes : ManifestLimits.FileNodes;
+        budget ??= new ExpansionBudget(ExpansionBudget.RequestBytes);
         try
         {
             if (utf8.TrimStart(" \t\r\n"u8) is [(byte)'{', ..])
             {
-                var json = new JsonTree(utf8, positions, documents.Twice);
+                var json = new JsonTree(utf8, positions, documents.Twice, maxNodes);
                 while (documents.HasRoom && json.TryRead(out var document, out var at)) documents.Add(document, at);
             }
             else if (!Utf8.IsValid(utf8)) documents.Fault(default, FaultReason.Malformed, "is not UTF-8 text");
@@ -52,7 +54,7 @@ static class DocumentReader
             {
                 // As a string, the text would take twice the memory.
                 using var text = new StreamReader(new MemoryStream(utf8.ToArray()));
-                var yaml = new YamlTree(text, positions, documents.Twice, budget ?? new(ExpansionBudget.RequestBytes));
+                var yaml = new YamlTree(text, positions, documents.Twice, budget) { MaxNodes = maxNodes };
                 while (documents.HasRoom && yaml.TryRead(out var document, out var at)) documents.Add(document, at);
             }
         }

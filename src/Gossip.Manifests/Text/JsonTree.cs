@@ -5,7 +5,8 @@ namespace Gossip.Kubernetes.Manifests;
 
 /// <summary>Builds JSON trees from a text of one or more JSON values, with places.</summary>
 /// <param name="twice">Hears of each key that appears again; its last value counts.</param>
-ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> positions, Action<Position, string> twice)
+/// <param name="maxNodes">Of all values together.</param>
+ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> positions, Action<Position, string> twice, int maxNodes)
 {
     readonly ReadOnlySpan<byte> text = utf8;
     Utf8JsonReader reader = new(utf8, new JsonReaderOptions
@@ -44,7 +45,7 @@ ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> posi
     JsonNode? ReadValue()
     {
         if (++nodes > ManifestLimits.Nodes) throw new BadText(Here(), $"has more than {ManifestLimits.Nodes} values");
-        if (positions.Count > ManifestLimits.FileNodes) throw new BadText(Here(), ManifestLimits.TooManyFileNodes);
+        if (positions.Count > maxNodes) throw new BadText(Here(), ManifestLimits.TooManyNodes(maxNodes));
         var at = Here();
         JsonNode? node = reader.TokenType switch
         {

@@ -17,7 +17,10 @@ static class ManifestLimits
     /// <summary>Nodes of all documents of one file: a hundred for each of <see cref="Documents"/>.</summary>
     public const int FileNodes = 1_000_000;
 
-    public static readonly string TooManyFileNodes = $"brings the file to more than {FileNodes} values: apply it in parts";
+    /// <summary>Nodes of a request, which a node copies several times. Argo CD's largest definition has 24,000.</summary>
+    public const int RequestNodes = 100_000;
+
+    public static string TooManyNodes(int max) => $"brings the input to more than {max} values: split it";
 
     public const int Documents = 10_000;
 

@@ -36,6 +36,9 @@ sealed class YamlTree
         parser = new Parser(text);
     }
 
+    /// <summary>Written in all documents together.</summary>
+    public int MaxNodes { get; init; } = ManifestLimits.FileNodes;
+
     /// <summary>The next document, null for an empty one; false at the end.</summary>
     /// <exception cref="BadText"/>
     public bool TryRead(out JsonNode? document, out Position at)
@@ -184,7 +187,7 @@ sealed class YamlTree
     void Count(int more)
     {
         nodes += more;
-        if (positions.Count > ManifestLimits.FileNodes) throw Bad(ManifestLimits.TooManyFileNodes);
+        if (positions.Count > MaxNodes) throw Bad(ManifestLimits.TooManyNodes(MaxNodes));
         if (nodes > ManifestLimits.Nodes)
             throw Bad(
                 string.Create(CultureInfo.InvariantCulture, $"has more than {ManifestLimits.Nodes} values after its aliases are expanded"));

@@ -56,12 +56,18 @@ public sealed class RequestExpansionTests : ServedTest
         await CreateAsync(ConfigMaps, Aliases("x", 2));
         var body = Aliases(new string('x', 500_000), 2_000);
 
-        await FailsAsync(422, "larger than 4 MiB", PostAsync(ConfigMaps, body));
-        await FailsAsync(422, "larger than 4 MiB", SendAsync(HttpMethod.Put, $"{ConfigMaps}/a", body));
+        await FailsAsync(400, "larger than 4 MiB", PostAsync(ConfigMaps, body));
+        await FailsAsync(400, "larger than 4 MiB", SendAsync(HttpMethod.Put, $"{ConfigMaps}/a", body));
+        await FailsAsync(400, "more than 100000 values", PostAsync(ConfigMaps, $"{{\"x\": [{Each(100_000, _ => "0,")}0]}}"));
         foreach (var type in (string[])["merge-patch+json", "strategic-merge-patch+json", "apply-patch+yaml"])
             await FailsAsync(
                 400, "larger than 4 MiB", SendAsync(HttpMethod.Patch, $"{ConfigMaps}/a?fieldManager=m", body, $"application/{type}"));
     }
+
+    [Fact]
+    public Task An_apply_with_too_many_fields_is_refused() => FailsAsync(400, "more than 50000 managed fields", SendAsync(
+        HttpMethod.Patch, $"{ConfigMaps}/a?fieldManager=m", $"{{\"x\": {{{Each(50_000, i => $"\"{i}\":0,")}\"a\":0}}}}",
+        "application/apply-patch+yaml"));
 
     [Fact]
     public async Task An_object_whose_defaults_do_not_fit_is_refused()
@@ -83,7 +89,7 @@ public sealed class RequestExpansionTests : ServedTest
         static string Shop(int items) => $"metadata: {{name: s{items}}}\nspec: [{Each(items, _ => "{},")}]";
 
         await CreateAsync("/apis/a.example/v1/shops", Shop(2));
-        await FailsAsync(422, "gets defaults of over 4 MiB", PostAsync("/apis/a.example/v1/shops", Shop(10_000)));
+        await FailsAsync(413, "gets defaults of over 4 MiB", PostAsync("/apis/a.example/v1/shops", Shop(10_000)));
     }
 
     [Fact]
