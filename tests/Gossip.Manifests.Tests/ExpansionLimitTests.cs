@@ -29,8 +29,9 @@ public sealed class ExpansionLimitTests
         ["compose variables"] = (text, n) => Compose($"{One}    command: [{Each(n, _ => "$A,")}]", (".env", $"A={text}")),
         ["compose inherited variables"] = (text, n) =>
             Compose($"services:\n{Services(n, "image: x, environment: [A]")}", (".env", $"A={text}")),
-        ["compose include"] = (text, n) =>
-            Compose($"include: [{Each(Math.Min(n, 128), _ => "b.yaml,")}]", ("b.yaml", $"{One}    command: [{text}, {text}]")),
+        ["compose include"] = (text, n) => Compose(
+            $"include: [{Each(Math.Min(n, 128), i => $"{{path: b.yaml, project_directory: d{i}}},")}]",
+            ("b.yaml", $"{One}    command: [{text}, {text}]")),
         ["compose hosts"] = (text, n) => Compose($"{One}    extra_hosts:\n      ? {text}\n      : [{Each(n, i => $"'::{i}',")}]"),
         ["compose mounts"] = (text, n) => Compose($"{One}    volumes: [{Each(n, i => $"'./f:/f{i}:ro',")}]", ("f", text)),
         ["score placeholders"] = (text, n) =>

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Gossip.Kubernetes.Manifests;
 
-/// <summary>Makes numbers that keep their text. Each needs a JSON document, so short ones share theirs: "0," would cost 200 bytes.</summary>
+/// <summary>Makes numbers that keep their text. That takes a JSON document of 200 bytes, so short ones share theirs.</summary>
 static class JsonNumbers
 {
     static readonly JsonElement[] Short = [.. JsonElement.Parse($"[{string.Join(',', Enumerable.Range(0, 1_000))}]").EnumerateArray()];

@@ -58,7 +58,7 @@ public sealed class RequestExpansionTests : ServedTest
 
         await FailsAsync(400, "larger than 4 MiB", PostAsync(ConfigMaps, body));
         await FailsAsync(400, "larger than 4 MiB", SendAsync(HttpMethod.Put, $"{ConfigMaps}/a", body));
-        await FailsAsync(400, "more than 100000 values", PostAsync(ConfigMaps, $"{{\"x\": [{Each(100_000, _ => "0,")}0]}}"));
+        await FailsAsync(400, "more than 100000 values", PostAsync(ConfigMaps, $"{{\"x\": [{Each(101_000, _ => "0,")}0]}}"));
         foreach (var type in (string[])["merge-patch+json", "strategic-merge-patch+json", "apply-patch+yaml"])
             await FailsAsync(
                 400, "larger than 4 MiB", SendAsync(HttpMethod.Patch, $"{ConfigMaps}/a?fieldManager=m", body, $"application/{type}"));
