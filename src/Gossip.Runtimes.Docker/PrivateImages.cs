@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Core.Ports;
-using Gossip.Runtimes.Pods;
 
 namespace Gossip.Runtimes.Docker;
 

@@ -58,7 +58,8 @@ public abstract class EngineImagesContract(EngineFixture fixture) : EngineContra
         using var registry = new RegistryStub(Fixture.Machine, "user", "secret", await TestImage.ToolsTreeAsync());
         var (image, login) = ($"{registry.Host}/closed/tools:1", new RegistryCredential(registry.Host, "user", "secret"));
         registry.Publish("""{"Env":["VERSION=private"]}""");
-        PodLaunch Pod(string name, PullPolicy policy) => Launch(Shell("main", "printf $VERSION") with { Image = name, PullPolicy = policy });
+        PodLaunch Pod(string name, PullPolicy policy) =>
+            Launch(Shell("main", "printf $VERSION") with { Image = name, PullPolicy = policy });
         Assert.Equal("private", await OutputOfAsync(Pod(image, PullPolicy.IfNotPresent), login));
         await RestartRuntimeAsync();
         Assert.Equal("private", await OutputOfAsync(Pod(image, PullPolicy.Never), login));

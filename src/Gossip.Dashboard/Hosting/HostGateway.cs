@@ -33,9 +33,9 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, I
     readonly LoginLinks logins = new(node, services.GetService<TimeProvider>() ?? TimeProvider.System,
         services.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Dashboard"));
 
-    /// <summary>A proxy on the same machine can make any visitor look local, so that counts only where the app's owner accepts it.</summary>
-    bool AdmitsLocal =>
-        services.GetRequiredService<IHostEnvironment>().IsDevelopment() || node.Options.Legacy.HasFlag(LegacyBehaviors.DashboardWithoutLogin);
+    /// <summary>A proxy on the same machine can make any visitor look local, so the app's owner must opt in.</summary>
+    bool AdmitsLocal => services.GetRequiredService<IHostEnvironment>().IsDevelopment()
+        || node.Options.Legacy.HasFlag(LegacyBehaviors.DashboardWithoutLogin);
 
     /// <summary>Logs a login link, if visitors will need one.</summary>
     public void OnStarted()

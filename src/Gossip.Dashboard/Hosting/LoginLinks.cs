@@ -48,6 +48,6 @@ sealed partial class LoginLinks(GossipNode node, TimeProvider time, ILogger logg
     bool IsValid(string purpose, string token) => TokenSeal.Of(node.Keyring, purpose).OpenClaims(token) is { } expiry
         && time.GetUtcNow().ToUnixTimeSeconds() < BinaryPrimitives.ReadInt64BigEndian(expiry);
 
-    [LoggerMessage(Message = "To log in to the Gossip dashboard, open this link within 15 minutes. Behind a proxy, use its address: {Link}")]
+    [LoggerMessage(Message = "Log in to the Gossip dashboard within 15 minutes (behind a proxy, use its address): {Link}")]
     static partial void LogLink(ILogger logger, LogLevel level, string link);
 }

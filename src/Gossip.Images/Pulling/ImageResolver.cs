@@ -59,7 +59,8 @@ sealed class ImageResolver(
     {
         var owner = ImageOwners.Of(image.Repository, view.ObjectIndex, countsDeleted: !legacy.HasFlag(LegacyBehaviors.SharedImages));
         if (owner is not null && owner != podNamespace)
-            throw new ImageUnavailable(ImageUnavailable.PullFailed, $"the image {image.Repository} is only for pods in the namespace {owner}. "
+            throw new ImageUnavailable(ImageUnavailable.PullFailed,
+                $"the image {image.Repository} is only for pods in the namespace {owner}. "
                 + $"To share it, push it as {image.Repository.Split('/')[^1]}");
     }
 

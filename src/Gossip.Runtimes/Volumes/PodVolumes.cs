@@ -101,14 +101,15 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
     }
 
     /// <summary>
-    /// Like <see cref="Source"/>, but a subPath is mounted at <paramref name="pin"/> if the node is root. Otherwise a running container could
-    /// replace it with a link to the machine's files before the runtime has used it.
+    /// Like <see cref="Source"/>, but a subPath is mounted at <paramref name="pin"/> if the node is root. Otherwise a running container
+    /// could replace it with a link to the machine's files before the runtime has used it.
     /// </summary>
     /// <inheritdoc cref="Source" path="/exception"/>
     public string PinnedSource(VolumeMount mount, string pin)
     {
         var source = Source(mount);
-        if (mount.SubPath.Length == 0 || !MemoryMounts.Possible || Find(mount.Volume) is not ({ } volume and not FilesVolume)) return source;
+        if (mount.SubPath.Length == 0 || !MemoryMounts.Possible || Find(mount.Volume) is not ({ } volume and not FilesVolume))
+            return source;
         Guard(volume, () =>
         {
             var whole = VolumeCalls.RealPath(Source(mount with { SubPath = "" }));

@@ -23,6 +23,9 @@ public class ComposeMappingTests
     [InlineData("pids_limit: -1", Notes + "pids-limit", "'4194304'")]
     [InlineData("user: '1000:root', cap_add: [cap_net_admin], security_opt: [no-new-privileges=true]", Main + "securityContext",
         "{'runAsUser':1000,'runAsGroup':0,'capabilities':{'add':['NET_ADMIN']},'allowPrivilegeEscalation':false}")]
+    [InlineData("security_opt: ['apparmor:unconfined']", Main + "securityContext", "{'appArmorProfile':{'type':'Unconfined'}}")]
+    [InlineData("security_opt: [apparmor=strict]", Main + "securityContext",
+        "{'appArmorProfile':{'type':'Localhost','localhostProfile':'strict'}}")]
     [InlineData("sysctls: [net.core.somaxconn=9], group_add: [5]", "spec/securityContext",
         "{'supplementalGroups':[5],'sysctls':[{'name':'net.core.somaxconn','value':'9'}]}")]
     [InlineData("stop_signal: quit, pre_stop: [{command: a}]", Main + "lifecycle",

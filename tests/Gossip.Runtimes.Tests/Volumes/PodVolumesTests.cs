@@ -146,6 +146,26 @@ public sealed class PodVolumesTests : IDisposable
         else Assert.Contains("absent", Assert.Throws<VolumeError>(() => volumes.Create([])).Message);
     }
 
+    [Fact]
+    [SystemTest]
+    public void A_pinned_subPath_stays_what_it_was_when_a_container_replaces_it_with_a_link()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        var volumes = Of(new EmptyDirVolume("data", false, null));
+        volumes.Create([]);
+        var (mount, pin) = (new VolumeMount("data", "/data", "part", false), Path.Combine(Folder.Path, "subpaths", "pin"));
+        volumes.PinnedSource(mount, pin);
+        OwnerOnly.Write(At("data", "part/own"), "");
+        var source = volumes.PinnedSource(mount, pin); // as at a restart
+
+        Directory.Move(At("data", "part"), At("data", "moved"));
+        Directory.CreateSymbolicLink(At("data", "part"), root);
+
+        Assert.Equal(["own"], Directory.GetFileSystemEntries(source).Select(Path.GetFileName));
+        Assert.Single(MountTable.Read(), one => one.Path == pin);
+        Assert.Contains("leads out", Assert.Throws<VolumeError>(() => volumes.PinnedSource(mount, pin)).Message);
+    }
+
     PodVolumes Of(params Volume[] volumes) => new(Folder, Template(volumes), policy);
 
     static PodTemplate Template(params Volume[] volumes) => new(

@@ -28,7 +28,7 @@ sealed class Security(Service service, Diagnostics diagnostics)
                 case "apparmor:unconfined":
                     (context ??= [])["appArmorProfile"] = Map(("type", "Unconfined"));
                     break;
-                case var text when text.Split(':', 2) is ["apparmor", { Length: > 0 } profile]:
+                case var other when other.Split(':', 2) is ["apparmor", { Length: > 0 } profile]:
                     (context ??= [])["appArmorProfile"] = Map(("type", "Localhost"), ("localhostProfile", profile));
                     break;
                 case "no-new-privileges:false":
