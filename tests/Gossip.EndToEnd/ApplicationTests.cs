@@ -119,6 +119,34 @@ public sealed class ApplicationTests
         Assert.Equal((1, ""), (unreachable.ExitCode, unreachable.Output));
     }
 
+    [Fact]
+    public async Task A_component_that_no_administrator_approved_creates_a_role_only_with_the_flag()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var (component, workload) = (Path.Combine(cluster.Folder, "component.yaml"), Path.Combine(cluster.Folder, "score.yaml"));
+        await File.WriteAllTextAsync(component, """
+            apiVersion: gossip.dev/v1
+            kind: Component
+            metadata: {name: thing}
+            spec: {objects: [{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: '${instance.name}'}}]}
+            """);
+        await File.WriteAllTextAsync(workload, """
+            apiVersion: score.dev/v1b1
+            metadata: {name: web}
+            containers: {main: {image: "shop:1"}}
+            resources: {r: {type: thing}}
+            """);
+        Task<GossipOutcome> CallAsync(string verb, string file, params string[] flags) =>
+            GossipProgram.RunAsync([verb, "-f", file, "-n", "shop", "-s", cluster[0].Api.BaseAddress!.ToString(), .. flags]);
+        Assert.Equal(0, (await CallAsync("apply", component, "--unchecked-components")).ExitCode); // stores no approval, as 0.2.0
+
+        foreach (var verb in (string[])["convert", "plan", "apply", "delete"])
+        {
+            Assert.Contains("which the role edit cannot", (await CallAsync(verb, workload)).Error);
+            Assert.Contains("Role", (await CallAsync(verb, workload, "--unchecked-components")).Output);
+        }
+    }
+
     static async Task<GossipOutcome> RunAsync(LocalCluster cluster, string[] documents, params string[] words)
     {
         var outcome = await TryAsync(cluster, documents, words);

@@ -107,6 +107,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
     static readonly (string Verb, string Option, string Test)[] Elsewhere =
     [
         ("apply", "--wait", "ApplicationTests"), ("delete", "--volumes", "ApplicationTests"), ("convert", "--server", "ApplicationTests"),
+        .. ((string[])["apply", "plan", "delete", "convert"]).Select(verb => (verb, "--unchecked-components", "ApplicationTests")),
         .. from verb in (string[])["image", "image list", "image push", "image remove", "image login"]
            from option in (string[])["--server", "--json"]
            select (verb, option, "ImageVerbTests"),

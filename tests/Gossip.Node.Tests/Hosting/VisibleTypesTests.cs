@@ -16,7 +16,7 @@ public class VisibleTypesTests
         "IGossipSchedules", "IScheduledJob", "ScheduleTick", "ScheduleOptions", "MissedTicks", "ScheduleStatus", "ScheduleRun",
         "IGossipShards", "IShard", "ShardContext", "ShardOptions",
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
-        "QueueException", "QueueError",
+        "QueueException", "QueueError", "LegacyBehaviors",
     ];
 
     static readonly Type[] Visible =
