@@ -80,6 +80,33 @@ public sealed class ExpansionLimitTests
     }
 
     [Fact]
+    public void Too_many_JSON_values_are_refused_before_any_is_built()
+    {
+        var text = Encoding.UTF8.GetBytes(Each(3, _ => $$"""{"a":[{{Each(ManifestLimits.FileNodes / 3, _ => "{},")}}0]}"""));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Contains("values: split it", Assert.Single(DocumentReader.Read("a.json", text, new()).Faults).Message);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+    }
+
+    [Fact]
+    public void A_kubeconfig_is_bounded_for_any_size_and_count()
+    {
+        var random = new Random(7);
+        for (var i = 0; i < 20; i++)
+        {
+            var (length, count) = (random.Next(1, 1 << random.Next(8, 18)), random.Next(1, 1 << random.Next(6, 13)));
+            var text = $"kind: Config\nusers: [&a {new string('x', length)}{Each(count, _ => ", *a")}]";
+
+            var set = DocumentReader.ReadFile("config", Encoding.UTF8.GetBytes(text));
+
+            Assert.Equal(1, set.Manifests.Length + set.Faults.Length);
+            Assert.InRange(set.Manifests.Sum(each => ExpansionBudget.SizeOf(each.Root)), 0, ExpansionBudget.RequestBytes + 2 * text.Length);
+        }
+    }
+
+    [Fact]
     public void A_kubeconfig_is_read_with_the_budget_of_a_request()
     {
         var text = $"kind: Config\nusers: [&a {new string('x', 100_000)}{Each(50, _ => ", *a")}]";

@@ -24,6 +24,7 @@ ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> posi
         document = null;
         at = default;
         nodes = 0;
+        if (reader.BytesConsumed == 0) CheckCount();
         try
         {
             if (!reader.Read()) return false;
@@ -42,10 +43,28 @@ ref struct JsonTree(ReadOnlySpan<byte> utf8, Dictionary<JsonNode, Position> posi
         }
     }
 
+    /// <summary>Counts ahead, because building as many values as are allowed would take hundreds of megabytes.</summary>
+    void CheckCount()
+    {
+        var ahead = reader;
+        var count = 0;
+        try
+        {
+            while (count <= maxNodes && text.Length > maxNodes && ahead.Read())
+                if (ahead.TokenType is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray)) count++;
+        }
+        catch (JsonException)
+        {
+            // It is reported when reading gets there.
+        }
+        if (count <= maxNodes) return;
+        reader = ahead;
+        throw new BadText(Here(), ManifestLimits.TooManyNodes(maxNodes));
+    }
+
     JsonNode? ReadValue()
     {
         if (++nodes > ManifestLimits.Nodes) throw new BadText(Here(), $"has more than {ManifestLimits.Nodes} values");
-        if (positions.Count > maxNodes) throw new BadText(Here(), ManifestLimits.TooManyNodes(maxNodes));
         var at = Here();
         JsonNode? node = reader.TokenType switch
         {
