@@ -80,9 +80,7 @@ public class SchedulingRulesTests
     {
         var rules = SchedulingRules.Default.With("most-allocated", 100).With("spread", 0);
         var sum = rules.Score(Some.Template, Some.Node);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 1000; i++) sum += rules.Score(Some.Template, Some.Node);
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocations.Of(1000, () => sum += rules.Score(Some.Template, Some.Node)));
         Assert.True(sum > 0);
     }
 }

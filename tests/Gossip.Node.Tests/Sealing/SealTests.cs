@@ -140,12 +140,10 @@ public sealed class SealTests
         sealer.Seal(text, into);
         opener.Open(into, opened, out _); // admits the session
 
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 1000; i++)
+        Assert.Equal(0, Allocations.Of(1000, () =>
         {
             sealer.Seal(text, into);
             opener.Open(into, opened, out _);
-        }
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        }));
     }
 }

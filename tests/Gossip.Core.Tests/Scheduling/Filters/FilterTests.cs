@@ -93,9 +93,8 @@ public class FilterTests
     {
         // the lists of both are made now
         var passes = Filtering.Passes(Some.Template, Some.Node) && Scoring.Score(Some.Template, Some.Node) > 0;
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 1000; i++) passes &= Filtering.Passes(Some.Template, Some.Node) && Scoring.Score(Some.Template, Some.Node) > 0;
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocations.Of(1000, () =>
+            passes &= Filtering.Passes(Some.Template, Some.Node) && Scoring.Score(Some.Template, Some.Node) > 0));
         Assert.True(passes);
     }
 }

@@ -81,9 +81,7 @@ public class FragmentationTests
     {
         var node = Node(Typical((One, 2), (Half, 3), (Plain, 4)), 4000, 1000, 400);
         var sum = Scoring.Score(Half, node);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 1000; i++) sum += Scoring.Score(Half, node) & 1;
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocations.Of(1000, () => sum += Scoring.Score(Half, node) & 1));
         Assert.True(sum > 0);
     }
 

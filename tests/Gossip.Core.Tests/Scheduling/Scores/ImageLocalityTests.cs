@@ -75,9 +75,7 @@ public class ImageLocalityTests
         var (pod, node) =
             (Some.Template with { Images = [NodeImages.IdOf("app:1")] }, Some.Node with { Images = new NodeImages([Of("app:1", 500)]) });
         var sum = Scoring.Score(pod, node);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 1000; i++) sum += Scoring.Score(pod, node);
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocations.Of(1000, () => sum += Scoring.Score(pod, node)));
         Assert.True(sum > 0);
     }
 }

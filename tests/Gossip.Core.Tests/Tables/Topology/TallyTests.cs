@@ -77,9 +77,7 @@ public class TallyTests
         near.With("one", "web", "a1", Apart("web")).Pod("two", "web", Apart("web") + "," + Spread("web"));
         var (pod, facts) = (near.Find("two").Template with { RuntimeClass = RuntimeNames.Process }, near.Facts("two", "b1"));
         var passes = Filtering.Passes(pod, facts) && Scoring.Score(pod, facts) > 0;
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 1000; i++) passes &= Filtering.Passes(pod, facts) && Scoring.Score(pod, facts) > 0;
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocations.Of(1000, () => passes &= Filtering.Passes(pod, facts) && Scoring.Score(pod, facts) > 0));
         Assert.True(passes);
     }
 }

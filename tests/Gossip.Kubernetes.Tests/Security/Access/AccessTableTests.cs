@@ -18,8 +18,6 @@ public class AccessTableTests
         var (table, ann) = (new AccessTable(new ClusterIndex(served.Cluster.View())), Caller.Known("ann", ["dev"]));
         bool May(string resource) => table.Allows(ann, new AccessRequest { Verb = "get", Resource = resource, Namespace = "default" });
         var isRight = May("pods") && !May("secrets");
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 100; i++) isRight &= May("pods") && !May("secrets");
-        Assert.Equal((0, true), (GC.GetAllocatedBytesForCurrentThread() - before, isRight));
+        Assert.Equal((0, true), (Allocations.Of(100, () => isRight &= May("pods") && !May("secrets")), isRight));
     }
 }
