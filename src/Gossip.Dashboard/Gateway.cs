@@ -51,10 +51,13 @@ abstract class Gateway
     /// <param name="redeem">Trades a link's code for a token; null if the code is not valid.</param>
     protected static async Task<ApiAnswer> LogInAsync(HttpRequest request, Func<string, string?> redeem, string howToLogIn)
     {
-        if (request.ContentLength is not <= MaxLoginBytes) return Statuses.BadRequest($"The body may have {MaxLoginBytes} bytes.");
+        var bytes = new byte[MaxLoginBytes + 1];
+        var length = await request.Body.ReadAtLeastAsync(
+            bytes, bytes.Length, throwOnEndOfStream: false, request.HttpContext.RequestAborted);
+        if (length > MaxLoginBytes) return Statuses.BadRequest($"The body may have {MaxLoginBytes} bytes.");
         try
         {
-            using var body = await JsonDocument.ParseAsync(request.Body, cancellationToken: request.HttpContext.RequestAborted);
+            using var body = JsonDocument.Parse(bytes.AsMemory(0, length));
             return redeem(body.RootElement.GetProperty("code").GetString() ?? "") is { } token
                 ? new ApiAnswer(200, new JsonObject { ["token"] = token })
                 : Statuses.Unauthorized($"This link was used or has expired. {howToLogIn}");
