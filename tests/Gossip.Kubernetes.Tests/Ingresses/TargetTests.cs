@@ -50,6 +50,7 @@ public sealed class TargetTests : IAsyncLifetime
         Assert.Equal(("500", 0), (await rig.StatusAsync("/"), calls));
     }
 
+    [SystemTest] // tries to bind an address beyond loopback
     [Theory]
     [InlineData(7000, LegacyBehaviors.None, false)]
     [InlineData(7000, LegacyBehaviors.UncheckedTargets, true)]
