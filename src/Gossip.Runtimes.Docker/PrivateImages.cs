@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using Gossip.Core.Ports;
 
@@ -18,14 +17,14 @@ sealed class PrivateImages(string root)
 
     /// <summary>Whether the image was served without a credential, or for one of these.</summary>
     public bool Admits(string id, IEnumerable<RegistryCredential> credentials) =>
-        Read(id).Intersect(credentials.Select(HashOf).Append(Public)).Any();
+        Read(id).Intersect(credentials.Select(credential => credential.Fingerprint()).Append(Public)).Any();
 
     /// <param name="accepted">Null stands for a pull without a credential. A pushed image has none: only its own name leads to it.</param>
     public void Add(string id, RegistryCredential?[] accepted)
     {
         lock (gate)
         {
-            var lines = Read(id).Union(accepted.Select(credential => credential is null ? Public : HashOf(credential)));
+            var lines = Read(id).Union(accepted.Select(credential => credential?.Fingerprint() ?? Public));
             OwnerOnly.Write(PathOf(id) + ".new", Encoding.ASCII.GetBytes(string.Join('\n', lines)));
             File.Move(PathOf(id) + ".new", PathOf(id), overwrite: true);
         }
@@ -44,7 +43,4 @@ sealed class PrivateImages(string root)
 
     /// <summary>Not in a directory of their own, which a starting runtime would take for a pod's.</summary>
     string PathOf(string id) => Path.Combine(root, $"image-access-{Uri.EscapeDataString(id)}");
-
-    static string HashOf(RegistryCredential credential) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{credential.User}\0{credential.Password}")));
 }

@@ -22,8 +22,8 @@ sealed class ProcessContext : IDisposable
         Options = options;
         Reports = new RuntimeNews(options.Note);
         Root = VolumeCalls.RealPath(options.Folder);
-        Hidden = [.. options.Hidden.IsDefault ? [] : options.Hidden, Root, .. OperatingSystem.IsLinux() ? Credentials.Paths() : []];
         Policy = options.Policy with { Hidden = [.. options.Policy.Hidden, .. options.Hidden.IsDefault ? [] : options.Hidden, Root] };
+        Hidden = [.. Policy.Hidden, .. OperatingSystem.IsLinux() ? Credentials.Paths() : []];
         Groups = IsolationTools.FindGroups(Root);
         Isolates = options.Isolation != ProcessIsolation.None && CheckIsolation();
         AppArmor = Isolates && !Policy.Keeps(LegacyBehaviors.NoAppArmor) ? AppArmor.OfMachine : AppArmor.Off;

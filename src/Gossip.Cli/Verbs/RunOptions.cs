@@ -4,7 +4,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Kubernetes.Bounds;
+using Gossip.Formats;
 using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Configuration;
@@ -215,7 +215,7 @@ sealed class RunOptions
             UntilInputEnds = parsed.GetValue(untilInputEnds),
             KeyFile = found.File,
             Tokens = parsed.GetValue(tokenFile) is { } tokens ? RunTexts.Tokens(tokens) : null,
-            PodSecurity = PodSecurity.Read(parsed.GetValue(podSecurity)!)!.Value,
+            PodSecurity = SecurityStandards.Read(parsed.GetValue(podSecurity)!)!.Value,
             AuditLog = audit,
             HasNoUsers = parsed.GetValue(insecureApi),
             Names = [.. (parsed.GetValue(apiName) ?? []).Select(name => RunTexts.ApiName(name, at.Port))],

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using System.Security.Cryptography;
+using System.Text;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
@@ -100,6 +102,9 @@ public sealed record RegistryCredential(string Registry, string User, string Pas
 {
     /// <summary>The prefix of the repositories that it is for, such as <c>team/app</c>; empty for all.</summary>
     public string Path { get; init; } = "";
+
+    /// <summary>Stands for the user and password in what a node stores, without giving them away.</summary>
+    internal string Fingerprint() => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{User}\0{Password}")));
 
     /// <summary>Without the password: logs print records.</summary>
     public override string ToString() => $"{User} at {Registry}";

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using System.Text;
 using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
-using Gossip.Images.Formats;
 using Gossip.Images.Registries;
 
 namespace Gossip.Images.Pulling;
@@ -19,7 +17,8 @@ sealed class RegistryLogins
     public RegistryLogins(RegistryClient client, ImageReference image, ImmutableArray<RegistryCredential> credentials) => logins =
     [
         .. RegistryKeyring.For(image.Name, credentials.IsDefault ? [] : credentials).DefaultIfEmpty()
-            .Select(credential => (AccessOf(credential), new Lazy<RemoteRepository>(() => client.Open(image.Name, credential)))),
+            .Select(credential => (
+                credential?.Fingerprint() ?? Public, new Lazy<RemoteRepository>(() => client.Open(image.Name, credential)))),
     ];
 
     /// <summary>Stands for the credential that the registry last accepted, without giving it away.</summary>
@@ -47,7 +46,4 @@ sealed class RegistryLogins
             }
         throw first!;
     }
-
-    static string AccessOf(RegistryCredential? credential) =>
-        credential is null ? Public : Digest.Of(Encoding.UTF8.GetBytes($"{credential.User}\0{credential.Password}")).Hex;
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Formats;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -26,15 +27,6 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
 
     static readonly PodSecurity Fine = new(null, "", "");
 
-    /// <summary>As labels and <c>--pod-security</c> have it; null for any other word.</summary>
-    public static SecurityLevel? Read(string text) => text switch
-    {
-        "privileged" => SecurityLevel.Privileged,
-        "baseline" => SecurityLevel.Baseline,
-        "restricted" => SecurityLevel.Restricted,
-        _ => null,
-    };
-
     /// <param name="present">The object before. Who changes nothing about its pods, and wants no more of them, is let through.</param>
     public static PodSecurity Judge(
         JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster, PodSecurityDefaults node)
@@ -54,7 +46,9 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
         string Violations(string mode, SecurityLevel otherwise)
         {
             // A level that nobody can read forbids as much as any.
-            var level = labels.Below(Prefix + mode) is { } said ? Read(said.AsText()) ?? SecurityLevel.Restricted : otherwise;
+            var level = labels.Below(Prefix + mode) is { } said
+                ? SecurityStandards.Read(said.AsText()) ?? SecurityLevel.Restricted
+                : otherwise;
             var found = string.Join(", ", SecurityStandards.Violations(pod.Spec, level, node.Legacy));
             return found.Length == 0 ? "" : $"PodSecurity \"{level.ToString().ToLowerInvariant()}:latest\": {found}";
         }

@@ -9,9 +9,12 @@ static class PodTemplates
     const string DependsOn = "gossip.dev/depends-on", ConfigChecksum = "gossip.dev/config-checksum";
 
     /// <summary>Null if the object makes no pods.</summary>
-    public static JsonObject? Of(JsonObject root) =>
+    public static JsonObject? Of(JsonObject root) => In(root).FirstOrDefault();
+
+    /// <summary>An object that has not been validated can have more than one.</summary>
+    public static IEnumerable<JsonObject> In(JsonObject root) =>
         new[] { root, root.Below("spec", "template"), root.Below("spec", "jobTemplate", "spec", "template") }.OfType<JsonObject>()
-            .FirstOrDefault(template => template.Below("spec", "containers") is JsonArray);
+            .Where(template => template.Below("spec", "containers") is JsonArray);
 
     /// <summary>Whether it is a ConfigMap or Secret with values of its own, and not only generated ones.</summary>
     public static bool HasContent(JsonObject root) =>

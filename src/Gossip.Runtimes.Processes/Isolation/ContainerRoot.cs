@@ -56,9 +56,10 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
         AddProgram(machine, hidden);
         Add(folder.WorkPath, folder.WorkPath, Bind, "bind");
         var masks = volumes.MasksOf(spec);
-        foreach (var mount in spec.Mounts.OrderBy(mount => mount.Path.TrimEnd('/').Count(letter => letter == '/'))) // parents first
+        var parentsFirst = spec.Mounts.Index().OrderBy(each => each.Item.Path.TrimEnd('/').Count(letter => letter == '/'));
+        foreach (var (index, mount) in parentsFirst)
         {
-            var source = volumes.Source(mount);
+            var source = volumes.PinnedSource(mount, volumes.PinPath(spec, index));
             Add(source, mount.Path, Bind, (Directory.Exists(source) ? "rbind" : "bind")
                 + (volumes.IsReadOnly(mount) ? ",ro" : ""), mount.Propagation);
         }

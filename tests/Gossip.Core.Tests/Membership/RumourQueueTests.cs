@@ -96,9 +96,6 @@ public sealed class RumourQueueTests
             for (var subject = 0UL; subject < 100; subject++) queue.Offer(subject, rumour, 3);
             while (!queue.IsEmpty) queue.Fill(room);
         }
-        Round();
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        Round();
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocations.Of(1, Round));
     }
 }

@@ -59,15 +59,7 @@ public class NameGrammarTests
     [Fact]
     public void Looking_allocates_nothing()
     {
-        // Code that is not compiled for good yet may allocate.
-        Assert.Contains(0, Enumerable.Range(0, 10).Select(_ => Allocated()));
-
-        static long Allocated()
-        {
-            var before = GC.GetAllocatedBytesForCurrentThread();
-            for (var i = 0; i < 100; i++) Look();
-            return GC.GetAllocatedBytesForCurrentThread() - before;
-        }
+        Assert.Equal(0, Allocations.Of(100, () => Look()));
 
         static bool Look() =>
             NameGrammar.IsDnsName(Name253) & NameGrammar.IsLabelKey("example.com/some.key") & NameGrammar.IsLabelValue("a.b_c-D")

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
-using Gossip.Kubernetes.Bounds;
+using Gossip.Formats;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Tests.Api;
 using Gossip.Kubernetes.Tests.Security;
@@ -52,7 +52,7 @@ public sealed class PodSecurityTests
         foreach (var level in Enum.GetValues<SecurityLevel>())
         {
             var found = SecurityStandards.Violations(spec, level, default).ToArray();
-            if (level < PodSecurity.Read(lowest)) Assert.Empty(found);
+            if (level < SecurityStandards.Read(lowest)) Assert.Empty(found);
             else Assert.Contains(said, Assert.Single(found, one => one.Contains(said, StringComparison.Ordinal)), StringComparison.Ordinal);
         }
 

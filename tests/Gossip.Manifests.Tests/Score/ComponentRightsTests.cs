@@ -95,7 +95,7 @@ public sealed class ComponentRightsTests
             + "spec: { hostPID: true, containers: [{ name: a, image: a }] } }]";
         const string Other = "apiVersion: v1\nkind: Namespace\nmetadata: { name: other }";
 
-        foreach (var (component, message) in new[] { (Creating("Namespace"), Refusal), (Component("thing", Pod), "it sets hostPID") })
+        foreach (var (component, message) in new[] { (Creating("Namespace"), Refusal), (Component("thing", Pod), "hostPID=true") })
         {
             await ApplyAsync(Stored("default", component).ToConfigMap().ToJsonString());
             var error = await Record.ExceptionAsync(() => ApplyAsync(User));

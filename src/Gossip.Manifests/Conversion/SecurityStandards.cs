@@ -3,7 +3,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Kubernetes.Bounds;
+namespace Gossip.Formats;
 
 /// <summary>How much a pod may ask for: Kubernetes' Pod Security Standards. A higher one forbids more.</summary>
 enum SecurityLevel : byte
@@ -46,6 +46,15 @@ static class SecurityStandards
         ["configMap", "csi", "downwardAPI", "emptyDir", "ephemeral", "persistentVolumeClaim", "projected", "secret"];
 
     static readonly string[] Hooks = ["livenessProbe", "readinessProbe", "startupProbe"], Events = ["postStart", "preStop"];
+
+    /// <summary>As labels and <c>--pod-security</c> have it; null for any other word.</summary>
+    public static SecurityLevel? Read(string text) => text switch
+    {
+        "privileged" => SecurityLevel.Privileged,
+        "baseline" => SecurityLevel.Baseline,
+        "restricted" => SecurityLevel.Restricted,
+        _ => null,
+    };
 
     /// <summary>Each in a sentence; none when the pod keeps to the level.</summary>
     public static IEnumerable<string> Violations(JsonObject spec, SecurityLevel level, LegacyBehaviors legacy)
