@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Gossip.Cli.Demo;
 using Gossip.Tests.Browsers;
 
 namespace Gossip.EndToEnd;
@@ -71,7 +72,9 @@ public class DemoTests
         demo.Kill();
         await demo.StandardOutput.ReadToEndAsync(); // the nodes do not have it: it ends with the demo
         await leftovers.ProcessesEndAsync();
-        using var taken = TakePortWithRoomAbove();
+        // Not a port of the system's choice: its neighbours, which the other nodes take, may belong to outgoing connections.
+        using var taken = new TcpListener(IPAddress.Loopback, FreePorts.Take());
+        taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port.ToString();
         var next = await GossipProgram.RunAsync(leftovers.Demo("--port", port)); // any start will do, and this one has words to say
         leftovers.AssertNone();
@@ -129,18 +132,6 @@ public class DemoTests
         {
             Assert.NotNull(line); // it ended before
             if (line.StartsWith($"ok   {step}", StringComparison.Ordinal)) return;
-        }
-    }
-
-    /// <summary>The demo takes the ports that follow, too: where there are none, it would refuse for another reason.</summary>
-    static TcpListener TakePortWithRoomAbove()
-    {
-        while (true)
-        {
-            var listener = new TcpListener(IPAddress.Loopback, 0);
-            listener.Start();
-            if (((IPEndPoint)listener.LocalEndpoint).Port <= 65000) return listener;
-            listener.Dispose();
         }
     }
 

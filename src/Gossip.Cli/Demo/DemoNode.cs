@@ -16,6 +16,7 @@ sealed class DemoNode : IAsyncDisposable
     readonly Queue<string> lastLines = new();
     readonly ConcurrentDictionary<DemoWork, DateTimeOffset> latestWork = new();
     readonly string[] args;
+    int openStreams = 2;
 
     DemoNode(string name, Process process, string data, int gossipPort, string[] args)
     {
@@ -59,10 +60,9 @@ sealed class DemoNode : IAsyncDisposable
 
     static DemoNode Launch(string name, string data, int gossipPort, string[] args)
     {
-        var process = new Process { StartInfo = SelfProcess.With(args), EnableRaisingEvents = true };
+        var process = new Process { StartInfo = SelfProcess.With(args) };
         process.StartInfo.RedirectStandardInput = true; // ours as long as this process lives, however it ends
         var node = new DemoNode(name, process, data, gossipPort, args);
-        process.Exited += (_, _) => node.ready.TrySetException(node.Died());
         process.Start();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
@@ -87,7 +87,12 @@ sealed class DemoNode : IAsyncDisposable
 
     void Read(string? line)
     {
-        if (line is null) return;
+        if (line is null)
+        {
+            // The process's exit can be seen before its last lines, which say why it ended.
+            if (Interlocked.Decrement(ref openStreams) == 0) ready.TrySetException(Died());
+            return;
+        }
         if (DemoApp.Parse(line) is var (work, dueAt))
         {
             latestWork.AddOrUpdate(work, dueAt, (_, known) => known > dueAt ? known : dueAt);

@@ -69,7 +69,8 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         var all = Task.WhenAll(cluster.Nodes.Select(started => started.Ready));
         if (await Task.WhenAny(all, Task.Delay(Patience, cancel)) != all)
             throw new CliFailure($"not every node was ready within {Patience.TotalSeconds:0} s: is this machine very busy?");
-        await all;
+        // In order, because the others may fail for lack of the first.
+        foreach (var started in cluster.Nodes) await started.Ready;
         var clock = Stopwatch.StartNew();
         var clients = new List<NodeClient>();
         foreach (var started in cluster.Nodes) clients.Add(await cluster.ClientOfAsync(started));
