@@ -64,4 +64,7 @@ sealed record StoreContents(ReadOnlyMemory<byte>? Snapshot, IReadOnlyList<ReadOn
     /// could be read is in the contents all the same.
     /// </summary>
     public IReadOnlyList<string> Damage { get; init; } = [];
+
+    /// <summary>Null if the node has none. Its queues are then bounded by its memory.</summary>
+    public IItemStore? Items { get; init; }
 }

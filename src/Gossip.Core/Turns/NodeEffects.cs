@@ -38,6 +38,9 @@ abstract class NodeEffects
     /// </summary>
     public abstract void Persist(LogPosition position, ReadOnlySpan<byte> record);
 
+    /// <summary>Write to <see cref="StoreContents.Items"/> without waiting, and then ask the node <see cref="ItemsWritten"/>.</summary>
+    public virtual void WriteItems(ItemWrite write) => throw new InvariantBroken("this driver has no item store");
+
     /// <summary>Have the pod runtime do something; it answers with <see cref="PodReport"/>s.</summary>
     public abstract void Perform(PodCommand command);
 
