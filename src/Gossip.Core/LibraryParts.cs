@@ -1,12 +1,15 @@
+using Gossip.Core.Groups;
 using Gossip.Core.Leases;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
 using Gossip.Core.Schedules;
 using Gossip.Core.Shards;
+using Gossip.Core.State;
 using Gossip.Core.Survey;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
@@ -20,33 +23,37 @@ sealed class LibraryParts
     readonly LockPeers peers;
 
     public LibraryParts(
-        NodeConfig config, bool hasMetOthers, Voter voter, VoterBook voters, Proposer proposer, SlotTable slots, Swim swim,
-        Replicator replicator, Outbox outbox)
+        NodeConfig config, bool hasMetOthers, Voter voter, LeaseHolder leases, VoterBook voters, Proposer proposer, SlotTable slots,
+        Swim swim, Replicator replicator, IItemStore? items, Outbox outbox)
     {
         var registers = new TextRegisters(proposer, slots.Objects);
         var epochs = new FencingEpochs(registers);
         peers = new LockPeers(voters, swim, outbox);
         var lookups = new LockLookups(voters, swim, peers);
         var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;
-        Locks = new LockClient(config, voters, swim, epochs, peers, lookups, outbox);
+        Locks = new LockClient(config, leases, voters, swim, epochs, peers, lookups, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
-        var random = new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues");
-        Queues = new QueueRouter(swim, replicator.Own, outbox, random, config.Timings.PartitionGrace);
-        var (hostLocks, shards) = (new HostLocks(Locks), new ShardController(config, swim, voters, outbox));
+        var auction = new GroupAuction(swim, slots);
+        Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator.Own, items, outbox);
+        var (bids, records) = (new OwnBids(auction, swim), new GroupRecords(registers, slots.Objects));
+        var shards = new ShardController(config, swim, voters, bids, outbox);
+        var copies = new StateHost(config, swim, auction, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
+        State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
+        var hostLocks = new HostLocks(Locks) { OwnerChanged = State.OnLock };
         All =
         [
             new LockVoter(voter, voters, swim, epochs, outbox, wasAlone), Locks, lookups, hostLocks,
             scheduler,
-            Queues,
-            shards,
+            auction, Queues, shards, State,
             new ReachabilityHealth(voters, swim),
-            new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, outbox),
+            new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, new GroupPlacements(auction, shards, Queues, records), outbox),
         ];
     }
 
     public INodePart[] All { get; }
     public LockClient Locks { get; }
     public QueueRouter Queues { get; }
+    public StateRouter State { get; }
 
     public int LiveVoters => peers.LiveVoters;
 

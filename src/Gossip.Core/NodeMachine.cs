@@ -119,12 +119,13 @@ sealed class NodeMachine
         Registers = new RegisterBook(replicator.Own, replicator.IsDamaged);
         strong = new Proposer(Voters, swim, slots.Objects, replicator, new Mirror(slots.Objects, replicator), outbox);
         voting = new VoterParts(config, HasMetOthers(config), Voters, Registers, strong, slots, swim, replicator, outbox, contents);
-        Library = new LibraryParts(config, HasMetOthers(config), voting.Voter, Voters, strong, slots, swim, replicator, outbox);
+        Library = new LibraryParts(
+            config, HasMetOthers(config), voting.Voter, leases, Voters, strong, slots, swim, replicator, contents.Items, outbox);
         parts = new NodeParts([
             clock = new ClockMonitor(swim, replicator.Stamps), identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
             swim, WatchAuthority(config), replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
             disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
-            keeper, Auctioneer, leases, .. voting.All, .. LossParts(config, claims),
+            keeper, Auctioneer, leases, leases.Shared, .. voting.All, .. LossParts(config, claims),
             budgetKeeper, evictor, Rebalancer, Spreader,
             new WorkloadKeeper(config, slots, swim, replicator, replicator), new Autoscaler(config, slots, swim, replicator, replicator),
             new VolumeKeeper(claims, slots.Objects, swim, replicator, replicator),

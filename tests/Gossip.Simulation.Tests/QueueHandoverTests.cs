@@ -183,7 +183,7 @@ public sealed class QueueHandoverTests
         return Assert.IsType<ItemsLeft>(reply);
     }
 
-    static int Backlog(SimNode node) => node.Machine!.Library.Queues.StoreOf(Queue)?.Index.Backlog ?? 0;
+    static int Backlog(SimNode node) => node.Machine!.Library.Queues.StoreOf(Queue)?.Backlog.Count ?? 0;
 
     SimNode[] Holders() => Array.FindAll(world.Nodes, node => node.IsUp && Backlog(node) > 0);
 

@@ -51,9 +51,12 @@ public sealed class QueueTests
 
     [Fact]
     [SystemTest]
-    public void A_backlog_of_64_MiB_is_full()
+    public void A_backlog_of_64_MiB_is_full_while_a_host_runs_the_previous_release()
     {
         var (world, _) = Start(1);
+        world.Nodes[0].Kill();
+        world.Nodes[0].Config = world.Nodes[0].Config with { Release = "0.2.0" };
+        world.Nodes[0].Start();
         world.Nodes[0].CompactAt = long.MaxValue;
 
         var statuses = Enumerable.Range(0, 257)
@@ -106,7 +109,7 @@ public sealed class QueueTests
         Call(world, world.Nodes[0], QueueCall.Of(QueueOperation.Cancel, "second"));
         world.RunFor(15.Seconds());
 
-        Assert.All(world.Nodes, node => Assert.Equal(1, node.Machine!.Library.Queues.StoreOf(Queue)!.Index.Backlog));
+        Assert.All(world.Nodes, node => Assert.Equal(1, node.Machine!.Library.Queues.StoreOf(Queue)!.Backlog.Count));
     }
 
     [Fact]

@@ -1,4 +1,7 @@
+using Gossip.Core.Groups;
 using Gossip.Core.Membership;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Tables.Topology;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Images;
@@ -22,7 +25,7 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
 
     /// <summary>Nodes that could take a copy, best first. Cordoned ones are the last resort of a push.</summary>
     public IEnumerable<NodeView> Candidates =>
-        ImageNodes.Ranked(nodes, repository).Where(node => !holders.Contains(node.Member.Name)).OrderBy(node => node.Unschedulable);
+        InOrder(nodes.Where(node => !holders.Contains(node.Member.Name)), Holding.Where(node => node.Member.IsLive && Counts(node)));
 
     /// <summary>The holders without those that have left or are forgotten. A dead one may return with its disk.</summary>
     public IEnumerable<string> Remaining => Holding.Where(node => node.Member.State != MemberState.Left).Select(node => node.Member.Name);
@@ -35,7 +38,8 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
     public TimeSpan? TakesAfter(string self)
     {
         var missing = Wanted - Holding.Count(node => node.Member.IsLive && Counts(node));
-        if (missing <= 0) return null;
+        if (missing <= 0 && !AreInOneZone()) return null;
+        missing = Math.Max(1, missing);
         var place = Candidates.Where(Counts).Select(node => node.Member.Name).ToList().IndexOf(self);
 
         // A stopped holder has the first turn, so a restart copies nothing.
@@ -49,10 +53,28 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
     /// </summary>
     public IReadOnlyList<NodeView> Replacing(string self)
     {
-        List<NodeView> ranked = [.. ImageNodes.Ranked(Holding.Where(Counts), repository)];
+        List<NodeView> ranked = [.. InOrder(Holding.Where(Counts), [])];
         var isRelieved = ranked.Count >= Wanted && Holding.Any(node => node.Member.Name == self && !ImageNodes.HasStore(node));
         return isRelieved || ranked.FindIndex(node => node.Member.Name == self) >= Wanted ? ranked[..Wanted] : [];
     }
+
+    /// <summary>Whether the best host for a further copy is in another zone than all that exist, and would then replace one.</summary>
+    bool AreInOneZone() => Candidates.FirstOrDefault(Counts) is { } next
+        && Live.Where(Counts).Select(ZoneOf).Distinct().ToList() is [var only] && only != ZoneOf(next)
+        && InOrder(Live.Where(Counts).Append(next), []).Take(Wanted).Contains(next);
+
+    /// <summary>As for the copies of any group. A disk's state is left out: it can change faster than an image is copied.</summary>
+    IEnumerable<NodeView> InOrder(IEnumerable<NodeView> some, IEnumerable<NodeView> chosen)
+    {
+        var byId = ImageNodes.Ranked(some, repository).ToDictionary(node => node.Member.Id);
+        var candidates = byId.Values.Select(node => new CopyCandidate(
+            node.Member,
+            GroupBid.Of(GroupRules.None, Hearsay.Facts(node.Member, new(node.Labels, node.Taints, node.Unschedulable), default)),
+            ZoneOf(node), ImageNodes.Rank(node.Member.Id, repository)));
+        return CopyCandidate.InOrder(candidates, chosen.Select(ZoneOf)).Select(candidate => byId[candidate.Member.Id]);
+    }
+
+    static string ZoneOf(NodeView node) => Siblings.ZoneOf(node.Labels);
 
     static bool Counts(NodeView node) => !node.Unschedulable && ImageNodes.HasStore(node);
 }

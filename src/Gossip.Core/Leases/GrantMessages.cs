@@ -10,7 +10,11 @@ namespace Gossip.Core.Leases;
 /// <param name="Place">See <see cref="Lease.Place"/>.</param>
 /// <param name="Number">Of the holder's request.</param>
 /// <param name="Until">On this node's clock.</param>
-readonly record struct Grant(NodeId Holder, PodRun Run, ulong Place, ulong Number, Instant Until);
+readonly record struct Grant(NodeId Holder, PodRun Run, ulong Place, ulong Number, Instant Until)
+{
+    /// <summary>A <see cref="LeaseRenewal"/> covers it. Locks that are held only briefly stay out, or no digest would ever match.</summary>
+    public bool IsShared { get; init; }
+}
 
 /// <summary>A <see cref="Grant"/> on the wire. Nodes share no clock, so it carries the time that remains.</summary>
 readonly record struct SentGrant(NodeId Holder, PodRun Run, ulong Place, ulong Number, TimeSpan Remaining);

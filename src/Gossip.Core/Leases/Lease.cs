@@ -1,6 +1,7 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Turns;
 
 namespace Gossip.Core.Leases;
 
@@ -44,6 +45,15 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
     /// <summary>What the last voter that refused said.</summary>
     public string Why { get; set; } = "";
 
+    /// <summary>Its place in the <see cref="NodeLease"/>; null while that does not renew it.</summary>
+    public LinkedListNode<Lease>? Shared { get; set; }
+
+    /// <summary>The shared renewal whose grants count for it.</summary>
+    public ulong? SharedRound { get; set; }
+
+    /// <summary>Called whenever a shared renewal begins or succeeds, so that its user needs no timer while it is held.</summary>
+    public Action<Turn>? Review { get; set; }
+
     public void Asked(ulong number, Instant at, uint list)
     {
         if (asks.Count == AsksMost) asks.RemoveAt(0);
@@ -56,10 +66,15 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
         foreach (var ask in asks)
         {
             if (ask.Number != number) continue;
-            if (!granted.TryGetValue(voter, out var before) || before.Sent < ask.Sent) granted[voter] = (ask.Sent, ask.List);
+            Grant(voter, ask.Sent, ask.List);
             return true;
         }
         return false;
+    }
+
+    public void Grant(NodeId voter, Instant sent, uint list)
+    {
+        if (!granted.TryGetValue(voter, out var before) || before.Sent < sent) granted[voter] = (sent, list);
     }
 
     public bool Knows(ulong number) => asks.Exists(ask => ask.Number == number);
@@ -68,6 +83,7 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
     {
         asks.Clear();
         granted.Clear();
+        SharedRound = null;
     }
 
     public int GrantsOf(VoterList list, Instant after)

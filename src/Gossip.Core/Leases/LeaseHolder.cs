@@ -22,8 +22,12 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
     readonly TimeSpan term = config.Timings.LeaseTerm;
     ulong numbers = outbox.Boot << 20; // no life of this node uses one twice
 
+    public LeaseTerm Term => new(term);
+
+    public NodeLease Shared { get; } = new(new LeaseTerm(config.Timings.LeaseTerm), voters, members, outbox);
+
     /// <summary>From when a holder stops what it runs, unless the lease was renewed; counted from asking, as the rest.</summary>
-    public TimeSpan StopAfter => term * 2 / 3;
+    public TimeSpan StopAfter => Term.LostAfter;
 
     /// <summary>For SIGTERM to be obeyed in.</summary>
     public TimeSpan Grace => term / 6;
@@ -49,17 +53,20 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
     public Instant? From(Lease lease) => lease.From(voters.List);
 
     /// <summary>It is held, for long enough to start something.</summary>
-    public bool Holds(Lease lease, Instant now) => From(lease) is { } from && now < from + StopAfter;
+    public bool Holds(Lease lease, Instant now) => Term.Holds(From(lease), now);
 
     /// <summary>Asks when that is due.</summary>
     /// <param name="runs">Something of the pod may run: what was granted is never given back.</param>
     public void Keep(Lease lease, bool runs, Turn turn)
     {
         var from = From(lease);
-        var isHeld = from is { } since && turn.Monotonic < since + StopAfter;
-        if (isHeld) lease.Failures = 0;
-        // Renewed: next at a third of the term. (Else it is asked for again after each patience.)
-        if (isHeld) lease.Inquiry.PutOff(from!.Value + term / 3);
+        var isHeld = Term.Holds(from, turn.Monotonic);
+        if (isHeld)
+        {
+            lease.Failures = 0;
+            Shared.Add(lease, turn);
+            lease.Inquiry.PutOff(from!.Value + Term.OverdueAfter);
+        }
         if (turn.Monotonic < lease.NextAsk) return;
         if (!runs && !isHeld && lease.LastNumber != 0)
         {
@@ -130,6 +137,7 @@ sealed class LeaseHolder(NodeConfig config, VoterBook voters, IMemberList member
             lease.Inquiry.Tell(list.Ids.AsSpan(), end, turn);
             released.Enqueue((end, turn.Monotonic));
         }
+        Shared.Remove(lease);
         lease.Forget();
     }
 }

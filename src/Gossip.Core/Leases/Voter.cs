@@ -34,7 +34,8 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
     /// <summary>Its own grants and those that it inherited. Some may have expired.</summary>
     IEnumerable<Grant> Honoured => grants.Values.Concat(inherited.All);
 
-    public ReadOnlySpan<MessageKind> Messages => [MessageKind.LeaseAsk, MessageKind.LeaseEnd, MessageKind.ListFounded];
+    public ReadOnlySpan<MessageKind> Messages =>
+        [MessageKind.LeaseAsk, MessageKind.LeaseEnd, MessageKind.ListFounded, MessageKind.LeaseRenewal];
 
     public void Start(Turn turn)
     {
@@ -52,10 +53,10 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
         grants.TryGetValue(run.Pod, out var grant) && IsOf(grant, run, sender) && now < grant.Until;
 
     /// <summary>False at the limit of leases. The caller has checked the list, the silence and <see cref="OtherHolder"/>.</summary>
-    public bool TryGrantLock(NodeId sender, in LeaseAsk ask, Instant now)
+    public bool TryGrantLock(NodeId sender, in LeaseAsk ask, bool isRenewal, Instant now)
     {
         if (IsRetired || grants.Count >= GrantsMost && !grants.ContainsKey(ask.Run.Pod) && !MakeRoom(now)) return false;
-        Give(new Grant(sender, ask.Run, ask.Place, ask.Number, now + config.Timings.LeaseTerm));
+        Give(new Grant(sender, ask.Run, ask.Place, ask.Number, now + config.Timings.LeaseTerm) { IsShared = isRenewal });
         return true;
     }
 
@@ -113,8 +114,9 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
             case MessageKind.LeaseAsk:
                 var ask = LeaseAsk.Read(ref reader);
                 var (verdict, why) = Judge(ask, message.Sender, turn.Monotonic);
+                var until = turn.Monotonic + config.Timings.LeaseTerm;
                 if (verdict == LeaseVerdict.Granted)
-                    Give(new Grant(message.Sender, ask.Run, ask.Place, ask.Number, turn.Monotonic + config.Timings.LeaseTerm));
+                    Give(new Grant(message.Sender, ask.Run, ask.Place, ask.Number, until) { IsShared = true });
                 outbox.Send(message.From, new LeaseReply(ask.Number, ask.Run, verdict, why), turn);
                 break;
             case MessageKind.LeaseEnd:
@@ -123,11 +125,32 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
                     Forget(end.Run.Pod);
                 inherited.Release(message.Sender, end, turn.Monotonic);
                 break;
+            case MessageKind.LeaseRenewal:
+                var renewal = LeaseRenewal.Read(ref reader);
+                if (TryRenew(renewal, message.Sender, turn.Monotonic)) outbox.Send(message.From, new LeaseRenewed(renewal.Number), turn);
+                break;
             case MessageKind.ListFounded:
                 if (ListFounded.Read(ref reader) is var founded && founded.Boot == outbox.Boot) foundedRow = founded.Row;
                 break;
         }
     }
+
+    /// <summary>The same as a renewal of each of the grants, or of none.</summary>
+    bool TryRenew(in LeaseRenewal renewal, NodeId sender, Instant now)
+    {
+        if (voters.List is not { } list || !list.Has(members.Self) || list.Version != renewal.List || IsRetired) return false;
+        if (now < inheritedSilence) return false;
+        Grant[] shared = [.. grants.Values.Where(grant => grant.Holder == sender && grant.IsShared && now < grant.Until)];
+        if (shared.Aggregate(0UL, (sum, grant) => sum + LeaseRenewal.DigestOf(grant.Run)) != renewal.Digest) return false;
+        if (inherited.All.Any(other => now < other.Until && Contests(other, sender))) return false;
+        foreach (var grant in shared) grants[grant.Run.Pod] = grant with { Until = now + config.Timings.LeaseTerm };
+        return true;
+    }
+
+    /// <summary>Whether an inherited grant gives one of the sender's places to another holder or run.</summary>
+    bool Contests(in Grant other, NodeId sender) =>
+        grants.TryGetValue(places.GetValueOrDefault(other.Place, other.Run.Pod), out var own) && own.Holder == sender
+        && !IsOf(other, own.Run, sender);
 
     (LeaseVerdict Verdict, string Why) Judge(in LeaseAsk ask, NodeId sender, Instant now)
     {

@@ -35,6 +35,9 @@ sealed class HostLocks(LockClient client) : INodePart
 
     readonly Dictionary<long, LockTicket> tickets = []; // looked up, or sorted
 
+    /// <summary>The lock of a singleton or shard has been acquired, lost or released.</summary>
+    public Action<LockTicket, Turn>? OwnerChanged { get; set; }
+
     public ReadOnlySpan<Type> Questions => new[] { typeof(AcquireLock), typeof(ReleaseLock) };
 
     public void OnQuestion(RequestId id, Request question, Turn turn) =>
@@ -55,6 +58,7 @@ sealed class HostLocks(LockClient client) : INodePart
         var ticket = new LockTicket(request.Name, request.Waits, (changed, later) =>
         {
             if (changed.Status is LockStatus.Busy or LockStatus.Unavailable) tickets.Remove(request.Id);
+            Report(changed, later);
             later.Signal(new LockChanged(request.Id, changed.Status, changed.Token, changed.Why));
         });
         tickets.Add(request.Id, ticket);
@@ -66,6 +70,12 @@ sealed class HostLocks(LockClient client) : INodePart
     {
         if (!tickets.Remove(request.Id, out var ticket)) return accepted;
         client.Release(ticket, turn);
+        Report(ticket, turn);
         return new LockReply(ticket.Why);
+    }
+
+    void Report(LockTicket ticket, Turn turn)
+    {
+        if (!ticket.Name.StartsWith(LockNames.Lock, StringComparison.Ordinal)) OwnerChanged?.Invoke(ticket, turn);
     }
 }

@@ -16,8 +16,8 @@ namespace Gossip.Core.Locks;
 /// <see cref="LockRequest"/>, <see cref="LockRelease"/>.
 /// </remarks>
 sealed class LockClient(
-    NodeConfig config, VoterBook voters, IMemberList members, FencingEpochs epochs, LockPeers peers, LockLookups lookups, Outbox outbox)
-    : INodePart
+    NodeConfig config, LeaseHolder leases, VoterBook voters, IMemberList members, FencingEpochs epochs, LockPeers peers,
+    LockLookups lookups, Outbox outbox) : INodePart
 {
     /// <summary>How long the voters may decide nothing before a ticket that does not wait fails, and the log says why.</summary>
     static readonly TimeSpan DecisionTimeout = TimeSpan.FromSeconds(10);
@@ -45,7 +45,13 @@ sealed class LockClient(
     /// <summary>How many locks and claims it keeps state for.</summary>
     public int Count => lines.Count + attempts.Count;
 
-    TimeSpan LostAfter => term * 2 / 3;
+    TimeSpan LostAfter => leases.Term.LostAfter;
+
+    /// <summary>By the clock, so also right after a pause, before the holder has been told of a loss.</summary>
+    public bool Holds(LockTicket ticket, Instant now) =>
+        ticket is { Status: LockStatus.Held, Attempt: { } number } && StateOf(attempts[number], now) != LeaseState.Lost;
+
+    LeaseState StateOf(LockAttempt attempt, Instant now) => leases.Term.StateOf(attempt.Holder is null ? null : attempt.HeldFrom, now);
 
     public void Acquire(LockTicket ticket, Turn turn)
     {
@@ -94,8 +100,9 @@ sealed class LockClient(
     void Advance(LockLine line, Turn turn)
     {
         var now = turn.Monotonic;
-        if (line.Attempt is { Holder: { } holder } hold && now >= hold.HeldFrom + LostAfter)
+        if (line.Attempt is { Holder: { } holder } hold && StateOf(hold, now) == LeaseState.Lost)
         {
+            leases.Shared.Remove(hold.Grants);
             (line.Attempt, line.Due, line.LastProgress) = (null, now, now);
             holder.Why = peers.WhyNoDecision();
             holder.Become(LockStatus.Lost, turn);
@@ -107,6 +114,7 @@ sealed class LockClient(
             Fail(line, open, turn);
         if (line is { Attempt: null, Waiters.Count: 0 } && (now >= line.Due || line.Failures > 0)) Remove(line, turn);
         if (lines.GetValueOrDefault(line.Hash) != line) return;
+        if (line.Attempt is { Grants.Shared: not null } shared && StateOf(shared, now) == LeaseState.Held) return;
         if (now >= line.Due) Request(line, turn);
         var next = line.Attempt is { Holder: not null } held && held.HeldFrom + LostAfter < line.Due ? held.HeldFrom + LostAfter : line.Due;
         if (line.Armed <= next) return;
@@ -125,7 +133,7 @@ sealed class LockClient(
     {
         var now = turn.Monotonic;
         if (line.Attempt is { Holder: null }) line.Failures++;
-        var resend = line.Attempt?.Holder is null ? Doubled(FirstResend, line.Failures, term / 10) : term / 30;
+        var resend = line.Attempt?.Holder is null ? Doubled(FirstResend, line.Failures, term / 10) : leases.Term.RetryAfter;
         line.Due = now + Timeouts.For(peers.RoundTrip, resend);
         line.IsQueued = false;
         if (voters.List is not { } list)
@@ -208,13 +216,20 @@ sealed class LockClient(
         if (attempt.Holder is not null)
         {
             // After a lapse another node may have held the lock, and this token is stale.
-            if (from > attempt.HeldFrom && now < attempt.HeldFrom + LostAfter) (attempt.HeldFrom, line.Due) = (from, from + (term / 5));
+            if (from <= attempt.HeldFrom || StateOf(attempt, now) == LeaseState.Lost) return;
+            (attempt.HeldFrom, line.Due) = (from, from + leases.Term.OverdueAfter);
+            attempt.Grants.Review ??= later =>
+            {
+                OnGranted(line, attempt, later);
+                Advance(line, later);
+            };
+            leases.Shared.Add(attempt.Grants, turn);
             return;
         }
         if (!ReferenceEquals(attempt.List, voters.List) || line.Waiters.First?.Value is not { } first) return;
         line.Waiters.RemoveFirst();
         (attempt.Holder, attempt.HeldFrom, first.Attempt, first.Token) = (first, from, attempt.Claim.Attempt, attempt.Token);
-        (line.Due, line.Failures, line.Blocker) = (from + (term / 5), 0, null);
+        (line.Due, line.Failures, line.Blocker) = (from + leases.Term.RenewAfter, 0, null);
         line.StaleTokens = line.TurnRetries = 0;
         Reject(line, LockStatus.Busy, turn);
         first.Become(LockStatus.Held, turn);
@@ -259,6 +274,7 @@ sealed class LockClient(
     void End(LockAttempt attempt, Turn turn)
     {
         attempts.Remove(attempt.Claim.Attempt);
+        leases.Shared.Remove(attempt.Grants);
         peers.SendToVoters(new LockRelease(attempt.Claim), turn);
     }
 

@@ -60,7 +60,7 @@ sealed class LockVoter(Voter voter, VoterBook voters, IMemberList members, Fenci
             var isRepeated = request.Token > ceiling && voter.HasGranted(sender, lease.Run, now);
             if (!isRepeated && request.Token <= Math.Max(token, ceiling)) return notReady with { Verdict = LockVerdict.TokenTooLow };
         }
-        if (!voter.TryGrantLock(sender, lease, now)) return notReady;
+        if (!voter.TryGrantLock(sender, lease, request.Step == LockStep.Renew, now)) return notReady;
         token = Math.Max(token, request.Token);
         highest = Math.Max(highest, token);
         return notReady with { Verdict = LockVerdict.Granted };

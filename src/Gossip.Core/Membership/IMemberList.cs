@@ -1,4 +1,6 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
 
 namespace Gossip.Core.Membership;
 
@@ -51,6 +53,14 @@ static class MemberListExtensions
     /// <summary>The node's name; its id if this node has never known that.</summary>
     public static string NameOf(this IMemberList members, NodeId node) =>
         (members.Find(node) ?? members.Former?.Find(node))?.Name ?? node.ToString();
+
+    /// <summary>Sends by stream, for protocols that rely on the order of their messages.</summary>
+    public static void SendInOrder<TMessage>(this IMemberList members, Outbox outbox, NodeId to, in TMessage message, Turn turn)
+        where TMessage : IWireMessage<TMessage>
+    {
+        if (to == members.Self) outbox.Send(outbox.Address, message, turn);
+        else if (members.Find(to) is { } member) outbox.SendFrame(member.Address, message, turn);
+    }
 
     /// <summary>Index in <see cref="IMemberList.Live"/> of the first member at or after a point of the ring; wraps. O(log n).</summary>
     public static int Successor(this IMemberList members, ulong point)

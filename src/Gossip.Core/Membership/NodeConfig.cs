@@ -31,6 +31,9 @@ sealed record NodeConfig(
     /// <summary>The version of Gossip that it reports; empty to report none, as 0.1.0 does.</summary>
     public string Release { get; init; } = "";
 
+    /// <summary>Bytes of queue items that it keeps in memory. The rest goes to its <see cref="IItemStore"/>.</summary>
+    public long QueueMemory { get; init; } = 16 << 20;
+
     /// <summary>How its pods see the cluster's network; null on a node that does nothing for it.</summary>
     public NetworkTerms? Network { get; init; }
 

@@ -5,28 +5,46 @@ using MessagePack;
 namespace Gossip.Core.Queues;
 
 /// <summary>The numbers are on the wire.</summary>
-enum QueueOperation : byte { Enqueue, Watch, Cancel, ListDead, RetryDead, DeleteDead }
+enum QueueOperation : byte { Enqueue, Watch, Cancel, ListDead, RetryDead, DeleteDead, ListBacklog, Restore }
 
 /// <summary>The numbers are on the wire.</summary>
-enum QueueStatus : byte { Done, Duplicate, NotFound, TooManyItems, QueueTooLarge, HostTooLarge, NotOwner }
+enum QueueStatus : byte { Done, Duplicate, NotFound, TooManyItems, QueueTooLarge, HostTooLarge, NotOwner, TooFewCopies, Lost }
 
 /// <summary>One operation on a queue.</summary>
 /// <param name="Ticket">Random, and the same when the call is repeated.</param>
-/// <param name="Key">The item to watch, or the last dead letter of the previous page.</param>
+/// <param name="Key">The item to watch, or where the previous page has ended.</param>
 /// <param name="Delay">In milliseconds.</param>
 readonly record struct QueueCall(
     ulong Ticket, QueueOperation Operation, string Id, Dot Key, long Delay, string Trace, ReadOnlyMemory<byte> Body)
     : IQueueElement<QueueCall>
 {
-    const int Fields = 8;
+    /// <summary>Release 0.2.0 sends only the first ones.</summary>
+    const int Fields = 8, AllFields = 12;
 
-    public int Size => 64 + (3 * (Id.Length + Trace.Length)) + Body.Length;
+    /// <summary>Of a listing.</summary>
+    public QueueSlots Slots { get; init; } = QueueSlots.All;
+
+    /// <summary>Of an item that is restored, as are <see cref="Error"/> and <see cref="IsDead"/>.</summary>
+    public int Failures { get; init; }
+
+    public string Error { get; init; } = "";
+
+    public bool IsDead { get; init; }
+
+    public bool AddsItem => Operation is QueueOperation.Enqueue or QueueOperation.Restore;
+
+    /// <summary>The call goes to its owner.</summary>
+    public int Slot => Operation is QueueOperation.ListDead or QueueOperation.ListBacklog
+        ? Slots.First % QueueSlots.Total
+        : QueueSlots.SlotOf(Id);
+
+    public int Size => 80 + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length;
 
     public static QueueCall Of(QueueOperation operation, string id, Dot key = default) => new(0, operation, id, key, 0, "", default);
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(AllFields);
         writer.Write(Ticket);
         writer.Write((byte)Operation);
         writer.Write(Id);
@@ -34,50 +52,77 @@ readonly record struct QueueCall(
         writer.Write(Delay);
         writer.Write(Trace);
         writer.Write(Body.Span);
+        writer.Write(Slots.Bits);
+        writer.Write(Failures);
+        writer.Write(Error);
+        writer.Write(IsDead);
     }
 
     public static QueueCall Read(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueCall));
         var element = new QueueCall(
-            reader.ReadUInt64(), (QueueOperation)Codec.ReadUpTo(ref reader, (ulong)QueueOperation.DeleteDead, "queue.operation"),
+            reader.ReadUInt64(), (QueueOperation)Codec.ReadUpTo(ref reader, (ulong)QueueOperation.Restore, "queue.operation"),
             Codec.ReadText(ref reader, QueueLimits.IdBytes, "queue.id"), QueueCodec.ReadDot(ref reader),
             QueueCodec.ReadDuration(ref reader), Codec.ReadText(ref reader, QueueLimits.TraceBytes, "queue.trace"),
             QueueCodec.ReadBody(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields >= AllFields)
+            element = element with
+            {
+                Slots = new QueueSlots(reader.ReadUInt64()),
+                Failures = QueueCodec.ReadCount(ref reader),
+                Error = Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error"),
+                IsDead = reader.ReadBoolean(),
+            };
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : Fields));
         return element;
     }
 }
 
 /// <summary>The response to a call.</summary>
-/// <param name="Key">The item that was enqueued, or that has the id already.</param>
-/// <param name="Limit">The backlog limit that was reached.</param>
-/// <param name="Items">The watched item, or a page of dead letters.</param>
+/// <param name="Key">The item that was enqueued, or that has the id already. Of a page: where it ends, if more may follow.</param>
+/// <param name="Limit">The limit that was not met.</param>
+/// <param name="Items">The watched item, or a page of a listing.</param>
 readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, int Limit, QueueItem[] Items) : IQueueElement<QueueResult>
 {
     const int Fields = 6;
 
-    public int Size => 48 + Items.Sum(item => item.Size);
+    /// <summary>Those that a page covers.</summary>
+    public QueueSlots Slots { get; init; } = QueueSlots.All;
+
+    public int Size => 60 + Items.Sum(item => item.Size);
 
     public static QueueResult Of(ulong ticket, QueueStatus status) => new(ticket, status, Dot.None, 0, []);
 
+    /// <summary>With the nearest status that release 0.2.0 can read.</summary>
+    public QueueResult ForOldCaller() => Status switch
+    {
+        QueueStatus.TooFewCopies => this with { Status = QueueStatus.NotOwner },
+        QueueStatus.Lost => this with { Status = QueueStatus.NotFound },
+        _ => this,
+    };
+
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(Ticket);
         writer.Write((byte)Status);
         QueueCodec.WriteDot(ref writer, Key);
         writer.Write(Limit);
         QueueCodec.WriteList(ref writer, Items);
+        writer.Write(Slots.Bits);
     }
 
     public static QueueResult Read(ref MessagePackReader reader)
     {
-        var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueResult));
+        var left = Codec.ReadArray(ref reader, Fields, nameof(QueueResult)) - Fields;
         var element = new QueueResult(
-            reader.ReadUInt64(), (QueueStatus)Codec.ReadUpTo(ref reader, (ulong)QueueStatus.NotOwner, "queue.status"),
-            QueueCodec.ReadDot(ref reader), QueueCodec.ReadCount(ref reader), QueueCodec.ReadList<QueueItem>(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+            reader.ReadUInt64(), (QueueStatus)Codec.ReadUpTo(ref reader, (ulong)QueueStatus.Lost, "queue.status"),
+            QueueCodec.ReadDot(ref reader), QueueCodec.ReadCount(ref reader), QueueCodec.ReadList<QueueItem>(ref reader))
+        {
+            Slots = QueueSlots.ReadIfSent(ref reader, ref left),
+        };
+        Codec.SkipRest(ref reader, left);
         return element;
     }
 }

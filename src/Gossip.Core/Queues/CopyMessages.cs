@@ -4,36 +4,41 @@ using MessagePack;
 namespace Gossip.Core.Queues;
 
 /// <summary>Items for a home of the queue to store.</summary>
-/// <param name="Tenure">Names the sender's unbroken time as a home, or is 0. A host with a new tenure may have lost everything.</param>
+/// <param name="Tenure">Names the sender's time as a home of the same slots, or is 0. With a new one it may have lost everything.</param>
 readonly record struct QueuePush(string Queue, ulong Tenure, ulong Number, KeyRange[] Expired, QueueItem[] Items) : IWireMessage<QueuePush>
 {
     const int Fields = 5;
+
+    /// <summary>The slots that it is about.</summary>
+    public QueueSlots Slots { get; init; } = QueueSlots.All;
 
     public static MessageKind Kind => MessageKind.QueuePush;
 
     public static void Write(ref MessagePackWriter writer, in QueuePush message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
         QueueCodec.WriteList(ref writer, message.Expired);
         QueueCodec.WriteList(ref writer, message.Items);
+        writer.Write(message.Slots.Bits);
     }
 
     public static QueuePush Read(ref MessagePackReader reader)
     {
-        var fields = Codec.ReadArray(ref reader, Fields, nameof(QueuePush));
+        var left = Codec.ReadArray(ref reader, Fields, nameof(QueuePush)) - Fields;
         var message = new QueuePush(
             QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64(), QueueCodec.ReadList<KeyRange>(ref reader),
             QueueCodec.ReadList<QueueItem>(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left) };
+        Codec.SkipRest(ref reader, left);
         return message;
     }
 }
 
 /// <summary>The push is on the sender's disk.</summary>
-/// <param name="Tenure">0 if the sender is not a home of the queue, and has stored nothing.</param>
+/// <param name="Tenure">0 if the sender is not a home of all the slots, and has stored nothing.</param>
 readonly record struct QueuePushAck(string Queue, ulong Tenure, ulong Number) : IWireMessage<QueuePushAck>
 {
     const int Fields = 3;
@@ -62,21 +67,26 @@ readonly record struct QueueProbe(string Queue, ulong Tenure, ulong Number) : IW
 {
     const int Fields = 3;
 
+    /// <summary>The slots that it is about.</summary>
+    public QueueSlots Slots { get; init; } = QueueSlots.All;
+
     public static MessageKind Kind => MessageKind.QueueProbe;
 
     public static void Write(ref MessagePackWriter writer, in QueueProbe message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
+        writer.Write(message.Slots.Bits);
     }
 
     public static QueueProbe Read(ref MessagePackReader reader)
     {
-        var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueProbe));
+        var left = Codec.ReadArray(ref reader, Fields, nameof(QueueProbe)) - Fields;
         var message = new QueueProbe(QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64());
-        Codec.SkipRest(ref reader, fields - Fields);
+        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left) };
+        Codec.SkipRest(ref reader, left);
         return message;
     }
 }

@@ -16,26 +16,30 @@ sealed class LocalQueue(string name, QueueHost host)
 
     public QueueWorker? Worker { get; set; }
 
-    public bool IsUnused => Worker is null && Client.IsIdle && Replica.Store.IsEmpty && Replica.Owner is not { IsIdle: false }
-        && Client.WaitsSince is null && Replica.Offered.IsEmpty;
+    /// <summary>Null until the turn in which the node starts has settled.</summary>
+    public QueuePlacement? Placement { get; private set; }
+
+    public bool IsUnused => Worker is null && Client.IsIdle && Replica.Store is { IsEmpty: true, Rows.IsEmpty: true }
+        && Replica.Owner is not { IsIdle: false } && Client.WaitsSince is null && Replica.Offered.IsEmpty && !host.Pager.IsWriting;
 
     public bool IsHandedOver => Replica.IsHandedOver && Worker is not { HasReported: false } && !Client.HasWrites;
 
     public QueueInfo Describe(WallTime now)
     {
         if (Replica.Owner is not { Takeover.IsDone: true }) return new QueueInfo(name, Worker is not null, IsOwner: false, 0, 0, 0, 0);
-        var index = Replica.Store.Index;
-        var delayed = index.Waiting.Reverse().TakeWhile(entry => entry.Due > now.UnixMilliseconds).Count();
-        return new QueueInfo(
-            name, Worker is not null, IsOwner: true, index.Waiting.Count - delayed, delayed, index.Running.Count, index.Dead.Count);
+        var store = Replica.Store;
+        var count = store.Counts.In(store.Index.Owned);
+        var delayed = count.Delayed - store.Rows.CountDue(now)
+            - store.Index.Waiting.TakeWhile(entry => entry.Due <= now.UnixMilliseconds).Count(entry => entry.Item.Wait > 0);
+        return new QueueInfo(name, Worker is not null, IsOwner: true, count.Waiting - delayed, delayed, count.Running, count.Dead);
     }
 
     public void Place(Turn turn)
     {
-        var placement = QueuePlacement.Of(name, host);
-        Replica.Place(placement, turn);
-        Worker?.Place(placement, turn);
-        Client.Place(placement);
+        Placement = QueuePlacement.Of(name, host);
+        Replica.Place(Placement, turn);
+        Worker?.Place(Placement, turn);
+        Client.Place(Placement);
     }
 
     public void Flush(Turn turn)
@@ -43,10 +47,9 @@ sealed class LocalQueue(string name, QueueHost host)
         Worker?.Flush(turn); // First, so that the owner knows this host's limits before its calls.
         Client.Flush(turn);
         Replica.Flush(turn);
-        var index = Replica.Store.Index;
-        var counts = Replica.Owner is null ? default : (index.Waiting.Count + index.Running.Count, index.Dead.Count);
-        if (counts == counted) return;
-        counted = counts;
+        var count = Replica.Store.Counts.In(Replica.Store.Index.Owned);
+        if ((count.Waiting + count.Running, count.Dead) == counted) return;
+        counted = (count.Waiting + count.Running, count.Dead);
         turn.Signal(new QueueCounted(name, counted.Depth, counted.DeadLetters));
     }
 }

@@ -8,22 +8,27 @@ readonly record struct QueueOffer(string Queue, ulong Number, KeyRange[] Keys) :
 {
     const int Fields = 3;
 
+    /// <summary>The slots that it is about.</summary>
+    public QueueSlots Slots { get; init; } = QueueSlots.All;
+
     public static MessageKind Kind => MessageKind.QueueOffer;
 
     public static void Write(ref MessagePackWriter writer, in QueueOffer message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Queue);
         writer.Write(message.Number);
         QueueCodec.WriteList(ref writer, message.Keys);
+        writer.Write(message.Slots.Bits);
     }
 
     public static QueueOffer Read(ref MessagePackReader reader)
     {
-        var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueOffer));
+        var left = Codec.ReadArray(ref reader, Fields, nameof(QueueOffer)) - Fields;
         var message = new QueueOffer(
             QueueCodec.ReadName(ref reader), reader.ReadUInt64(), QueueCodec.ReadList<KeyRange>(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left) };
+        Codec.SkipRest(ref reader, left);
         return message;
     }
 }

@@ -7,13 +7,16 @@ namespace Gossip.Core.Queues;
 /// <summary>Items that other hosts have offered to this home, and that have not arrived. They are lost when those hosts are gone.</summary>
 sealed class OfferedItems(QueueHost host, QueueStore store)
 {
+    /// <summary>A range can be of any length, so both the keys that are read and those that are kept have a limit.</summary>
+    public const int MaxKeys = 1_000_000;
+
     /// <summary>The other home may still pass on what it got.</summary>
     static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
 
     /// <summary>Nothing repairs a loss, so its report has to end by itself.</summary>
     public static readonly TimeSpan ReportFor = TimeSpan.FromHours(1);
 
-    readonly HashSet<Dot> awaited = [], lost = [];
+    readonly KeySet awaited = new(), lost = new();
 
     /// <summary>The keys that each sender has offered. One that is gone may have the same items as one that goes later.</summary>
     readonly Dictionary<QueuePeer, ExpiredKeys> senders = [], gone = [];
@@ -27,6 +30,10 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
     /// <summary>The names of the hosts that had the lost items.</summary>
     public IEnumerable<string> LostWith => lostWith;
 
+    public bool Awaits(Dot key) => awaited.Contains(key);
+
+    public bool IsLost(Dot key) => lost.Contains(key);
+
     public void OnOffer(NodeId sender, KeyRange[] keys, Turn turn)
     {
         if (host.Members.Find(sender) is not { } member) return;
@@ -34,11 +41,10 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
         if (!senders.TryGetValue(peer, out var offered)) senders[peer] = offered = new ExpiredKeys();
         offered.Add(keys);
         progressAt = turn.Monotonic;
-        // A range can be of any length, so both the keys that are read and those that are kept have a limit.
-        var unread = QueueLimits.MaxBacklog;
+        var unread = MaxKeys;
         foreach (var range in keys)
             for (var key = range.First; key.Seq <= range.Last && unread-- > 0; key = key with { Seq = key.Seq + 1 })
-                if (awaited.Count < QueueLimits.MaxBacklog && !store.Knows(key))
+                if (awaited.Count < MaxKeys && !store.Knows(key))
                 {
                     lost.Remove(key);
                     awaited.Add(key);
@@ -81,12 +87,12 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
             gone[peer] = offered;
         }
         awaited.RemoveWhere(store.Knows);
-        var orphaned = awaited.Where(key => !senders.Values.Any(offered => offered.Contains(key))).ToList();
+        var orphaned = awaited.Where(key => !senders.Values.Any(offered => offered.Contains(key)));
         if (orphaned.Count == 0) return;
         awaited.ExceptWith(orphaned);
         lost.UnionWith(orphaned);
         foreach (var (peer, offered) in gone)
-            if (orphaned.Exists(offered.Contains)) lostWith.Add(host.Members.NameOf(peer.Id));
+            if (orphaned.Keys.Any(offered.Contains)) lostWith.Add(host.Members.NameOf(peer.Id));
         lostAt = turn.Monotonic;
     }
 

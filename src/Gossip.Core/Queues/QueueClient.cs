@@ -5,7 +5,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>Sends this host's calls to the owner of a queue, and repeats each until it has a response.</summary>
+/// <summary>Sends this host's calls to the owners of a queue, and repeats each until it has a response.</summary>
 sealed class QueueClient(string queue, QueueHost host)
 {
     /// <summary>Long enough for a dead owner to be detected and replaced several times. A watch has no timeout.</summary>
@@ -22,6 +22,7 @@ sealed class QueueClient(string queue, QueueHost host)
         public CallQueue Request => request;
         public QueueCall Call => call;
         public bool IsWatch => call.Operation == QueueOperation.Watch;
+        public int Slot { get; } = call.Slot;
         public bool IsInWindow { get; set; }
 
         /// <summary>Null until it was sent, and while it is about to be sent again.</summary>
@@ -33,7 +34,7 @@ sealed class QueueClient(string queue, QueueHost host)
     readonly Queue<Pending> waiting = [], due = [];
     readonly Queue<(Pending Call, Instant At)> deadlines = [];
     readonly ulong idPrefix = host.NewToken();
-    QueuePeer owner;
+    QueuePlacement? placement;
     ulong ids;
     int windowBytes, watches;
     Instant scanAt, respondedAt, waitedAt;
@@ -48,12 +49,15 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <summary>Since when calls get no response. It outlasts a call, because callers give up early and try again.</summary>
     public Instant? WaitsSince { get; private set; }
 
-    public void Place(QueuePlacement placement)
+    public void Place(QueuePlacement next)
     {
-        if (placement.Owner == owner) return;
-        owner = placement.Owner;
+        var before = placement;
+        placement = next;
+        if (before is null) return;
+        // An owner starts afresh when its slots change.
+        var kept = next.Owners.Where(owner => before.Owners.Contains(owner) && before.OwnedBy(owner.Id) == next.OwnedBy(owner.Id)).ToList();
         foreach (var pending in byTicket.Values)
-            if (pending.ResendAt is not null) Resend(pending);
+            if (pending.ResendAt is not null && !kept.Contains(next.OwnerOf(pending.Slot))) Resend(pending);
     }
 
     public void Call(RequestId id, CallQueue request, Turn turn)
@@ -61,6 +65,11 @@ sealed class QueueClient(string queue, QueueHost host)
         var call = request.Call with { Ticket = host.NewToken() };
         if (call is { Operation: QueueOperation.Enqueue, Id.Length: 0 })
             call = call with { Id = string.Create(CultureInfo.InvariantCulture, $"{idPrefix:x16}-{++ids}") };
+        if (call.Operation > QueueOperation.DeleteDead && placement!.HasOldHosts)
+        {
+            turn.Reply(id, new Refused(RefusedBecause.Unavailable, "some hosts run release 0.2.0. Upgrade them first"));
+            return;
+        }
         var pending = new Pending(id, request, call);
         byTicket.Add(call.Ticket, pending);
         byRequest.Add(request, pending);
@@ -83,7 +92,9 @@ sealed class QueueClient(string queue, QueueHost host)
             {
                 if (!pending.IsWatch) respondedAt = turn.Monotonic;
                 WaitsSince = null;
-                End(pending, new QueueReply(pending.Call.Id, result), turn);
+                // The owner may not have heard of the minimum yet.
+                var isShort = pending.Call.AddsItem && result.Status is QueueStatus.Done or QueueStatus.Duplicate && placement!.IsShort;
+                End(pending, isShort ? TooFewCopies(pending) : new QueueReply(pending.Call.Id, result), turn);
             }
             else if (pending.ResendAt is not null)
             {
@@ -124,9 +135,15 @@ sealed class QueueClient(string queue, QueueHost host)
         {
             var batch = Array.FindAll(QueueLimits.TakeBatch(due, pending => pending.Call.Size), IsOpen);
             foreach (var pending in batch) pending.ResendAt = turn.Monotonic + (pending.IsWatch ? RenewWatch : host.Resend);
-            if (batch.Length > 0) host.Send(owner.Id, new QueueCalls(queue, Array.ConvertAll(batch, pending => pending.Call)), turn);
+            foreach (var calls in batch.GroupBy(pending => placement!.OwnerOf(pending.Slot).Id))
+                if (calls.Key != NodeId.None) host.Send(calls.Key, new QueueCalls(queue, [.. calls.Select(pending => pending.Call)]), turn);
+                else
+                    foreach (var pending in calls.Where(pending => pending.Call.AddsItem)) End(pending, TooFewCopies(pending), turn);
         }
     }
+
+    QueueReply TooFewCopies(Pending pending) =>
+        new(pending.Call.Id, QueueResult.Of(pending.Call.Ticket, QueueStatus.TooFewCopies) with { Limit = placement!.Spec.MinCopies });
 
     /// <summary>A call that only waits for its turn in a long burst does not time out while the owner responds.</summary>
     void TimeOut(Turn turn)

@@ -4,12 +4,14 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Queues;
 
 /// <summary>Gives due items to the hosts with free slots, applies their reports, and takes items back from lost hosts.</summary>
-sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
+sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
 {
     /// <summary>For a live member that no longer pulls, such as one that restarted without the handler.</summary>
     static readonly TimeSpan WorkerTimeout = TimeSpan.FromSeconds(10);
 
+    readonly QueueStore store = replica.Store;
     readonly List<WorkerSession> sessions = [];
+    bool hasWaiting;
     int next;
     Instant checkAt;
 
@@ -58,6 +60,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
     {
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
         var now = turn.Wall;
+        hasWaiting = false;
         while (NextWaiting(turn) is { } first)
         {
             if (first.Due > now.UnixMilliseconds && first.Item.Wait > 0)
@@ -65,7 +68,11 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
                 host.FlushAt(turn.Monotonic + TimeSpan.FromMilliseconds(Math.Min(first.Due - now.UnixMilliseconds, 1000)), turn);
                 break;
             }
-            if (NextWithRoom() is not { } session) break;
+            if (NextWithRoom() is not { } session)
+            {
+                hasWaiting = store.Index.Owned != QueueSlots.All;
+                break;
+            }
             store.Merge(first.Item.To(ItemState.Running, now) with { Runner = session.Worker }, now);
             session.Grant(first.Item);
         }
@@ -74,12 +81,15 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
 
     public void Send(long safe, Turn turn)
     {
-        foreach (var session in sessions) session.Send(queue, host, safe, turn);
+        foreach (var session in sessions) session.Send(queue, host, safe, hasWaiting, turn);
     }
 
     /// <summary>Until a peer has confirmed the time, only items without a delay may start.</summary>
-    QueueEntry? NextWaiting(Turn turn) =>
-        turn.Now.IsWallUncertain ? store.Index.Waiting.FirstOrDefault(entry => entry.Item.Wait == 0) : store.Index.Waiting.Min;
+    QueueEntry? NextWaiting(Turn turn)
+    {
+        store.Rows.LoadEarliest(turn.Wall, onlyReady: turn.Now.IsWallUncertain);
+        return turn.Now.IsWallUncertain ? store.Index.Waiting.FirstOrDefault(entry => entry.Item.Wait == 0) : store.Index.Waiting.Min;
+    }
 
     WorkerSession? NextWithRoom()
     {
@@ -93,7 +103,9 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueStore store)
 
     void Apply(NodeId worker, in RunReport report, WallTime now)
     {
-        if (store.Index.Find(report.Key)?.Item is not { IsFinal: false } item) return;
+        if (store.Find(report.Key, now) is not { } entry) return;
+        replica.Expedite(entry);
+        if (entry.Item is not { IsFinal: false } item) return;
         // A success counts even if the item was taken back meanwhile.
         if (report.Outcome == RunOutcome.Succeeded)
             store.Merge(item.Finish(ItemState.Succeeded, now, Policy.Retention, report.Result), now);

@@ -1,4 +1,3 @@
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
@@ -8,13 +7,14 @@ namespace Gossip.Core.Queues;
 static class QueueHealth
 {
     public const string ItemsLost = "QueueItemsLost", SingleCopy = "QueueSingleCopy", Unavailable = "QueueUnavailable";
+    public const string TooFewHosts = "QueueTooFewHosts";
 
     const int MaxNames = 3;
 
     /// <summary>Longer than an ordinary failover.</summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
-    public static void Check(IReadOnlyCollection<LocalQueue> queues, IMemberList members, Instant now, List<HealthProblem> problems)
+    public static void Check(IReadOnlyCollection<LocalQueue> queues, bool missesHosts, Instant now, List<HealthProblem> problems)
     {
         if (Names(queue => queue.Replica.Offered.Lost > 0) is { } incomplete)
             problems.Add(new HealthProblem(ItemsLost,
@@ -24,6 +24,9 @@ static class QueueHealth
         if (Names(HasOneCopy) is { } single)
             problems.Add(new HealthProblem(SingleCopy,
                 $"items of queue {single} have only one copy. Start a second host, or check its network and disk"));
+        if (Names(queue => queue.Placement is { IsShort: true }) is { } rejecting)
+            problems.Add(new HealthProblem(TooFewHosts,
+                $"fewer hosts than MinCopies can store queue {rejecting}, so enqueues fail. Start or label more; 'gossip why' lists them"));
         if (Names(IsStalled) is { } stalled)
             problems.Add(new HealthProblem(Unavailable,
                 $"queue {stalled} has confirmed nothing for {MaxWait.TotalSeconds:0} s. "
@@ -33,20 +36,13 @@ static class QueueHealth
 
         bool IsLate(Instant? since) => since is { } start && now - start >= MaxWait;
 
-        bool HasOneCopy(LocalQueue queue) => queue.Replica.IsAlone
-            ? queue.Replica.Store.Index.Backlog > 0 && MissesHosts(members)
-            : queue.Replica.Links.All(link => IsLate(link.WaitsSince) && link.Missing.Any());
+        bool HasOneCopy(LocalQueue queue) => queue.Placement is { Spec.Copies: > 1 } && (queue.Replica.IsAlone
+            ? queue.Replica.Store.Backlog.Count > 0 && missesHosts
+            : queue.Replica.Links.Any(link => IsLate(link.CopyWaitsSince) && link.Missing.Count > 0 && queue.Replica.Links.All(other =>
+                !other.Slots.Covers(link.Slots) || (IsLate(other.CopyWaitsSince) && other.Missing.Count > 0))));
 
         bool IsStalled(LocalQueue queue) => IsLate(queue.Client.WaitsSince) || IsLate(queue.Worker?.WaitsSince)
             || (queue.Replica.Owner is not null && queue.Replica.Links.Any(link => IsLate(link.WaitsSince)));
-    }
-
-    /// <summary>A host that is alone by design is promised no second copy.</summary>
-    static bool MissesHosts(IMemberList members)
-    {
-        foreach (var member in members.All)
-            if (member.Id != members.Self && member.State != MemberState.Left && !members.IsDeleted(member.Id)) return true;
-        return members.Missed > 0;
     }
 
     static string? List(IEnumerable<string> names)

@@ -1,4 +1,6 @@
+using Gossip.Core.Groups;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Turns;
@@ -6,8 +8,8 @@ using Gossip.Core.Wire;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>What all queues of a node share: its members, its log, and two timers.</summary>
-/// <param name="heldBytes">The size of all backlogs on this host.</param>
+/// <summary>What all queues of a node share: its members, its log, its item store, and two timers.</summary>
+/// <param name="heldBytes">The memory that all backlogs on this host take.</param>
 sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, RandomStream random, Func<long> heldBytes)
 {
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(1);
@@ -27,6 +29,20 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public required TimeSpan PartitionGrace { get; init; }
 
+    public required GroupAuction Auction { get; init; }
+
+    public required Func<string, QueueSpec> SpecOf { get; init; }
+
+    public IItemStore? Items { get; init; }
+
+    public ItemPager Pager => field ??= new ItemPager(this);
+
+    /// <inheritdoc cref="NodeConfig.QueueMemory"/>
+    public long MemoryBytes { get; init; }
+
+    /// <summary>Of the items that an owner keeps ready in memory.</summary>
+    public long PageBytes => Math.Max(2, MemoryBytes / 16);
+
     public OwnRecords Records => records;
 
     public RandomStream Random => random;
@@ -45,11 +61,11 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public ulong NewToken() => random.Next() | 1;
 
     /// <summary>Messages go by stream, because the protocol relies on their order.</summary>
-    public void Send<TMessage>(NodeId to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage>
-    {
-        if (to == members.Self) outbox.Send(outbox.Address, message, turn);
-        else if (members.Find(to) is { } member) outbox.SendFrame(member.Address, message, turn);
-    }
+    public void Send<TMessage>(NodeId to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage> =>
+        members.SendInOrder(outbox, to, message, turn);
+
+    /// <summary>Runs once the log is durable. Waiting for the pager as well slows producers down to the speed of the disk.</summary>
+    public void WhenStored(Turn turn, Action<Turn> then) => records.WhenDurable(turn, later => Pager.WhenNotBehind(later, then));
 
     public void SendDatagram(Member to, in QueueOffer offer, Turn turn) => outbox.Send(to.Address, offer, turn);
 

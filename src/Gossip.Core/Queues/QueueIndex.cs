@@ -2,32 +2,52 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>The entries of one queue by key, id and state.</summary>
+/// <summary>The entries of one queue that are in memory, by key, id and state.</summary>
 sealed class QueueIndex
 {
+    /// <summary>What an entry takes besides its payload, roughly.</summary>
+    const int EntryBytes = 700;
+
     readonly Dictionary<Dot, QueueEntry> byKey = [];
     readonly Dictionary<string, QueueEntry> byId = new(StringComparer.Ordinal);
 
+    /// <summary>The slots of which this host gives out items.</summary>
+    public QueueSlots Owned { get; private set; }
+
+    /// <summary>Only of the owned slots.</summary>
     public SortedSet<QueueEntry> Waiting { get; } = new(QueueEntry.ByDue);
 
+    /// <summary>Only of the owned slots.</summary>
     public HashSet<QueueEntry> Running { get; } = [];
 
-    public SortedSet<QueueEntry> Dead { get; } = new(QueueEntry.ByKey);
+    /// <summary>Dead letters, and the unfinished items of other owners.</summary>
+    public HashSet<QueueEntry> Others { get; } = [];
 
     public SortedSet<QueueEntry> Finished { get; } = new(QueueEntry.ByDue);
 
     public IReadOnlyCollection<QueueEntry> All => byKey.Values;
 
-    public int Backlog => Waiting.Count + Running.Count + Dead.Count;
+    public IEnumerable<QueueEntry> Unfinished => Waiting.Concat(Running).Concat(Others);
 
+    /// <summary>The memory that the unfinished entries take.</summary>
     public long BacklogBytes { get; private set; }
 
     public long ResultBytes { get; private set; }
+
+    public static int BytesOf(QueueItem item) => EntryBytes + item.Body.Length;
 
     public QueueEntry? Find(Dot key) => byKey.GetValueOrDefault(key);
 
     /// <summary>The first entry with the id. Others follow through <see cref="QueueEntry.Twin"/>.</summary>
     public QueueEntry? Find(string id) => byId.GetValueOrDefault(id);
+
+    public void Own(QueueSlots slots)
+    {
+        QueueEntry[] entries = [.. Unfinished];
+        foreach (var entry in entries) SetOf(entry).Remove(entry);
+        Owned = slots;
+        foreach (var entry in entries) SetOf(entry).Add(entry);
+    }
 
     public void Add(QueueEntry entry, WallTime now)
     {
@@ -48,7 +68,6 @@ sealed class QueueIndex
     {
         Leave(entry);
         byKey.Remove(entry.Item.Key);
-        entry.IsRemoved = true;
         var before = byId[entry.Item.Id];
         if (before != entry)
         {
@@ -64,27 +83,25 @@ sealed class QueueIndex
         var item = entry.Item;
         // A timestamp from a clock that is ahead must not extend the wait.
         entry.Due = Math.Min(item.Since.UnixMilliseconds, now.UnixMilliseconds) + item.Wait;
-        SetOf(item).Add(entry);
-        Count(item, item.Body.Length);
+        SetOf(entry).Add(entry);
+        Count(item, 1);
     }
 
     void Leave(QueueEntry entry)
     {
-        SetOf(entry.Item).Remove(entry);
-        Count(entry.Item, -entry.Item.Body.Length);
+        SetOf(entry).Remove(entry);
+        Count(entry.Item, -1);
     }
 
-    void Count(QueueItem item, int bytes)
+    void Count(QueueItem item, int sign)
     {
-        if (item.IsFinal) ResultBytes += bytes;
-        else BacklogBytes += bytes;
+        if (item.IsFinal) ResultBytes += sign * item.Body.Length;
+        else BacklogBytes += sign * BytesOf(item);
     }
 
-    ISet<QueueEntry> SetOf(QueueItem item) => item.State switch
-    {
-        ItemState.Waiting => Waiting,
-        ItemState.Running => Running,
-        ItemState.Dead => Dead,
-        _ => Finished,
-    };
+    ISet<QueueEntry> SetOf(QueueEntry entry) =>
+        entry.Item.IsFinal ? Finished
+        : entry.Item.State == ItemState.Dead || !Owned.Has(entry.Slot) ? Others
+        : entry.Item.State == ItemState.Running ? Running
+        : Waiting;
 }

@@ -64,6 +64,23 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     public QueueItem Finish(ItemState state, WallTime now, long retention, ReadOnlyMemory<byte> result = default) =>
         To(state, now, retention) with { Trace = "", Error = "", Body = result };
 
+    public byte[] Encode()
+    {
+        var buffer = Codec.Scratch();
+        var writer = new MessagePackWriter(buffer);
+        Write(ref writer);
+        writer.Flush();
+        return buffer.Written.ToArray();
+    }
+
+    /// <summary>The payload shares the record's memory.</summary>
+    public static QueueItem Decode(ReadOnlyMemory<byte> record)
+    {
+        var reader = new MessagePackReader(record);
+        var item = Read(ref reader);
+        return record.Span.EndsWith(item.Body.Span) ? item with { Body = record[^item.Body.Length..] } : item;
+    }
+
     public void Write(ref MessagePackWriter writer)
     {
         writer.WriteArrayHeader(Fields);

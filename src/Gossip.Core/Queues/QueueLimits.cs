@@ -11,13 +11,13 @@ static class QueueLimits
     /// <summary>A W3C traceparent of 55, a space, and a tracestate of 512.</summary>
     public const int TraceBytes = 568;
 
-    /// <summary>Items of one queue that wait, run or are dead letters. Hosts keep them in memory.</summary>
-    public const int DefaultBacklog = 100_000, MaxBacklog = 1_000_000;
+    /// <summary>Items of one queue that wait, run or are dead letters.</summary>
+    public const int DefaultBacklog = 100_000, MaxBacklog = 10_000_000;
 
-    /// <summary>The backlog of one queue, and also its kept results.</summary>
+    /// <summary>The kept results of one queue. Also its backlog, where a home must keep that in memory.</summary>
     public const long QueueBytes = 64 << 20;
 
-    /// <summary>The backlogs on one host. A snapshot of the store is built in one buffer.</summary>
+    /// <summary>The backlogs in the memory of one host. A snapshot of the store is built in one buffer.</summary>
     public const long HostBytes = 256 << 20;
 
     /// <summary>Finished items of one queue whose id and result are kept.</summary>

@@ -4,16 +4,16 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>Copies this host's items to one home of the queue. One push is in flight, and what changes meanwhile forms the next.</summary>
+/// <summary>
+/// Copies this host's items of some slots to one of their homes. One push is in flight. The next takes what has changed meanwhile, and
+/// then as much of the <see cref="FirstCopy"/> as fits, so a large backlog does not hold up new items.
+/// </summary>
 sealed class QueueLink
 {
     /// <summary>At 28 bytes each, these fit a datagram.</summary>
     const int DatagramRanges = 32;
 
-    /// <summary>A first copy goes in at most this many runs of keys, so that an inventory of it stays small.</summary>
-    const int MaxRuns = 256, MinRunLength = 16;
-
-    /// <summary>An inventory sorts all keys, so the interval grows by its own length for this many items.</summary>
+    /// <summary>An inventory lists all keys, so the interval grows by its own length for this many items.</summary>
     const int ItemsPerOfferInterval = 50_000;
 
     static readonly TimeSpan OfferInterval = TimeSpan.FromMilliseconds(500);
@@ -24,154 +24,182 @@ sealed class QueueLink
 
     /// <summary>Each entry once, with the number of its earliest change that was not sent.</summary>
     readonly Queue<(QueueEntry Entry, long Change)> unsent = [];
-    readonly HashSet<QueueEntry> isUnsent = [], missing = [];
+    readonly HashSet<QueueEntry> isUnsent = [];
     readonly PushPace pace = new();
-    (QueuePush Push, long Covers)? inFlight;
-    (QueueEntry Entry, long Change)[] batch = [];
+    (QueuePush Push, long Covers, bool EndsCopy)? inFlight;
+    FirstCopy? copy;
+    ExpiredKeys peerHas = new();
+    long confirmed, lastChange;
     int batchBytes;
     Instant sendAt, pushedAt, offerAt;
     ulong peerTenure, offerNumber;
     bool areKeysUnsent, hasOfferedAll;
 
-    /// <param name="earlier">The link to the same peer before this host's own role changed.</param>
-    public QueueLink(string queue, QueuePeer peer, QueueHost host, QueueStore store, QueueLink? earlier)
+    /// <param name="earlier">The link to the same peer before the slots of either host changed.</param>
+    /// <param name="safe">The store's changes after this one have responses waiting for them.</param>
+    public QueueLink(string queue, QueuePeer peer, QueueSlots slots, QueueHost host, QueueStore store, QueueLink? earlier, long safe)
     {
-        (this.queue, Peer, this.host, this.store) = (queue, peer, host, store);
-        Restart();
+        (this.queue, Peer, Slots, this.host, this.store) = (queue, peer, slots, host, store);
+        Restart(safe);
         if (earlier is null) return;
-        missing.IntersectWith(earlier.missing);
+        Delivered = earlier.Delivered.Where(Missing.Contains);
+        Missing.ExceptWith(Delivered);
         peerTenure = earlier.peerTenure;
     }
 
     public QueuePeer Peer { get; }
 
-    /// <summary>Unfinished entries of which the peer is not known to have any version.</summary>
-    public IEnumerable<QueueEntry> Missing => missing.Where(entry => !entry.IsRemoved && !entry.Item.IsFinal);
+    public QueueSlots Slots { get; }
 
-    /// <summary>Since when the peer has confirmed no change, because it is silent or still gets its first copy.</summary>
+    /// <summary>Unfinished items of which the peer is not known to have any version.</summary>
+    public KeySet Missing { get; private set; } = new();
+
+    /// <summary>The other unfinished items.</summary>
+    public KeySet Delivered { get; private set; } = new();
+
+    /// <summary>Since when the peer has been silent, or has been getting its first copy.</summary>
+    public Instant? CopyWaitsSince { get; private set; }
+
+    /// <summary>Since when the peer has confirmed nothing.</summary>
     public Instant? WaitsSince { get; private set; }
 
-    /// <summary>How many of the store's changes are on the peer's disk. Negative until it has what was here before.</summary>
-    public long Confirmed { get; private set; }
+    /// <summary>The peer's disk has the store's changes up to this one, apart from those that belong to the first copy.</summary>
+    public long Confirmed => confirmed >= lastChange ? store.Changes : confirmed;
+
+    /// <summary>The peer has all that was here when the link began.</summary>
+    public bool HasCopied => copy is null;
+
+    /// <summary>More than a page of items waits to be sent, at a kilobyte each.</summary>
+    public bool IsBehind => unsent.Count * 1024L >= host.PageBytes;
 
     /// <summary>The peer has everything.</summary>
-    public bool IsDrained => Confirmed >= 0 && unsent.Count == 0 && !areKeysUnsent
+    public bool IsDrained => HasCopied && unsent.Count == 0 && !areKeysUnsent
         && (inFlight is not { Push: var push } || push.Items.Length + push.Expired.Length == 0);
 
-    public void OnChanged(QueueEntry entry, bool isNew)
+    /// <param name="isFromPeer">It needs no copy, though its own may not be durable yet.</param>
+    public void OnChanged(QueueEntry entry, bool isNew, bool isFromPeer)
     {
-        if (isNew) missing.Add(entry);
-        if (isUnsent.Add(entry)) unsent.Enqueue((entry, store.Changes));
+        var key = entry.Item.Key;
+        if (entry.Item.IsFinal || isFromPeer) Missing.Remove(key);
+        if (entry.Item.IsFinal) Delivered.Remove(key);
+        else if (isFromPeer) Delivered.Add(key);
+        else if (isNew) Missing.Add(key);
+        if (!isFromPeer || store.Index.Owned.Has(entry.Slot)) lastChange = store.Changes;
+        if (!isFromPeer && isUnsent.Add(entry)) unsent.Enqueue((entry, store.Changes));
     }
 
-    public void OnKeysExpired() => areKeysUnsent = true;
+    /// <summary>Passes on another host's item without keeping it in memory until then.</summary>
+    public void CopyLater(Dot key)
+    {
+        Missing.Add(key);
+        (copy ??= new FirstCopy(store, QueueSlots.None, new KeySet(), 0)).Add(key);
+    }
 
-    public void OnTenure(ulong tenure)
+    public void OnKeysExpired(bool isFromPeer)
+    {
+        areKeysUnsent |= !isFromPeer;
+        Missing.RemoveWhere(store.Expired.Contains);
+    }
+
+    public void OnTenure(ulong tenure, long safe)
     {
         if (tenure == 0) return;
-        if (peerTenure != 0 && peerTenure != tenure) Restart();
+        if (peerTenure != 0 && peerTenure != tenure) Restart(safe);
         peerTenure = tenure;
     }
 
     public void OnAck(in QueuePushAck ack, Turn turn)
     {
-        OnTenure(ack.Tenure);
-        if (inFlight is not var (push, covers) || push.Number != ack.Number) return;
+        if (inFlight is not var (push, covers, endsCopy) || push.Number != ack.Number) return;
         if (ack.Tenure == 0)
         {
             offerAt = sendAt = turn.Monotonic + host.Retry;
             hasOfferedAll = false;
             return;
         }
-        (inFlight, Confirmed, sendAt) = (null, covers, turn.Monotonic + QueueHost.Heartbeat);
+        (inFlight, confirmed, sendAt, WaitsSince) = (null, covers, turn.Monotonic + QueueHost.Heartbeat, null);
         pace.OnConfirmed(batchBytes, turn.Monotonic - pushedAt);
-        foreach (var (entry, _) in batch) missing.Remove(entry);
-        batch = [];
-        if (Confirmed >= 0) WaitsSince = null;
+        foreach (var item in push.Items)
+            if (Missing.Remove(item.Key)) Delivered.Add(item.Key);
+        if (endsCopy && copy is { IsDone: true }) (copy, peerHas) = (null, new ExpiredKeys());
+        if (HasCopied) CopyWaitsSince = null;
     }
 
     /// <summary>Skips what the peer got from other hosts. Its copy of an item that never changed cannot be older than this one.</summary>
     public void OnInventory(in QueueInventory inventory)
     {
-        OnTenure(inventory.Tenure);
-        if (inventory.Number != offerNumber) return;
-        var held = ExpiredKeys.Of(inventory.Keys);
-        missing.RemoveWhere(entry => held.Contains(entry.Item.Key));
-        for (var left = unsent.Count; left > 0; left--)
-        {
-            var next = unsent.Dequeue();
-            if (next.Entry.Item.Version == 0 && held.Contains(next.Entry.Item.Key)) isUnsent.Remove(next.Entry);
-            else unsent.Enqueue(next);
-        }
+        if (inventory.Number != offerNumber || HasCopied) return;
+        peerHas.Add(inventory.Keys);
+        var held = Missing.Where(peerHas.Contains);
+        Missing.ExceptWith(held);
+        Delivered.UnionWith(held);
     }
 
     /// <param name="needed">The change whose confirmation a response waits for.</param>
     public void Flush(ulong tenure, long needed, Turn turn)
     {
-        if (Confirmed < 0 && store.Index.Backlog > 0 && turn.Monotonic >= offerAt) Offer(turn);
+        if (!HasCopied && store.Backlog.Count > 0 && turn.Monotonic >= offerAt) Offer(turn);
         // An empty push finds a peer that has dropped its copy while this host noticed no change.
-        var isDue = turn.Monotonic >= sendAt && (inFlight is not null || store.Index.All.Count > 0);
+        var isDue = turn.Monotonic >= sendAt && (inFlight is not null || store.HasItems);
         if (inFlight is null && (isDue || !IsDrained || Confirmed < needed)) (inFlight, isDue) = (NextPush(turn), true);
         if (isDue)
         {
             host.Send(Peer.Id, inFlight!.Value.Push with { Tenure = tenure }, turn);
             sendAt = turn.Monotonic + host.Resend + pace.TransferTime(batchBytes);
         }
-        if (inFlight is not null || store.Index.All.Count > 0) host.FlushAt(sendAt, turn);
+        if (inFlight is not null || store.HasItems) host.FlushAt(sendAt, turn);
     }
 
     /// <summary>By datagram, so that the peer learns what it lacks even if no stream works.</summary>
     void Offer(Turn turn)
     {
         if (host.Members.Find(Peer.Id) is not { } member || !member.Supports(Protocol.QueueOffers)) return;
-        offerAt = turn.Monotonic + (OfferInterval * (1 + (store.Index.All.Count / ItemsPerOfferInterval)));
-        var keys = KeyRange.Covering(Missing);
+        offerAt = turn.Monotonic + (OfferInterval * (1 + ((store.Backlog.Count + store.Index.Finished.Count) / ItemsPerOfferInterval)));
+        var keys = ExpiredKeys.Of(Missing.Ranges()).Ranges;
         KeyRange[] longest = [.. keys.OrderByDescending(range => range.Last - range.First.Seq).Take(DatagramRanges)];
-        host.SendDatagram(member, new QueueOffer(queue, offerNumber, longest), turn);
-        if (!hasOfferedAll && keys.Length > 0) host.Send(Peer.Id, new QueueOffer(queue, offerNumber, keys), turn);
+        host.SendDatagram(member, new QueueOffer(queue, offerNumber, longest) { Slots = Slots }, turn);
+        if (!hasOfferedAll && keys.Length > 0) host.Send(Peer.Id, new QueueOffer(queue, offerNumber, keys) { Slots = Slots }, turn);
         hasOfferedAll = true;
     }
 
-    (QueuePush, long) NextPush(Turn turn)
+    (QueuePush, long, bool) NextPush(Turn turn)
     {
-        batch = QueueLimits.TakeBatch(unsent, next => next.Entry.Item.Size, pace.BatchBytes);
-        var items = new List<QueueItem>(batch.Length);
-        foreach (var (entry, _) in batch)
-        {
-            isUnsent.Remove(entry);
-            if (!entry.IsRemoved || entry.Item.IsFinal) items.Add(entry.Item);
-        }
-        var push = new QueuePush(queue, 0, host.NewToken(), areKeysUnsent ? store.Expired.Ranges : [], [.. items]);
+        List<QueueItem> items = [];
+        batchBytes = 0;
+        while (unsent.TryPeek(out var next) && TryAdd(next.Entry is { IsRemoved: true, Item.IsFinal: false } ? null : next.Entry.Item))
+            isUnsent.Remove(unsent.Dequeue().Entry);
+        // The number of reads is bounded as well, because most may be skipped.
+        for (var reads = 0; reads < QueueLimits.BatchCount && copy is { IsDone: false } && TryAdd(copy.Peek()); reads++) copy.Advance();
+        var push = new QueuePush(queue, 0, host.NewToken(), areKeysUnsent ? store.Expired.Ranges : [], [.. items]) { Slots = Slots };
         areKeysUnsent = false;
-        batchBytes = items.Sum(item => item.Size);
         pushedAt = turn.Monotonic;
         WaitsSince ??= pushedAt;
-        return (push, unsent.TryPeek(out var left) ? left.Change - 1 : store.Changes);
-    }
+        CopyWaitsSince ??= pushedAt;
+        return (push, unsent.TryPeek(out var left) ? left.Change - 1 : store.Changes, copy is { IsDone: true } && unsent.Count == 0);
 
-    void Restart()
-    {
-        (inFlight, Confirmed, areKeysUnsent) = (null, -1, true);
-        offerNumber = host.NewToken();
-        offerAt = default;
-        hasOfferedAll = false;
-        unsent.Clear();
-        isUnsent.Clear();
-        missing.Clear();
-        foreach (var entry in InCopyOrder(store.Index.All))
+        bool TryAdd(QueueItem? item)
         {
-            unsent.Enqueue((entry, 0));
-            isUnsent.Add(entry);
-            missing.Add(entry);
+            if (item is null || (item.Version == 0 && peerHas.Contains(item.Key))) return true;
+            if (items.Count == QueueLimits.BatchCount || (items.Count > 0 && batchBytes + item.Size > pace.BatchBytes)) return false;
+            items.Add(item);
+            batchBytes += item.Size;
+            return true;
         }
     }
 
-    /// <summary>
-    /// Unfinished items go first, because time may run out. Each link has its own random order, and the homes pass items on to each
-    /// other, so the links of two stopping hosts share the work.
-    /// </summary>
-    IEnumerable<QueueEntry> InCopyOrder(IReadOnlyCollection<QueueEntry> entries) => entries.Where(entry => !entry.Item.IsFinal)
-        .Order(QueueEntry.ByKey).Chunk(Math.Max(MinRunLength, entries.Count / MaxRuns))
-        .OrderBy(run => StableHash.Mix(offerNumber, run[0].Item.Key.Seq)).SelectMany(run => run)
-        .Concat(entries.Where(entry => entry.Item.IsFinal));
+    void Restart(long safe)
+    {
+        (inFlight, confirmed, lastChange, areKeysUnsent) = (null, -1, store.Changes, true);
+        (offerNumber, offerAt, hasOfferedAll, peerHas) = (host.NewToken(), default, false, new ExpiredKeys());
+        (Missing, Delivered) = (store.BacklogIn(Slots), new KeySet());
+        copy = new FirstCopy(store, Slots, Missing, offerNumber);
+        unsent.Clear();
+        isUnsent.Clear();
+        var owned = Slots & store.Index.Owned;
+        foreach (var entry in store.Index.All.Where(entry => entry.ChangedAt > safe && owned.Has(entry.Slot)))
+        {
+            unsent.Enqueue((entry, safe + 1));
+            isUnsent.Add(entry);
+        }
+    }
 }

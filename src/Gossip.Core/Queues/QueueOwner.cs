@@ -1,42 +1,40 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
 
 /// <summary>
-/// Executes the calls on a queue. Each response waits until both homes have stored what it reports. Nothing here is durable: callers
-/// repeat their calls to the next owner.
+/// Executes the calls on the slots that this host owns. Each response waits until all homes have stored what it reports. Nothing here is
+/// durable: callers repeat their calls to the next owner.
 /// </summary>
 sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
 {
     /// <summary>Messages kept during a takeover. Their senders repeat those beyond it.</summary>
     const int MaxDeferred = 256;
 
-    const int PageItems = 100;
-
-    /// <summary>Callers renew a watch several times within this.</summary>
-    static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(20);
-
-    readonly record struct Watch(NodeId Caller, ulong Ticket, Instant Until);
-
     readonly QueueStore store = replica.Store;
-    readonly QueueDispatcher dispatcher = new(queue, host, replica.Store);
+    readonly QueueDispatcher dispatcher = new(queue, host, replica);
+    readonly QueueWatches watches = new(host, replica);
     readonly Queue<Action<Turn>> deferred = [];
-    readonly Queue<(long Change, NodeId Caller, QueueResult Result)> responses = [];
-    readonly Dictionary<Dot, List<Watch>> watches = [];
-    Dot lastKey = new(new WriterId(host.NewToken()), 0);
-    long lastResponse = -1;
-    Instant sweepAt;
+    readonly Queue<(long Change, NodeId Caller, QueueResult Result, bool NeedsCopies)> responses = [];
 
-    public QueueTakeover Takeover { get; } = new(queue, host);
+    /// <summary>For each shard, so that the keys that one home holds are consecutive.</summary>
+    readonly Dictionary<int, Dot> lastKeys = [];
+    QueuePlacement placement = null!; // Placed right after its creation.
+    long lastResponse = -1;
+
+    public QueueTakeover Takeover { get; } = new(queue, host, replica.Store.Index.Owned);
 
     /// <summary>The last change that a response waits for.</summary>
     public long Needed => Math.Max(responses.Count > 0 ? lastResponse : -1, dispatcher.Needed);
 
-    public bool IsIdle => deferred.Count + responses.Count + watches.Count == 0 && dispatcher.IsIdle;
+    /// <summary>No response waits for this change of the store, or for an earlier one.</summary>
+    public long Responded { get; private set; } = replica.Store.Changes;
 
-    /// <summary>Whether more dead letters may follow a page of them.</summary>
-    public static bool IsFullPage(QueueItem[] page) => page.Length == PageItems || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
+    public bool IsIdle => deferred.Count + responses.Count == 0 && watches.IsEmpty && dispatcher.IsIdle;
+
+    public void Place(QueuePlacement next, Turn turn) => Takeover.Place(placement = next, turn);
 
     public void OnCalls(NodeId caller, QueueCall[] calls, Turn turn)
     {
@@ -46,14 +44,14 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
 
     public void OnPull(NodeId worker, QueuePull pull, Turn turn)
     {
+        if (pull.Slots != store.Index.Owned) return; // It repeats the pull, and soon one of the two knows better.
         if (Takeover.IsDone) dispatcher.OnPull(worker, pull, turn);
         else Defer(later => dispatcher.OnPull(worker, pull, later));
     }
 
     public void OnChanged(QueueItem item)
     {
-        if (item.State < ItemState.Dead || !watches.Remove(item.Key, out var watchers)) return;
-        foreach (var watch in watchers) Respond(watch.Caller, Ended(watch.Ticket, item));
+        foreach (var (caller, result) in watches.End(item)) Respond(caller, result);
     }
 
     public void Decide(Turn turn)
@@ -66,27 +64,24 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             while (deferred.TryDequeue(out var message)) message(turn);
         }
         dispatcher.Assign(turn);
-        if (watches.Count == 0) return;
-        if (turn.Monotonic >= sweepAt)
-        {
-            var now = turn.Monotonic;
-            sweepAt = now + WatchTimeout;
-            foreach (var (key, watchers) in watches)
-                if (watchers.RemoveAll(watch => watch.Until <= now) > 0 && watchers.Count == 0) watches.Remove(key);
-        }
-        host.FlushAt(sweepAt, turn);
+        watches.Sweep(turn);
     }
 
     public void Respond(Turn turn)
     {
         var safe = replica.Safe;
+        // Until the takeover is done nothing waits, and what arrives meanwhile is no reason to hold up later responses.
+        Responded = Takeover.IsDone || Needed >= 0 ? Math.Max(Responded, safe) : store.Changes;
         dispatcher.Send(safe, turn);
         Dictionary<NodeId, Queue<QueueResult>>? ready = null;
         while (responses.TryPeek(out var response) && response.Change <= safe)
         {
+            responses.Dequeue();
             ready ??= [];
             if (!ready.TryGetValue(response.Caller, out var results)) ready[response.Caller] = results = [];
-            results.Enqueue(responses.Dequeue().Result);
+            // A home may have been lost since the item was accepted.
+            var result = response.NeedsCopies && placement.IsShort ? TooFewCopies(response.Result) : response.Result;
+            results.Enqueue(host.Members.Find(response.Caller)?.Supports(Protocol.Groups) == false ? result.ForOldCaller() : result);
         }
         if (ready is null) return;
         foreach (var (caller, results) in ready)
@@ -103,81 +98,84 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         foreach (var call in calls)
         {
-            var result = call.Operation switch
+            var result = !store.Index.Owned.Has(call.Slot) ? QueueResult.Of(call.Ticket, QueueStatus.NotOwner) : call.Operation switch
             {
-                QueueOperation.Enqueue => Enqueue(call, turn.Wall),
-                QueueOperation.Watch => StartWatch(caller, call, turn),
-                QueueOperation.ListDead => ListDead(call),
+                QueueOperation.Enqueue or QueueOperation.Restore => Enqueue(call, turn.Wall),
+                QueueOperation.Watch => watches.Start(caller, call, turn),
+                QueueOperation.ListDead or QueueOperation.ListBacklog => QueueListing.Page(call, store),
                 _ => Change(call, turn.Wall),
             };
-            if (result is not null) Respond(caller, result.Value);
+            if (result is { } known) Respond(caller, known, call.AddsItem && known.Status is QueueStatus.Done or QueueStatus.Duplicate);
         }
     }
 
-    void Respond(NodeId caller, QueueResult result) => responses.Enqueue((lastResponse = store.Changes, caller, result));
+    void Respond(NodeId caller, QueueResult result, bool needsCopies = false) =>
+        responses.Enqueue((lastResponse = store.Changes, caller, result, needsCopies));
 
     QueueResult Enqueue(in QueueCall call, WallTime now)
     {
-        var (index, policy) = (store.Index, dispatcher.Policy);
         var result = QueueResult.Of(call.Ticket, QueueStatus.Done);
-        for (var twin = index.Find(call.Id); twin is not null; twin = twin.Twin)
+        if (placement.IsShort) return TooFewCopies(result);
+        for (var twin = store.Find(call.Id, now); twin is not null; twin = twin.Twin)
         {
+            replica.Expedite(twin);
             if (twin.Item.EnqueuedBy == call.Ticket) return result with { Key = twin.Item.Key };
             if (twin.Item.State is ItemState.Cancelled or ItemState.Deleted) continue;
             if (twin.Item.IsFinal && twin.Due <= now.UnixMilliseconds) continue;
             result = result with { Status = QueueStatus.Duplicate, Key = twin.Item.Key };
         }
         if (result.Status == QueueStatus.Duplicate) return result;
-        if (index.Backlog >= policy.MaxBacklog) return result with { Status = QueueStatus.TooManyItems, Limit = policy.MaxBacklog };
-        if (index.BacklogBytes + call.Body.Length > QueueLimits.QueueBytes) return result with { Status = QueueStatus.QueueTooLarge };
-        if (host.HeldBytes + call.Body.Length > QueueLimits.HostBytes) return result with { Status = QueueStatus.HostTooLarge };
-        lastKey = lastKey with { Seq = lastKey.Seq + 1 };
+        if (CheckLimits(call) is { } full) return full;
+        var shard = call.Slot % placement.Shards.Length;
+        var key = lastKeys.TryGetValue(shard, out var last) ? last with { Seq = last.Seq + 1 } : new Dot(new WriterId(host.NewToken()), 1);
+        lastKeys[shard] = key;
         // The clock is read in whole milliseconds, and an item must not start early.
         var wait = call.Delay == 0 ? 0 : Math.Min(call.Delay + 1, QueueCodec.MaxDuration);
-        var item = new QueueItem(lastKey, call.Id) { EnqueuedBy = call.Ticket, Since = now, Wait = wait };
-        store.Merge(item with { Trace = call.Trace, Body = call.Body }, now);
-        return result with { Key = lastKey };
-    }
-
-    QueueResult? StartWatch(NodeId caller, QueueCall call, Turn turn)
-    {
-        var item = store.Index.Find(call.Key)?.Item;
-        if (item?.State >= ItemState.Dead) return Ended(call.Ticket, item);
-        if (item is null && store.Expired.Contains(call.Key)) return QueueResult.Of(call.Ticket, QueueStatus.NotFound);
-        // An unknown item may be on the other side of a partition.
-        if (!watches.TryGetValue(call.Key, out var watchers)) watches[call.Key] = watchers = [];
-        watchers.RemoveAll(watch => watch.Ticket == call.Ticket);
-        watchers.Add(new Watch(caller, call.Ticket, turn.Monotonic + WatchTimeout));
-        return null;
-    }
-
-    static QueueResult Ended(ulong ticket, QueueItem item) =>
-        new(ticket, QueueStatus.Done, item.Key, 0, [item.IsFinal ? item : item with { Body = default }]);
-
-    QueueResult ListDead(in QueueCall call)
-    {
-        var (dead, after) = (store.Index.Dead, new QueueEntry(new QueueItem(call.Key with { Seq = call.Key.Seq + 1 }, ""), ""));
-        List<QueueItem> page = [];
-        if (dead.Max is { } last && QueueEntry.ByKey.Compare(after, last) <= 0)
-        {
-            var bytes = 0;
-            foreach (var entry in dead.GetViewBetween(after, last))
+        store.Merge(
+            new QueueItem(key, call.Id)
             {
-                page.Add(entry.Item);
-                if (page.Count == PageItems || (bytes += entry.Item.Size) >= QueueLimits.BodyBytes) break;
-            }
-        }
-        return QueueResult.Of(call.Ticket, QueueStatus.Done) with { Items = [.. page] };
+                State = call.IsDead ? ItemState.Dead : ItemState.Waiting,
+                EnqueuedBy = call.Ticket,
+                Failures = call.Failures,
+                Since = now,
+                Wait = wait,
+                Trace = call.Trace,
+                Error = call.Error,
+                Body = call.Body,
+            },
+            now);
+        return result with { Key = key };
     }
+
+    QueueResult? CheckLimits(in QueueCall call)
+    {
+        var (owned, result) = (store.Index.Owned, QueueResult.Of(call.Ticket, QueueStatus.Done));
+        var count = store.Counts.In(owned);
+        var limit = call.Operation == QueueOperation.Restore ? QueueLimits.MaxBacklog : dispatcher.Policy.MaxBacklog;
+
+        // Ids fall on the owners by chance. Five standard deviations of slack keep one from being full before the queue is.
+        var share = (double)limit * owned.Count / QueueSlots.Total;
+        if (count.Backlog >= (owned == QueueSlots.All ? limit : share + (5 * Math.Sqrt(share))))
+            return result with { Status = QueueStatus.TooManyItems, Limit = limit };
+        if ((host.Items is null || placement.HasOldHosts) && count.Bytes + call.Body.Length > QueueLimits.QueueBytes)
+            return result with { Status = QueueStatus.QueueTooLarge };
+        return host.HeldBytes + call.Body.Length > QueueLimits.HostBytes ? result with { Status = QueueStatus.HostTooLarge } : null;
+    }
+
+    QueueResult TooFewCopies(in QueueResult result) => result with { Status = QueueStatus.TooFewCopies, Limit = placement.Spec.MinCopies };
 
     /// <summary>Cancels, retries or deletes the items with an id, or only the one with the call's key if it has one.</summary>
     QueueResult Change(in QueueCall call, WallTime now)
     {
+        var first = store.Find(call.Id, now);
         // A repeated call must not hit an item that was enqueued with the same id since.
-        for (var twin = store.Index.Find(call.Id); twin is not null; twin = twin.Twin)
+        for (var twin = first; twin is not null; twin = twin.Twin)
+        {
+            replica.Expedite(twin);
             if (twin.Item.ChangedBy == call.Ticket) return QueueResult.Of(call.Ticket, QueueStatus.Done);
+        }
         var (isDone, retention) = (false, dispatcher.Policy.Retention);
-        for (var twin = store.Index.Find(call.Id); twin is not null; twin = twin.Twin)
+        for (var twin = first; twin is not null; twin = twin.Twin)
         {
             var item = twin.Item;
             if (call.Key != Dot.None && call.Key != item.Key) continue;

@@ -1,5 +1,5 @@
+using Gossip.Core.Groups;
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Queues;
@@ -7,41 +7,85 @@ namespace Gossip.Core.Queues;
 /// <summary>One process of a host. A restarted host is another peer, because it may have lost its disk.</summary>
 readonly record struct QueuePeer(NodeId Id, ulong Boot);
 
-/// <summary>
-/// Where a queue lives, by this node's member list: the two live hosts with the highest hash of queue and host are its homes, the first
-/// of them its owner. Source: Thaler and Ravishankar, "Using name-based mappings to increase hit rates", 1998 (rendezvous hashing).
-/// </summary>
-/// <param name="Homes">The owner, and the backup if there is a second host.</param>
+/// <summary>Where a queue lives, by this node's member list and tables. The best bidders for each shard are its homes.</summary>
+/// <param name="Shards">The homes of each, its owner first. All are empty if no host meets the placement options.</param>
 /// <param name="Nearby">The other hosts that are likely to have been homes before.</param>
-sealed record QueuePlacement(QueuePeer[] Homes, NodeId[] Nearby)
+/// <param name="HasOldHosts">A node of release 0.2.0 takes part.</param>
+sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Nearby, CopyCandidate[] Bids, bool HasOldHosts)
 {
-    const int Copies = 2, MaxNearby = 8;
+    const int MaxNearby = 8, MaxNearbyOfShards = 256;
+    const ulong OverQuota = 1UL << 63;
 
-    public QueuePeer Owner => Homes[0];
+    public bool IsShort => Shards[0].Length < Spec.MinCopies;
 
-    public bool IsHome(NodeId node) => Array.Exists(Homes, home => home.Id == node);
+    public IEnumerable<QueuePeer> Homes => Shards.SelectMany(homes => homes).Distinct();
+
+    public IEnumerable<QueuePeer> Owners => Shards.SelectMany(homes => homes.Take(1)).Distinct();
+
+    public QueuePeer OwnerOf(int slot) => Shards[slot % Shards.Length].FirstOrDefault();
+
+    public QueueSlots HeldBy(NodeId node) => Where(homes => Array.Exists(homes, home => home.Id == node));
+
+    public QueueSlots OwnedBy(NodeId node) => Where(homes => homes is [var owner, ..] && owner.Id == node);
 
     public static QueuePlacement Of(string queue, QueueHost host)
     {
-        var (self, seed) = (host.Members.Self, StableHash.Of(queue));
-        List<Member> ranked = [host.Members.Find(self)!];
-        foreach (var member in host.Members.Live)
-            if (member.Id != self && member.Supports(Protocol.Queues)) ranked.Add(member);
-        ranked.Sort((a, b) => StableHash.Mix(seed, b.Id.Value).CompareTo(StableHash.Mix(seed, a.Id.Value)));
-        var homes = ranked.OrderBy(member => member.Id == self && host.IsStopping ? Math.Max(1, Tier(member)) : Tier(member)).Take(Copies);
-        return new QueuePlacement(
-            [.. homes.Select(member => new QueuePeer(member.Id, member.Incarnation.Boot))],
-            [.. ranked.Select(member => member.Id).Where(node => node != self).Take(MaxNearby)]);
+        var spec = host.SpecOf(queue);
+        var bids = host.Auction.Candidates(queue, spec.Rules, Protocol.Queues, host.IsStopping);
+        var hasOldHosts = bids.Exists(bid => !bid.Member.Supports(Protocol.Groups));
+        if (hasOldHosts)
+        {
+            // They must agree on the homes, and know only the hash and the state of a host.
+            spec = QueueSpec.Default with { MinCopies = Math.Min(spec.MinCopies, QueueSpec.Default.Copies) };
+            bids = bids.ConvertAll(bid => bid with
+            {
+                Bid = GroupBid.Best.ForCopy(bid.Member.Capacity, host.IsStopping && bid.Member.Id == host.Members.Self),
+                Zone = "",
+            });
+        }
+        var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
+        var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
+        return new QueuePlacement(spec, Assign(spec, eligible), [.. nearby], [.. bids], hasOldHosts);
+
+        IEnumerable<NodeId> Nearest(List<CopyCandidate> some, int count) =>
+            some.OrderBy(bid => bid.Rank).Select(bid => bid.Member.Id).Where(node => node != host.Members.Self).Take(count);
     }
 
-    public static bool MayMove(in MemberChange change) =>
-        change.Before is not { } before || change.After is not { } after || Tier(before) != Tier(after)
-        || before.Incarnation.Boot != after.Incarnation.Boot || before.Release != after.Release;
+    /// <summary>Rendezvous hashing with bounded loads: among equal bids, a host that has its share of shards or copies comes last.</summary>
+    static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids)
+    {
+        if (bids.Count == 0) return [[]];
+        var best = bids.Min(bid => bid.Bid.Order);
+        var hosts = bids.Count(bid => bid.Bid.Order == best);
+        Dictionary<NodeId, int> owned = [], copied = [];
+        var shards = new QueuePeer[spec.Shards][];
+        for (var shard = 0; shard < shards.Length; shard++)
+        {
+            var owner = CopyCandidate.InOrder(Ranked(owned, spec.Shards), []).First();
+            var others = Ranked(copied, spec.Shards * (spec.Copies - 1)).Where(bid => bid.Member.Id != owner.Member.Id);
+            CopyCandidate[] homes = [owner, .. CopyCandidate.InOrder(others, [owner.Zone]).Take(spec.Copies - 1)];
+            foreach (var (index, home) in homes.Index())
+            {
+                var load = index == 0 ? owned : copied;
+                load[home.Member.Id] = load.GetValueOrDefault(home.Member.Id) + 1;
+            }
+            shards[shard] = Array.ConvertAll(homes, home => new QueuePeer(home.Member.Id, home.Member.Incarnation.Boot));
 
-    /// <summary>A host that is stopping or has a bad disk is a home only when there is no other.</summary>
-    static int Tier(Member member) =>
-        !member.IsLive ? 3
-        : member.Capacity.Disk is DiskState.Full or DiskState.Failing ? 2
-        : member.Capacity.IsStopping || member.Capacity.Disk == DiskState.Slow ? 1
-        : 0;
+            IEnumerable<CopyCandidate> Ranked(Dictionary<NodeId, int> load, int total) => bids.Select(bid => bid with
+            {
+                Rank = (shard == 0 ? bid.Rank : StableHash.Mix(bid.Rank, (ulong)shard) >> 1)
+                    | (load.GetValueOrDefault(bid.Member.Id) * hosts >= total ? OverQuota : 0),
+            });
+        }
+        return shards;
+    }
+
+    QueueSlots Where(Func<QueuePeer[], bool> matches)
+    {
+        var slots = QueueSlots.None;
+        for (var shard = 0; shard < Shards.Length; shard++)
+            if (matches(Shards[shard]))
+                for (var slot = shard; slot < QueueSlots.Total; slot += Shards.Length) slots |= QueueSlots.Of(slot);
+        return slots;
+    }
 }

@@ -4,19 +4,21 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Queues;
 
 /// <summary>
-/// Keeps a queue's items on its two homes. Whoever holds items pushes them to the homes. A host that is not a home drops its copy only
-/// when both have confirmed all of it since it stopped being one, so two hosts can never drop on each other's word.
+/// Keeps the items of each slot on its homes. Whoever holds items pushes them to the homes. A host that is not a home drops its copy only
+/// when all have confirmed all of it since it stopped being one, so two hosts can never drop on each other's word.
 /// </summary>
 sealed class QueueReplica
 {
     readonly string queue;
     readonly QueueHost host;
     QueueLink[] links = [];
+    bool isReceiving;
 
     public QueueReplica(string queue, QueueHost host)
     {
         (this.queue, this.host, Store) = (queue, host, new QueueStore(queue, host));
         Store.Changed = OnChanged;
+        Store.Rows.Damaged = () => Tenure = Tenure == 0 ? 0 : host.NewToken();
         Offered = new OfferedItems(host, Store);
     }
 
@@ -26,108 +28,161 @@ sealed class QueueReplica
 
     public IReadOnlyList<QueueLink> Links => links;
 
+    /// <summary>The slots of which this host is a home.</summary>
+    public QueueSlots Held { get; private set; }
+
     /// <inheritdoc cref="QueuePush.Tenure"/>
     public ulong Tenure { get; private set; }
 
-    /// <summary>Set while this host is the owner.</summary>
+    /// <summary>Set while this host owns a shard.</summary>
     public QueueOwner? Owner { get; private set; }
 
-    /// <summary>How many of the store's changes are on the disks of both homes.</summary>
-    public long Safe => links is [var backup] ? Math.Min(Store.Durable, backup.Confirmed) : Store.Durable;
+    /// <summary>Up to this change of the store, the owned items are on the disks of all their homes.</summary>
+    public long Safe
+    {
+        get
+        {
+            var safe = Store.Durable;
+            foreach (var link in links)
+                if (link.Slots.Overlaps(Store.Index.Owned)) safe = Math.Min(safe, link.Confirmed);
+            return safe;
+        }
+    }
 
     public bool IsHandedOver => Store.IsEmpty || Array.TrueForAll(links, link => link.IsDrained);
 
     public bool IsAlone => links.Length == 0;
 
+    /// <summary>The slots that this host must hand over. The keys of expired items belong to all.</summary>
+    QueueSlots Leftover => Held.IsEmpty && !Store.IsEmpty ? QueueSlots.All : Store.Counts.Occupied - Held;
+
     public void Place(QueuePlacement placement, Turn turn)
     {
-        var self = host.Members.Self;
-        var earlier = links;
-        if (placement.IsHome(self) != (Tenure != 0)) (Tenure, links) = (Tenure == 0 ? host.NewToken() : 0, []);
+        var (self, earlier, safe) = (host.Members.Self, links, Owner?.Responded ?? Store.Changes);
+        var (held, owned) = (placement.HeldBy(self), placement.OwnedBy(self));
+        if (owned != Store.Index.Owned)
+        {
+            // Callers and workers repeat what the former owner has not responded to.
+            Store.Index.Own(owned);
+            Store.Rows.ForgetOrder();
+            Owner = owned.IsEmpty ? null : new QueueOwner(queue, host, this);
+        }
+        if (held != Held)
+        {
+            if (!held.Covers(Held)) Offered.Flush(isHome: false, turn);
+            (Held, Tenure, links) = (held, held.IsEmpty ? 0 : host.NewToken(), []);
+        }
         links =
         [
-            .. placement.Homes.Where(home => home.Id != self)
-                .Select(home => Array.Find(links, link => link.Peer == home)
-                    ?? new QueueLink(queue, home, host, Store, Array.Find(earlier, link => link.Peer == home))),
+            .. from home in placement.Homes
+               let slots = placement.HeldBy(home.Id) & (Held | Leftover)
+               where home.Id != self && !slots.IsEmpty
+               select Array.Find(links, link => link.Peer == home && (link.Slots & (Held | Leftover)) == slots
+                       && placement.HeldBy(home.Id).Covers(link.Slots))
+                   ?? new QueueLink(queue, home, slots, host, Store, Array.Find(earlier, link => link.Peer == home), safe),
         ];
-        if (placement.Owner.Id == self) (Owner ??= new QueueOwner(queue, host, this)).Takeover.Place(placement, turn);
-        else Owner = null;
+        Owner?.Place(placement, turn);
     }
 
     public void OnPush(NodeId sender, in QueuePush push, Turn turn)
     {
-        var ack = new QueuePushAck(queue, Tenure, push.Number);
-        if (Tenure == 0)
+        var ack = new QueuePushAck(queue, Held.Covers(push.Slots) ? Tenure : 0, push.Number);
+        if (ack.Tenure == 0)
         {
             host.Send(sender, ack, turn);
             return;
         }
-        LinkTo(sender)?.OnTenure(push.Tenure);
-        var (source, changes) = (push.Tenure == 0 ? NodeId.None : sender, Store.Changes);
+        LinkTo(sender, push.Tenure);
+        var source = push.Tenure == 0 ? NodeId.None : sender;
         if (Store.MergeExpired(push.Expired))
-            foreach (var link in links)
-                if (link.Peer.Id != source) link.OnKeysExpired();
+            foreach (var link in links) link.OnKeysExpired(link.Peer.Id == source);
+        var changes = Owner is { Takeover.IsDone: false } ? Store.LastChangeIn(Store.Index.Owned) : long.MaxValue;
+        isReceiving = true;
         foreach (var item in push.Items) Store.Merge(item, turn.Wall, source);
+        isReceiving = false;
         Offered.OnPush(push, turn);
-        if (Store.Changes > changes) Owner?.Takeover.OnProgress(turn);
+        if (changes != long.MaxValue && Store.LastChangeIn(Store.Index.Owned) > changes) Owner!.Takeover.OnProgress(turn);
         Store.Save(turn);
-        host.Records.WhenDurable(turn, later => host.Send(sender, ack, later));
+        host.WhenStored(turn, later => host.Send(sender, ack, later));
     }
 
     public void OnOffer(NodeId sender, in QueueOffer offer, Turn turn)
     {
-        if (Tenure == 0) return;
+        if (Tenure == 0 || !Held.Covers(offer.Slots)) return;
         Offered.OnOffer(sender, offer.Keys, turn);
-        var inventory = new QueueInventory(queue, Tenure, offer.Number, KeyRange.Covering(Store.Index.All));
-        if (inventory.Keys.Length == 0) return;
+        var keys = ExpiredKeys.Of(Store.Backlog.Ranges().Concat(KeyRange.Covering(Store.Index.Finished))).Ranges;
+        if (keys.Length == 0) return;
+        var inventory = new QueueInventory(queue, Tenure, offer.Number, keys);
         Store.Save(turn);
         host.Records.WhenDurable(turn, later => host.Send(sender, inventory, later));
     }
 
-    public void OnInventory(NodeId sender, in QueueInventory inventory) => LinkTo(sender)?.OnInventory(inventory);
+    public void OnInventory(NodeId sender, in QueueInventory inventory) => LinkTo(sender, inventory.Tenure)?.OnInventory(inventory);
+
+    public void OnAck(NodeId sender, in QueuePushAck ack, Turn turn) => LinkTo(sender, ack.Tenure)?.OnAck(ack, turn);
+
+    /// <returns>Whether the sender has all that this host has of its slots, and this host does not act as their owner.</returns>
+    public bool OnProbe(NodeId sender, in QueueProbe probe)
+    {
+        var (link, mine) = (LinkTo(sender, probe.Tenure), probe.Slots & (Store.Counts.Occupied | Leftover));
+        return Store.IsEmpty || (!Store.Index.Owned.Overlaps(probe.Slots)
+            && (link is null ? mine.IsEmpty : link.Slots.Covers(mine) && link.HasCopied && link.Confirmed >= Store.LastChangeIn(mine)));
+    }
+
+    /// <summary>A response is about to report the entry. One that a new home has yet to get must not wait for the whole backlog.</summary>
+    public void Expedite(QueueEntry entry)
+    {
+        if (Array.Exists(links, link => !link.HasCopied && link.Slots.Has(entry.Slot))) Store.Touch(entry);
+    }
 
     public ItemsLeft CountLeft()
     {
         var staying = Array.FindAll(links, link => host.Members.Find(link.Peer.Id) is { IsLive: true, Capacity.IsStopping: false });
-        return staying.Length == 0
-            ? new ItemsLeft(0, Store.Index.Backlog)
-            : new ItemsLeft(staying.Select(link => link.Missing).Aggregate(Enumerable.Intersect).Count(), 0);
-    }
-
-    public void OnAck(NodeId sender, in QueuePushAck ack, Turn turn) => LinkTo(sender)?.OnAck(ack, turn);
-
-    /// <returns>Whether the sender has all that this host has, and this host does not act as the owner.</returns>
-    public bool OnProbe(NodeId sender, in QueueProbe probe)
-    {
-        var link = LinkTo(sender);
-        link?.OnTenure(probe.Tenure);
-        return Store.IsEmpty || (Owner is null && link is { IsDrained: true });
+        if (staying.Length == 0) return new ItemsLeft(0, Store.Backlog.Count);
+        var unsent = new KeySet();
+        foreach (var link in staying) unsent.UnionWith(link.Missing);
+        foreach (var link in staying) unsent.ExceptWith(link.Delivered);
+        return new ItemsLeft(unsent.Count, 0);
     }
 
     public void Flush(Turn turn)
     {
         Owner?.Decide(turn);
         Offered.Flush(isHome: Tenure != 0, turn);
-        if (Tenure == 0 && links.Length > 0 && IsHandedOver) Store.Clear();
+        if (!Leftover.IsEmpty && HasHandedOver(Leftover)) Store.KeepOnly(Held);
+        Store.Rows.Repair(turn);
         Store.Expire(turn);
         Store.Save(turn);
-        if (Tenure != 0 || !Store.IsEmpty)
-            foreach (var link in links) link.Flush(Tenure, Owner?.Needed ?? -1, turn);
+        foreach (var link in links)
+            if (link.Slots.Overlaps(Held | Leftover))
+                link.Flush(Tenure, link.Slots.Overlaps(Store.Index.Owned) ? Owner!.Needed : -1, turn);
         Owner?.Respond(turn);
-        if (Store.Index.All.Count > 0) host.FlushAt(turn.Monotonic + QueueHost.Heartbeat, turn);
+        if (Store.HasItems) host.FlushAt(turn.Monotonic + QueueHost.Heartbeat, turn);
     }
+
+    bool HasHandedOver(QueueSlots slots) => links.Length > 0 && Array.TrueForAll(links, link => !link.Slots.Overlaps(slots) || link.HasCopied);
 
     void OnChanged(QueueEntry entry, NodeId source, bool isNew)
     {
         foreach (var link in links)
-            if (link.Peer.Id != source) link.OnChanged(entry, isNew);
+        {
+            if (!link.Slots.Has(entry.Slot)) continue;
+            if (isReceiving && isNew && entry.Item.State == ItemState.Waiting && link.IsBehind && link.Peer.Id != source)
+                link.CopyLater(entry.Item.Key);
+            else link.OnChanged(entry, isNew, link.Peer.Id == source);
+        }
         Owner?.OnChanged(entry.Item);
     }
 
-    QueueLink? LinkTo(NodeId peer)
+    /// <param name="tenure">What the peer has just said of itself.</param>
+    QueueLink? LinkTo(NodeId peer, ulong tenure)
     {
         foreach (var link in links)
-            if (link.Peer.Id == peer) return link;
+        {
+            if (link.Peer.Id != peer) continue;
+            link.OnTenure(tenure, Owner?.Responded ?? Store.Changes);
+            return link;
+        }
         return null;
     }
 }

@@ -40,9 +40,9 @@ sealed record RunItem(string Queue, QueueItem Item) : HostEvent;
 
 sealed record CancelRun(string Queue, Dot Key) : HostEvent;
 
-/// <summary>Only the owner counts, so the sum over all hosts is right.</summary>
+/// <summary>Only owners count, so the sum over all hosts is right.</summary>
 sealed record QueueCounted(string Queue, int Depth, int DeadLetters) : HostEvent;
 
-/// <summary>A host's part in a queue. Only the owner has counts.</summary>
+/// <summary>A host's part in a queue. Only an owner has counts, of its own shards.</summary>
 /// <param name="Waiting">Items that are due.</param>
 readonly record struct QueueInfo(string Name, bool HasHandler, bool IsOwner, int Waiting, int Delayed, int Running, int Failed);

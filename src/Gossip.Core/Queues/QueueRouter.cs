@@ -1,7 +1,9 @@
+using Gossip.Core.Groups;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
@@ -11,21 +13,33 @@ namespace Gossip.Core.Queues;
 /// Routes messages and requests to the queues that this node has a part in. Inputs only change state; <see cref="LocalQueue.Flush"/>
 /// then writes and sends in batches. A node without queues sets no timer and sends nothing.
 /// </summary>
-sealed class QueueRouter : INodePart, IMemberObserver
+sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 {
     static readonly Type[] requests =
     [
         typeof(ServeQueue), typeof(EndRun), typeof(CallQueue), typeof(AbandonCall), typeof(HandOverQueues), typeof(CountItemsLeft),
-        typeof(ServeWaitingCallers),
+        typeof(ServeWaitingCallers), typeof(ItemsWritten),
     ];
 
     readonly QueueHost host;
     readonly Dictionary<string, LocalQueue> queues = new(StringComparer.Ordinal);
     readonly List<RequestId> handovers = [];
+    ulong placedAt;
     bool hasMoved;
 
-    public QueueRouter(IMemberList members, OwnRecords records, Outbox outbox, RandomStream random, TimeSpan partitionGrace) =>
-        host = new QueueHost(members, records, outbox, random, HeldBytes) { PartitionGrace = partitionGrace };
+    public QueueRouter(
+        NodeConfig config, IMemberList members, GroupAuction auction, Catalog objects, OwnRecords records, IItemStore? items, Outbox outbox)
+    {
+        var random = new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues");
+        host = new QueueHost(members, records, outbox, random, HeldBytes)
+        {
+            PartitionGrace = config.Timings.PartitionGrace,
+            Auction = auction,
+            SpecOf = queue => QueueSpec.Of(queue, objects),
+            Items = items,
+            MemoryBytes = config.QueueMemory,
+        };
+    }
 
     public ReadOnlySpan<MessageKind> Messages =>
     [
@@ -44,6 +58,8 @@ sealed class QueueRouter : INodePart, IMemberObserver
         .Min() is { } due ? new WallTime(due) : null;
 
     public QueueStore? StoreOf(string queue) => queues.GetValueOrDefault(queue)?.Replica.Store;
+
+    public QueuePlacement PlacementOf(string queue) => QueuePlacement.Of(queue, host);
 
     /// <summary>The queues that this host has a handler for or items of, by name.</summary>
     public IEnumerable<QueueInfo> List(WallTime now) => queues.Values
@@ -67,12 +83,19 @@ sealed class QueueRouter : INodePart, IMemberObserver
                     NoteLevel.Warning, "QueueItemUnreadable", key, "the record is kept but not used. A newer release may have written it"));
             }
         }
+        foreach (var name in host.Items?.Queues ?? [])
+        {
+            if (!queues.TryGetValue(name, out var queue)) queues[name] = queue = new LocalQueue(name, host);
+            queue.Replica.Store.Rows.Open();
+        }
+        if (host.Items is { } items) host.Pager.Start(items, turn);
         hasMoved = queues.Count > 0;
     }
 
     public void OnClockStep(long step, Turn turn)
     {
         foreach (var queue in queues.Values) queue.Replica.Store.Reindex(turn.Wall);
+        host.Pager.OnClockStep(hasRows: host.Pager.IsWriting || queues.Values.Any(queue => !queue.Replica.Store.Rows.IsEmpty));
         if (queues.Count > 0) host.FlushSoon(turn);
     }
 
@@ -89,17 +112,18 @@ sealed class QueueRouter : INodePart, IMemberObserver
     public void OnMember(in MemberChange change, Turn turn)
     {
         if (queues.Count == 0) return;
-        hasMoved |= QueuePlacement.MayMove(change);
         if (change is not { Before: { } before, After: { } after } || change.Node != host.Members.Self) return;
         // This node has refuted a suspicion or its death.
         if (before.Incarnation != after.Incarnation) RestartTakeovers(turn);
         if (after.Capacity.IsStopping && !before.Capacity.IsStopping) host.Announce(after.Capacity, turn);
     }
 
+    public void OnConfig(ObjectName config, Turn turn) => hasMoved |= QueueSpec.QueueOf(config) is { } name && queues.ContainsKey(name);
+
     public void OnSettled(Turn turn)
     {
-        if (!hasMoved) return;
-        hasMoved = false;
+        if (!hasMoved && placedAt == host.Auction.Version) return;
+        (hasMoved, placedAt) = (false, host.Auction.Version);
         foreach (var queue in queues.Values) queue.Place(turn);
         if (queues.Count > 0) host.FlushSoon(turn);
     }
@@ -113,6 +137,7 @@ sealed class QueueRouter : INodePart, IMemberObserver
             queue.Flush(turn);
             if (queue.IsUnused) queues.Remove(queue.Name);
         }
+        host.Pager.Flush(queues.Values, turn);
         if (handovers.Count > 0) FinishHandover(turn);
     }
 
@@ -131,6 +156,9 @@ sealed class QueueRouter : INodePart, IMemberObserver
                 var left = queues.Values.Select(one => one.Replica.CountLeft()).ToArray();
                 turn.Reply(id, new ItemsLeft(left.Sum(one => one.Unsent), left.Sum(one => one.WithoutHost)));
                 return;
+            case ItemsWritten written:
+                host.Pager.OnWritten(written.Error, queues.Values, turn);
+                break;
             case ServeWaitingCallers callers:
                 host.ServesWaitingCallers = callers.IsOn;
                 break;
@@ -204,7 +232,8 @@ sealed class QueueRouter : INodePart, IMemberObserver
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
-        if (queues.Count > 0) QueueHealth.Check(queues.Values, host.Members, now.Monotonic, problems);
+        if (queues.Count > 0) QueueHealth.Check(queues.Values, host.Auction.MissesHosts, now.Monotonic, problems);
+        host.Pager.CheckHealth(problems, now.Monotonic);
     }
 
     static QueueResult NotOwner(QueueCall call) => QueueResult.Of(call.Ticket, QueueStatus.NotOwner);
@@ -226,7 +255,7 @@ sealed class QueueRouter : INodePart, IMemberObserver
     void FinishHandover(Turn turn)
     {
         if (!queues.Values.All(queue => queue.IsHandedOver)) return;
-        var onlyHere = queues.Values.Where(queue => queue.Replica.IsAlone).Sum(queue => queue.Replica.Store.Index.Backlog);
+        var onlyHere = queues.Values.Where(queue => queue.Replica.IsAlone).Sum(queue => queue.Replica.Store.Backlog.Count);
         if (onlyHere > 0 && host.Members.ExpectsNewcomer(turn.Monotonic)) return;
         foreach (var id in handovers) turn.Reply(id, QueueAccepted.Instance);
         handovers.Clear();

@@ -7,9 +7,10 @@ using MessagePack;
 namespace Gossip.Core.Queues;
 
 /// <summary>
-/// This host's copy of one queue. Each item is one of the node's <see cref="OwnRecords"/>, which every release reads and keeps.
+/// This host's copy of one queue. Every change is first one of the node's <see cref="OwnRecords"/>, which every release reads and keeps.
+/// Items that then wait for long move on to the <see cref="QueueRows"/>.
 /// </summary>
-sealed class QueueStore(string queue, QueueHost host)
+sealed class QueueStore
 {
     public const string Prefix = "queue/";
     const string ExpiredName = "expired";
@@ -17,11 +18,29 @@ sealed class QueueStore(string queue, QueueHost host)
     /// <summary>Finished items expire in batches, because each batch rewrites the ranges.</summary>
     const int ExpiryBatch = 1024;
 
+    readonly string queue;
+    readonly QueueHost host;
     readonly List<QueueEntry> unsaved = [];
+    readonly long[] lastChanges = new long[QueueSlots.Total];
     bool areKeysUnsaved;
     Instant expireAt;
 
+    public QueueStore(string queue, QueueHost host)
+    {
+        (this.queue, this.host) = (queue, host);
+        Rows = new QueueRows(queue, host, this);
+    }
+
     public QueueIndex Index { get; } = new();
+
+    public QueueRows Rows { get; }
+
+    public QueueCounts Counts { get; } = new();
+
+    /// <summary>The keys of the unfinished items, wherever they are.</summary>
+    public KeySet Backlog { get; } = new();
+
+    public KeySet Dead { get; } = new();
 
     public ExpiredKeys Expired { get; } = new();
 
@@ -34,37 +53,79 @@ sealed class QueueStore(string queue, QueueHost host)
     /// <summary>An entry has a new version, from the given peer or from this host. True if the entry itself is new.</summary>
     public Action<QueueEntry, NodeId, bool>? Changed { get; set; }
 
-    public bool IsEmpty => Index.All.Count == 0 && Expired.Ranges.Length == 0 && unsaved.Count == 0 && !areKeysUnsaved;
+    public bool HasItems => !Counts.Occupied.IsEmpty;
+
+    public bool IsEmpty => !HasItems && Expired.Ranges.Length == 0 && unsaved.Count == 0 && !areKeysUnsaved;
 
     public void Load(string recordKey, ReadOnlyMemory<byte> record, WallTime now)
     {
-        var reader = new MessagePackReader(record);
         if (recordKey == RecordKey(ExpiredName))
         {
+            var reader = new MessagePackReader(record);
             Expired.Add(QueueCodec.ReadList<KeyRange>(ref reader));
             return;
         }
-        var item = QueueItem.Read(ref reader);
-        Index.Add(new QueueEntry(record.Span.EndsWith(item.Body.Span) ? Sharing(item, record) : item, recordKey), now);
+        var entry = new QueueEntry(QueueItem.Decode(record)) { RecordKey = recordKey };
+        Index.Add(entry, now);
+        Count(entry.Item, entry.Slot, 1);
     }
 
-    public bool Knows(Dot key) => Index.Find(key) is not null || Expired.Contains(key);
+    public bool Knows(Dot key) => Backlog.Contains(key) || Index.Find(key) is not null || Expired.Contains(key);
+
+    /// <summary>Reads an item from disk if it must, and does not keep it.</summary>
+    public QueueItem? Peek(Dot key) => Index.Find(key)?.Item ?? Rows.Read(key);
+
+    public QueueEntry? Find(Dot key, WallTime now) => Index.Find(key) ?? Rows.Load(key, now);
+
+    /// <inheritdoc cref="QueueIndex.Find(string)"/>
+    public QueueEntry? Find(string id, WallTime now)
+    {
+        Rows.Load(id, now);
+        return Index.Find(id);
+    }
+
+    public long LastChangeIn(QueueSlots slots) => lastChanges.Where((_, slot) => slots.Has(slot)).DefaultIfEmpty().Max();
+
+    /// <summary>The keys of the unfinished items in these slots.</summary>
+    public KeySet BacklogIn(QueueSlots slots)
+    {
+        var keys = new KeySet();
+        if (slots.Covers(Counts.Occupied)) keys.UnionWith(Backlog);
+        else
+            foreach (var key in Index.Unfinished.Where(entry => slots.Has(entry.Slot)).Select(entry => entry.Item.Key)
+                .Concat(Rows.Headers().Where(row => slots.Has(row.Slot)).Select(row => row.Key)))
+                keys.Add(key);
+        return keys;
+    }
 
     /// <summary>Keeps a version unless this host knows a later one.</summary>
     /// <param name="source">The peer that has it already, if any.</param>
     public void Merge(QueueItem item, WallTime now, NodeId source = default)
     {
-        var known = Index.Find(item.Key);
+        var known = Find(item.Key, now);
         if (known is { } entry)
         {
             if (!item.Supersedes(entry.Item)) return;
+            Count(entry.Item, entry.Slot, -1);
             Index.Update(entry, item, now);
         }
         else if (Expired.Contains(item.Key)) return;
-        else Index.Add(entry = new QueueEntry(item, RecordKey(item.Key.ToString())), now);
-        Changes++;
+        else Index.Add(entry = new QueueEntry(item), now);
+        Count(item, entry.Slot, 1);
+        Touch(entry, source, known is null);
+    }
+
+    /// <summary>Writes and replicates the entry as if it had changed.</summary>
+    public void Touch(QueueEntry entry, NodeId source = default, bool isNew = false)
+    {
+        lastChanges[entry.Slot] = entry.ChangedAt = ++Changes;
+        if (entry.RecordKey is null)
+        {
+            (entry.RecordKey, entry.LoggedAt) = (RecordKey(entry.Item.Key.ToString()), Changes);
+            Rows.OnOutdated(entry.Item.Key);
+        }
         MarkUnsaved(entry);
-        Changed?.Invoke(entry, source, known is null);
+        Changed?.Invoke(entry, source, isNew);
     }
 
     /// <returns>Whether any of the keys was new.</returns>
@@ -72,14 +133,18 @@ sealed class QueueStore(string queue, QueueHost host)
     {
         if (ranges.Length == 0 || !Expired.Add(ranges)) return false;
         areKeysUnsaved = true;
-        foreach (var stale in Index.All.Where(entry => !entry.Item.IsFinal && Expired.Contains(entry.Item.Key)).ToArray()) Remove(stale);
+        if (!Backlog.Keys.Any(Expired.Contains)) return true;
+        foreach (var stale in Index.Unfinished.Where(entry => Expired.Contains(entry.Item.Key)).ToArray()) Remove(stale);
+        Rows.Remove(row => Expired.Contains(row.Key));
         return true;
     }
 
-    /// <summary>Removes everything, once other hosts have it.</summary>
-    public void Clear()
+    /// <summary>Removes the items of all other slots, once other hosts have them.</summary>
+    public void KeepOnly(QueueSlots slots)
     {
-        foreach (var entry in Index.All.ToArray()) Remove(entry);
+        foreach (var entry in Index.All.Where(entry => !slots.Has(entry.Slot)).ToArray()) Remove(entry);
+        Rows.Remove(row => !slots.Has(row.Slot));
+        if (!slots.IsEmpty) return;
         areKeysUnsaved |= Expired.Ranges.Length > 0;
         Expired.Clear();
     }
@@ -115,21 +180,43 @@ sealed class QueueStore(string queue, QueueHost host)
         foreach (var entry in unsaved)
         {
             entry.IsUnsaved = false;
-            host.Records.Keep(entry.RecordKey, entry.IsRemoved ? default : Encode(entry), turn);
+            host.Records.Keep(entry.RecordKey!, entry.IsRemoved ? default : Encode(entry), turn);
         }
         unsaved.Clear();
         var changes = Changes;
-        host.Records.WhenDurable(turn, later =>
+        host.WhenStored(turn, later =>
         {
-            Durable = changes;
+            Durable = Math.Max(Durable, changes);
             host.FlushSoon(later);
         });
     }
 
+    /// <param name="sign">1 when the item enters the store or this state, and -1 when it leaves.</param>
+    public void Count(Dot key, int slot, in QueueCount count, int sign)
+    {
+        Counts.Add(slot, count, sign);
+        if (count.Backlog > 0) _ = sign > 0 ? Backlog.Add(key) : Backlog.Remove(key);
+        if (count.Dead > 0) _ = sign > 0 ? Dead.Add(key) : Dead.Remove(key);
+    }
+
+    /// <summary>Leaves only the entries in memory counted, so that the rows can be counted from scratch.</summary>
+    public void ForgetRows()
+    {
+        Counts.Clear();
+        Backlog.Clear();
+        Dead.Clear();
+        foreach (var entry in Index.All) Count(entry.Item, entry.Slot, 1);
+    }
+
+    void Count(QueueItem item, int slot, int sign) => Count(item.Key, slot, QueueCount.Of(item), sign);
+
     void Remove(QueueEntry entry)
     {
         Index.Remove(entry);
-        MarkUnsaved(entry);
+        Count(entry.Item, entry.Slot, -1);
+        entry.IsRemoved = true;
+        Rows.OnOutdated(entry.Item.Key);
+        if (entry.RecordKey is not null) MarkUnsaved(entry);
     }
 
     void MarkUnsaved(QueueEntry entry)
@@ -141,16 +228,10 @@ sealed class QueueStore(string queue, QueueHost host)
     string RecordKey(string name) => $"{Prefix}{queue}/{name}";
 
     /// <summary>The record stays in memory for snapshots, so the item uses its bytes and not a second copy.</summary>
-    static QueueItem Sharing(QueueItem item, ReadOnlyMemory<byte> record) => item with { Body = record[^item.Body.Length..] };
-
     static ReadOnlyMemory<byte> Encode(QueueEntry entry)
     {
-        var buffer = Codec.Scratch();
-        var writer = new MessagePackWriter(buffer);
-        entry.Item.Write(ref writer);
-        writer.Flush();
-        var record = buffer.Written.ToArray();
-        entry.Item = Sharing(entry.Item, record);
+        ReadOnlyMemory<byte> record = entry.Item.Encode();
+        entry.Item = entry.Item with { Body = record[^entry.Item.Body.Length..] };
         return record;
     }
 

@@ -7,7 +7,7 @@ namespace Gossip.Core.Queues;
 /// Holds a new owner back until the earlier homes have handed over their items. Otherwise it would accept an id twice, or run an item
 /// that has finished. No item is lost without this wait, so it ends when a peer stays silent.
 /// </summary>
-sealed class QueueTakeover(string queue, QueueHost host)
+sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
@@ -45,7 +45,7 @@ sealed class QueueTakeover(string queue, QueueHost host)
         {
             probeAt = turn.Monotonic + host.Retry;
             foreach (var node in nearby)
-                if (!drained.Contains(node)) host.Send(node, new QueueProbe(queue, tenure, number), turn);
+                if (!drained.Contains(node)) host.Send(node, new QueueProbe(queue, tenure, number) { Slots = slots }, turn);
         }
         host.FlushAt(probeAt, turn);
     }

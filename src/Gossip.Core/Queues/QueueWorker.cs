@@ -4,8 +4,8 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Queues;
 
 /// <summary>
-/// Pulls items for this host's handler. It keeps each report until both homes have stored it, so a finished item does not run again when
-/// the owner dies.
+/// Pulls items from the queue's owners for this host's handler. It keeps each report until all homes have stored it, so a finished item
+/// does not run again when its owner dies.
 /// </summary>
 sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
 {
@@ -15,17 +15,15 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     /// <summary>The owner limits the bytes that it has granted since the last pull.</summary>
     const int PullAfterBytes = QueueLimits.BodyBytes / 4;
 
-    readonly Dictionary<Dot, int> running = [];
-    readonly Dictionary<Dot, RunReport> reports = [];
-    readonly Queue<RunReport> unsent = [];
-    QueuePeer owner;
-    ulong session, seen;
-    int reportedFree, grantedBytes;
-    Instant heartbeatAt, resendAt;
+    readonly Dictionary<Dot, (int Version, int Slot)> running = [];
+    readonly Dictionary<Dot, (RunReport Report, int Slot)> reports = [];
+    OwnerChannel[] channels = [];
+    int nextChannel = host.Random.Below(QueueSlots.Total);
+    Instant resendAt;
 
     public bool HasReported => reports.Count == 0;
 
-    /// <summary>Since when the owner has not opened a session or confirmed a report.</summary>
+    /// <summary>Since when an owner has not opened a session, or none has confirmed a report.</summary>
     public Instant? WaitsSince { get; private set; }
 
     bool TakesItems => !host.IsStopping || (host.ServesWaitingCallers && client.HasWatches);
@@ -34,78 +32,104 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
 
     public void Place(QueuePlacement placement, Turn turn)
     {
-        if (placement.Owner == owner) return;
-        owner = placement.Owner;
-        StartSession(0, turn);
+        var earlier = channels;
+        channels =
+        [
+            .. from owner in placement.Owners
+               let slots = placement.OwnedBy(owner.Id)
+               select Array.Find(earlier, channel => channel.Owner == owner && channel.Slots == slots) ?? new OwnerChannel(owner, slots),
+        ];
+        if (!channels.SequenceEqual(earlier)) resendAt = turn.Monotonic;
     }
 
     public void OnGrant(NodeId sender, in QueueGrant grant, Turn turn)
     {
-        if (sender != owner.Id) return;
-        if (grant.Session != session) StartSession(grant.Session, turn);
-        seen = grant.Number;
+        if (Array.Find(channels, one => one.Owner.Id == sender) is not { } channel) return;
+        if (grant.Session != channel.Session) (channel.Session, channel.HeartbeatAt, resendAt) = (grant.Session, default, turn.Monotonic);
+        (channel.Seen, channel.HasWaiting) = (grant.Number, grant.HasWaiting);
         foreach (var run in grant.Confirmed)
         {
-            if (!reports.TryGetValue(run.Key, out var report) || report.Version != run.Version) continue;
+            if (!reports.TryGetValue(run.Key, out var sent) || sent.Report.Version != run.Version) continue;
             reports.Remove(run.Key);
             WaitsSince = null;
-            resendAt = turn.Monotonic + host.Resend;
+            // One owner's word says nothing about what was sent to another.
+            if (channels.Length == 1) resendAt = turn.Monotonic + host.Resend;
         }
-        foreach (var item in grant.Items) Take(item, turn);
+        foreach (var item in grant.Items)
+        {
+            channel.ReportedCredit--;
+            channel.Credit = Math.Max(0, channel.Credit - 1);
+            channel.GrantedBytes += item.Size;
+            Take(item, turn);
+        }
         foreach (var run in grant.Cancelled)
             if (running.ContainsKey(run.Key)) turn.Signal(new CancelRun(handler.Queue, run.Key));
     }
 
     public void OnEnded(in RunReport report, Turn turn)
     {
-        if (running.Remove(report.Key, out var version)) Report(report with { Version = version }, turn);
+        if (running.Remove(report.Key, out var run)) Report(report with { Version = run.Version }, run.Slot, turn);
     }
 
     public void Flush(Turn turn)
     {
         if (!host.HasSynced) return;
-        WaitsSince = session == 0 || reports.Count > 0 ? WaitsSince ?? turn.Monotonic : null;
+        var waits = reports.Count > 0 || channels.Length == 0 || Array.Exists(channels, channel => channel.Session == 0);
+        WaitsSince = waits ? WaitsSince ?? turn.Monotonic : null;
         if (reports.Count > 0 && turn.Monotonic >= resendAt)
         {
             resendAt = turn.Monotonic + host.Resend;
-            unsent.Clear();
-            foreach (var report in reports.Values) unsent.Enqueue(report);
+            foreach (var channel in channels) channel.Unsent.Clear();
+            foreach (var (report, slot) in reports.Values) ChannelOf(slot)?.Unsent.Enqueue(report);
         }
-        var isHeartbeat = turn.Monotonic >= heartbeatAt;
-        if (isHeartbeat) heartbeatAt = turn.Monotonic + (session == 0 ? host.Retry : QueueHost.Heartbeat);
-        while (isHeartbeat || unsent.Count > 0 || Free != reportedFree || grantedBytes > PullAfterBytes)
-        {
-            var batch = QueueLimits.TakeBatch(unsent, report => report.Size);
-            QueueRun[] held = isHeartbeat ? [.. running.Keys.Concat(reports.Keys).Take(QueueLimits.BatchCount).Select(AsRun)] : [];
-            host.Send(owner.Id, new QueuePull(handler.Queue, session, seen, Free, handler.Policy, batch, isHeartbeat, held), turn);
-            (isHeartbeat, reportedFree, grantedBytes) = (false, Free, 0);
-        }
-        host.FlushAt(heartbeatAt, turn);
+        OwnerChannel.Share(channels, Free, ref nextChannel);
+        foreach (var channel in channels) Pull(channel, turn);
     }
 
-    QueueRun AsRun(Dot key) => new(key, running.TryGetValue(key, out var version) ? version : reports[key].Version);
+    void Pull(OwnerChannel channel, Turn turn)
+    {
+        var isHeartbeat = turn.Monotonic >= channel.HeartbeatAt;
+        if (isHeartbeat) channel.HeartbeatAt = turn.Monotonic + (channel.Session == 0 ? host.Retry : QueueHost.Heartbeat);
+        while (isHeartbeat || channel.Unsent.Count > 0 || channel.Credit != channel.ReportedCredit || channel.GrantedBytes > PullAfterBytes)
+        {
+            var batch = QueueLimits.TakeBatch(channel.Unsent, report => report.Size);
+            QueueRun[] held = isHeartbeat ? [.. RunsIn(channel.Slots).Take(QueueLimits.BatchCount)] : [];
+            var pull = new QueuePull(handler.Queue, channel.Session, channel.Seen, channel.Credit, handler.Policy, batch, isHeartbeat, held);
+            host.Send(channel.Owner.Id, pull with { Slots = channel.Slots }, turn);
+            (isHeartbeat, channel.ReportedCredit, channel.GrantedBytes) = (false, channel.Credit, 0);
+        }
+        host.FlushAt(channel.HeartbeatAt, turn);
+    }
 
-    void StartSession(ulong id, Turn turn) => (session, seen, heartbeatAt, resendAt) = (id, 0, turn.Monotonic, turn.Monotonic);
+    IEnumerable<QueueRun> RunsIn(QueueSlots slots) =>
+        running.Where(run => slots.Has(run.Value.Slot)).Select(run => new QueueRun(run.Key, run.Value.Version))
+            .Concat(reports.Values.Where(one => slots.Has(one.Slot)).Select(one => new QueueRun(one.Report.Key, one.Report.Version)));
+
+    OwnerChannel? ChannelOf(int slot)
+    {
+        foreach (var channel in channels)
+            if (channel.Slots.Has(slot)) return channel;
+        return null;
+    }
 
     void Take(QueueItem item, Turn turn)
     {
-        reportedFree--;
-        grantedBytes += item.Size;
+        var slot = QueueSlots.SlotOf(item.Id);
         // An owner that took this host for dead can grant an item that is still here.
-        if (running.ContainsKey(item.Key)) running[item.Key] = item.Version;
-        else if (reports.Remove(item.Key, out var report) && report.Outcome == RunOutcome.Succeeded) Report(report, turn);
-        else if (Free == 0) Report(new RunReport(item.Key, item.Version, RunOutcome.Released, "", default), turn);
+        if (running.ContainsKey(item.Key)) running[item.Key] = (item.Version, slot);
+        else if (reports.Remove(item.Key, out var sent) && sent.Report.Outcome == RunOutcome.Succeeded) Report(sent.Report, slot, turn);
+        else if (Free == 0) Report(new RunReport(item.Key, item.Version, RunOutcome.Released, "", default), slot, turn);
         else
         {
-            running.Add(item.Key, item.Version);
+            running.Add(item.Key, (item.Version, slot));
             turn.Signal(new RunItem(handler.Queue, item));
         }
     }
 
-    void Report(in RunReport report, Turn turn)
+    void Report(in RunReport report, int slot, Turn turn)
     {
         if (reports.Count == 0) resendAt = turn.Monotonic + host.Resend;
-        reports[report.Key] = report;
-        unsent.Enqueue(report);
+        reports[report.Key] = (report, slot);
+        ChannelOf(slot)?.Unsent.Enqueue(report);
     }
 }

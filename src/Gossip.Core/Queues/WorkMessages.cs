@@ -75,11 +75,14 @@ readonly record struct QueuePull(
 {
     const int Fields = 8;
 
+    /// <summary>The slots that it is about.</summary>
+    public QueueSlots Slots { get; init; } = QueueSlots.All;
+
     public static MessageKind Kind => MessageKind.QueuePull;
 
     public static void Write(ref MessagePackWriter writer, in QueuePull message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Queue);
         writer.Write(message.Session);
         writer.Write(message.Seen);
@@ -88,39 +91,45 @@ readonly record struct QueuePull(
         QueueCodec.WriteList(ref writer, message.Reports);
         writer.Write(message.IsHeartbeat);
         QueueCodec.WriteList(ref writer, message.Held);
+        writer.Write(message.Slots.Bits);
     }
 
     public static QueuePull Read(ref MessagePackReader reader)
     {
-        var fields = Codec.ReadArray(ref reader, Fields, nameof(QueuePull));
+        var left = Codec.ReadArray(ref reader, Fields, nameof(QueuePull)) - Fields;
         var message = new QueuePull(
             QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64(), QueueCodec.ReadCount(ref reader),
             QueuePolicy.Read(ref reader), QueueCodec.ReadList<RunReport>(ref reader), reader.ReadBoolean(),
             QueueCodec.ReadList<QueueRun>(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left) };
+        Codec.SkipRest(ref reader, left);
         return message;
     }
 }
 
 /// <summary>The owner's items for a host to run.</summary>
-/// <param name="Confirmed">Reports that both homes have stored.</param>
+/// <param name="Confirmed">Reports that all homes have stored.</param>
 /// <param name="Cancelled">Runs to stop.</param>
 readonly record struct QueueGrant(string Queue, ulong Session, ulong Number, QueueItem[] Items, QueueRun[] Confirmed, QueueRun[] Cancelled)
     : IWireMessage<QueueGrant>
 {
     const int Fields = 6;
 
+    /// <summary>The owner of some shards has more items that are due.</summary>
+    public bool HasWaiting { get; init; }
+
     public static MessageKind Kind => MessageKind.QueueGrant;
 
     public static void Write(ref MessagePackWriter writer, in QueueGrant message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Queue);
         writer.Write(message.Session);
         writer.Write(message.Number);
         QueueCodec.WriteList(ref writer, message.Items);
         QueueCodec.WriteList(ref writer, message.Confirmed);
         QueueCodec.WriteList(ref writer, message.Cancelled);
+        writer.Write(message.HasWaiting);
     }
 
     public static QueueGrant Read(ref MessagePackReader reader)
@@ -128,8 +137,11 @@ readonly record struct QueueGrant(string Queue, ulong Session, ulong Number, Que
         var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueGrant));
         var message = new QueueGrant(
             QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64(), QueueCodec.ReadList<QueueItem>(ref reader),
-            QueueCodec.ReadList<QueueRun>(ref reader), QueueCodec.ReadList<QueueRun>(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+            QueueCodec.ReadList<QueueRun>(ref reader), QueueCodec.ReadList<QueueRun>(ref reader))
+        {
+            HasWaiting = fields > Fields && reader.ReadBoolean(),
+        };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return message;
     }
 }

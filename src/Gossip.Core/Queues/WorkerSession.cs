@@ -15,7 +15,7 @@ sealed class WorkerSession(NodeId worker, ulong id)
     readonly Queue<QueueRun> cancelled = [];
     ulong grants;
     int free, unseenBytes;
-    bool isGrantDue;
+    bool isGrantDue, toldWaiting;
 
     public NodeId Worker => worker;
 
@@ -51,14 +51,16 @@ sealed class WorkerSession(NodeId worker, ulong id)
 
     public void Cancel(QueueRun run) => cancelled.Enqueue(run);
 
-    public void Send(string queue, QueueHost host, long safe, Turn turn)
+    public void Send(string queue, QueueHost host, long safe, bool hasWaiting, Turn turn)
     {
+        isGrantDue |= hasWaiting != toldWaiting;
+        toldWaiting = hasWaiting;
         while (isGrantDue || granted.Count + cancelled.Count > 0 || CanConfirm(safe))
         {
             List<QueueRun> confirmed = [];
             while (confirmed.Count < QueueLimits.BatchCount && CanConfirm(safe)) confirmed.Add(unconfirmed.Dequeue().Run);
             var stopped = QueueLimits.TakeBatch(cancelled, _ => 0);
-            host.Send(worker, new QueueGrant(queue, id, ++grants, [.. granted], [.. confirmed], stopped), turn);
+            host.Send(worker, new QueueGrant(queue, id, ++grants, [.. granted], [.. confirmed], stopped) { HasWaiting = hasWaiting }, turn);
             granted.Clear();
             isGrantDue = false;
         }

@@ -58,6 +58,12 @@ sealed class Journal
         return Append(turn);
     }
 
+    public LogPosition OwnBatch(IReadOnlyCollection<(string Key, ReadOnlyMemory<byte> Value)> batch, Turn turn)
+    {
+        JournalRecord.WriteOwnBatch(record, batch);
+        return Append(turn);
+    }
+
     LogPosition Append(Turn turn)
     {
         At = new LogPosition(At.Value + 1);

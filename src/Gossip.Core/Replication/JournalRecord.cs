@@ -23,6 +23,8 @@ enum JournalKind : byte
     Peer = 6,
     /// <summary>Something that only this node keeps: see <see cref="OwnRecords"/>.</summary>
     Own = 7,
+    /// <summary>Several of those, which a crash must not separate.</summary>
+    OwnBatch = 8,
 }
 
 /// <summary>The log's records as bytes: [kind, ...]. Each can be read, or skipped, without the others.</summary>
@@ -70,6 +72,18 @@ static class JournalRecord
         var writer = Open(into, JournalKind.Own, 2);
         writer.Write(key);
         writer.Write(value.Span);
+        writer.Flush();
+    }
+
+    public static void WriteOwnBatch(WireBuffer into, IReadOnlyCollection<(string Key, ReadOnlyMemory<byte> Value)> batch)
+    {
+        var writer = Open(into, JournalKind.OwnBatch, 1);
+        writer.WriteMapHeader(batch.Count);
+        foreach (var (key, value) in batch)
+        {
+            writer.Write(key);
+            writer.Write(value.Span);
+        }
         writer.Flush();
     }
 

@@ -24,6 +24,15 @@ sealed class OwnRecords(Journal journal, SortedDictionary<string, ReadOnlyMemory
         waiting.Enqueue((journal.Own(key, value, turn), then));
     }
 
+    /// <summary>As <see cref="Keep"/> for each, in order. After a crash, all of them are there or none.</summary>
+    public void KeepAll(IReadOnlyCollection<(string Key, ReadOnlyMemory<byte> Value)> batch, Turn turn)
+    {
+        foreach (var (key, value) in batch)
+            if (value.IsEmpty) held.Remove(key);
+            else held[key] = value;
+        waiting.Enqueue((journal.OwnBatch(batch, turn), null));
+    }
+
     /// <summary>The number that <see cref="KeepNumber"/> stored; 0 for none.</summary>
     public ulong Number(string key) =>
         BinaryPrimitives.TryReadUInt64LittleEndian(held.GetValueOrDefault(key).Span, out var number) ? number : 0;

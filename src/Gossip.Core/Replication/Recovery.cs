@@ -151,6 +151,9 @@ sealed class Recovery(RowTable table, HybridClock clock)
             case JournalKind.Own:
                 ReadOwn(ref reader);
                 break;
+            case JournalKind.OwnBatch:
+                for (var left = reader.ReadMapHeader(); left > 0; left--) ReadOwn(ref reader);
+                break;
             default:
                 throw Codec.Bad("record", "unknown kind"); // of a newer version
         }

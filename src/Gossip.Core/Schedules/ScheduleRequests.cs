@@ -14,6 +14,9 @@ sealed record TriggerSchedule(string Name) : Request;
 
 sealed record ReadSchedule(string Name) : DisklessRequest;
 
+/// <summary>Brings a schedule's progress back from a backup. Progress that the voters have stored since stays, if it is further.</summary>
+sealed record RestoreSchedule(string Name, ScheduleState State) : Request;
+
 /// <summary>The response comes when the end is stored and the lock released, or when that has failed.</summary>
 /// <param name="Error">Null if it returned.</param>
 /// <param name="IsInterrupted">It gave up because it was cancelled, so it must run again.</param>

@@ -36,6 +36,15 @@ sealed record ScheduleState(string Spec, long Settled, ImmutableArray<TickRun> R
     /// <summary>Discards progress that lies in the future, so that the ticks from now on are due.</summary>
     public ScheduleState Rewind(long now) => this with { Settled = now, RewoundFrom = Settled };
 
+    /// <summary>What a restore of this state stores; null if the schedule has run since, and must not repeat those ticks.</summary>
+    /// <param name="present">A schedule that was only declared counts from then, and would skip what was missed since the backup.</param>
+    public ScheduleState? RestoreOver(ScheduleState? present) =>
+        present is null ? this
+        : present is { LastRun: null, Running.IsEmpty: true, Triggers.IsEmpty: true } && present.Spec == Spec ? this
+        : Triggers.Where(at => at > present.LastTrigger).Take(MaxTriggers - present.Triggers.Length).ToArray() is [.., var last] missing
+        ? present with { Triggers = [.. present.Triggers, .. missing], LastTrigger = last }
+        : null;
+
     /// <summary>Records that a host runs a tick: a new one, a triggered one, or one whose earlier run was interrupted.</summary>
     public ScheduleState Start(TickId tick, string host, long token, long now)
     {

@@ -28,8 +28,11 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.ScheduleDue];
 
-    public ReadOnlySpan<Type> Questions =>
-        new[] { typeof(DeclareSchedule), typeof(StopSchedules), typeof(TriggerSchedule), typeof(ReadSchedule), typeof(EndTick) };
+    public ReadOnlySpan<Type> Questions => new[]
+    {
+        typeof(DeclareSchedule), typeof(StopSchedules), typeof(TriggerSchedule), typeof(ReadSchedule), typeof(EndTick),
+        typeof(RestoreSchedule),
+    };
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
@@ -50,6 +53,12 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
                 break;
             case TriggerSchedule trigger:
                 Trigger(id, trigger.Name, turn);
+                break;
+            case RestoreSchedule restore:
+                context.Registers.Update(
+                    ScheduleContext.RegisterOf(restore.Name), (text, _) => restore.State.RestoreOver(ScheduleJson.Read(text))?.Write(), turn,
+                    (result, later) => later.Reply(
+                        id, result.Error is { } error ? new Refused(RefusedBecause.Unavailable, error) : new ScheduleAccepted()));
                 break;
             case ReadSchedule read:
                 turn.Reply(id, Read(read.Name, context.Now(turn)) is { } state ? new ScheduleIs(state) : Unknown(read.Name));

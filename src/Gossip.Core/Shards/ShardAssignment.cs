@@ -1,9 +1,11 @@
+using Gossip.Core.Groups;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Shards;
 
 /// <summary>A live host that declares a shard set, and what it runs of it.</summary>
-readonly record struct ShardHost(NodeId Id, HostedShards Set, bool IsLeaving = false);
+/// <param name="Bid">Null from release 0.2.0.</param>
+readonly record struct ShardHost(NodeId Id, HostedShards Set, bool IsLeaving = false, GroupBid? Bid = null);
 
 /// <summary>
 /// Assigns shards to hosts. Every host gets an equal quota and keeps what it runs up to that quota. The other shards go to the host
@@ -17,6 +19,14 @@ static class ShardAssignment
         hosts.Where(host => !host.IsLeaving).CountBy(host => host.Set.Layout)
             .OrderByDescending(votes => (votes.Value, votes.Key.Count, votes.Key.IsExclusive))
             .Select(votes => (ShardLayout?)votes.Key).FirstOrDefault();
+
+    /// <summary>The hosts with the best bid. While one sends none, all count: it would not know whom the others leave out.</summary>
+    public static ShardHost[] Winners(ShardHost[] hosts)
+    {
+        if (hosts.Length == 0 || Array.Exists(hosts, host => host.Bid is null)) return hosts;
+        var best = hosts.Min(host => host.Bid!.Value.Order);
+        return best.Tier == BidTier.Rejected ? [] : Array.FindAll(hosts, host => host.Bid!.Value.Order == best);
+    }
 
     /// <summary>For each shard, the index of its owner. Takes count x hosts steps.</summary>
     /// <param name="hosts">At least one, all of the same layout, in any order.</param>

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Gossip.Core.Groups;
+using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -13,7 +15,8 @@ namespace Gossip.Core.Shards;
 /// compute the same <see cref="ShardAssignment"/> from that. A host starts a shard only when no live host reports running it, so a
 /// shard that moves ends before it starts again. At rest it sends nothing and sets no timer.
 /// </summary>
-sealed class ShardController(NodeConfig config, IMemberList members, VoterBook voters, Outbox outbox) : INodePart, IMemberObserver
+sealed class ShardController(NodeConfig config, IMemberList members, VoterBook voters, OwnBids bids, Outbox outbox)
+    : INodePart, IMemberObserver
 {
     enum Stage : byte { Idle, Running, Stopping }
 
@@ -30,22 +33,29 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     readonly SortedDictionary<string, OwnSet> own = new(StringComparer.Ordinal);
     readonly SortedDictionary<string, ShardOwners> published = new(StringComparer.Ordinal);
     readonly Dictionary<string, ShardLayout> overruledBy = new(StringComparer.Ordinal); // looked up only
+    readonly SingletonPlacement singletons = new();
     VoterList? plannedVoters;
     Instant? waitsSince;
-    ulong version, timer;
-    bool isSynced, mayStart, isLeaving, isDirty, isPlanDue;
+    ulong version, declaredIn, timer;
+    bool isSynced, mayStart, knowsBids, isLeaving, isDirty, isPlanDue;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.ShardReport, MessageKind.ShardAck];
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.ShardsDue];
-    public ReadOnlySpan<Type> Questions => new[] { typeof(DeclareShards), typeof(ShardEnded) };
+    public ReadOnlySpan<Type> Questions => new[] { typeof(DeclareShards), typeof(DeclareSingletons), typeof(ShardEnded) };
+
+    bool DeclaresAny => !bids.All.IsEmpty;
 
     /// <summary>Long enough to find a relay to a host that runs shards behind a broken link.</summary>
     TimeSpan ExchangeTimeout => config.Timings.SyncWait + (8 * members.Timeout(config.Timings.ProbeInterval));
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
+        string[] unplaced = [.. singletons.Unplaced.Concat(own.Keys.Where(IsRejectedByAll))];
+        if (unplaced.Length > 0 && !isLeaving)
+            problems.Add(new HealthProblem("NoMatchingHost", $"no live host meets the placement options of {string.Join(", ", unplaced)}. "
+                + "Start or label such a host; 'gossip why' shows each host's reason"));
         string[] sets = [.. unownedSince.Where(set => now.Monotonic - set.Value >= ReportAfter).Select(set => set.Key)];
-        if (sets.Length == 0 || isLeaving) return;
+        if (!sets.Except(unplaced).Any() || isLeaving) return;
         var cause = sets.Any(name => own[name].Layout.IsExclusive) && !HasMajority()
             ? "exclusive shards need a majority of the voters. Start the missing hosts"
             : "a handler may be ignoring its stop token, or hosts cannot reach each other. See the logs of the other hosts";
@@ -54,13 +64,30 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
-        if (question is DeclareShards declared)
-            foreach (var (name, layout) in declared.Sets) own.TryAdd(name, new OwnSet(layout, new Stage[layout.Count]));
-        else if (question is ShardEnded ended)
-            own[ended.Name].Shards[ended.Index] = Stage.Idle;
         version++;
+        if (question is ShardEnded ended) own[ended.Name].Shards[ended.Index] = Stage.Idle;
+        else Declare(question);
         isDirty = true;
         turn.Reply(id, new ShardsNoted());
+    }
+
+    void Declare(Request declaration)
+    {
+        if (declaration is DeclareShards shards)
+        {
+            foreach (var (name, layout) in shards.Sets)
+            {
+                own.TryAdd(name, new OwnSet(layout, new Stage[layout.Count]));
+                bids.Declare(LockNames.Shard + name, shards.Rules.GetValueOrDefault(name, GroupRules.None));
+            }
+            (mayStart, waitsSince, declaredIn) = (false, null, version);
+        }
+        foreach (var (name, rules) in (declaration as DeclareSingletons)?.Singletons ?? [])
+        {
+            singletons.Declare(name);
+            bids.Declare(LockNames.Singleton + name, rules);
+        }
+        bids.Update();
     }
 
     public void OnMessage(in Message message, Turn turn)
@@ -70,7 +97,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         else
         {
             reports.Receive(message.Sender, Codec.Read<ShardAck>(message.Body));
-            isDirty |= !mayStart && isSynced && reports.AreExchanged();
+            isDirty |= !mayStart && isSynced && reports.AreExchanged(declaredIn);
         }
     }
 
@@ -89,7 +116,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
 
     public void OnStop(Turn turn)
     {
-        if (own.Count > 0 && !isLeaving) version++;
+        if (DeclaresAny && !isLeaving) version++;
         isLeaving = isDirty = true;
     }
 
@@ -97,7 +124,8 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
 
     public void OnSettled(Turn turn)
     {
-        if (own.Count == 0 && reports.IsEmpty && published.Count == 0) return;
+        if (!DeclaresAny && reports.IsEmpty && published.Count == 0) return;
+        if (bids.Update()) (version, isDirty) = (version + 1, true);
         if (isPlanDue || !isDirty && ReferenceEquals(plannedVoters, voters.List)) return;
         isDirty = isPlanDue = true;
         turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), BatchDelay);
@@ -106,15 +134,16 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     public void OnTimer(NodeTimer due, Turn turn)
     {
         if (due.Epoch != timer) return;
-        var isWaiting = own.Count > 0 && isSynced && !mayStart;
+        var isWaiting = DeclaresAny && isSynced && !mayStart;
         if (isWaiting)
         {
             waitsSince ??= turn.Monotonic;
-            isDirty |= mayStart = reports.AreExchanged() || turn.Monotonic - waitsSince.Value >= ExchangeTimeout;
+            isDirty |= mayStart = reports.AreExchanged(declaredIn) || turn.Monotonic - waitsSince.Value >= ExchangeTimeout;
+            knowsBids |= mayStart;
         }
         if (isDirty) Plan(turn);
         isDirty = isPlanDue = false;
-        if (own.Count > 0 && reports.Send(OwnReport(), turn) || isWaiting && !mayStart)
+        if (DeclaresAny && reports.Send(OwnReport(), turn) || isWaiting && !mayStart)
             turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), members.Timeout(config.Timings.GossipInterval));
     }
 
@@ -127,9 +156,24 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
             .Select(host => (Node: members.NameOf(host.Id), Enumerable.Range(0, layout.Count).Where(host.Set.Runs).ToArray()))
         select new ShardSetInfo(set.Key, layout, [.. hosts.OrderBy(host => host.Node, StringComparer.Ordinal)]);
 
+    /// <summary>The latest report of each live host that has sent one, this host's among them.</summary>
+    public List<(Member Host, ShardReport Report)> Reports()
+    {
+        List<(Member, ShardReport)> all = [];
+        foreach (var member in members.Live)
+            if ((member.Id == members.Self ? OwnReport() : reports.Of(member)) is { } report) all.Add((member, report));
+        return all;
+    }
+
+    bool IsRejectedByAll(string set) => mayStart && Reports().TrueForAll(one =>
+        !one.Report.Sets.Any(hosted => hosted.Name == set)
+        || one.Report.Bids.GetValueOrDefault(LockNames.Shard + set).Tier == BidTier.Rejected);
+
     void Plan(Turn turn)
     {
         plannedVoters = voters.List;
+        if (isSynced)
+            singletons.Plan(bids, [.. Reports().Select(one => one.Report).Where(report => !report.IsLeaving)], knowsBids, turn);
         foreach (var (name, hosts) in HostsByName()) PlanSet(name, hosts, turn);
     }
 
@@ -137,15 +181,15 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     {
         var hostsByName = new SortedDictionary<string, List<ShardHost>>(StringComparer.Ordinal);
         foreach (var name in published.Keys.Concat(own.Keys)) hostsByName[name] = [];
-        foreach (var member in members.Live)
-        {
-            if ((member.Id == members.Self ? OwnReport() : reports.Of(member)) is not { } report) continue;
+        foreach (var (member, report) in Reports())
             foreach (var set in report.Sets)
             {
                 hostsByName.TryAdd(set.Name, []);
-                hostsByName[set.Name].Add(new ShardHost(member.Id, set, report.IsLeaving));
+                GroupBid? bid = member.Supports(Protocol.Groups) && report.Bids.TryGetValue(LockNames.Shard + set.Name, out var sent)
+                    ? sent
+                    : null;
+                hostsByName[set.Name].Add(new ShardHost(member.Id, set, report.IsLeaving, bid));
             }
-        }
         return hostsByName;
     }
 
@@ -154,7 +198,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         var layout = ShardAssignment.ChooseLayout(hosts);
         ShardHost[] takers = layout?.IsExclusive == true && !HasMajority()
             ? []
-            : [.. hosts.Where(host => !host.IsLeaving && host.Set.Layout == layout)];
+            : ShardAssignment.Winners([.. hosts.Where(host => !host.IsLeaving && host.Set.Layout == layout)]);
         NodeId[] owners = takers.Length == 0 ? [] : [.. ShardAssignment.Assign(takers).Select(at => takers[at].Id)];
         Publish(name, layout?.Count ?? 0, owners, takers, turn);
         if (!own.TryGetValue(name, out var set)) return;
@@ -214,7 +258,10 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     }
 
     ShardReport OwnReport() =>
-        new(outbox.Boot, version, isLeaving, [.. own.Select(set => new HostedShards(set.Key, set.Value.Layout, BitsOf(set.Value.Shards)))]);
+        new(outbox.Boot, version, isLeaving, [.. own.Select(set => new HostedShards(set.Key, set.Value.Layout, BitsOf(set.Value.Shards)))])
+        {
+            Bids = bids.All,
+        };
 
     static ImmutableArray<byte> BitsOf(Stage[] shards)
     {

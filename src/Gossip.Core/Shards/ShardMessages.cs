@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Core.Groups;
 using Gossip.Core.Wire;
 using MessagePack;
 
@@ -29,7 +30,16 @@ readonly record struct HostedShards(string Name, ShardLayout Layout, ImmutableAr
 /// <param name="IsLeaving">The host wants no shards, though it may still run some.</param>
 sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableArray<HostedShards> Sets) : IWireMessage<ShardReport>
 {
-    const int Fields = 4, SetFields = 4;
+    /// <summary>At 240 bytes each, they fit a frame.</summary>
+    public const int MaxBids = 4096;
+
+    public static readonly ImmutableSortedDictionary<string, GroupBid> NoBids =
+        ImmutableSortedDictionary.Create<string, GroupBid>(StringComparer.Ordinal);
+
+    const int Fields = 4, SetFields = 4, BidFields = 4, GroupBytes = 80;
+
+    /// <summary>See <see cref="OwnBids.All"/>. Release 0.2.0 sends none.</summary>
+    public ImmutableSortedDictionary<string, GroupBid> Bids { get; init; } = NoBids;
 
     public static MessageKind Kind => MessageKind.ShardReport;
 
@@ -37,7 +47,7 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
 
     public static void Write(ref MessagePackWriter writer, in ShardReport message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Boot);
         writer.Write(message.Version);
         writer.Write(message.IsLeaving);
@@ -50,6 +60,15 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
             writer.Write(set.Layout.IsExclusive);
             writer.Write(set.Running.AsSpan());
         }
+        writer.WriteArrayHeader(message.Bids.Count);
+        foreach (var (group, bid) in message.Bids)
+        {
+            writer.WriteArrayHeader(BidFields);
+            writer.Write(group);
+            writer.Write((byte)bid.Tier);
+            writer.Write(bid.Penalty);
+            Codec.WriteText(ref writer, bid.Why, Limits.Why);
+        }
     }
 
     public static ShardReport Read(ref MessagePackReader reader)
@@ -59,8 +78,23 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
         var sets = new HostedShards[Codec.ReadCount(ref reader, ShardLayout.MaxSets, "shardReport.sets")];
         for (var i = 0; i < sets.Length; i++) sets[i] = ReadSet(ref reader);
         if (sets.DistinctBy(set => set.Name).Count() < sets.Length) throw Codec.Bad("shardReport.sets", "has a name twice");
-        Codec.SkipRest(ref reader, fields - Fields);
-        return new ShardReport(boot, version, isLeaving, [.. sets]);
+        var bids = fields > Fields ? ReadBids(ref reader) : NoBids;
+        Codec.SkipRest(ref reader, fields - Fields - 1);
+        return new ShardReport(boot, version, isLeaving, [.. sets]) { Bids = bids };
+    }
+
+    static ImmutableSortedDictionary<string, GroupBid> ReadBids(ref MessagePackReader reader)
+    {
+        var bids = NoBids.ToBuilder();
+        for (var left = Codec.ReadCount(ref reader, MaxBids, "shardReport.bids"); left > 0; left--)
+        {
+            var fields = Codec.ReadArray(ref reader, BidFields, "shardReport.bid");
+            bids[Codec.ReadText(ref reader, GroupBytes, "shardReport.group")] = new GroupBid(
+                (BidTier)Codec.ReadUpTo(ref reader, (ulong)BidTier.Rejected, "shardReport.tier"), reader.ReadUInt16(),
+                Codec.ReadText(ref reader, Limits.Why, "shardReport.why"));
+            Codec.SkipRest(ref reader, fields - BidFields);
+        }
+        return bids.ToImmutable();
     }
 
     static HostedShards ReadSet(ref MessagePackReader reader)

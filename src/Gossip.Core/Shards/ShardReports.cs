@@ -58,10 +58,12 @@ sealed class ShardReports(IMemberList members, Outbox outbox)
     }
 
     /// <summary>Whether every member knows of this host's sets, and this host knows what each ran when it learned of them.</summary>
-    public bool AreExchanged()
+    /// <param name="declaredIn">The first version of this host's report that has them.</param>
+    public bool AreExchanged(ulong declaredIn)
     {
         foreach (var member in members.Live)
-            if (IsPeer(member) && !(AckOf(member)?.OwnVersion <= (Of(member)?.Version ?? 0))) return false;
+            if (IsPeer(member) && !(AckOf(member) is { } ack && ack.Version >= declaredIn && ack.OwnVersion <= (Of(member)?.Version ?? 0)))
+                return false;
         return true;
     }
 

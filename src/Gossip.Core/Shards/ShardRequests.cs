@@ -1,16 +1,27 @@
 using System.Collections.Immutable;
+using Gossip.Core.Groups;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Shards;
 
 /// <summary>The host app's shard sets. Sent once, when the app is ready to run them.</summary>
-sealed record DeclareShards(ImmutableArray<(string Name, ShardLayout Layout)> Sets) : DisklessRequest;
+sealed record DeclareShards(ImmutableArray<(string Name, ShardLayout Layout)> Sets) : DisklessRequest
+{
+    /// <summary>By name, of the sets that have any.</summary>
+    public ImmutableDictionary<string, GroupRules> Rules { get; init; } = [];
+}
+
+/// <summary>The host app's singletons. Each waits for a <see cref="SingletonPlaced"/>.</summary>
+sealed record DeclareSingletons(ImmutableArray<(string Name, GroupRules Rules)> Singletons) : DisklessRequest;
+
+/// <summary>Whether this host may contend for the singleton's lock from now on. If not, it must give it up.</summary>
+sealed record SingletonPlaced(string Name, bool MayRun) : HostEvent;
 
 /// <summary>The handler that a <see cref="StopShard"/> was for has ended.</summary>
 sealed record ShardEnded(string Name, int Index) : DisklessRequest;
 
-/// <summary>The reply to both requests.</summary>
+/// <summary>The reply to these requests.</summary>
 sealed record ShardsNoted : Reply;
 
 /// <summary>Run this shard's handler until <see cref="StopShard"/>.</summary>

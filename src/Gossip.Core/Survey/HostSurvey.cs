@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Core.Groups;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -23,6 +24,8 @@ sealed record HostsSurveyed(
     ImmutableDictionary<string, ScheduleState> Schedules, ImmutableArray<ShardSetInfo> Shards, string? WhyNoMajority) : Reply
 {
     public static readonly HostsSurveyed None = new(ImmutableSortedDictionary<string, HostReport>.Empty, [], [], [], null);
+
+    public ImmutableArray<GroupInfo> Groups { get; init; } = [];
 }
 
 /// <summary>
@@ -33,8 +36,8 @@ sealed record HostsSurveyed(
 /// Inputs: <see cref="SurveyHosts"/>, the timer SurveyDue. Inputs and outputs: <see cref="HostQuery"/>, <see cref="HostReport"/>.
 /// </remarks>
 sealed class HostSurvey(
-    IMemberList members, LockPeers peers, HostLocks locks, Scheduler scheduler, ShardController shards, QueueRouter queues, Outbox outbox)
-    : INodePart
+    IMemberList members, LockPeers peers, HostLocks locks, Scheduler scheduler, ShardController shards, QueueRouter queues,
+    GroupPlacements groups, Outbox outbox) : INodePart
 {
     /// <summary>Responses to more at once could overflow the socket's buffer. Six rounds reach 1,536 nodes.</summary>
     const int QueriesPerRound = 256, Rounds = 6;
@@ -105,7 +108,10 @@ sealed class HostSurvey(
         var needsVoters = sets.Any(set => set.Layout.IsExclusive) || reports.Values.Any(one => one.Locks.Length + one.Schedules.Length > 0);
         turn.Reply(survey.Request, new HostsSurveyed(
             reports, [.. survey.Awaited.Select(members.NameOf).Order(StringComparer.Ordinal)], scheduler.ListStored(), sets,
-            needsVoters && !peers.HasMajority ? peers.WhyNoDecision() : null));
+            needsVoters && !peers.HasMajority ? peers.WhyNoDecision() : null)
+        {
+            Groups = groups.List(reports),
+        });
     }
 
     HostReport Report(ulong number, Turn turn)

@@ -35,7 +35,14 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
 
     public static ObjectName NameOf(string node) => new(NodeKind.Kind, "", node);
 
-    public void Forget(NodeId node) => settings.Remove(node);
+    /// <summary>Grows whenever the settings of a node may have changed.</summary>
+    public ulong SettingsChanges { get; private set; }
+
+    public void Forget(NodeId node)
+    {
+        settings.Remove(node);
+        SettingsChanges++;
+    }
 
     public NodeSettings SettingsOf(NodeId node)
     {

@@ -40,6 +40,12 @@ enum NodeTimerKind : byte
     SurveyDue,
     // Links
     LinkRound, LinkIdleCheck, TunnelDue,
+
+    /// <summary>To renew all leases of this node.</summary>
+    LeaseDue,
+
+    /// <summary>To send what has changed in durable state, and to repeat requests.</summary>
+    StateDue,
 }
 
 /// <summary>

@@ -18,6 +18,7 @@ enum MessageKind : byte
     EvictionAsk = 60, EvictionReply = 61,
     // Singletons
     LeaseAsk = 70, LeaseReply = 71, LeaseEnd = 72, VoteAsk = 73, VoteReply = 74, GrantPull = 75, GrantPage = 76, ListFounded = 77,
+    LeaseRenewal = 78, LeaseRenewed = 79,
     // Registers
     RegisterAsk = 80, RegisterReply = 81, RegisterPull = 82, RegisterPage = 83,
     // Order of writes
@@ -40,4 +41,7 @@ enum MessageKind : byte
 
     // Links: 160 to 169
     LinkProbe = 160, Relayed = 161, Fragment = 162, FragmentAck = 163,
+
+    // Durable state
+    StateRequest = 170, StateResponse = 171,
 }

@@ -4,6 +4,7 @@ using Gossip.Node.Queues;
 using Gossip.Node.Schedules;
 using Gossip.Node.Shards;
 using Gossip.Node.Singletons;
+using Gossip.Node.State;
 
 namespace Gossip.Node.Features;
 
@@ -16,14 +17,15 @@ sealed class HostFeatures
     public HostFeatures(FeatureContext context)
     {
         this.context = context;
-        var locks = new LockFeature(context);
+        var (locks, state) = (new LockFeature(context), new StateFeature(context));
         all =
         [
             locks,
-            new SingletonFeature(context, locks),
+            state,
+            new SingletonFeature(context, locks, state),
             new ScheduleFeature(context),
             new QueueFeature(context),
-            new ShardFeature(context, locks),
+            new ShardFeature(context, locks, state),
         ];
         context.Loop.Signalled = OnEvent;
     }
@@ -41,13 +43,13 @@ sealed class HostFeatures
         foreach (var feature in all) feature.BeginStop();
     }
 
-    /// <summary>A quarter of LeaveWithin is kept for the node to leave. Only items that would be lost may take longer.</summary>
+    /// <summary>A quarter of LeaveWithin is kept for the node to leave. Only data that would be lost may take longer.</summary>
     public async Task StopAsync(CancellationToken hurry)
     {
         using var timeout = new CancellationTokenSource(context.Options.LeaveWithin * 0.75, context.App.Time);
         using var link = hurry.Register(timeout.Cancel);
         await Task.WhenAll(all.Select(feature => feature.StopAsync(timeout.Token)));
-        await Get<QueueFeature>().Handover.FinishAsync(hurry);
+        await Task.WhenAll(Get<QueueFeature>().Handover.FinishAsync(hurry), Get<StateFeature>().HandOverAsync(hurry));
     }
 
     void OnEvent(HostEvent hostEvent)

@@ -214,7 +214,7 @@ public sealed class GossipOptions
 
     internal IDictionary<string, Workload> Workloads { get; } = new SortedDictionary<string, Workload>(StringComparer.Ordinal);
 
-    internal SortedDictionary<string, Func<SingletonContext, CancellationToken, Task>> Singletons { get; } = new(StringComparer.Ordinal);
+    internal SortedDictionary<string, Node.Singletons.Singleton> Singletons { get; } = new(StringComparer.Ordinal);
 
     internal SortedDictionary<string, Schedule> Schedules { get; } = new(StringComparer.Ordinal);
 

@@ -61,8 +61,7 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
                 yield return $"Resources: {group.Free.Length} devices {group.Kind} {group.Model}: "
                     + $"kinds are {string.Join(", ", Devices.Kinds)}, "
                     + $"a model has 1 to {Limits.Label} bytes, at most {Devices.InGroupMost} devices per model";
-        foreach (var singleton in options.Singletons.Keys.Where(one => !NameGrammar.IsDnsLabel(one)))
-            yield return $"Singletons: '{singleton}' is not a DNS label (a-z, 0-9 and '-')";
+        foreach (var error in Singletons.Singleton.Errors(options.Singletons.Values)) yield return error;
         foreach (var schedule in options.Schedules.Values)
             if (schedule.Error() is { } error) yield return $"Schedules: '{schedule.Name}': {error}";
         foreach (var error in options.Queues.Errors()) yield return error;

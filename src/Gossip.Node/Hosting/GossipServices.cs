@@ -31,6 +31,7 @@ public static class GossipServices
         services.TryAddSingleton<IGossipLocks, GossipLocks>();
         services.TryAddSingleton<IGossipSchedules, GossipSchedules>();
         services.TryAddSingleton<IGossipQueues, GossipQueues>();
+        services.TryAddSingleton<IGossipBackup, Gossip.Node.Backup.GossipBackup>();
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IHostedService, GossipNode>(
                 provider => provider.GetRequiredService<GossipNode>().OnHostStarting()));

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Gossip.Core.Locks;
 using Gossip.Core.Ports;
+using Gossip.Core.State;
 using Gossip.Node.Features;
 using Gossip.Node.Metrics;
 using Microsoft.Extensions.Logging;
@@ -97,6 +98,9 @@ sealed partial class LockFeature : IHostFeature
 
     public void OnEvent(HostEvent hostEvent)
     {
+        if (hostEvent is StateTaken taken)
+            open.Values.FirstOrDefault(one => one.Outcome.Task is { IsCompletedSuccessfully: true, Result.Token: var token }
+                && token == taken.Token && FullName(one.Scope, one.Name) == taken.Group)?.Lose(context.App);
         if (hostEvent is not LockChanged change || !open.TryGetValue(change.Id, out var held)) return;
         if (change.Status != LockStatus.Lost)
         {
@@ -127,7 +131,7 @@ sealed partial class LockFeature : IHostFeature
         }
     }
 
-    static string FullName(LockScope scope, string name) =>
+    public static string FullName(LockScope scope, string name) =>
         scope switch { LockScope.Singleton => LockNames.Singleton, LockScope.Shard => LockNames.Shard, _ => LockNames.Lock } + name;
 
     static OperationCanceledException Stopped() => new("The node has stopped.");

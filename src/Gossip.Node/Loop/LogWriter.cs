@@ -164,7 +164,7 @@ sealed class LogWriter
         {
             store.Compact(whole.Span);
             meter.StoreCompacted();
-            compactFrom = compactAt;
+            compactFrom = Math.Max(compactAt, 2L * whole.Length); // Or a large snapshot would be written more than the changes.
             return true;
         }
         catch (DiskFull)

@@ -21,12 +21,13 @@ sealed class GossipJob<TResult>(QueueFeature feature, string queue, string id, D
         (await CallAsync(QueueOperation.Cancel, cancel).ConfigureAwait(false)).Result.Status == QueueStatus.Done;
 
     async Task<ReadOnlyMemory<byte>> WatchAsync(CancellationToken cancel) =>
-        (await CallAsync(QueueOperation.Watch, cancel).ConfigureAwait(false)).Result.Items switch
+        (await CallAsync(QueueOperation.Watch, cancel).ConfigureAwait(false)).Result switch
         {
-            [{ State: ItemState.Succeeded } item] => item.Body,
-            [{ State: ItemState.Dead } item] => throw Error(QueueError.Failed, $"is a dead letter: {item.Error}"),
-            [{ State: ItemState.Deleted }] => throw Error(QueueError.Failed, "was a dead letter, and has been deleted"),
-            [{ State: ItemState.Cancelled }] => throw Error(QueueError.Cancelled, "was cancelled"),
+            { Status: QueueStatus.Lost } => throw Error(QueueError.Lost, "is on no live host. Enqueue it again, or start the hosts that had it"),
+            { Items: [{ State: ItemState.Succeeded } item] } => item.Body,
+            { Items: [{ State: ItemState.Dead } item] } => throw Error(QueueError.Failed, $"is a dead letter: {item.Error}"),
+            { Items: [{ State: ItemState.Deleted }] } => throw Error(QueueError.Failed, "was a dead letter, and has been deleted"),
+            { Items: [{ State: ItemState.Cancelled }] } => throw Error(QueueError.Cancelled, "was cancelled"),
             _ => throw Error(QueueError.Expired, "has finished, but its outcome is no longer kept. Ask sooner, or raise Retention"),
         };
 

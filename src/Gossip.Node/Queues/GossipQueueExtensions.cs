@@ -63,8 +63,8 @@ public static class GossipQueueExtensions
             configure);
 
     /// <summary>
-    /// Sets how items and results are serialized. An app that is trimmed or compiled ahead of time passes the <c>Options</c> of its
-    /// <c>JsonSerializerContext</c>. Strings, common numbers and GUIDs work without.
+    /// Sets how items, results and durable state are serialized. An app that is trimmed or compiled ahead of time passes the
+    /// <c>Options</c> of its <c>JsonSerializerContext</c>. Strings, common numbers and GUIDs work without.
     /// </summary>
     public static GossipOptions UseQueueJson(this GossipOptions gossip, JsonSerializerOptions json)
     {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Templates;
 
@@ -47,7 +46,7 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
                 throw new QueueException(QueueError.TooLarge, $"queue {queue}: the item takes {call.Body.Length} bytes as JSON, and the "
                     + $"limit is {QueueLimits.BodyBytes} (256 KiB). Store it elsewhere and enqueue a key");
             var (id, result) = await feature.CallAsync(queue, call, cancel).ConfigureAwait(false);
-            if (result.Status is not (QueueStatus.Done or QueueStatus.Duplicate)) throw Full(queue, result);
+            if (result.Status is not (QueueStatus.Done or QueueStatus.Duplicate)) throw Rejection(queue, result);
             if (result.Status == QueueStatus.Done) feature.Metrics.Enqueued(queue);
             activity?.SetTag("gossip.item", id);
             return new GossipJob<TResult>(feature, queue, id, result.Key, result.Status == QueueStatus.Duplicate);
@@ -71,14 +70,13 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     public async IAsyncEnumerable<DeadLetter> GetDeadLettersAsync(string queue, [EnumeratorCancellation] CancellationToken cancel = default)
     {
         var feature = await FeatureAsync(queue, cancel).ConfigureAwait(false);
-        for (var after = Dot.None; ;)
+        for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
         {
-            var reply = await feature.CallAsync(queue, QueueCall.Of(QueueOperation.ListDead, "", after), cancel).ConfigureAwait(false);
-            if (reply.Result.Items is not [.., var last] page) yield break;
-            foreach (var item in page)
+            var page = (await feature.CallAsync(queue, cursor.Call(QueueOperation.ListDead), cancel).ConfigureAwait(false)).Result;
+            foreach (var item in page.Items)
                 yield return new DeadLetter(
                     item.Id, Encoding.UTF8.GetString(item.Body.Span), item.Failures, item.Error, item.Since.ToDateTimeOffset());
-            after = last.Key;
+            next = cursor.Next(page);
         }
     }
 
@@ -108,10 +106,15 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
             throw new ArgumentException($"an id may take {QueueLimits.IdBytes} bytes of UTF-8. Use a hash of a longer one", nameof(id));
     }
 
+    public static QueueException Rejection(string queue, QueueResult result) => result.Status != QueueStatus.TooFewCopies
+        ? Full(queue, result)
+        : new(QueueError.Unavailable, $"queue {queue}: fewer than {result.Limit} hosts can store its items (MinCopies). "
+            + "Start more hosts that meet its placement options, and repeat the call with the same id");
+
     static QueueException Full(string queue, QueueResult result) => new(QueueError.Full, $"queue {queue} is full: " + result.Status switch
     {
         QueueStatus.TooManyItems => $"its backlog is at the limit of {result.Limit} items (MaxBacklog)",
-        QueueStatus.QueueTooLarge => $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB",
-        _ => $"the queues on its host are at the limit of {QueueLimits.HostBytes >> 20} MiB",
+        QueueStatus.QueueTooLarge => $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB, which holds until all hosts are upgraded",
+        _ => $"the queues on its host have {QueueLimits.HostBytes >> 20} MiB in memory that cannot go to its disk",
     } + ". Retry later, run more handlers, or delete dead letters");
 }

@@ -9,7 +9,7 @@ public enum QueueError
     /// <summary>The backlog is at one of its limits. Nothing was stored.</summary>
     Full,
 
-    /// <summary>No response came, or this host has stopped. The call may have taken effect.</summary>
+    /// <summary>No response came, this host has stopped, or there are fewer hosts than <c>MinCopies</c>. The call may have taken effect.</summary>
     Unavailable,
 
     /// <summary>The item has used up its attempts.</summary>
@@ -20,6 +20,9 @@ public enum QueueError
 
     /// <summary>The item has finished, and its outcome is no longer kept.</summary>
     Expired,
+
+    /// <summary>No live host has the item. It runs only if a host that had it returns with its disk.</summary>
+    Lost,
 }
 
 /// <summary>A call on a queue or a job failed.</summary>

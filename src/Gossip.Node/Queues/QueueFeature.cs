@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Core.Ports;
 using Gossip.Core.Queues;
 using Gossip.Node.Features;
@@ -10,6 +11,9 @@ sealed class QueueFeature : IHostFeature
     readonly FeatureContext context;
     readonly Lazy<QueueJson> json;
     readonly Dictionary<string, QueueRunner> runners;
+
+    /// <summary>By queue: until its options are stored, an item would be placed by the defaults.</summary>
+    readonly ConcurrentDictionary<string, Task> declared = new(StringComparer.Ordinal);
     volatile bool hasEnded;
     int watches;
 
@@ -36,6 +40,12 @@ sealed class QueueFeature : IHostFeature
     public void Start()
     {
         foreach (var runner in runners.Values) runner.Serve();
+        foreach (var (queue, handler) in context.Options.Queues.Handlers)
+        {
+            var spec = handler.Options.ToSpec();
+            var stored = context.App.Run(() => QueueDeclarer.DeclareAsync(queue, spec, context));
+            if (!spec.Matches(QueueSpec.Default)) declared[queue] = stored;
+        }
     }
 
     public void OnEvent(HostEvent hostEvent)
@@ -82,8 +92,14 @@ sealed class QueueFeature : IHostFeature
         if (call.Operation == QueueOperation.Watch) Interlocked.Increment(ref watches);
         try
         {
+            if (declared.TryGetValue(queue, out var stored))
+                await stored.WaitAsync(QueueClient.Timeout, context.App.Time, cancel).ConfigureAwait(false);
             var reply = await context.Loop.AskAsync(request, cancel).ConfigureAwait(false);
             return reply as QueueReply ?? throw new QueueException(QueueError.Unavailable, $"queue {queue}: {((Refused)reply).Message}");
+        }
+        catch (TimeoutException)
+        {
+            throw new QueueException(QueueError.Unavailable, $"queue {queue}: its options are not stored yet. Check this host's network and disk");
         }
         catch (OperationCanceledException)
         {

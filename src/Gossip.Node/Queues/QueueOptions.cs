@@ -2,8 +2,11 @@ using Gossip.Core.Queues;
 
 namespace Gossip;
 
-/// <summary>How a queue is run. Give every host the same values, except for <see cref="Concurrency"/>.</summary>
-public sealed class QueueOptions
+/// <summary>
+/// How a queue is run and stored. Give every host the same values, except for <see cref="Concurrency"/>. The placement options choose the
+/// hosts that store it; every host with the handler runs its items.
+/// </summary>
+public sealed class QueueOptions : PlacementOptions
 {
     /// <summary>How many items this host runs at a time, from 1 to 1,024. Default: 16.</summary>
     public int Concurrency { get; set; } = 16;
@@ -18,7 +21,7 @@ public sealed class QueueOptions
     public TimeSpan MaxRetryDelay { get; set; } = TimeSpan.FromMilliseconds(QueuePolicy.Default.MaxRetryDelay);
 
     /// <summary>
-    /// With so many waiting items, running items and dead letters, an enqueue fails. At most 1,000,000. Default: 100,000.
+    /// With so many waiting items, running items and dead letters, an enqueue fails. At most 10,000,000. Default: 100,000.
     /// </summary>
     public int MaxBacklog { get; set; } = QueuePolicy.Default.MaxBacklog;
 
@@ -27,6 +30,20 @@ public sealed class QueueOptions
     /// oldest go earlier. Default: 1 hour.
     /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromMilliseconds(QueuePolicy.Default.Retention);
+
+    /// <summary>
+    /// Over how many owners the items are spread, from 1 to 64. It can be changed at any time. With more than one, a queue can outgrow a
+    /// host, but <see cref="MaxBacklog"/> is no longer exact. Default: 1.
+    /// </summary>
+    public int Shards { get; set; } = QueueSpec.Default.Shards;
+
+    /// <summary>How many hosts store each item before its enqueue returns, if there are so many. From 1 to 5. Default: 2.</summary>
+    public int Copies { get; set; } = QueueSpec.Default.Copies;
+
+    /// <summary>An enqueue fails while fewer hosts can store the item. From 1 to <see cref="Copies"/>. Default: 1.</summary>
+    public int MinCopies { get; set; } = QueueSpec.Default.MinCopies;
+
+    internal QueueSpec ToSpec() => new(Shards, Copies, MinCopies, ToRules());
 
     internal QueuePolicy ToPolicy() => new(
         MaxAttempts, QueueCodec.Milliseconds(RetryDelay), QueueCodec.Milliseconds(RetryDelay > MaxRetryDelay ? RetryDelay : MaxRetryDelay),
@@ -41,6 +58,10 @@ public sealed class QueueOptions
         if (MaxRetryDelay < TimeSpan.Zero) yield return $"MaxRetryDelay: {MaxRetryDelay} must not be negative";
         if (MaxBacklog is < 1 or > QueueLimits.MaxBacklog)
             yield return $"MaxBacklog: {MaxBacklog} must be from 1 to {QueueLimits.MaxBacklog}";
+        if (Shards is < 1 or > QueueSlots.Total) yield return $"Shards: {Shards} must be from 1 to {QueueSlots.Total}";
+        if (Copies is < 1 or > QueueSpec.MaxCopies) yield return $"Copies: {Copies} must be from 1 to {QueueSpec.MaxCopies}";
+        else if (MinCopies < 1 || MinCopies > Copies) yield return $"MinCopies: {MinCopies} must be from 1 to Copies, which is {Copies}";
+        foreach (var error in PlacementErrors()) yield return error;
         // An enqueue is repeated for up to 30 s, and only the remembered id keeps it from being stored twice.
         if (Retention < TimeSpan.FromMinutes(1)) yield return $"Retention: {Retention} must be at least one minute";
     }

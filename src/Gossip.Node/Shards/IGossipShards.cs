@@ -28,8 +28,8 @@ public interface IShard
     Task RunAsync(ShardContext shard, CancellationToken stop);
 }
 
-/// <summary>How a shard set runs.</summary>
-public sealed class ShardOptions
+/// <summary>How and where a shard set runs.</summary>
+public sealed class ShardOptions : PlacementOptions
 {
     /// <summary>
     /// Each shard runs only while its host holds a lock on it, and gets a <see cref="ShardContext.FencingToken"/>. In a partition, only
@@ -64,6 +64,12 @@ public sealed record ShardContext
 
     /// <summary>Of the category <c>Gossip.Shard.NAME</c>.</summary>
     public required ILogger Logger { get; init; }
+
+    /// <summary>
+    /// What the shard keeps from run to run, if the set is <see cref="ShardOptions.Exclusive"/>. It belongs to the index, whatever the
+    /// count. In a context that a test creates, it starts empty and is kept in memory.
+    /// </summary>
+    public IDurableState State { get; init; } = Gossip.Node.State.DurableState.InMemory();
 
     /// <summary>Whether the key belongs to this shard.</summary>
     public bool Contains(string key) => IndexOf(key, Count) == Index;

@@ -1,14 +1,16 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using Gossip.Core.Ports;
 using Gossip.Core.Shards;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
+using Gossip.Node.State;
 
 namespace Gossip.Node.Shards;
 
 /// <summary>Starts and stops shard handlers as the node's <see cref="ShardController"/> decides, and keeps its tables of owners.</summary>
-sealed class ShardFeature(FeatureContext context, LockFeature locks) : IHostFeature
+sealed class ShardFeature(FeatureContext context, LockFeature locks, StateFeature state) : IHostFeature
 {
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
@@ -26,7 +28,10 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks) : IHostFeat
         _ = context.App.Run(async () =>
         {
             await context.App.Ready; // Others keep the shards until this host can run them.
-            await RequestAsync(new DeclareShards([.. sets.Select(set => (set.Name, new ShardLayout(set.Count, set.Options.Exclusive)))]));
+            await RequestAsync(new DeclareShards([.. sets.Select(set => (set.Name, new ShardLayout(set.Count, set.Options.Exclusive)))])
+            {
+                Rules = sets.ToImmutableDictionary(set => set.Name, set => set.Options.ToRules()),
+            });
         });
     }
 
@@ -41,7 +46,7 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks) : IHostFeat
                 owners[table.Name] = table;
                 break;
             case StartShard start:
-                var run = new ShardRun(context, locks, context.Options.ShardSets[start.Name], start.Index);
+                var run = new ShardRun(context, locks, state, context.Options.ShardSets[start.Name], start.Index);
                 runs[(start.Name, start.Index)] = (run, context.App.Run(async () =>
                 {
                     await run.RunAsync(stopping.Token);

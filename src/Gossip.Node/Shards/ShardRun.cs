@@ -2,13 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
+using Gossip.Node.State;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Shards;
 
 /// <summary>Keeps one shard's handler running, under its lock if the set is exclusive, for as long as this host owns the shard.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and Stop may come at any time.")]
-sealed partial class ShardRun(FeatureContext context, LockFeature locks, ShardSet set, int index)
+sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFeature state, ShardSet set, int index)
 {
     readonly CancellationTokenSource moved = new();
     readonly ILogger logger = context.App.LoggerOf($"Gossip.Shard.{set.Name}");
@@ -28,7 +29,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, ShardSe
                 var name = string.Create(CultureInfo.InvariantCulture, $"{set.Name}/{index}");
                 await using var held = set.Options.Exclusive ? await locks.AcquireAsync(LockScope.Shard, name, owned.Token) : null;
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(owned.Token, held?.Lost ?? default);
-                await RestartUntilAsync(held?.FencingToken ?? 0, stop.Token);
+                await RestartUntilAsync(held, stop.Token);
             }
             catch (OperationCanceledException)
             {
@@ -41,7 +42,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, ShardSe
             }
     }
 
-    async Task RestartUntilAsync(long fencingToken, CancellationToken stop)
+    async Task RestartUntilAsync(IGossipLock? held, CancellationToken stop)
     {
         var time = context.App.Time;
         var restart = new RestartDelay(time);
@@ -49,7 +50,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, ShardSe
         {
             var started = time.GetTimestamp();
             // Its own task, so that even a handler which blocks its thread can be abandoned.
-            var handler = context.App.Run(() => CallAsync(fencingToken, stop));
+            var handler = context.App.Run(() => CallAsync(held, stop));
             await handler.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await handler.WaitAsync(set.Options.StopWithin, time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -58,7 +59,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, ShardSe
         }
     }
 
-    async Task CallAsync(long fencingToken, CancellationToken stop)
+    async Task CallAsync(IGossipLock? held, CancellationToken stop)
     {
         var hasFailed = false;
         try
@@ -73,10 +74,11 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, ShardSe
                     Name = set.Name,
                     Index = index,
                     Count = set.Count,
-                    FencingToken = fencingToken,
+                    FencingToken = held?.FencingToken ?? 0,
                     Node = context.Node,
                     Services = services,
                     Logger = logger,
+                    State = held is null ? DurableState.NotExclusive(set.Name) : state.Of(LockScope.Shard, held),
                 };
                 await set.Run(shard, stop);
             });

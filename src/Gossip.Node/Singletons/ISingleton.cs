@@ -10,6 +10,9 @@ public interface ISingleton
     Task RunAsync(SingletonContext context, CancellationToken stop);
 }
 
+/// <summary>Where a singleton runs.</summary>
+public sealed class SingletonOptions : PlacementOptions;
+
 /// <summary>What one run of a singleton is given. Tests may create their own.</summary>
 public sealed record SingletonContext
 {
@@ -27,4 +30,7 @@ public sealed record SingletonContext
 
     /// <summary>Of the category <c>Gossip.Singleton.NAME</c>.</summary>
     public required ILogger Logger { get; init; }
+
+    /// <summary>What the singleton keeps from run to run. In a context that a test creates, it starts empty and is kept in memory.</summary>
+    public IDurableState State { get; init; } = Gossip.Node.State.DurableState.InMemory();
 }

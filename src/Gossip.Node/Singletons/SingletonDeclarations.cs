@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Node;
+using Gossip.Node.Singletons;
 
 namespace Gossip;
 
@@ -11,10 +12,20 @@ public static class SingletonDeclarations
     /// <summary>Runs a delegate on one host at a time, of those that declare it. The same name again replaces the earlier one.</summary>
     /// <param name="name">A DNS label.</param>
     /// <param name="run">As <see cref="ISingleton.RunAsync"/>.</param>
-    public static GossipOptions AddSingleton(this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run)
+    public static GossipOptions AddSingleton(this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run) =>
+        options.AddSingleton(name, run, _ => { });
+
+    /// <summary>Runs a delegate on one host at a time, of those that declare it and meet its placement options.</summary>
+    /// <param name="name">A DNS label.</param>
+    /// <param name="run">As <see cref="ISingleton.RunAsync"/>.</param>
+    public static GossipOptions AddSingleton(
+        this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run, Action<SingletonOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(run);
-        options.Singletons[name] = run;
+        ArgumentNullException.ThrowIfNull(configure);
+        var placement = new SingletonOptions();
+        configure(placement);
+        options.Singletons[name] = new Singleton(name, placement, run);
         return options;
     }
 
@@ -22,7 +33,12 @@ public static class SingletonDeclarations
     /// <param name="name">A DNS label; null for the class's name in kebab case.</param>
     [SuppressMessage("ApiDesign", "RS0027", Justification = "T cannot be inferred, so no call fits both this and another overload.")]
     public static GossipOptions AddSingleton<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
-        this GossipOptions options, string? name = null) where T : class, ISingleton =>
+        this GossipOptions options, string? name = null) where T : class, ISingleton => options.AddSingleton<T>(name, _ => { });
+
+    /// <summary>Runs a class on one host at a time, of those that declare it and meet its placement options.</summary>
+    /// <param name="name">A DNS label; null for the class's name in kebab case.</param>
+    public static GossipOptions AddSingleton<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this GossipOptions options, string? name, Action<SingletonOptions> configure) where T : class, ISingleton =>
         options.AddSingleton(name ?? MachineFacts.ToLabel(GossipOptions.NameOf(typeof(T))),
-            (context, stop) => HostApp.CallAsync<T>(context.Services, singleton => singleton.RunAsync(context, stop)));
+            (context, stop) => HostApp.CallAsync<T>(context.Services, singleton => singleton.RunAsync(context, stop)), configure);
 }

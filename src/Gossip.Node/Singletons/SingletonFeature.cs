@@ -1,41 +1,65 @@
+using System.Collections.Concurrent;
+using Gossip.Core.Ports;
+using Gossip.Core.Shards;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
+using Gossip.Node.State;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Singletons;
 
-/// <summary>Waits for each singleton's lock, and runs its code while this host holds it.</summary>
-sealed partial class SingletonFeature(FeatureContext context, LockFeature locks) : IHostFeature
+/// <summary>Waits for each singleton's lock while this host's bid is the best, and runs its code while it holds the lock.</summary>
+sealed partial class SingletonFeature(FeatureContext context, LockFeature locks, StateFeature state) : IHostFeature
 {
     readonly CancellationTokenSource stopping = new();
-    readonly List<(string Name, Task Loop)> loops = [];
+    readonly ConcurrentDictionary<string, (Task Loop, CancellationTokenSource Moved)> loops = new(StringComparer.Ordinal);
 
     public void Start()
     {
-        foreach (var (name, run) in context.Options.Singletons) loops.Add((name, context.App.Run(() => ContendAsync(name, run))));
+        var all = context.Options.Singletons.Values;
+        if (all.Count > 0)
+            _ = context.Loop.AskAsync(new DeclareSingletons([.. all.Select(one => (one.Name, one.Options.ToRules()))]), CancellationToken.None);
+    }
+
+    public void OnEvent(HostEvent hostEvent)
+    {
+        if (hostEvent is not SingletonPlaced { Name: var name } placed) return;
+        var (earlier, ended) = loops.GetValueOrDefault(name, (Task.CompletedTask, null!));
+        if (!placed.MayRun)
+        {
+            context.App.Cancel(ended);
+            return;
+        }
+        var moved = new CancellationTokenSource();
+        loops[name] = (context.App.Run(async () =>
+        {
+            await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            using var placement = CancellationTokenSource.CreateLinkedTokenSource(moved.Token, stopping.Token);
+            await ContendAsync(name, context.Options.Singletons[name].Run, placement.Token);
+        }), moved);
     }
 
     public void BeginStop() => context.App.Cancel(stopping);
 
     public async Task StopAsync(CancellationToken timeout)
     {
-        await Task.WhenAll(loops.Select(one => one.Loop)).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var (name, _) in loops.Where(one => !one.Loop.IsCompleted)) LogAbandoned(LoggerOf(name), name);
+        await Task.WhenAll(loops.Values.Select(one => one.Loop)).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var (name, _) in loops.Where(one => !one.Value.Loop.IsCompleted)) LogAbandoned(LoggerOf(name), name);
     }
 
     public void OnLoopEnded() => BeginStop();
 
     ILogger LoggerOf(string name) => context.App.LoggerOf($"Gossip.Singleton.{name}");
 
-    async Task ContendAsync(string name, Func<SingletonContext, CancellationToken, Task> run)
+    async Task ContendAsync(string name, Func<SingletonContext, CancellationToken, Task> run, CancellationToken placed)
     {
         var (time, restart) = (context.App.Time, new RestartDelay(context.App.Time));
         while (true)
         {
-            await using var held = await locks.AcquireAsync(LockScope.Singleton, name, stopping.Token);
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping.Token);
+            await using var held = await locks.AcquireAsync(LockScope.Singleton, name, placed);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, placed);
             var started = time.GetTimestamp();
-            var hasFailed = !await TryRunAsync(name, run, held.FencingToken, stop.Token);
+            var hasFailed = !await TryRunAsync(name, run, held, stop.Token);
             if (stop.IsCancellationRequested) continue;
 
             // The cause of a failure may lie in this host, so another gets its turn at once. After a return, all wait.
@@ -44,7 +68,7 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks)
         }
     }
 
-    async Task<bool> TryRunAsync(string name, Func<SingletonContext, CancellationToken, Task> run, long token, CancellationToken stop)
+    async Task<bool> TryRunAsync(string name, Func<SingletonContext, CancellationToken, Task> run, IGossipLock held, CancellationToken stop)
     {
         var (logger, hasFailed) = (LoggerOf(name), false);
         try
@@ -53,10 +77,17 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks)
             {
                 stop.ThrowIfCancellationRequested();
                 using var tracked = context.App.Track(name);
-                LogStarting(logger, name, token);
-                await run(
-                    new SingletonContext { Name = name, FencingToken = token, Node = context.Node, Services = services, Logger = logger },
-                    stop);
+                LogStarting(logger, name, held.FencingToken);
+                var singleton = new SingletonContext
+                {
+                    Name = name,
+                    FencingToken = held.FencingToken,
+                    Node = context.Node,
+                    Services = services,
+                    Logger = logger,
+                    State = state.Of(LockScope.Singleton, held),
+                };
+                await run(singleton, stop);
             });
             if (!stop.IsCancellationRequested) LogReturned(logger, name);
         }

@@ -13,6 +13,7 @@ internal static class LibraryScenarios
         ["queues"] = seed => new QueueScenario(seed, Replay("queues", seed)),
         ["schedules"] = seed => new HostAppScenario(seed, Replay("schedules", seed), world => new ScheduleUsers(world)),
         ["shards"] = seed => new HostAppScenario(seed, Replay("shards", seed), world => new ShardUsers(world)),
+        ["state"] = seed => new HostAppScenario(seed, Replay("state", seed), world => new StateUsers(world)),
     };
 
     public static string Replay(string name, ulong seed) =>

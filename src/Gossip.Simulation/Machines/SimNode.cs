@@ -348,6 +348,8 @@ internal sealed class SimNode : NodeEffects, ISimHost
         QueueSync(SyncDelay);
     }
 
+    public override void WriteItems(ItemWrite write) => SimItemWrite.Begin(this, write);
+
     public override void Perform(PodCommand command)
     {
         World.Performed(this, command);

@@ -1,6 +1,8 @@
 using Gossip.Core;
 using Gossip.Core.Leases;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.State;
 
 namespace Gossip.Simulation.Machines;
 
@@ -31,7 +33,12 @@ internal static class SimShutdown
         var (world, life, isHandedOver) = (node.World, node.Life, false);
         node.Resume();
         world.Handle(node, NodeInput.StopRequested());
-        node.Ask(new HandOverVote(leaves), _ => world.After(TimeSpan.Zero, SayGoodbye));
+        var open = 2;
+        foreach (var handover in (Request[])[new HandOverVote(leaves), new HandOverState()])
+            node.Ask(handover, _ =>
+            {
+                if (--open == 0) world.After(TimeSpan.Zero, SayGoodbye);
+            });
         world.After(HandoverTimeout, SayGoodbye);
 
         void SayGoodbye()

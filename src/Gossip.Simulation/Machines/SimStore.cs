@@ -5,7 +5,10 @@ using Gossip.Core.Wire;
 namespace Gossip.Simulation.Machines;
 
 /// <summary>All that a disk held at some time.</summary>
-internal sealed record SimDisk(byte[]? Snapshot, byte[] Log, StoreCard? Card, ulong Generation, CleanEnd? Closed = null);
+internal sealed record SimDisk(byte[]? Snapshot, byte[] Log, StoreCard? Card, ulong Generation, CleanEnd? Closed = null)
+{
+    public MemoryItemStore? Items { get; init; }
+}
 
 /// <summary>
 /// A machine's disk. What was appended and not synced may be lost, wholly or from somewhere in the middle of a
@@ -29,6 +32,9 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     SimDisk? before; // what a disk that lies has, when all that came since is in its cache
 
     public bool Keeps => keeps;
+
+    /// <summary>Each of its writes is atomic and durable.</summary>
+    public MemoryItemStore Items { get; set; } = new();
 
     /// <summary>
     /// It says that it has synced and keeps everything in its cache, which goes with the power. In the end it writes that down.
@@ -74,7 +80,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
         card = new StoreCard(owner, HasLog: true, [.. read.Contents.Damage]);
         Sync();
         closed = null;
-        return read.Contents;
+        return read.Contents with { Items = Items };
     }
 
     public void Append(ReadOnlySpan<byte> record)
@@ -141,6 +147,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     {
         snapshot = null;
         card = null;
+        Items = new MemoryItemStore();
         log.Clear();
         (generation, snapshotSum) = (0, 0);
         Forget();
@@ -193,7 +200,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     }
 
     /// <summary>Everything on it as of now, to be brought back later: a backup, or a snapshot of the machine.</summary>
-    public SimDisk Copy() => new(snapshot, log.Written.ToArray(), card, generation, closed);
+    public SimDisk Copy() => new(snapshot, log.Written.ToArray(), card, generation, closed) { Items = Items.Copy() };
 
     /// <summary>Somebody brought an older state back, the whole of it: false when there was none.</summary>
     public bool Restore(SimDisk older)
@@ -202,6 +209,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
         RestoreLog(older.Log);
         (snapshot, card, generation) = (older.Snapshot, older.Card, older.Generation);
         closed = older.Closed;
+        Items = older.Items?.Copy() ?? new MemoryItemStore();
         sometimes.Count("an older disk is brought back");
         return true;
     }

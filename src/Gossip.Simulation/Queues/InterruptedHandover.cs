@@ -33,5 +33,5 @@ internal static class InterruptedHandover
         else if ((lost > 0) == (report is null)) world.Violate("Q9", survivor, $"lacks {lost} items, and reports '{report?.Message}'");
     }
 
-    static int Backlog(SimNode node) => node.Machine!.Library.Queues.StoreOf(Queue)?.Index.Backlog ?? 0;
+    static int Backlog(SimNode node) => node.Machine!.Library.Queues.StoreOf(Queue)?.Backlog.Count ?? 0;
 }

@@ -58,9 +58,11 @@ internal sealed class QueueScenario : IScenario
         {
             node.SyncDelay = random.Between(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(random.Chance(0.5) ? 200 : 5));
             node.CompactAt = 32 * 1024;
+            if (random.Chance(0.7)) node.Config = node.Config with { QueueMemory = 1 + random.Below(4000) }; // A few items.
             World.After(TimeSpan.FromMilliseconds(100 * node.Index), node.Start);
         }
         World.After(TimeSpan.FromSeconds(3), users.Produce);
+        QueueLayouts.ChangeNowAndThen(World, SimHandlers.Queues[1], World.RandomStream.For("layouts"), () => !users.IsStopped);
         ClockFaults.Begin(World);
         World.RunFor(TimeSpan.FromSeconds(8));
         if (level == QueueFaultLevel.Deploys) Deploy();
@@ -191,17 +193,7 @@ internal sealed class QueueScenario : IScenario
         ? $"{open.Id} of {open.Queue} was acknowledged, has started {open.Starts} times, and has not ended"
         : null;
 
-    string? Misplaced()
-    {
-        foreach (var queue in SimHandlers.Queues)
-        {
-            var holders = World.Nodes.Select(node => node.Machine!.Library.Queues.StoreOf(queue))
-                .Where(store => store is { IsEmpty: false }).ToArray();
-            if (holders.Length != 2) return $"{holders.Length} hosts hold {queue}";
-            if (holders[0]!.Index.Backlog != holders[1]!.Index.Backlog) return $"the two copies of {queue} differ";
-        }
-        return null;
-    }
+    string? Misplaced() => SimHandlers.Queues.Select(queue => QueueLayouts.Misplaced(World, queue)).FirstOrDefault(why => why is not null);
 
     void CheckExactlyOnce()
     {

@@ -67,6 +67,7 @@ internal sealed class SimProducers(World world, List<SimItem> items, SimHandlers
 
     void Watch(SimNode node, SimItem item, Dot key) => Call(node, item, QueueCall.Of(QueueOperation.Watch, item.Id, key), result =>
     {
+        if (result.Status == QueueStatus.Lost) return; // It is beyond a partition, and must have ended by the last look.
         var ended = result.Items.SingleOrDefault();
         item.Outcomes[key] = ended?.State;
         world.Sometimes.Count($"an item ends as {ended?.State.ToString() ?? "Expired"}");

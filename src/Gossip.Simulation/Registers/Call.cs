@@ -1,7 +1,7 @@
 namespace Gossip.Simulation.Registers;
 
 /// <summary>What somebody did to a register.</summary>
-internal enum CallKind { Read, Create, Replace, Delete }
+internal enum CallKind { Read, Create, Replace, Delete, Put }
 
 /// <summary>What came of it. Whoever has no answer does not know whether it was done.</summary>
 internal enum CallEnd { Unknown, Done, Exists, Missing, Conflict }
@@ -31,7 +31,7 @@ internal sealed class Call(CallKind kind, string? @if, string? put, TimeSpan beg
     public bool Allows(string? now, out string? next)
     {
         next = now;
-        var applies = kind == CallKind.Create ? now is null : now is not null && (@if is null || @if == now);
+        var applies = kind == CallKind.Put || (kind == CallKind.Create ? now is null : now is not null && (@if is null || @if == now));
         switch (Outcome)
         {
             case CallEnd.Done when kind == CallKind.Read:

@@ -75,6 +75,8 @@ internal sealed class DeploymentScenario : IScenario
 
     public World World { get; }
 
+    public bool HasFaults => plan.HasFaults;
+
     public TimeSpan? ConvergedAfter { get; private set; }
 
     public void Run()

@@ -16,7 +16,12 @@ public sealed class OfferedItemsTests
 
     public OfferedItemsTests()
     {
-        var host = new QueueHost(members, null!, null!, new RandomStream(1), () => 0) { PartitionGrace = TimeSpan.Zero };
+        var host = new QueueHost(members, null!, null!, new RandomStream(1), () => 0)
+        {
+            PartitionGrace = TimeSpan.Zero,
+            Auction = null!,
+            SpecOf = _ => QueueSpec.Default,
+        };
         store = new QueueStore("mail", host);
         offered = new OfferedItems(host, store);
         members.Set("a", MemberState.Alive, default);
@@ -69,7 +74,7 @@ public sealed class OfferedItemsTests
     [Fact]
     public void Keys_that_are_awaited_or_stored_leave_room_for_new_ones()
     {
-        const ulong Half = QueueLimits.MaxBacklog / 2;
+        const ulong Half = OfferedItems.MaxKeys / 2;
         store.MergeExpired([Range(1, 100)]);
         Offer("a", 101, Half + 100);
 
@@ -89,7 +94,7 @@ public sealed class OfferedItemsTests
         Offer("a", 1UL << 62, long.MaxValue);
 
         Kill("a");
-        Assert.Equal(QueueLimits.MaxBacklog, offered.Lost);
+        Assert.Equal(OfferedItems.MaxKeys, offered.Lost);
     }
 
     static KeyRange Range(ulong first, ulong last) => new(new Dot(new WriterId(1), first), last);

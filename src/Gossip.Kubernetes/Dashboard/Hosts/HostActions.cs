@@ -25,8 +25,13 @@ static class HostActions
 
     public static async Task<ApiAnswer> ListFailedAsync(HttpContext context, ClusterAccess node, Visitor visitor, string queue)
     {
-        var call = QueueCall.Of(QueueOperation.ListDead, "", ReadCursor(context.Request.Query["after"].ToString()));
-        var items = (await CallAsync(node, queue, call, context.RequestAborted)).Items;
+        QueueCursor? next = ReadCursor(context.Request.Query["after"].ToString());
+        QueueItem[] items = [];
+        while (items.Length == 0 && next is { } cursor)
+        {
+            var result = await CallAsync(node, queue, cursor.Call(QueueOperation.ListDead), context.RequestAborted);
+            (items, next) = (result.Items, cursor.Next(result));
+        }
         var seesPayloads = visitor.MayAct(Visitor.OnHosts("get", "queues", "payload", queue));
         var page = new JsonObject
         {
@@ -39,7 +44,7 @@ static class HostActions
                 ["payloadBytes"] = item.Body.Length,
             }.With("payload", seesPayloads ? Codec.Cut(Encoding.UTF8.GetString(item.Body.Span), MaxPayloadBytes) : null))),
         };
-        if (QueueOwner.IsFullPage(items)) page["next"] = $"{items[^1].Key.Writer.Value:x}-{items[^1].Key.Seq:x}";
+        if (next is var (remaining, current, after)) page["next"] = $"{after.Writer.Value:x}-{after.Seq:x}-{remaining.Bits:x}-{current.Bits:x}";
         return new ApiAnswer(200, page);
     }
 
@@ -77,11 +82,13 @@ static class HostActions
         if (!NameGrammar.IsDnsLabel(name)) throw ActionBody.Bad("the name must be a DNS label (a-z, 0-9 and '-', at most 63)");
     }
 
-    static Dot ReadCursor(string cursor) =>
-        cursor.Length == 0 ? Dot.None
-        : cursor.Split('-') is [var first, var second] && Hex(first) is { } writer && Hex(second) is { } number and < long.MaxValue
-        ? new Dot(new WriterId(writer), number)
-        : throw ActionBody.Bad("after: must be the value of 'next' in the previous page");
+    static QueueCursor ReadCursor(string cursor) => cursor.Length == 0 ? QueueCursor.Start : Array.ConvertAll(cursor.Split('-'), Hex) switch
+    {
+        [{ } writer, { } number and < long.MaxValue] => QueueCursor.Start with { After = new Dot(new WriterId(writer), number) },
+        [{ } writer, { } number and < long.MaxValue, { } remaining, { } current and > 0] =>
+            new QueueCursor(new QueueSlots(remaining), new QueueSlots(current), new Dot(new WriterId(writer), number)),
+        _ => throw ActionBody.Bad("after: must be the value of 'next' in the previous page"),
+    };
 
     static ulong? Hex(string text) => ulong.TryParse(text, NumberStyles.AllowHexSpecifier, null, out var number) ? number : null;
 

@@ -28,12 +28,19 @@ static class WorkloadCheck
             + "or register fewer workloads on this host");
     }
 
+    public static IEnumerable<string> RuleErrors(Placement placement)
+    {
+        foreach (var error in placement.Required.SelectMany(LabelErrors)) yield return $"OnHostsWith: {error}";
+        foreach (var error in placement.Preferred.SelectMany(LabelErrors)) yield return $"PreferHostsWith: {error}";
+        foreach (var other in placement.NextTo.Concat(placement.ApartFrom))
+            if (!NameGrammar.IsDnsLabel(other)) yield return $"NextTo and ApartFrom take a workload's name, and '{other}' is none";
+    }
+
     static IEnumerable<string> OptionErrors(Workload workload)
     {
         var placement = workload.Options.Placement;
         foreach (var error in placement.Requests.Errors()) yield return $"Requests: {error}";
-        foreach (var error in placement.Required.SelectMany(LabelErrors)) yield return $"OnHostsWith: {error}";
-        foreach (var error in placement.Preferred.SelectMany(LabelErrors)) yield return $"PreferHostsWith: {error}";
+        foreach (var error in RuleErrors(placement)) yield return error;
         if (workload.Program?.Image is { } image && !ImageName.TryRead(image, out _))
             yield return $"'{image}' is not an image name, such as redis:7 or example.com/team/app:1.2";
         foreach (var error in (workload.Options as ContainerOptions)?.Errors(needsCommand: workload.Program?.Image is null) ?? [])
@@ -54,8 +61,6 @@ static class WorkloadCheck
     static IEnumerable<string> NeighbourErrors(Workload workload, IDictionary<string, Workload> all)
     {
         var placement = workload.Options.Placement;
-        foreach (var other in placement.NextTo.Concat(placement.ApartFrom))
-            if (!NameGrammar.IsDnsLabel(other)) yield return $"NextTo and ApartFrom take a workload's name, and '{other}' is none";
         // As in Kubernetes, one pod would have to match every required affinity.
         if (placement.NextTo.Count > 1)
             yield return $"NextTo: takes one workload, not {string.Join(" and ", placement.NextTo)}; put those next to each other";

@@ -1,0 +1,80 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+using Gossip.Core.Templates;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Groups;
+
+/// <summary>
+/// Computes the hosts' bids for groups. A group reserves nothing, so a bid follows from replicated facts and needs no round of messages.
+/// That also lets each side of a partition place its own.
+/// </summary>
+sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMemberObserver, ISlotObserver
+{
+    ulong changes;
+    bool watchesPods;
+
+    /// <summary>Grows whenever a bid, or the set of bidders, may have changed.</summary>
+    public ulong Version => changes + slots.Nodes.SettingsChanges;
+
+    /// <summary>Whether hosts are missing. A host that is alone by design is promised no second copy.</summary>
+    public bool MissesHosts
+    {
+        get
+        {
+            foreach (var member in members.All)
+                if (!member.IsLive && member.State != MemberState.Left && !members.IsDeleted(member.Id)) return true;
+            return members.Missed > 0;
+        }
+    }
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (change.Before is not { } before || change.After is not { } after || Facts(before) != Facts(after)) changes++;
+
+        static (bool, ulong, string, BidTier) Facts(Member member) =>
+            (member.IsLive, member.Incarnation.Boot, member.Release, GroupBid.Best.ForCopy(member.Capacity).Tier);
+    }
+
+    public void OnSlots(List<PodId> pods, Turn turn)
+    {
+        if (watchesPods && pods.Count > 0) changes++;
+    }
+
+    /// <summary>For running the group's code.</summary>
+    public GroupBid BidOf(Member member, GroupRules rules)
+    {
+        var bid = GroupBid.Of(rules, Hearsay.Facts(member, slots.SettingsOf(member.Id), default));
+        if (rules.Template.PodAffinity is not { IsNone: false } neighbours) return bid;
+        watchesPods = true;
+        if (neighbours.Required.FirstOrDefault(term => !Runs(member, term)) is { } missing)
+            return new GroupBid(BidTier.Rejected, 0, $"runs no pod {missing.Pods}");
+        return neighbours.RequiredAnti.FirstOrDefault(term => Runs(member, term)) is { } shunned
+            ? new GroupBid(BidTier.Rejected, 0, $"runs a pod {shunned.Pods}")
+            : bid;
+    }
+
+    /// <summary>The bids for storing the group's data, of this host and of the live ones that understand the protocol.</summary>
+    /// <param name="isStopping">This host knows of its shutdown before its own record says so.</param>
+    public List<CopyCandidate> Candidates(string group, GroupRules rules, ProtocolLevel protocol, bool isStopping = false)
+    {
+        var (seed, self) = (StableHash.Of(group), members.Find(members.Self)!);
+        List<CopyCandidate> candidates = [Candidate(self)];
+        foreach (var member in members.Live)
+            if (member.Id != self.Id && member.Supports(protocol)) candidates.Add(Candidate(member));
+        return candidates;
+
+        CopyCandidate Candidate(Member member) => new(
+            member, BidOf(member, rules).ForCopy(member.Capacity, isStopping && member.Id == self.Id), ZoneOf(member.Id),
+            CopyCandidate.RankOf(seed, member.Id));
+    }
+
+    public string ZoneOf(NodeId node) => Siblings.ZoneOf(slots.SettingsOf(node).Labels);
+
+    bool Runs(Member member, PodTerm term) => slots.AdmissionsOf(member.Id).Any(placed =>
+        slots.Find(placed.Run.Pod) is { IsDesired: true } slot && slot.Counts(placed)
+        && term.Pods.Matches(slot.Labels, slot.Workload.Namespace, "default", _ => Labels.Empty));
+}

@@ -1,0 +1,50 @@
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>A position in a listing of a queue, which goes through one owner's slots after the other. A move may repeat items.</summary>
+/// <param name="Remaining">The slots that are not listed to their end.</param>
+/// <param name="Current">Those of them in which the listing has reached <paramref name="After"/>.</param>
+readonly record struct QueueCursor(QueueSlots Remaining, QueueSlots Current, Dot After)
+{
+    public static readonly QueueCursor Start = new(QueueSlots.All, QueueSlots.All, Dot.None);
+
+    public QueueCall Call(QueueOperation listing) => QueueCall.Of(listing, "", After) with { Slots = Current };
+
+    /// <returns>Null after the last page.</returns>
+    public QueueCursor? Next(in QueueResult page)
+    {
+        var covered = page.Slots & Current;
+        // Release 0.2.0 does not say where its page ends.
+        var last = page.Key != Dot.None ? page.Key : QueueListing.IsFull(page.Items) ? page.Items[^1].Key : Dot.None;
+        if (last != Dot.None) return new QueueCursor(Remaining, covered, last);
+        return Remaining - covered is { IsEmpty: false } rest ? new QueueCursor(rest, rest, Dot.None) : null;
+    }
+}
+
+/// <summary>The owner's side of a listing.</summary>
+static class QueueListing
+{
+    const int DeadLettersPerPage = 100;
+
+    public static bool IsFull(QueueItem[] page) => page.Length == DeadLettersPerPage || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
+
+    /// <summary>A page may be empty although more follow, because the keys of other owners' items are looked at as well.</summary>
+    public static QueueResult Page(in QueueCall call, QueueStore store)
+    {
+        var (keys, maxItems) = call.Operation == QueueOperation.ListDead
+            ? (store.Dead, DeadLettersPerPage)
+            : (store.Backlog, QueueLimits.BatchCount);
+        var result = QueueResult.Of(call.Ticket, QueueStatus.Done) with { Slots = call.Slots & store.Index.Owned };
+        var next = keys.After(call.Key).Take(QueueLimits.BatchCount).ToArray();
+        List<QueueItem> page = [];
+        var bytes = 0;
+        foreach (var key in next)
+        {
+            if (store.Peek(key) is not { } item || !result.Slots.Has(QueueSlots.SlotOf(item.Id))) continue;
+            page.Add(item);
+            if (page.Count == maxItems || (bytes += item.Size) >= QueueLimits.BodyBytes) return result with { Items = [.. page], Key = key };
+        }
+        return result with { Items = [.. page], Key = next.Length == QueueLimits.BatchCount ? next[^1] : Dot.None };
+    }
+}

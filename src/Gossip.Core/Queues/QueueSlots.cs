@@ -1,0 +1,47 @@
+using System.Numerics;
+using Gossip.Core.Primitives;
+using MessagePack;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>
+/// A set of a queue's 64 slots. An item's id decides its slot for good, and slot s belongs to shard s mod the number of shards. So that
+/// number can change like any other placement.
+/// </summary>
+readonly record struct QueueSlots(ulong Bits)
+{
+    public const int Total = 64;
+
+    public static readonly QueueSlots None, All = new(ulong.MaxValue);
+
+    public bool IsEmpty => Bits == 0;
+
+    public int Count => BitOperations.PopCount(Bits);
+
+    public int First => BitOperations.TrailingZeroCount(Bits);
+
+    public static int SlotOf(string id) => (int)(StableHash.Of(id) % Total);
+
+    public static QueueSlots Of(int slot) => new(1UL << slot);
+
+    public static QueueSlots operator |(QueueSlots a, QueueSlots b) => new(a.Bits | b.Bits);
+
+    public static QueueSlots operator &(QueueSlots a, QueueSlots b) => new(a.Bits & b.Bits);
+
+    public static QueueSlots operator -(QueueSlots a, QueueSlots b) => new(a.Bits & ~b.Bits);
+
+    public bool Has(int slot) => (Bits >> slot & 1) != 0;
+
+    public bool Covers(QueueSlots other) => (other - this).IsEmpty;
+
+    public bool Overlaps(QueueSlots other) => !(this & other).IsEmpty;
+
+    /// <summary>Of a message whose next field is a set of slots. Release 0.2.0 has no shards, and ends before it.</summary>
+    /// <param name="left">The fields that have not been read.</param>
+    public static QueueSlots ReadIfSent(ref MessagePackReader reader, ref int left)
+    {
+        if (left == 0) return All;
+        left--;
+        return new QueueSlots(reader.ReadUInt64());
+    }
+}

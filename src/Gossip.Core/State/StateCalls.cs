@@ -1,0 +1,54 @@
+using Gossip.Core.Ports;
+
+namespace Gossip.Core.State;
+
+/// <summary>From the code that holds a group's lock. Answered by <see cref="StateResult"/> or <see cref="StateFailed"/>.</summary>
+/// <param name="Group">The name of the lock.</param>
+abstract record StateCall(string Group, long Token) : DisklessRequest;
+
+sealed record GetState(string Group, long Token, string Key) : StateCall(Group, Token);
+
+/// <summary>A page of the entries with a prefix, in ordinal order of their keys.</summary>
+/// <param name="After">The last key of the previous page.</param>
+sealed record ListState(string Group, long Token, string Prefix, string? After) : StateCall(Group, Token);
+
+/// <summary>The caller has checked the sizes of keys, values and the batch.</summary>
+sealed record WriteState(string Group, long Token, StateEntry[] Changes) : StateCall(Group, Token);
+
+/// <summary>Answered by <see cref="StateGroups"/>, from this node's gossiped copy of the records.</summary>
+sealed record ListStateGroups : DisklessRequest;
+
+/// <summary>On any node: all entries of a group, as of one moment after the request.</summary>
+sealed record ExportState(string Group) : DisklessRequest;
+
+/// <summary>On any node: replaces all entries of a group. Its owner gets a <see cref="StateTaken"/>.</summary>
+sealed record ImportState(string Group, StateEntry[] Entries) : Request;
+
+/// <summary>Answered when no state depends on this stopping host any more, or nobody could take it.</summary>
+sealed record HandOverState : DisklessRequest;
+
+sealed record StateGroups(string[] Names) : Reply;
+
+/// <param name="HasMore">Of a page: another follows.</param>
+sealed record StateResult(StateEntry[] Entries, bool HasMore = false) : Reply
+{
+    public static readonly StateResult Empty = new([]);
+}
+
+enum StateFailure : byte
+{
+    /// <summary>Nothing was written.</summary>
+    NotOwner,
+
+    /// <summary>Nothing was written.</summary>
+    TooLarge,
+
+    /// <summary>A write may still take effect.</summary>
+    Unavailable,
+    Lost,
+}
+
+sealed record StateFailed(StateFailure Failure, string Message) : Reply;
+
+/// <summary>Somebody else has opened the state, so the run must end and give up its lock.</summary>
+sealed record StateTaken(string Group, long Token) : HostEvent;

@@ -1,0 +1,132 @@
+using Gossip.Core.Groups;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.State;
+
+/// <summary>
+/// An owner's second copy. A host counts for acknowledgements from before the record names it until after the record has dropped it. So
+/// whichever record the next owner reads, each host in it has every acknowledged write.
+/// </summary>
+sealed class StateCopies(string group, GroupRules rules, StateClaim claim, StateHost host, Action<Turn> wake)
+{
+    /// <summary>A copy that is silent for this long is replaced, if another host can take it.</summary>
+    static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3), MaxPageTime = TimeSpan.FromSeconds(15);
+
+    static readonly TimeSpan AvoidFor = TimeSpan.FromSeconds(30), FloorInterval = TimeSpan.FromSeconds(5);
+
+    readonly List<StateLink> links = [];
+
+    /// <summary>The links that a record names, or may name because its write had no clear outcome.</summary>
+    readonly HashSet<StateLink> named = [];
+    readonly Dictionary<NodeId, Instant> avoided = [];
+    StateLink? wanted, recorded;
+    ulong? chosenAt;
+    bool isRecordKnown, isWriting;
+    LogPoint floor;
+    Instant floorAt;
+
+    /// <summary>A record of this epoch names the copies.</summary>
+    public bool IsOpen { get; private set; }
+
+    /// <summary>On the disks of all copies that count. It starts at the epoch's first entry, which each must get before it does.</summary>
+    public LogPoint Acknowledged { get; set; }
+
+    /// <summary>A copy was dropped. Only a change that it lacks shows it that it may be deleted.</summary>
+    public bool HasDropped { get; set; }
+
+    public bool IsSingle => IsOpen && recorded is null;
+
+    public long SupersededBy => links.Select(link => link.SupersededBy).DefaultIfEmpty().Max();
+
+    public bool IsAtRest => IsSettled && floor == Acknowledged && links.TrueForAll(link => link.WaitsSince is null);
+
+    /// <summary>For people: what it waits for.</summary>
+    public string Why => claim.Error ?? (wanted is null ? "this host's disk is slow" : $"{wanted.Peer.Name} has not stored its copy");
+
+    bool IsSettled => IsOpen && isRecordKnown && recorded == wanted;
+
+    /// <summary>The latest call that every copy has confirmed. A single copy is enough only while no other host can keep one.</summary>
+    public long Confirmed => !IsOpen || (recorded is null && wanted is not null) ? -1
+        : links.Where(link => named.Contains(link) || link.Point is not null).Select(link => link.Confirmed)
+            .DefaultIfEmpty(long.MaxValue).Min();
+
+    /// <summary>Before the first change, so that a peer with the same copy needs no snapshot.</summary>
+    public void Choose(LogPoint from, Turn turn)
+    {
+        var maxSilence = host.Members.Timeout(wanted is { IsInstalling: true } ? MaxPageTime : MaxSilence);
+        var isSilent = wanted?.WaitsSince is { } since && turn.Monotonic - since >= maxSilence;
+        if (isSilent) avoided[wanted!.Peer.Id] = turn.Monotonic + AvoidFor;
+        if (chosenAt == host.Auction.Version && !isSilent && wanted?.IsBroken != true) return;
+        chosenAt = host.Auction.Version;
+        var candidates = host.Auction.Candidates(group, rules, Protocol.Groups).Where(one => one.Member.Id != host.Members.Self)
+            .Select(one => turn.Monotonic < avoided.GetValueOrDefault(one.Member.Id) ? Avoided(one)
+                : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
+        var best = CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)]).FirstOrDefault().Member;
+        wanted = best is null ? null
+            : links.Find(link => !link.IsBroken && link.Peer.Id == best.Id && link.Peer.Incarnation.Boot == best.Incarnation.Boot)
+                ?? new StateLink(group, claim.Epoch, best, from, host, wake);
+        if (wanted is not null && !links.Contains(wanted)) links.Add(wanted);
+        CloseUnused();
+    }
+
+    public void Append(StateEntry[] changes, LogPoint to, long call)
+    {
+        foreach (var link in links) link.Append(changes, to, call);
+    }
+
+    /// <param name="durable">What the owner's own disk has.</param>
+    public void Flush(long calls, LogPoint durable, Turn turn)
+    {
+        foreach (var link in links) link.Flush(calls, turn);
+        if (isWriting || durable < Acknowledged || !claim.MayWrite(turn)) return;
+        var isLevel = wanted is null || (!wanted.IsBroken && wanted.Point >= Acknowledged);
+        if (isLevel && (!IsSettled || (floor < Acknowledged && turn.Monotonic >= floorAt))) Record(wanted, turn);
+    }
+
+    /// <summary>The record was deleted, and must be written again.</summary>
+    public void OnRecordMissing() => isRecordKnown = false;
+
+    public void Close(Turn turn)
+    {
+        if (IsSettled && !isWriting && floor < Acknowledged) Record(recorded, turn);
+        foreach (var link in links) link.Close();
+    }
+
+    void Record(StateLink? partner, Turn turn)
+    {
+        Check.That(partner is null || partner.Point >= Acknowledged);
+        var point = Acknowledged;
+        isWriting = true;
+        if (partner is not null) named.Add(partner);
+        claim.Write(point, partner is null ? [host.Self] : [host.Self, partner.Holder], turn, (isStored, later) =>
+        {
+            (isWriting, isRecordKnown) = (false, isStored);
+            if (isStored)
+            {
+                HasDropped |= recorded is not null && recorded != partner;
+                (IsOpen, recorded, floor, floorAt) = (true, partner, point, later.Monotonic + FloorInterval);
+                named.RemoveWhere(link => link != partner);
+                CloseUnused();
+            }
+            wake(later);
+        });
+    }
+
+    void CloseUnused()
+    {
+        foreach (var link in links.FindAll(link => link != wanted && !named.Contains(link)))
+        {
+            link.Close();
+            links.Remove(link);
+        }
+    }
+
+    /// <summary>A copy stays where it is among equal bids.</summary>
+    bool IsCurrent(NodeId node) => wanted is null ? claim.Found.Lists(node) : wanted.Peer.Id == node;
+
+    /// <summary>Last of all, and the one that failed longest ago first.</summary>
+    CopyCandidate Avoided(CopyCandidate one) =>
+        new(one.Member, new GroupBid(BidTier.Rejected, int.MaxValue, ""), one.Zone, (ulong)avoided[one.Member.Id].Ticks);
+}

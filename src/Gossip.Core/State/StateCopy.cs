@@ -1,0 +1,111 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+using MessagePack;
+
+namespace Gossip.Core.State;
+
+/// <summary>This host's copy of one group's state. Its entries and its point are <see cref="OwnRecords"/>, written together.</summary>
+sealed class StateCopy(string group, OwnRecords records)
+{
+    public const string Prefix = "state/";
+
+    readonly Dictionary<string, ReadOnlyMemory<byte>> values = new(StringComparer.Ordinal);
+    readonly SortedSet<string> keys = new(StringComparer.Ordinal);
+    readonly List<(string Key, ReadOnlyMemory<byte> Value)> unsaved = [];
+    LogPoint saved;
+
+    public LogPoint Point { get; private set; }
+
+    /// <summary>It rejects earlier epochs. A restart may lower it, but a restarted host is no longer in any record.</summary>
+    public long Sealed { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The group that one of the node's records belongs to, or null.</summary>
+    public static string? GroupOf(string recordKey) =>
+        recordKey.StartsWith(Prefix, StringComparison.Ordinal) ? recordKey[Prefix.Length..].Split(':', 2)[0] : null;
+
+    public void Load(string recordKey, ReadOnlyMemory<byte> record)
+    {
+        if (recordKey.Length > Prefix.Length + group.Length) Set(new StateEntry(recordKey[(Prefix.Length + group.Length + 1)..], record));
+        else
+        {
+            var reader = new MessagePackReader(record);
+            saved = Point = LogPoint.Read(ref reader);
+            Sealed = Point.Epoch;
+        }
+    }
+
+    /// <summary>The log was damaged, so any change may be missing.</summary>
+    public void Distrust() => Point = LogPoint.Unknown;
+
+    /// <returns>False if it is sealed at a later epoch.</returns>
+    public bool TrySeal(long epoch)
+    {
+        Sealed = Math.Max(Sealed, epoch);
+        return Sealed == epoch;
+    }
+
+    public StateEntry? Find(string key) => values.TryGetValue(key, out var value) ? new StateEntry(key, value) : null;
+
+    /// <summary>In order, from this key on.</summary>
+    public IEnumerable<StateEntry> From(string first) => keys.Max is { } last && string.CompareOrdinal(first, last) <= 0
+        ? keys.GetViewBetween(first, last).Select(key => new StateEntry(key, values[key]))
+        : [];
+
+    public StateEntry[] Snapshot() => [.. From("")];
+
+    /// <summary>By how many bytes the changes would grow it.</summary>
+    public long Growth(StateEntry[] changes) => changes.Reverse().DistinctBy(change => change.Key)
+        .Sum(change => (long)(change.Value.IsEmpty ? 0 : change.Size) - (Find(change.Key)?.Size ?? 0));
+
+    public void Append(StateEntry[] changes, LogPoint to)
+    {
+        Check.That(to > Point && to.Epoch == Sealed);
+        foreach (var change in changes) Change(change);
+        Point = to;
+    }
+
+    public void Replace(IReadOnlyCollection<StateEntry> entries, LogPoint point)
+    {
+        foreach (var key in keys.Except(entries.Select(entry => entry.Key)).ToArray()) Change(new StateEntry(key, default));
+        foreach (var entry in entries)
+            if (Find(entry.Key)?.Value.Span.SequenceEqual(entry.Value.Span) != true) Change(entry);
+        Point = point;
+    }
+
+    public void Save(Turn turn)
+    {
+        if (unsaved.Count == 0 && saved == Point) return;
+        var buffer = Codec.Scratch();
+        var writer = new MessagePackWriter(buffer);
+        Point.Write(ref writer);
+        writer.Flush();
+        unsaved.Add((Prefix + group, Point == default ? default : buffer.Written.ToArray()));
+        records.KeepAll(unsaved, turn);
+        unsaved.Clear();
+        saved = Point;
+    }
+
+    void Change(StateEntry change)
+    {
+        Set(change);
+        unsaved.Add(($"{Prefix}{group}:{change.Key}", change.Value));
+    }
+
+    void Set(StateEntry change)
+    {
+        var before = Find(change.Key);
+        Bytes += (change.Value.IsEmpty ? 0 : change.Size) - (before?.Size ?? 0);
+        if (change.Value.IsEmpty)
+        {
+            values.Remove(change.Key);
+            keys.Remove(change.Key);
+            return;
+        }
+        values[change.Key] = change.Value;
+        if (before is null) keys.Add(change.Key);
+    }
+}

@@ -1,0 +1,28 @@
+using Gossip.Core.Groups;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.State;
+
+/// <summary>Finds the state that is lost, does not respond, or has only one copy.</summary>
+static class StateHealth
+{
+    public const string Lost = "StateLost", Unavailable = "StateUnavailable", SingleCopy = "StateSingleCopy";
+
+    /// <summary>Longer than the replacement of a copy.</summary>
+    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    public static void Check(StateOwner[] owners, GroupAuction auction, Instant now, List<HealthProblem> problems)
+    {
+        Report(Lost, owner => owner.IsLost, owner => $"is lost: {owner.Why}");
+        Report(Unavailable, owner => !owner.IsLost && now - owner.WaitsSince >= MaxWait, owner => $"does not respond: {owner.Why}");
+        Report(SingleCopy, owner => owner.IsSingleCopy && auction.MissesHosts, _ => "has only one copy. Start a second host");
+
+        void Report(string type, Predicate<StateOwner> isAffected, Func<StateOwner, string> what)
+        {
+            if (Array.FindAll(owners, owner => owner.Stage != OwnerStage.Closed && isAffected(owner)) is [var first, .. var others])
+                problems.Add(new HealthProblem(
+                    type, $"the state of {first.Group}{(others.Length > 0 ? $" and {others.Length} more" : "")} {what(first)}"));
+        }
+    }
+}

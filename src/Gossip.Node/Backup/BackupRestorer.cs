@@ -1,0 +1,120 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Gossip.Core.Queues;
+using Gossip.Core.Schedules;
+using Gossip.Core.Shards;
+using Gossip.Core.State;
+using Gossip.Core.Templates;
+
+namespace Gossip.Node.Backup;
+
+/// <summary>Checks a backup, and writes it to the cluster.</summary>
+sealed class BackupRestorer(BackupNode node)
+{
+    const int MaxOpenItems = 1024;
+
+    /// <summary>A whole state.</summary>
+    sealed record StateContent(string Group, StateEntry[] Entries) : BackupLine;
+
+    public static BackupSummary Count(BackupSummary summary, BackupLine line) => line switch
+    {
+        ItemLine => summary with { Items = summary.Items + 1 },
+        ScheduleLine => summary with { Schedules = summary.Schedules + 1 },
+        StateLine or StateContent => summary with { States = summary.States + 1 },
+        _ => summary,
+    };
+
+    /// <exception cref="InvalidDataException">It cannot be restored whole.</exception>
+    public static async Task<BackupSummary> CheckAsync(Stream source, CancellationToken cancel) =>
+        await ReadAsync(source, cancel).AggregateAsync(new BackupSummary(0, 0, 0), Count, cancel).ConfigureAwait(false);
+
+    public async Task<BackupSummary> RestoreAsync(Stream source, CancellationToken cancel)
+    {
+        if (source.CanSeek)
+        {
+            var start = source.Position;
+            await CheckAsync(source, cancel).ConfigureAwait(false);
+            source.Position = start;
+        }
+        var (summary, open) = (new BackupSummary(0, 0, 0), new Queue<Task>());
+        await foreach (var line in ReadAsync(source, cancel).ConfigureAwait(false))
+        {
+            summary = Count(summary, line);
+            if (line is ItemLine item) open.Enqueue(RestoreAsync(item, cancel));
+            else if (line is StateContent state)
+                await node.AskAsync<StateResult>(new ImportState(state.Group, state.Entries), $"state of {state.Group}", cancel)
+                    .ConfigureAwait(false);
+            else if (line is ScheduleLine { Name: var name } schedule)
+                await node.AskAsync<ScheduleAccepted>(
+                    new RestoreSchedule(name, ScheduleJson.Read(schedule.Progress)!), $"schedule {name}", cancel).ConfigureAwait(false);
+            if (open.Count == MaxOpenItems) await open.Dequeue().ConfigureAwait(false);
+        }
+        await Task.WhenAll(open).ConfigureAwait(false);
+        return summary;
+    }
+
+    async Task RestoreAsync(ItemLine item, CancellationToken cancel)
+    {
+        var call = QueueCall.Of(QueueOperation.Restore, item.Id) with
+        {
+            Delay = item.IsDead ? 0 : Math.Clamp(item.DueAt - node.Time.GetUtcNow().ToUnixTimeMilliseconds(), 0, QueueCodec.MaxDuration),
+            Trace = item.Trace,
+            Body = item.Payload,
+            Failures = item.Failures,
+            Error = item.Error,
+            IsDead = item.IsDead,
+        };
+        var reply = await node.AskAsync<QueueReply>(new CallQueue(item.Queue, call), $"queue {item.Queue}", cancel).ConfigureAwait(false);
+        if (reply.Result.Status is not (QueueStatus.Done or QueueStatus.Duplicate))
+            throw new GossipRefusedException(Queues.GossipQueues.Rejection(item.Queue, reply.Result).Message);
+    }
+
+    /// <summary>The items, schedules and whole states, each within the limits of what a node accepts.</summary>
+    static async IAsyncEnumerable<BackupLine> ReadAsync(Stream source, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        var (number, bytes, hasEnded) = (0L, 0L, false);
+        StateLine? state = null;
+        List<StateEntry> entries = [];
+        await foreach (var line in BackupLine.ReadAllAsync(source, cancel).ConfigureAwait(false))
+        {
+            if (line is HeaderLine { Format: > HeaderLine.Current and var format })
+                throw new InvalidDataException($"it has format {format}, and this release reads {HeaderLine.Current}. Use a newer one");
+            if (hasEnded || number == 0 != line is HeaderLine || state is not null != line is EntryLine || !IsValid(line, number))
+                throw new InvalidDataException($"line {number + 1} is out of place or has a bad value. Use an unedited backup");
+            (number, hasEnded) = (number + 1, line is EndLine);
+            if (line is ItemLine or ScheduleLine) yield return line;
+            if (line is StateLine next) (state, bytes) = (next, 0);
+            if (line is EntryLine entry) entries.Add(new StateEntry(entry.Key, entry.Value));
+            if (line is EntryLine && (bytes += entries[^1].Size) > StateLimits.GroupBytes)
+                throw new InvalidDataException($"the state of {state!.Group} exceeds {StateLimits.GroupBytes >> 20} MiB");
+            if (state?.Entries != entries.Count) continue;
+            yield return new StateContent(state.Group, [.. entries]);
+            (state, entries) = (null, []);
+        }
+        if (!hasEnded) throw new InvalidDataException($"it ends after {number} lines, before its last. Use a complete backup");
+    }
+
+    static bool IsValid(BackupLine line, long linesBefore) => line switch
+    {
+        HeaderLine => true,
+        ItemLine item => NameGrammar.IsDnsLabel(item.Queue) && item.Id.Length > 0 && Fits(item.Id, QueueLimits.IdBytes)
+            && item is { Payload.Length: <= QueueLimits.BodyBytes, Failures: >= 0, DueAt: >= 0 }
+            && Fits(item.Error, QueueLimits.ErrorBytes) && Fits(item.Trace, QueueLimits.TraceBytes),
+        ScheduleLine schedule => NameGrammar.IsDnsLabel(schedule.Name) && ScheduleJson.Read(schedule.Progress) is not null,
+        StateLine state => state.Entries >= 0 && IsGroup(state.Group),
+        EntryLine entry => Fits(entry.Key, StateLimits.KeyBytes) && entry.Value.Length is > 0 and <= StateLimits.ValueBytes,
+        EndLine end => end.Lines == linesBefore,
+        _ => false,
+    };
+
+    static bool IsGroup(string name) => name.Split('/') switch
+    {
+        ["singleton", var singleton] => NameGrammar.IsDnsLabel(singleton),
+        ["shard", var set, var shard] => NameGrammar.IsDnsLabel(set) && shard.Length <= 4
+            && int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) && index < ShardLayout.MaxCount,
+        _ => false,
+    };
+
+    static bool Fits(string text, int bytes) => Encoding.UTF8.GetByteCount(text) <= bytes;
+}

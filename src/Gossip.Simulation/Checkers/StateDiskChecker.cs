@@ -1,0 +1,59 @@
+using System.Globalization;
+using System.Text;
+using Gossip.Core;
+using Gossip.Core.Membership;
+using Gossip.Core.Replication;
+using Gossip.Core.State;
+using Gossip.Simulation.Machines;
+using MessagePack;
+
+namespace Gossip.Simulation.Checkers;
+
+/// <summary>D4: reads the nodes' logs to know which disks have synced a write of state. Each write sets one key to a growing number.</summary>
+internal sealed class StateDiskChecker(World world, string markKey) : Checker(world, "D4")
+{
+    readonly Queue<(string Group, long Mark)?>[] unsynced = [.. world.Nodes.Select(_ => new Queue<(string, long)?>())];
+    readonly ulong[] synced = new ulong[world.Nodes.Length];
+    readonly Dictionary<(int Node, string Group), long> marks = [];
+
+    public void OnAcknowledged(SimNode owner, string group, long mark)
+    {
+        var hosts = owner.Machine!.Members.Live.ToArray().Count(member => member.Supports(Protocol.Groups));
+        var disks = World.Nodes.Count(node => marks.GetValueOrDefault((node.Index, group)) >= mark);
+        if (disks < Math.Min(2, hosts)) Violated(owner, $"acknowledges write {mark} of {group} while {disks} disks have it");
+    }
+
+    public override void Started(SimNode node)
+    {
+        unsynced[node.Index].Clear();
+        synced[node.Index] = 0;
+        foreach (var (key, value) in node.Machine!.Tables.Own.Held) Store(node, MarkOf(key, value.Span));
+    }
+
+    public override void Logged(SimNode node, ReadOnlySpan<byte> record)
+    {
+        (string, long)? last = null;
+        if (record is [_, (byte)JournalKind.OwnBatch, .. var batch])
+        {
+            var reader = new MessagePackReader(batch.ToArray());
+            for (var left = reader.ReadMapHeader(); left > 0; left--)
+                last = MarkOf(reader.ReadString()!, WireBytes.Read(ref reader, int.MaxValue).Span) ?? last;
+        }
+        unsynced[node.Index].Enqueue(last);
+    }
+
+    public override void Before(SimNode node, in NodeInput input)
+    {
+        if (input.Kind != NodeInputKind.Persisted) return;
+        for (; synced[node.Index] < input.Position.Value; synced[node.Index]++) Store(node, unsynced[node.Index].Dequeue());
+    }
+
+    void Store(SimNode node, (string Group, long Mark)? write)
+    {
+        if (write is var (group, mark)) marks[(node.Index, group)] = Math.Max(mark, marks.GetValueOrDefault((node.Index, group)));
+    }
+
+    (string, long)? MarkOf(string key, ReadOnlySpan<byte> value) => !value.IsEmpty && key.EndsWith(markKey, StringComparison.Ordinal)
+        ? (StateCopy.GroupOf(key)!, long.Parse(Encoding.UTF8.GetString(value), CultureInfo.InvariantCulture))
+        : null;
+}
