@@ -26,6 +26,18 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
             Console.WriteLine($"write {context.FencingToken} {value + 1}");
         }
     });
+#if !RELEASED
+    gossip.AddSingleton("ledger", async (context, stop) =>
+    {
+        for (var entry = await context.State.GetAsync<long>("entry", stop) + 1; ; entry++)
+        {
+            await context.State.SetAsync("entry", entry, stop);
+            Console.WriteLine($"saved {entry}");
+            await Task.Delay(20, stop);
+        }
+    });
+#endif
+    gossip.AddQueue<int>(ParkedItems.Failing, (_, _, _) => throw new InvalidOperationException("no"), queue => queue.MaxAttempts = 1);
     gossip.AddSchedule("tick", TimeSpan.FromMilliseconds(250), (tick, _) =>
     {
         Console.WriteLine($"tick {tick.ScheduledAt.ToUnixTimeMilliseconds()} {tick.Attempt}");
@@ -59,6 +71,8 @@ void ReadCommands()
         if (command == "value") values.Writer.TryWrite(number);
         else if (command == "lead") _ = BlockedPool.LeadAsync(host.Services.GetRequiredService<IGossipLocks>());
         else if (command == "block") BlockedPool.Block();
+        else if (command == "park") _ = ParkedItems.AddAsync(queues, number);
+        else if (command == "count") _ = ParkedItems.CountAsync(queues, number);
         else if (command == "stop") host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         else _ = EnqueueAsync(queues, number);
     }

@@ -23,6 +23,20 @@ public sealed class ImageCopiesTests
     static ImageCopies Copies(NodeView first, params string[] holders) =>
         new([first, .. Names[1..].Select(n => Node(n))], Repository, holders);
 
+    static NodeView InZone(NodeView node) =>
+        node with { Labels = node.Labels.With(Labels.Of(("topology.kubernetes.io/zone", Names[4..].Contains(node.Member.Name) ? "b" : "a"))) };
+
+    [Fact]
+    public void Two_copies_in_one_zone_become_one_in_each()
+    {
+        NodeView[] nodes = [.. Names.Select(name => InZone(Node(name)))];
+        var (before, after) = (new ImageCopies(nodes, Repository, Names[..2]), new ImageCopies(nodes, Repository, [.. Names[..2], Names[4]]));
+
+        Assert.Equal([Names[4]], Names.Where(name => before.TakesAfter(name) == TimeSpan.Zero));
+        Assert.Equal([Names[1]], Names.Where(name => after.Replacing(name).Count > 0));
+        Assert.All(Names, name => Assert.Null(after.TakesAfter(name)));
+    }
+
     [Fact]
     public void The_copy_of_a_stopped_node_is_replaced_unless_it_restarts_soon() =>
         Assert.Equal(ImageCopies.Turn, Copies(Node(Names[0], MemberState.Away), Names[0], Names[5]).TakesAfter(Names[1]));
@@ -73,7 +87,8 @@ public sealed class ImageCopiesTests
             {
                 var isCalm = step >= 90;
                 var self = Names[isCalm ? step % Names.Length : random.Below(Names.Length)];
-                var nodes = Names.Select(n => Node(n, n != self && !isCalm && random.Chance(0.3) ? MemberState.Dead : MemberState.Alive));
+                var nodes = Names.Select(n => Node(n, n != self && !isCalm && random.Chance(0.3) ? MemberState.Dead : MemberState.Alive))
+                    .Select(node => seed % 2 == 0 ? InZone(node) : node);
                 // A node has at least seen its own last write.
                 var own = history.FindLastIndex(holders => holders.Contains(self) != history[^1].Contains(self)) + 1;
                 var copies = new ImageCopies([.. nodes], Repository, history[isCalm ? ^1 : own + random.Below(history.Count - own)]);

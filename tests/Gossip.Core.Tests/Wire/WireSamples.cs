@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Reflection;
 using Gossip.Core.Disruption;
+using Gossip.Core.Groups;
 using Gossip.Core.Leases;
 using Gossip.Core.Links;
 using Gossip.Core.Locks;
@@ -14,6 +15,7 @@ using Gossip.Core.Requests;
 using Gossip.Core.Schedules;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Shards;
+using Gossip.Core.State;
 using Gossip.Core.Survey;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -94,6 +96,15 @@ static class WireSamples
         Of(new LeaseAsk(9, Run, 4, 21)),
         Of(new LeaseReply(9, Run, LeaseVerdict.Held, "has granted it to b")),
         Of(new LeaseEnd(9, Run)),
+        Of(new LeaseRenewal(9, 4, 21)),
+        Of(new LeaseRenewed(9)),
+        Of(new StateRequest(StateStep.Append, "shard/tenants/7", 5, 9)
+        {
+            After = new LogPoint(4, 2),
+            To = new LogPoint(5, 3),
+            Entries = [new StateEntry("offset", "1"u8.ToArray())],
+        }),
+        Of(new StateResponse(9, 7, StateVerdict.Done, new LogPoint(5, 3)) { Total = 2, Entries = [new StateEntry("a", "1"u8.ToArray())] }),
         Of(new VoteAsk(4, new Ballot(2, Node, 5), ["a", "b"])),
         Of(new VoteReply(4, new Ballot(2, Node, 5), true, new Ballot(3, Node, 6), new Ballot(1, Node, 4), ["a"], "is no voter")),
         Of(new GrantPull(new Uid(0x11, 1), 4)),
@@ -117,7 +128,10 @@ static class WireSamples
         Of(new LockRelease(new LockClaim(21, 22))),
         Of(new LockWait(new LockClaim(21, 23))),
         Of(new LockFreed(21, 7_000_001, [Node])),
-        Of(new ShardReport(7, 8, IsLeaving: true, [new HostedShards("tenants", new ShardLayout(12, IsExclusive: true), [0x81, 0x02])])),
+        Of(new ShardReport(7, 8, IsLeaving: true, [new HostedShards("tenants", new ShardLayout(12, IsExclusive: true), [0x81, 0x02])])
+        {
+            Bids = ShardReport.NoBids.Add("shard/tenants", new GroupBid(BidTier.Reserved, 500, "node is cordoned")),
+        }),
         Of(new ShardAck(7, 8, 9, 10)),
         Of(new LinkProbe(LinkPaths.Streams, new Instant(7), 2, Node) { IsResponse = true, Down = LinkPaths.Datagrams }),
         Of(new Relayed(Node, "ab"u8.ToArray())),

@@ -12,7 +12,7 @@ internal static class LockMutants
         new("a voter takes a token that does not grow", "Locks/LockVoter.Decide", "Math.Max(token, ceiling)", "ceiling", Scenarios),
         new("a restarted voter takes old tokens", "Locks/LockVoter.KnowsCeiling", "Math.Max(ceiling, stored)", "1L", "RestartedVoterTests"),
         new("a stopping voter saves no grants", "Leases/SavedGrants.Start", "known.Grants", "known.Grants.Clear()", "RestartedVoterTests"),
-        new("a holder learns too late that its lock is lost", "Locks/LockClient.LostAfter", "term * 2 / 3", "term * 2",
+        new("a holder learns too late that its lock is lost", "Leases/LeaseTerm.LostAfter", "Length * 2 / 3", "Length * 2",
             "RestartedVoterTests"),
         new("a waiter takes the lock from its holder", "Locks/LockClient.OnWait",
             "!attempts.ContainsKey(claim.Attempt)", "attempts.ContainsKey(claim.Attempt)", Scenarios),

@@ -8,17 +8,17 @@ internal static class QueueMutants
     public static readonly Mutant[] List =
     [
         new("an enqueue does not wait for the backup", "Queues/QueueReplica.Safe",
-            "Math.Min(Store.Durable, backup.Confirmed)", "Store.Durable", Scenario),
+            "Math.Min(safe, link.Confirmed)", "safe", Scenario),
         new("an enqueue does not wait for the owner's disk", "Queues/QueueReplica.Safe",
-            "Math.Min(Store.Durable, backup.Confirmed)", "backup.Confirmed", Scenario),
+            "Store.Durable", "Store.Changes", Scenario),
         new("a backup confirms before its disk does", "Queues/QueueReplica.OnPush",
-            "host.Records.WhenDurable(turn, later => host.Send(sender, ack, later));", "host.Send(sender, ack, turn);", Scenario),
+            "host.WhenStored(turn, later => host.Send(sender, ack, later));", "host.Send(sender, ack, turn);", Scenario),
         new("a former home drops its items at once", "Queues/QueueReplica.Flush",
-            "Tenure == 0 && links.Length > 0 && IsHandedOver", "Tenure == 0", Scenario),
+            "HasHandedOver(Leftover)", "true", Scenario),
         new("a former home keeps its items", "Queues/QueueReplica.Flush",
-            "Tenure == 0 && links.Length > 0 && IsHandedOver", "false", Scenario),
+            "HasHandedOver(Leftover)", "false", Scenario),
         new("a new home gets only new items", "Queues/QueueLink.Restart",
-            "store.Index.All", "Array.Empty<QueueEntry>()", Scenario),
+            "store.BacklogIn(Slots)", "new KeySet()", Scenario),
         new("a restarted host forgets its items", "Queues/QueueRouter.Start",
             "queue.Replica.Store.Load(key, record, turn.Wall);", ";", Scenario),
         new("a lost host's items are never taken back", "Queues/QueueDispatcher.TakeBack",
@@ -38,7 +38,7 @@ internal static class QueueMutants
         new("a returning host revives expired items", "Queues/ExpiredKeys.Contains", "low > 0", "false", Scenario),
         new("an old version replaces a newer one", "Queues/QueueStore.Merge",
             "!item.Supersedes(entry.Item)", "item.Version == entry.Item.Version", Scenario),
-        new("a dead host stays a home", "Queues/QueueRouter.OnMember", "QueuePlacement.MayMove(change)",
-            "QueuePlacement.MayMove(change) && change.After?.State != MemberState.Dead", Scenario),
+        new("a dead host stays a home", "Groups/GroupAuction.OnMember", "Facts(before) != Facts(after)",
+            "Facts(before) != Facts(after) && after.State != MemberState.Dead", Scenario),
     ];
 }

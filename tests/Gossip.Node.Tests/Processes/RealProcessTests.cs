@@ -6,7 +6,7 @@ namespace Gossip.Node.Tests.Processes;
 [SystemTest]
 public sealed class RealProcessTests : IDisposable
 {
-    const int Items = 10_000, Ticks = 100, TickInterval = 250, Phases = 5, Shards = 6;
+    const int Items = 10_000, Ticks = 100, TickInterval = 250, Phases = 5, Shards = 6, Parked = 250;
 
     readonly DirectoryInfo data = Directory.CreateTempSubdirectory("gossip-hosts-");
     readonly string key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
@@ -17,7 +17,9 @@ public sealed class RealProcessTests : IDisposable
     readonly HashSet<(long At, long Attempt)> ticks = [];
     readonly Dictionary<long, AppProcess> holders = [], enqueuing = [];
     readonly Dictionary<long, (AppProcess Host, long Token)> shards = [];
-    long highestToken, writerToken, counter, staleWrites;
+    readonly HashSet<long> saved = [];
+    long highestToken, writerToken, counter, staleWrites, parked;
+    long[]? counted;
 
     AppProcess[] Live => [.. all.Where(host => !host.HasExited)];
 
@@ -58,6 +60,9 @@ public sealed class RealProcessTests : IDisposable
         foreach (var name in new[] { "a", "b", "c" }) await StartAsync(name, released, leaves: false);
         await UntilAsync("the first write", () => counter > 0);
 
+        Live[0].Send("park", Parked);
+        await UntilAsync("waiting, delayed and dead items", () => parked == Parked);
+
         await DuringAsync(1, _ => RestartAsync("a", "TERM"));
         await DuringAsync(2, _ => RestartAsync("b", "KILL", released));
         await DuringAsync(3, _ => RestartAsync("b", "TERM"));
@@ -65,6 +70,9 @@ public sealed class RealProcessTests : IDisposable
         await DuringAsync(5, _ => RestartAsync("c", "TERM"));
 
         await CheckHistoryAsync();
+        Live[0].Send("count", Parked);
+        await UntilAsync("their count", () => counted is not null);
+        Assert.Equal([Parked, Parked, Parked], counted!);
         Assert.All(all, host => Assert.False(host.HasLogged("NewerData"), host.Log));
 
         async Task RestartAsync(string name, string signal, string? build = null)
@@ -83,6 +91,8 @@ public sealed class RealProcessTests : IDisposable
         await UntilShardsAreSpreadAsync();
         var written = counter;
         await UntilAsync("a write after the deployment", () => counter > written && !Writer.HasExited);
+        var entries = saved.Count;
+        await UntilAsync("a write of state", () => saved.Count > entries);
         await UntilAsync("all items", () => done.IsSupersetOf(acknowledged));
         await UntilAsync("all ticks", () => ticks.Max().At >= Math.Max(
             ticks.Min().At + (Ticks * TickInterval), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - 2000));
@@ -147,6 +157,9 @@ public sealed class RealProcessTests : IDisposable
             else if (what == "write") Write(host, numbers[0], numbers[1]);
             else if (what == "tick" && !ticks.Add((numbers[0], numbers[1]))) violations.Add($"tick {numbers[0]} started twice");
             else if (what == "shard" && numbers[1] > shards.GetValueOrDefault(numbers[0]).Token) shards[numbers[0]] = (host, numbers[1]);
+            else if (what == "saved" && !saved.Add(numbers[0])) violations.Add($"entry {numbers[0]} of the state was lost");
+            else if (what == "parked") parked = numbers[0];
+            else if (what == "counted") counted = numbers;
             else if (what == "done") done.Add(numbers[0]);
             else if (what == "acknowledged") acknowledged.Add(numbers[0]);
             else if (what == "failed") enqueuing.Remove(numbers[0]);
