@@ -53,6 +53,16 @@ public sealed class ContentsTests(Workshop workshop)
     }
 
     [Fact]
+    public void The_tool_has_SQLite_only_for_x64_and_arm64()
+    {
+        var builds = Packages().Single(package => package.Id == "Gossip.Cli").Files.Keys
+            .Where(file => file.Contains("e_sqlite3", StringComparison.Ordinal)).Select(file => file.Split('/')[^3]);
+
+        Assert.Equal(
+            ["linux-arm64", "linux-musl-arm64", "linux-musl-x64", "linux-x64", "osx-arm64", "osx-x64", "win-arm64", "win-x64"], builds);
+    }
+
+    [Fact]
     public void A_package_has_a_readme_a_licence_documentation_and_symbols()
     {
         foreach (var package in Packages())

@@ -37,6 +37,7 @@ public sealed class ReleaseTests(Workshop workshop)
         var isNative = executable.AsSpan().IndexOf("gossip.runtimeconfig.json"u8) < 0;
         var wantsNative = Environment.GetEnvironmentVariable("GOSSIP_NATIVE") != "0";
         Assert.True(isNative == wantsNative, wantsNative ? "not native: run scripts/install-test-tools" : "native despite GOSSIP_NATIVE=0");
+        if (isNative) Assert.True(executable.AsSpan().IndexOf("SQLite format 3"u8) >= 0, "SQLite is not linked in");
         Assert.Equal(machine, BinaryPrimitives.ReadUInt16LittleEndian(executable.AsSpan(18))); // e_machine of the ELF header
 
         var tree = Path.Combine(workshop.Root, $"unpacked-{architecture}");
@@ -45,13 +46,26 @@ public sealed class ReleaseTests(Workshop workshop)
         Assert.True(executable.AsSpan().SequenceEqual(packaged));
         var licenses = await File.ReadAllTextAsync(Path.Combine(workshop.Release, $"gossip-{workshop.Version}-LICENSES.txt"));
         Assert.Equal(licenses, await File.ReadAllTextAsync(Path.Combine(tree, "usr", "share", "doc", "gossip", "copyright")));
-        Assert.All(["YamlDotNet", "Lidgren", "preact", "==> .NET <=="], part => Assert.Contains(part, licenses, StringComparison.Ordinal));
+        Assert.All(["YamlDotNet", "Lidgren", "SQLite", "preact", "==> .NET <=="],
+            part => Assert.Contains(part, licenses, StringComparison.Ordinal));
         Assert.Equal(
             $"Architecture: {architecture}\nVersion: {workshop.Version.Replace('-', '~')}\n",
             await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Architecture", "Version"));
         var depends = await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Depends");
         Assert.Matches($@"^libc6 \(>= 2\.\d+\), {(isNative ? "" : @"libgcc-s1, libstdc\+\+6, ")}libssl3", depends);
         return Executable(runtime);
+    }
+
+    [Fact]
+    public async Task The_executable_can_store_queue_items()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root, to hide the machine's network and engines from gossip doctor");
+        // Exit code 1 is for the machine's other problems.
+        const string Doctor = "mount -t tmpfs none /run && ip link set lo up && \"$0\" doctor --json || [ $? = 1 ]";
+
+        var report = await Command.RunAsync(workshop.Root, [], "unshare", "--net", "--mount", "sh", "-c", Doctor, Executable(Runtime));
+
+        AssertSqliteWorks(report);
     }
 
     [Fact]
@@ -81,6 +95,13 @@ public sealed class ReleaseTests(Workshop workshop)
 
         await Command.RunAsync(workshop.Root, path, "dpkg", [.. dpkg, "--remove", "gossip"]);
         Assert.False(File.Exists(gossip));
+    }
+
+    /// <param name="report">From <c>gossip doctor --json</c>.</param>
+    internal static void AssertSqliteWorks(string report)
+    {
+        var queues = JsonNode.Parse(report)!["checks"]!.AsArray().Single(check => (string?)check!["check"] == "queues")!;
+        Assert.True((string?)queues["status"] == "ok", queues.ToJsonString());
     }
 
     /// <summary>Runs the demo with no <c>gossip</c> on the PATH; as root, in a network namespace and without a container engine.</summary>

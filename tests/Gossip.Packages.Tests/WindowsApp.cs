@@ -71,9 +71,9 @@ static class WindowsApp
     {
         var cli = Directory.CreateDirectory(Path.Combine(workshop.Root, "windows-cli")).FullName;
         foreach (var file in Directory.EnumerateFiles(published, "*.dll")) File.Copy(file, Path.Combine(cli, Path.GetFileName(file)));
-        // Without a deps.json, the runtime uses every assembly in the directory.
+        // Without a deps.json, the runtime uses every assembly in the directory. The app has brought SQLite for this system.
         using var package = ZipFile.OpenRead(Path.Combine(workshop.Feed, $"Gossip.Cli.{workshop.Version}.nupkg"));
-        foreach (var entry in package.Entries.Where(entry => Path.GetExtension(entry.Name) == ".dll"))
+        foreach (var entry in package.Entries.Where(entry => Path.GetExtension(entry.Name) == ".dll" && entry.Name != "e_sqlite3.dll"))
         {
             entry.ExtractToFile(Path.Combine(cli, entry.Name), overwrite: true);
         }

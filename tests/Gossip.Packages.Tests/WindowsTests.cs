@@ -57,7 +57,7 @@ public sealed class WindowsTests(Workshop workshop, Wine wine) : IClassFixture<W
 
         var (code, report) = await RunAsync(cli, "doctor", "--json");
         Assert.True(code is 0 or 1 && report.StartsWith('{'), $"doctor: exit code {code}\n{report}"); // 1: it found a problem
-        Assert.NotEmpty(JsonNode.Parse(report)!["checks"]!.AsArray());
+        ReleaseTests.AssertSqliteWorks(report);
 
         await using var linux = wine.Start([$"GOSSIP_KEY={key}"],
         [

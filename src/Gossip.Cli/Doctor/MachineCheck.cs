@@ -1,5 +1,6 @@
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
+using Gossip.Node.Store;
 
 namespace Gossip.Cli.Doctor;
 
@@ -40,6 +41,9 @@ static class MachineCheck
         findings.AddRange((await Task.WhenAll(checks)).SelectMany(found => found));
         findings.AddRange(checksPorts ? PortCheck.Run(node) : [Finding.Ok("ports", "in use by this machine's node")]);
         findings.Add(ClockCheck.Run());
+        findings.Add(SqliteItemStore.SelfTest() is { } problem
+            ? Finding.Warning("queues", $"large backlogs cannot be stored on disk: {problem}")
+            : Finding.Ok("queues", "SQLite works, so large backlogs are stored on disk"));
         return findings;
     }
 

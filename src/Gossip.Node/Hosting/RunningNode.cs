@@ -100,6 +100,7 @@ sealed class RunningNode
                 meter, new RejectLog(app.Logger), notes, app.Sandbox)
             {
                 Health = new HealthSampler(meter, conditions.Set),
+                Items = contents.Items,
             };
             Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);

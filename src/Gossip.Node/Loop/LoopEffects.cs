@@ -15,6 +15,8 @@ sealed class LoopEffects(
     /// <summary>The monotonic time of the turn, from which its timers count.</summary>
     public Instant Now { get; set; }
 
+    public Action<ItemWrite>? ItemWriter { get; set; }
+
     public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram)
     {
         meter.DatagramOut(datagram.Length);
@@ -31,6 +33,7 @@ sealed class LoopEffects(
     public override void Cancel(NodeTimer timer) => timers.Remove(timer);
     public override int UnreadInputs => meter.QueueLength();
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => log.Append(position, record);
+    public override void WriteItems(ItemWrite write) => (ItemWriter ?? base.WriteItems)(write);
     public override void Perform(PodCommand command) => perform(command);
 
     public override void AskHost(HostCall question) => askHost(question);

@@ -65,8 +65,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     {
         (this.sandbox, Time) = (sandbox, sandbox?.Time ?? TimeProvider.System);
         (this.machine, look, firstVersion) = (machine, machine.View, machine.Tables.Version);
-        this.meter = meter;
-        meter.QueueLength = () => arrivals.Reader.Count;
+        (this.meter, meter.QueueLength) = (meter, () => arrivals.Reader.Count);
         log = new LogWriter(store, compactAt, new LogEvents(
             Confirm, () => Leave(new Arrival(ArrivalKind.Compact, default)),
             report => Leave(NodeInput.DiskReported(report)), Fail), meter, hasThread: sandbox is null);
@@ -83,6 +82,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     public bool IsSynced => isSynced;
 
     public HealthSampler? Health { get; init; }
+    public IItemStore? Items { init => effects.ItemWriter = write => ItemWriter.Start(value, write, done => _ = AskAsync(done, default)); }
 
     /// <summary>Members that live, this node among them; up to a second old.</summary>
     public int LiveMembers => liveMembers;

@@ -74,8 +74,8 @@ sealed record FolderCheck(
         return new FolderCheck(
             files.Folder, FolderCard.Read(files.Folder)?.Node, generation, SizeOf(files.Log) ?? 0, contents.Records.Count, tornBytes,
             SizeOf(files.Snapshot),
-            new FolderHolds(holds.Objects, holds.Admissions, holds.Slots, holds.Summaries, holds.Writers, holds.UncoveredRows), damage,
-            NextOf(contents, damage, holds))
+            new FolderHolds(holds.Objects, holds.Admissions, holds.Slots, holds.Summaries, holds.Writers, holds.UncoveredRows),
+            new ItemFiles(files.Folder).FindDamage() is { } ofItems ? damage.Add(ofItems) : damage, NextOf(contents, damage, holds))
         {
             RejectedWorkloads = [.. Core.Upgrades.RejectedWorkloads.In(contents)],
         };

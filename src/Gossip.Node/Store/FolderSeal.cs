@@ -61,6 +61,9 @@ sealed class FolderSeal : IDisposable
 
     public byte[] Close(ReadOnlySpan<byte> text) => SealedBytes.Close(cipher, text);
 
+    /// <summary>A key for other files of the directory. It stays the same when the cluster key is rotated.</summary>
+    public byte[] Derive(ReadOnlySpan<byte> purpose) => HKDF.Expand(HashAlgorithmName.SHA256, key, KeyLength, purpose.ToArray());
+
     /// <summary>Opens all that was sealed; what was written in the clear by an earlier build stays as it is.</summary>
     public StoreContents Open(StoreContents contents)
     {

@@ -7,6 +7,7 @@ namespace Gossip.Node.Store;
 sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
 {
     FolderSeal? seal;
+    SqliteItemStore? items;
 
     public long LogBytes => inner.LogBytes;
     public bool HasReserve => inner.HasReserve;
@@ -18,7 +19,7 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
         try
         {
             seal = FolderSeal.Open(folder, keyring);
-            return seal.Open(contents);
+            return seal.Open(contents) with { Items = items = new SqliteItemStore(folder, seal) };
         }
         catch (Exception unusable) when (unusable is (IOException or UnauthorizedAccessException) and not StoreFault)
         {
@@ -38,6 +39,7 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
 
     public void Dispose()
     {
+        items?.Dispose(); // while the directory is still locked
         inner.Dispose();
         seal?.Dispose();
     }

@@ -6,6 +6,7 @@ namespace Gossip.Testing.Machines;
 sealed class MemoryDisk(Action onWrite) : IStore
 {
     readonly List<ReadOnlyMemory<byte>> records = [];
+    readonly MemoryItemStore items = new();
     ReadOnlyMemory<byte>? snapshot;
     int synced;
     bool isClean;
@@ -16,7 +17,7 @@ sealed class MemoryDisk(Action onWrite) : IStore
     public StoreContents Open()
     {
         records.RemoveRange(synced, records.Count - synced);
-        var contents = new StoreContents(snapshot, [.. records], isClean);
+        var contents = new StoreContents(snapshot, [.. records], isClean) { Items = items };
         isClean = false;
         return contents;
     }

@@ -1,0 +1,199 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Node.Store;
+
+/// <summary>Queue backlogs in a SQLite file, which the first write creates. One thread may read while another writes.</summary>
+sealed class SqliteItemStore : IItemStore, IDisposable
+{
+    const int HeadersPerPage = 256;
+
+    readonly Lock reading = new(), writing = new();
+    readonly string folder;
+    readonly ItemFiles files;
+    readonly byte[] key;
+    ItemTable? reader, writer;
+    string? damage;
+    bool isDisposed;
+
+    /// <exception cref="StoreFault">The file exists, and cannot be opened or repaired.</exception>
+    public SqliteItemStore(string folder, FolderSeal seal)
+    {
+        (this.folder, files, key) = (folder, new ItemFiles(folder), seal.Derive("gossip queue items"u8));
+        try
+        {
+            if (!files.NeedsRepair && (!File.Exists(files.Database) || TryLoad())) return;
+            files.MarkForRepair();
+            files.Repair(key);
+            Load();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            Close();
+            throw failure as StoreFault ?? new StoreFault($"{files.Database} cannot be opened: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Puts leave this many bytes of the disk free, for the node's log.</summary>
+    public long Headroom { get; init; } = 256 << 20;
+
+    public ulong Generation { get; private set; }
+    public IReadOnlyList<string> Queues { get; private set; } = [];
+    public string? Damage => Volatile.Read(ref damage);
+
+    /// <summary>Writes and reads an item in memory.</summary>
+    /// <returns>Null if that works, or else why not.</returns>
+    public static string? SelfTest()
+    {
+        try
+        {
+            var item = new StoredItem("test", default, "", 0, 0, "record"u8.ToArray());
+            using var table = ItemTable.OpenWriter(":memory:", new byte[32]);
+            table.Write(new ItemWrite(1, [item], [], null));
+            return item.Record.Span.SequenceEqual(table.Read(item.Queue, item.Header.Key)) ? null : "SQLite returned a wrong record";
+        }
+        catch (SqliteException failure)
+        {
+            return failure.Message;
+        }
+    }
+
+    /// <remarks>In pages: an open read would hide later writes, and keep SQLite's log from being reused.</remarks>
+    public IEnumerable<ItemHeader> List(string queue, BacklogKind kind, Dot after = default)
+    {
+        List<ItemHeader> page = [];
+        var position = (Due: long.MinValue, Key: Dot.None);
+        Query(table => table.ReadHeaders(queue, kind, position, 1, page));
+        if (page is not [{ Due: < 0 }]) position = (0, after);
+        do
+        {
+            page.Clear();
+            Query(table => table.ReadHeaders(queue, kind, position, HeadersPerPage, page));
+            foreach (var header in page) yield return header;
+            if (page is [.., var last]) position = (last.Due, last.Key);
+        }
+        while (page.Count == HeadersPerPage);
+    }
+
+    public IReadOnlyList<Dot> FindKeys(string queue, string id)
+    {
+        List<Dot> keys = [];
+        Query(table => table.FindKeys(queue, id, keys));
+        return keys;
+    }
+
+    public ReadOnlyMemory<byte> Read(string queue, Dot key)
+    {
+        byte[]? record = null;
+        Query(table => record = table.Read(queue, key));
+        return record;
+    }
+
+    /// <returns>Null once the write is durable, or else why nothing was written.</returns>
+    public string? Write(ItemWrite write)
+    {
+        lock (writing)
+        {
+            if (isDisposed) return "the node has stopped";
+            var isDurable = false;
+            try
+            {
+                if (write.Puts.Length > 0 && !HasRoomFor(write.Puts))
+                    return $"the disk of the data directory {folder} is nearly full: queue items must leave {Headroom >> 20} MiB free "
+                        + "for the node's log. Free some space";
+                Open().Write(write);
+                isDurable = true;
+                if (write.Deletes.Length > 0) writer!.ShrinkIfEmpty();
+                return null;
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                if (failure is SqliteException { IsCorruption: true }) OnDamage(failure);
+                return isDurable ? null : $"{files.Database} cannot be written: {failure.Message}";
+            }
+        }
+    }
+
+    /// <summary>Waits for a write that has begun.</summary>
+    public void Dispose()
+    {
+        lock (writing)
+        {
+            isDisposed = true;
+            Close();
+        }
+    }
+
+    bool TryLoad()
+    {
+        try
+        {
+            Load();
+            return true;
+        }
+        catch (SqliteException failure) when (failure.IsCorruption)
+        {
+            Close();
+            return false;
+        }
+    }
+
+    void Load()
+    {
+        var table = Open();
+        (Generation, Queues) = (table.ReadGeneration(), table.ReadQueues());
+    }
+
+    ItemTable Open()
+    {
+        writer ??= ItemFiles.OpenWriter(files.Database, key);
+        if (reader is null)
+            lock (reading)
+                reader = ItemTable.OpenReader(files.Database, key);
+        return writer;
+    }
+
+    void Close()
+    {
+        lock (reading)
+        {
+            reader?.Dispose();
+            reader = null;
+        }
+        writer?.Dispose(); // last, so that it moves SQLite's log into the database
+        writer = null;
+    }
+
+    /// <summary>A record is written twice: to SQLite's log, and to the database.</summary>
+    bool HasRoomFor(StoredItem[] puts) =>
+        Reserve.DriveOf(folder) is not { } drive || drive.AvailableFreeSpace - puts.Sum(item => 2L * item.Record.Length) >= Headroom;
+
+    void Query(Action<ItemTable> read)
+    {
+        lock (reading)
+        {
+            try
+            {
+                if (reader is not null) read(reader);
+            }
+            catch (SqliteException failure)
+            {
+                OnDamage(failure);
+            }
+        }
+    }
+
+    void OnDamage(Exception cause)
+    {
+        var message = $"{files.Database} is damaged: {cause.Message}. Restart the node to salvage the readable items";
+        if (Interlocked.CompareExchange(ref damage, message, null) is not null) return;
+        try
+        {
+            files.MarkForRepair();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The damage is found again after the next start.
+        }
+    }
+}
