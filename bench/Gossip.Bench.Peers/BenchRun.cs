@@ -1,14 +1,16 @@
 namespace Gossip.Bench.Peers;
 
 /// <summary>Owns the processes and directories of one benchmark, and removes them at its end.</summary>
-sealed class BenchRun(bool isQuick) : IDisposable
+sealed class BenchRun(BenchOptions options) : IDisposable
 {
     public const int Hosts = 3;
 
     readonly Stack<Action> cleanups = [];
 
+    public BenchOptions Options => options;
+
     /// <summary>The count for a real run, or the one for <c>--quick</c>.</summary>
-    public int Count(int full, int quick) => isQuick ? quick : full;
+    public int Count(int full, int quick) => options.IsQuick ? quick : full;
 
     /// <summary>Under <c>TMPDIR</c>, which must be on a real disk for the durable writes to count.</summary>
     public string NewDirectory()

@@ -6,12 +6,18 @@ using Gossip.Bench.Peers.Locks;
 using Gossip.Bench.Peers.Queues;
 using Gossip.Bench.Peers.Schedules;
 using Gossip.Bench.Peers.Singletons;
+using Gossip.Bench.Peers.State;
 
 // Each benchmark starts this program again as `host KIND ARGS`, once for each of its hosts.
 Dictionary<string, Func<string[], Task>> hosts = new()
 {
     ["gossip-queue"] = GossipQueueHost.RunAsync,
     ["hangfire"] = HangfireHost.RunAsync,
+    [ReplicatedQueueBench.GossipHost] = ReplicatedQueueBench.RunGossipHostAsync,
+    ["rabbitmq"] = RabbitCluster.RunHostAsync,
+    ["nats"] = NatsCluster.RunHostAsync,
+    ["gossip-state"] = StateBench.RunGossipHostAsync,
+    ["etcd"] = EtcdCluster.RunHostAsync,
     ["gossip-lock"] = LockBench.RunGossipHostAsync,
     ["peer-lock"] = LockBench.RunPeerHostAsync,
     ["gossip-singleton"] = SingletonBench.RunGossipHostAsync,
@@ -22,15 +28,21 @@ Dictionary<string, Func<string[], Task>> hosts = new()
     ["idle-plain"] = IdleBench.RunPlainHostAsync,
     ["idle-gossip"] = IdleBench.RunGossipHostAsync,
     ["idle-orleans"] = IdleBench.RunOrleansHostAsync,
+    ["idle-shards"] = IdleShardsBench.RunHostAsync,
 };
 Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
 {
     ["queue-throughput"] = QueueBench.ThroughputAsync,
     ["queue-latency"] = QueueBench.LatencyAsync,
+    ["replicated-throughput"] = ReplicatedQueueBench.ThroughputAsync,
+    ["replicated-latency"] = ReplicatedQueueBench.LatencyAsync,
+    ["backlog"] = BacklogBench.RunAsync,
+    ["state"] = StateBench.RunAsync,
     ["lock"] = LockBench.RunAsync,
     ["singleton"] = SingletonBench.RunAsync,
     ["schedule"] = ScheduleBench.RunAsync,
     ["idle"] = IdleBench.RunAsync,
+    ["idle-shards"] = IdleShardsBench.RunAsync,
 };
 
 if (args is ["host", var kind, .. var rest])
@@ -39,22 +51,24 @@ if (args is ["host", var kind, .. var rest])
     return 0;
 }
 if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
-var (names, asTsv) = (args.Where(arg => arg is not ("--quick" or "--tsv")).ToArray(), args.Contains("--tsv"));
+if (BenchOptions.Parse(args) is not { } options) return 2;
+var (names, asTsv) = (options.Names, options.AsTsv);
 if (!names.All(benchmarks.ContainsKey))
 {
-    Console.Error.WriteLine("Usage: Gossip.Bench.Peers [--quick] [--tsv] [NAME...]");
+    Console.Error.WriteLine("Usage: Gossip.Bench.Peers [--quick] [--tsv] [OPTION N]... [NAME...]");
     Console.Error.WriteLine($"Names: {string.Join(", ", benchmarks.Keys)}. Default: all.");
     Console.Error.WriteLine("--quick uses small counts, to check that a benchmark works. --tsv prints tab-separated values.");
+    foreach (var line in BenchOptions.Help) Console.Error.WriteLine(line);
     Console.Error.WriteLine("For the gossip executable beside serf and Akka.DistributedData: Gossip.Bench.Peers convergence --help");
     return names is ["--help"] ? 0 : 2;
 }
 
 var failed = false;
 if (!asTsv) Console.WriteLine(Row.Header);
-foreach (var name in names.Length > 0 ? names : [.. benchmarks.Keys])
+foreach (var name in names.Count > 0 ? names : [.. benchmarks.Keys])
 {
     Console.Error.WriteLine($"running {name}");
-    using var run = new BenchRun(isQuick: args.Contains("--quick"));
+    using var run = new BenchRun(options);
     using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => run.Dispose());
     using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => run.Dispose());
     try

@@ -8,7 +8,7 @@ sealed class ConvergenceRun(int nodes, bool isQuick, string[] rows)
     public static readonly string[] Rows = ["write", "start", "idle", "objects", "kill", "stop"];
 
     readonly Figures figures = new();
-    readonly BenchRun run = new(isQuick);
+    readonly BenchRun run = new(new() { IsQuick = isQuick });
 
     public required string Executable { get; init; }
 

@@ -111,11 +111,11 @@ static class Measurements
         return process.TotalProcessorTime.TotalSeconds;
     });
 
-    static long StatusBytes(Process process, string field) => File.ReadLines($"/proc/{process.Id}/status")
+    public static long StatusBytes(Process process, string field) => File.ReadLines($"/proc/{process.Id}/status")
         .Where(line => line.StartsWith(field, StringComparison.Ordinal)).Sum(line => 1024 * long.Parse(line[field.Length..^2]));
 
     /// <summary>All that was sent in this network namespace, with the packets' headers.</summary>
-    static long LoopbackBytes() => File.ReadLines("/proc/self/net/dev")
+    public static long LoopbackBytes() => File.ReadLines("/proc/self/net/dev")
         .Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
         .Where(fields => fields[0] == "lo").Sum(fields => long.Parse(fields[9]));
 

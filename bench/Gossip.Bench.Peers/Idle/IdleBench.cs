@@ -60,7 +60,8 @@ static class IdleBench
         await HostProcess.ServeAsync(_ => Task.FromResult(""));
     }
 
-    static double CpuMilliseconds(HostProcess[] hosts) => hosts.Average(host =>
+    /// <summary>The mean over the hosts.</summary>
+    public static double CpuMilliseconds(HostProcess[] hosts) => hosts.Average(host =>
     {
         host.Process.Refresh();
         return host.Process.TotalProcessorTime.TotalMilliseconds;

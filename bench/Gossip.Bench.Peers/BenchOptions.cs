@@ -1,0 +1,65 @@
+namespace Gossip.Bench.Peers;
+
+/// <summary>The command line of the library's benchmarks.</summary>
+sealed class BenchOptions
+{
+    static readonly (string Name, int Full, int Quick, int Max, string Meaning)[] Numbers =
+    [
+        ("--seconds", 30, 2, 3_600, "How long each side of replicated-*, state, backlog and idle-shards is measured"),
+        ("--warm-up", 20, 1, 3_600, "The seconds before that"),
+        ("--backlog", 1_000_000, 10_000, 5_000_000, "The items that wait in the large backlog"),
+        ("--small-backlog", 10_000, 1_000, 5_000_000, "The items that wait in the small backlog"),
+        ("--item-bytes", 1_000, 1_000, 250_000, "The size of a backlog's items"),
+        ("--shards", 4_096, 64, 4_096, "The shards that idle-shards compares with 4"),
+    ];
+
+    readonly Dictionary<string, int> given = [];
+
+    public static IEnumerable<string> Help =>
+        Numbers.Select(number => $"{$"{number.Name} N",-18} {number.Meaning}. Default: {number.Full}.");
+
+    public List<string> Names { get; } = [];
+
+    public bool IsQuick { get; set; }
+
+    public bool AsTsv { get; private set; }
+
+    public TimeSpan Duration => TimeSpan.FromSeconds(Number("--seconds"));
+
+    public TimeSpan WarmUp => TimeSpan.FromSeconds(Number("--warm-up"));
+
+    public int Backlog => Number("--backlog");
+
+    public int SmallBacklog => Number("--small-backlog");
+
+    public int ItemBytes => Number("--item-bytes");
+
+    public int Shards => Number("--shards");
+
+    /// <returns>Null after printing an error.</returns>
+    public static BenchOptions? Parse(string[] args)
+    {
+        var options = new BenchOptions();
+        for (var rest = new Queue<string>(args); rest.TryDequeue(out var arg);)
+        {
+            var max = Array.Find(Numbers, number => number.Name == arg).Max;
+            if (arg == "--quick") options.IsQuick = true;
+            else if (arg == "--tsv") options.AsTsv = true;
+            else if (max == 0) options.Names.Add(arg);
+            else if (rest.TryDequeue(out var text) && int.TryParse(text, out var value) && value >= 1 && value <= max)
+                options.given[arg] = value;
+            else
+            {
+                Console.Error.WriteLine($"{arg} needs a whole number from 1 to {max}");
+                return null;
+            }
+        }
+        return options;
+    }
+
+    int Number(string name)
+    {
+        var number = Array.Find(Numbers, number => number.Name == name);
+        return given.GetValueOrDefault(name, IsQuick ? number.Quick : number.Full);
+    }
+}
