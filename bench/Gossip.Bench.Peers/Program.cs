@@ -44,6 +44,7 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["idle"] = IdleBench.RunAsync,
     ["idle-shards"] = IdleShardsBench.RunAsync,
 };
+string[] isolated = ["replicated-throughput", "replicated-latency", "idle-shards"];
 
 if (args is ["host", var kind, .. var rest])
 {
@@ -63,14 +64,18 @@ if (!names.All(benchmarks.ContainsKey))
     return names is ["--help"] ? 0 : 2;
 }
 
+if (names.Count == 0) names.AddRange(benchmarks.Keys);
+// While it boots, Erlang binds sockets to every address, whatever its settings. And idle-shards counts all traffic on loopback.
+if (!ConvergenceCommand.IsInNamespace && names.Intersect(isolated).Any()) return await ConvergenceCommand.EnterNamespaceAsync(args);
+
 var failed = false;
 if (!asTsv) Console.WriteLine(Row.Header);
-foreach (var name in names.Count > 0 ? names : [.. benchmarks.Keys])
+foreach (var name in names)
 {
     Console.Error.WriteLine($"running {name}");
     using var run = new BenchRun(options);
-    using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => run.Dispose());
-    using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => run.Dispose());
+    using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => Abort(run, 130));
+    using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => Abort(run, 143));
     try
     {
         foreach (var line in (await benchmarks[name](run)).SelectMany(row => asTsv ? row.Tsv() : row.Markdown())) Console.WriteLine(line);
@@ -82,3 +87,10 @@ foreach (var name in names.Count > 0 ? names : [.. benchmarks.Keys])
     }
 }
 return failed ? 1 : 0;
+
+// A signal alone does not end the first process of a PID namespace.
+static void Abort(BenchRun run, int exitCode)
+{
+    run.Dispose();
+    Environment.Exit(exitCode);
+}

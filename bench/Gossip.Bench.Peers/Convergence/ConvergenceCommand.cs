@@ -17,6 +17,8 @@ static class ConvergenceCommand
         ip link set v0 up && ip link set v1 up && exec unshare --map-user=65534 --map-group=65534 "$@"
         """;
 
+    public static bool IsInNamespace => Environment.GetEnvironmentVariable(IsInside) is not null;
+
     public static Task<int> RunAsync(string[] args)
     {
         var executable = new Option<FileInfo>("--gossip") { Description = "The gossip executable, as scripts/release builds it" };
@@ -34,7 +36,7 @@ static class ConvergenceCommand
             if (parsed.GetValue(nodes) is < 2 or > 200) return Fail("--nodes must be from 2 to 200");
             if (parsed.GetValue(executable) is null && parsed.GetValue(systems)!.Contains(Figures.Gossip))
                 return Fail("--gossip PATH is required. Build the executable with scripts/release");
-            if (Environment.GetEnvironmentVariable(IsInside) is null) return await EnterNamespaceAsync(args);
+            if (!IsInNamespace) return await EnterNamespaceAsync(args);
             var run = new ConvergenceRun(parsed.GetValue(nodes), parsed.GetValue(quick), parsed.GetValue(rows)!)
             {
                 Executable = parsed.GetValue(executable)?.FullName ?? "",
@@ -45,7 +47,8 @@ static class ConvergenceCommand
         return new RootCommand { command }.Parse(args).InvokeAsync();
     }
 
-    static async Task<int> EnterNamespaceAsync(string[] args)
+    /// <summary>Starts this program again with the arguments, in namespaces of its own.</summary>
+    public static async Task<int> EnterNamespaceAsync(string[] args)
     {
         // With a PID namespace too, the kernel ends every node when this program ends, however it does.
         var start = new ProcessStartInfo("unshare",

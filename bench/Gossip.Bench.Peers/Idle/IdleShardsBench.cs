@@ -44,10 +44,7 @@ static class IdleShardsBench
         }));
     }
 
-    /// <returns>
-    /// Each for a second. The payload is the hosts' own count. The loopback traffic also has headers, and all else that runs in this
-    /// network namespace.
-    /// </returns>
+    /// <returns>Each for a second. The payload is the hosts' own count, and the loopback traffic also has the headers.</returns>
     static async Task<(double Cpu, double Payload, double Loopback)> MeasureAsync(BenchRun run, int shards)
     {
         var hosts = await run.StartAllAsync("idle-shards", GossipHosts.Arguments(run).Select(args => (string[])[$"{shards}", .. args]));

@@ -24,8 +24,9 @@ sealed class RabbitCluster
             ["ERL_CRASH_DUMP_SECONDS"] = "0",
             ["ERL_EPMD_ADDRESS"] = "127.0.0.1",
             ["ERL_EPMD_PORT"] = $"{FreePorts.Take()}",
-            // Also reaches the short-lived Erlang nodes that RabbitMQ starts. An epmd that Erlang starts would outlive the run.
-            ["ERL_AFLAGS"] = "-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
+            // An epmd that Erlang starts would outlive the run. Every Erlang node that RabbitMQ starts inherits these flags.
+            ["ERL_AFLAGS"] = "-start_epmd false -kernel inet_dist_use_interface {127,0,0,1} "
+                + "-syslog protocol {rfc3164,udp,[{ip,{127,0,0,1}}]}",
         };
         await new ServerProcess(run, epmd, ["-d"], erlang).WaitForAsync("epmd running");
         // One after another, so that each finds the cluster of the first.
@@ -74,7 +75,8 @@ sealed class RabbitCluster
     ServerProcess StartNode(BenchRun run, int index, int port, Dictionary<string, string> erlang)
     {
         var directory = run.NewDirectory();
-        var nodes = Enumerable.Range(0, BenchRun.Hosts).Select(at => $"cluster_formation.classic_config.nodes.{at + 1} = {Node(at)}");
+        // A node would wait long for peers that have not started yet.
+        var nodes = Enumerable.Range(0, index + 1).Select(at => $"cluster_formation.classic_config.nodes.{at + 1} = {Node(at)}");
         File.WriteAllText(Path.Combine(directory, "rabbitmq.conf"), $"""
             listeners.tcp.1 = 127.0.0.1:{port}
             distribution.listener.interface = 127.0.0.1
