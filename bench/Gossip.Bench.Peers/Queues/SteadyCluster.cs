@@ -47,7 +47,7 @@ sealed class SteadyCluster(BenchRun run, HostProcess[] hosts, SharedCounts count
             return clock.Elapsed >= run.Options.Duration;
         });
         var (seconds, enqueued, done) = (clock.Elapsed.TotalSeconds, counts.Enqueued - enqueuedBefore, counts.Done - doneBefore);
-        Console.Error.WriteLine($"{enqueued:N0} items enqueued and {done:N0} done in {seconds:F1} s, {counts.Open:N0} still open");
+        Console.Error.WriteLine($"{enqueued:N0} items enqueued and {done:N0} done in {seconds:F1} s");
         await CallAllAsync("stop");
         return Math.Min(enqueued, done) / seconds;
     }
