@@ -18,7 +18,7 @@ static class StateBench
     public static async Task RunGossipHostAsync(string[] args)
     {
         using var host = await GossipHosts.StartAsync(args, gossip => gossip.AddSingleton("writer", (context, stop) =>
-            StateLoad.RunAsync(async (_, key, value) => await Task.Delay(1, stop))));
+            StateLoad.RunAsync(async (_, key, value) => await context.State.SetAsync(key, value, stop))));
         await StateLoad.ServeAsync();
     }
 
