@@ -32,8 +32,9 @@ sealed class ItemTable : IDisposable
     /// <exception cref="StoreFault">A newer version wrote the file.</exception>
     public static ItemTable OpenWriter(string path, byte[] key) => Open(path, key, table => table.PrepareWrites());
 
-    public static ItemTable OpenReader(string path, byte[] key) => Open(path, key, table => table.database.Execute(
-        "pragma busy_timeout = 1000; pragma query_only = on; pragma cache_size = -2048; pragma mmap_size = 0; pragma cell_size_check = on"));
+    public static ItemTable OpenReader(string path, byte[] key) => Open(path, key, table => table.database.Execute("""
+        pragma busy_timeout = 1000; pragma query_only = on; pragma cache_size = -2048; pragma mmap_size = 0; pragma cell_size_check = on
+        """));
 
     /// <summary>With writable_schema, SQLite also reads a file that is shorter than its header says.</summary>
     public static ItemTable OpenDamaged(string path, byte[] key) => Open(path, key, table =>
