@@ -40,13 +40,14 @@ sealed class LibraryParts
         var copies = new StateHost(config, swim, auction, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
         State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
         var hostLocks = new HostLocks(Locks) { OwnerChanged = State.OnLock };
+        var placements = new GroupPlacements(auction, shards, Queues, records);
         All =
         [
             new LockVoter(voter, voters, swim, epochs, outbox, wasAlone), Locks, lookups, hostLocks,
             scheduler,
             auction, Queues, shards, State,
             new ReachabilityHealth(voters, swim),
-            new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, new GroupPlacements(auction, shards, Queues, records), outbox),
+            new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),
         ];
     }
 

@@ -26,6 +26,7 @@ static class ParkedItems
         Console.WriteLine($"counted {await CancelAsync(Unserved, "waiting")} {await CancelAsync(Failing, "delayed")} {dead}");
 
         async Task<int> CancelAsync(string queue, string prefix) =>
-            (await Task.WhenAll(Enumerable.Range(0, count).Select(item => queues.CancelAsync(queue, $"{prefix}-{item}")))).Count(was => was);
+            (await Task.WhenAll(Enumerable.Range(0, count).Select(item => queues.CancelAsync(queue, $"{prefix}-{item}"))))
+                .Count(was => was);
     }
 }

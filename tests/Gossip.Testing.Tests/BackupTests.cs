@@ -66,12 +66,14 @@ public sealed class BackupTests
         var start = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
         await using var cluster = await StartAsync(new TestClusterOptions { StartTime = start });
         var queues = cluster.Hosts[0].Get<IGossipQueues>();
-        await cluster.RunAsync(queues.EnqueueAsync("mail", "later", new EnqueueOptions { Delay = start.AddHours(6) - cluster.Now }, Cancel));
+        await cluster.RunAsync(
+            queues.EnqueueAsync("mail", "later", new EnqueueOptions { Delay = start.AddHours(6) - cluster.Now }, Cancel));
         await cluster.RunAsync(queues.EnqueueAsync("mail", "bad", new EnqueueOptions { Id = "dead" }, Cancel));
         await cluster.AdvanceToAsync(start.AddMinutes(61));
         await cluster.RunAsync(Task.WhenAll(Enumerable.Range(0, 300).Select(item => queues.EnqueueAsync("mail", $"{item}", Cancel))));
         using var backup = new MemoryStream();
-        Assert.Equal(new BackupSummary(302, 1, 1), await cluster.RunAsync(cluster.Hosts[2].Get<IGossipBackup>().WriteAsync(backup, Cancel)));
+        Assert.Equal(
+            new BackupSummary(302, 1, 1), await cluster.RunAsync(cluster.Hosts[2].Get<IGossipBackup>().WriteAsync(backup, Cancel)));
         return (backup.ToArray(), start);
     }
 

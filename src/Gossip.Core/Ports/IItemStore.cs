@@ -46,8 +46,7 @@ interface IItemStore
     IReadOnlyList<string> Queues { get; }
 
     /// <summary>Ordered by due time and key, and read only as far as it is enumerated. Other reads may be made meanwhile.</summary>
-    /// <param name="after">Items that are due at 0 are left out up to this key. That pages through dead letters.</param>
-    IEnumerable<ItemHeader> List(string queue, BacklogKind kind, Dot after = default);
+    IEnumerable<ItemHeader> List(string queue, BacklogKind kind);
 
     /// <summary>The keys of the items with this id, and rarely of others.</summary>
     IReadOnlyList<Dot> FindKeys(string queue, string id);

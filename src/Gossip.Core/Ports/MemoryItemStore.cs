@@ -18,8 +18,7 @@ sealed class MemoryItemStore : IItemStore
     public IReadOnlyList<string> Queues =>
         [.. lists.Where(list => list.Value.Count > 0).Select(list => list.Key.Queue).Distinct().Order(StringComparer.Ordinal)];
 
-    public IEnumerable<ItemHeader> List(string queue, BacklogKind kind, Dot after = default) =>
-        (lists.GetValueOrDefault((queue, kind)) ?? []).SkipWhile(header => header.Due == 0 && header.Key.CompareTo(after) <= 0);
+    public IEnumerable<ItemHeader> List(string queue, BacklogKind kind) => lists.GetValueOrDefault((queue, kind)) ?? [];
 
     public IReadOnlyList<Dot> FindKeys(string queue, string id) => [.. keys.GetValueOrDefault((queue, id)) ?? []];
 

@@ -27,7 +27,8 @@ sealed class FirstCopy
     public bool IsDone => runs.Count + finished.Count == 0;
 
     /// <summary>The present version of the next item; null if it is gone.</summary>
-    public QueueItem? Peek() => runs.TryPeek(out var run) ? store.Peek(run.First with { Seq = run.First.Seq + offset }) : finished.Peek().Item;
+    public QueueItem? Peek() =>
+        runs.TryPeek(out var run) ? store.Peek(run.First with { Seq = run.First.Seq + offset }) : finished.Peek().Item;
 
     public void Add(Dot key) => runs.Enqueue(new KeyRange(key, key.Seq));
 

@@ -16,7 +16,8 @@ sealed class ItemPager(QueueHost host)
 
     static readonly TimeSpan RetryPutsAfter = TimeSpan.FromSeconds(5);
 
-    sealed record Write(List<(QueueRows Rows, QueueEntry Entry, long ChangedAt)> Puts, List<(QueueRows Rows, Dot Key)> Deletes, bool Retimes);
+    sealed record Write(
+        List<(QueueRows Rows, QueueEntry Entry, long ChangedAt)> Puts, List<(QueueRows Rows, Dot Key)> Deletes, bool Retimes);
 
     readonly List<Action<Turn>> throttled = [];
     Write? open;

@@ -31,7 +31,9 @@ sealed class OwnerChannel(QueuePeer owner, QueueSlots slots)
 
     public Instant HeartbeatAt { get; set; }
 
-    /// <summary>Divides a worker's free capacity. Credit stays where it is unless another owner needs it, since a move costs a message.</summary>
+    /// <summary>
+    /// Divides a worker's free capacity. Credit stays where it is unless another owner needs it, since a move costs a message.
+    /// </summary>
     /// <param name="next">Whose turn it is.</param>
     public static void Share(OwnerChannel[] channels, int free, ref int next)
     {

@@ -27,7 +27,8 @@ static class QueueListing
 {
     const int DeadLettersPerPage = 100;
 
-    public static bool IsFull(QueueItem[] page) => page.Length == DeadLettersPerPage || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
+    public static bool IsFull(QueueItem[] page) =>
+        page.Length == DeadLettersPerPage || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
 
     /// <summary>A page may be empty although more follow, because the keys of other owners' items are looked at as well.</summary>
     public static QueueResult Page(in QueueCall call, QueueStore store)
@@ -43,7 +44,8 @@ static class QueueListing
         {
             if (store.Peek(key) is not { } item || !result.Slots.Has(QueueSlots.SlotOf(item.Id))) continue;
             page.Add(item);
-            if (page.Count == maxItems || (bytes += item.Size) >= QueueLimits.BodyBytes) return result with { Items = [.. page], Key = key };
+            if (page.Count == maxItems || (bytes += item.Size) >= QueueLimits.BodyBytes)
+                return result with { Items = [.. page], Key = key };
         }
         return result with { Items = [.. page], Key = next.Length == QueueLimits.BatchCount ? next[^1] : Dot.None };
     }

@@ -51,7 +51,9 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
             some.OrderBy(bid => bid.Rank).Select(bid => bid.Member.Id).Where(node => node != host.Members.Self).Take(count);
     }
 
-    /// <summary>Rendezvous hashing with bounded loads: among equal bids, a host that has its share of shards or copies comes last.</summary>
+    /// <summary>
+    /// Rendezvous hashing with bounded loads: among equal bids, a host that has its share of shards or copies comes last.
+    /// </summary>
     static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids)
     {
         if (bids.Count == 0) return [[]];

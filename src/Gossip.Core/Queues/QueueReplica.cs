@@ -160,7 +160,8 @@ sealed class QueueReplica
         if (Store.HasItems) host.FlushAt(turn.Monotonic + QueueHost.Heartbeat, turn);
     }
 
-    bool HasHandedOver(QueueSlots slots) => links.Length > 0 && Array.TrueForAll(links, link => !link.Slots.Overlaps(slots) || link.HasCopied);
+    bool HasHandedOver(QueueSlots slots) =>
+        links.Length > 0 && Array.TrueForAll(links, link => !link.Slots.Overlaps(slots) || link.HasCopied);
 
     void OnChanged(QueueEntry entry, NodeId source, bool isNew)
     {

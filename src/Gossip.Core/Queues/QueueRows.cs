@@ -13,14 +13,16 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
 {
     static readonly BacklogKind[] Kinds = [BacklogKind.Ready, BacklogKind.Delayed, BacklogKind.Dead];
 
+    static readonly (long, Dot) First = (long.MinValue, Dot.None), Never = (long.MaxValue, Dot.None);
+
     /// <summary>Those that have a row, outdated or not.</summary>
     readonly KeySet keys = new();
 
     /// <summary>Rows to delete once the store's change is durable.</summary>
     readonly Queue<(Dot Key, long Change)> outdated = [];
 
-    /// <summary>For ready and for delayed items: no row of an owned slot that is not in memory is due earlier.</summary>
-    readonly long[] earliest = [long.MinValue, long.MinValue];
+    /// <summary>For ready and for delayed items: no row of an owned slot that is not in memory comes earlier.</summary>
+    readonly (long Due, Dot Key)[] earliest = [First, First];
     bool isMiscounted;
 
     public string Queue => queue;
@@ -89,12 +91,12 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
         for (var kind = BacklogKind.Ready; kind <= (onlyReady ? BacklogKind.Ready : BacklogKind.Delayed); kind++)
         {
             var first = onlyReady ? store.Index.Waiting.FirstOrDefault(entry => entry.Item.Wait == 0) : store.Index.Waiting.Min;
-            if (earliest[(int)kind] < (first?.Due ?? long.MaxValue)) LoadPage(kind, now);
+            if (earliest[(int)kind].CompareTo(first is null ? Never : OrderOf(first)) < 0) LoadPage(kind, now);
         }
     }
 
     /// <summary>The owned slots or the due times have changed.</summary>
-    public void ForgetOrder() => Array.Fill(earliest, long.MinValue);
+    public void ForgetOrder() => Array.Fill(earliest, First);
 
     /// <summary>How many delayed items of the owned slots are due, and only on disk.</summary>
     public int CountDue(WallTime now) => IsEmpty ? 0
@@ -132,8 +134,9 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
         store.Index.Remove(entry);
         if (entry.RecordKey is { } logged) host.Records.Keep(logged, default, turn);
         entry.RecordKey = null;
-        if (KindOf(entry.Item) is not BacklogKind.Dead and var kind && store.Index.Owned.Has(entry.Slot))
-            earliest[(int)kind] = Math.Min(earliest[(int)kind], entry.Due);
+        if (KindOf(entry.Item) is not BacklogKind.Dead and var kind && store.Index.Owned.Has(entry.Slot)
+            && OrderOf(entry).CompareTo(earliest[(int)kind]) < 0)
+            earliest[(int)kind] = OrderOf(entry);
     }
 
     public StoredItem RowOf(QueueEntry entry)
@@ -184,12 +187,12 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
     void LoadPage(BacklogKind kind, WallTime now)
     {
         var bytes = 0L;
-        earliest[(int)kind] = long.MaxValue;
+        earliest[(int)kind] = Never;
         foreach (var row in List(kind).Where(IsOwnedAndOnlyOnDisk))
         {
             if (bytes >= host.PageBytes / 2)
             {
-                earliest[(int)kind] = row.Due;
+                earliest[(int)kind] = (row.Due, row.Key);
                 return;
             }
             if (Load(row.Key, now) is { } entry) bytes += QueueIndex.BytesOf(entry.Item);
@@ -201,6 +204,8 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
     bool IsOnlyOnDisk(Dot key) => keys.Contains(key) && store.Backlog.Contains(key) && store.Index.Find(key) is null;
 
     bool IsOwnedAndOnlyOnDisk(ItemHeader row) => store.Index.Owned.Has(row.Slot) && IsOnlyOnDisk(row.Key);
+
+    static (long, Dot) OrderOf(QueueEntry entry) => (entry.Due, entry.Item.Key);
 
     static BacklogKind KindOf(QueueItem item) =>
         item.State == ItemState.Dead ? BacklogKind.Dead : item.Wait > 0 ? BacklogKind.Delayed : BacklogKind.Ready;

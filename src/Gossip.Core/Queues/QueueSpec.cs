@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Groups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 
 namespace Gossip.Core.Queues;

@@ -40,9 +40,10 @@ sealed class QueueWatches(QueueHost host, QueueReplica replica)
     }
 
     /// <summary>The responses that are due because of this version.</summary>
-    public (NodeId Caller, QueueResult Result)[] End(QueueItem item) => item.State < ItemState.Dead || !watches.Remove(item.Key, out var all)
-        ? []
-        : [.. all.Select(watch => (watch.Caller, Ended(watch.Ticket, item)))];
+    public (NodeId Caller, QueueResult Result)[] End(QueueItem item) =>
+        item.State < ItemState.Dead || !watches.Remove(item.Key, out var all)
+            ? []
+            : [.. all.Select(watch => (watch.Caller, Ended(watch.Ticket, item)))];
 
     public void Sweep(Turn turn)
     {

@@ -94,7 +94,8 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         {
             var batch = QueueLimits.TakeBatch(channel.Unsent, report => report.Size);
             QueueRun[] held = isHeartbeat ? [.. RunsIn(channel.Slots).Take(QueueLimits.BatchCount)] : [];
-            var pull = new QueuePull(handler.Queue, channel.Session, channel.Seen, channel.Credit, handler.Policy, batch, isHeartbeat, held);
+            var pull = new QueuePull(
+                handler.Queue, channel.Session, channel.Seen, channel.Credit, handler.Policy, batch, isHeartbeat, held);
             host.Send(channel.Owner.Id, pull with { Slots = channel.Slots }, turn);
             (isHeartbeat, channel.ReportedCredit, channel.GrantedBytes) = (false, channel.Credit, 0);
         }

@@ -56,8 +56,8 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
                 break;
             case RestoreSchedule restore:
                 context.Registers.Update(
-                    ScheduleContext.RegisterOf(restore.Name), (text, _) => restore.State.RestoreOver(ScheduleJson.Read(text))?.Write(), turn,
-                    (result, later) => later.Reply(
+                    ScheduleContext.RegisterOf(restore.Name), (text, _) => restore.State.RestoreOver(ScheduleJson.Read(text))?.Write(),
+                    turn, (result, later) => later.Reply(
                         id, result.Error is { } error ? new Refused(RefusedBecause.Unavailable, error) : new ScheduleAccepted()));
                 break;
             case ReadSchedule read:

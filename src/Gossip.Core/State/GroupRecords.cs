@@ -54,7 +54,8 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
         {
             var (records, hasChanged) = (GroupRecord.ReadAll(text), false);
             foreach (var (group, change, _) in batch)
-                if (change(records.GetValueOrDefault(group, GroupRecord.None)) is { } changed) (records[group], hasChanged) = (changed, true);
+                if (change(records.GetValueOrDefault(group, GroupRecord.None)) is { } changed)
+                    (records[group], hasChanged) = (changed, true);
             return hasChanged ? string.Join('\n', records.Select(record => record.Value.ToLine(record.Key))) : null;
         }, turn, (result, later) =>
         {

@@ -69,5 +69,6 @@ sealed class StateClaim(string group, long? token, StateHost host, Action<Turn> 
             });
     }
 
-    bool IsAnothers(GroupRecord record, bool isAgain) => record.Claimant != claimant && record.Epoch > 0 && (isAgain || record.Token >= token);
+    bool IsAnothers(GroupRecord record, bool isAgain) =>
+        record.Claimant != claimant && record.Epoch > 0 && (isAgain || record.Token >= token);
 }

@@ -34,7 +34,8 @@ readonly record struct StateEntry(string Key, ReadOnlyMemory<byte> Value)
         var entries = new StateEntry[count / 2];
         for (var i = 0; i < entries.Length; i++)
             entries[i] = new StateEntry(
-                Codec.ReadText(ref reader, StateLimits.KeyBytes, "state.key"), WireBytes.Read(ref reader, StateLimits.ValueBytes).ToArray());
+                Codec.ReadText(ref reader, StateLimits.KeyBytes, "state.key"),
+                WireBytes.Read(ref reader, StateLimits.ValueBytes).ToArray());
         return entries;
     }
 }

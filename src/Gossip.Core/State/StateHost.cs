@@ -40,7 +40,8 @@ sealed class StateHost(
     /// <summary>Of all copies on this host, as of the last tick, plus what its owners have added since.</summary>
     public long Bytes { get; set; }
 
-    public static StateFailed TimedOut(string why) => new(StateFailure.Unavailable, $"no response within {Timeout.TotalSeconds:0} s: {why}");
+    public static StateFailed TimedOut(string why) =>
+        new(StateFailure.Unavailable, $"no response within {Timeout.TotalSeconds:0} s: {why}");
 
     public ulong NewToken() => random.Next() | 1;
 

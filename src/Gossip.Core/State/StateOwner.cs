@@ -197,7 +197,8 @@ sealed class StateOwner
         var changes = ((WriteState)call).Changes;
         var growth = Copy.Growth(changes);
         if (growth > 0 && Copy.Bytes + growth > StateLimits.GroupBytes)
-            return new StateFailed(StateFailure.TooLarge, $"it would exceed {StateLimits.GroupBytes >> 20} MiB. Delete keys, or use more shards");
+            return new StateFailed(
+                StateFailure.TooLarge, $"it would exceed {StateLimits.GroupBytes >> 20} MiB. Delete keys, or use more shards");
         if (growth > 0 && host.Bytes + growth > StateLimits.HostBytes)
             return new StateFailed(
                 StateFailure.TooLarge, $"all state on this host would exceed {StateLimits.HostBytes >> 20} MiB. Delete keys, or add hosts");

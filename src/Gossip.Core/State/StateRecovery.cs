@@ -1,6 +1,5 @@
 using Gossip.Core.Groups;
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -82,7 +81,8 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     bool MayChoose(NodeId[] asked, Turn turn)
     {
         var hasRecent = responses.Values.Any(response => response.Point >= record.Floor);
-        if (hasRecent && record.InSync.Any(holder => responses.TryGetValue(holder.Id, out var its) && its.Start == holder.Start)) return true;
+        if (hasRecent && record.InSync.Any(holder => responses.TryGetValue(holder.Id, out var its) && its.Start == holder.Start))
+            return true;
         if (!Array.TrueForAll(asked, responses.ContainsKey)) return false;
         var missing = string.Join(", ", record.InSync.Where(holder => !responses.ContainsKey(holder.Id)).Select(holder => holder.Name));
         if (missing == "" && hasRecent) return true;
@@ -98,8 +98,8 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         if (!hasRecent && !AcceptsLoss)
         {
             IsLost = missing == "";
-            return Wait((IsLost ? "no host has its acknowledged writes any more. Restore" : $"only {missing} can have it. Start that, restore")
-                + " a backup, or set AcceptLoss to continue with what is left");
+            var cause = IsLost ? "no host has its latest writes any more. Restore" : $"only {missing} can have it. Start that, restore";
+            return Wait($"{cause} a backup, or set AcceptLoss to continue with what is left");
         }
         turn.Note(hasRecent
             ? new NodeNote(NoteLevel.Warning, "StateRecovered", group, $"continues without {missing}, from a host that has restarted. "
@@ -118,7 +118,8 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         requests[node] = host.Request(node, new StateRequest(StateStep.Seal, group, epoch), turn, (response, later) =>
         {
             // A copy that has this very epoch is from before the record was lost.
-            if (response.Verdict == StateVerdict.Superseded || (epoch > 0 && response.Point.Epoch >= epoch)) SupersededBy = response.Point.Epoch;
+            if (response.Verdict == StateVerdict.Superseded || (epoch > 0 && response.Point.Epoch >= epoch))
+                SupersededBy = response.Point.Epoch;
             else responses[node] = response;
             wake(later);
         });

@@ -5,7 +5,8 @@ sealed class GossipBackup(GossipNode node) : IGossipBackup
     public async Task<BackupSummary> WriteAsync(Stream destination, CancellationToken cancel = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        return await new BackupWriter(await SyncedAsync(cancel).ConfigureAwait(false)).WriteAsync(destination, cancel).ConfigureAwait(false);
+        return await new BackupWriter(await SyncedAsync(cancel).ConfigureAwait(false))
+            .WriteAsync(destination, cancel).ConfigureAwait(false);
     }
 
     public async Task<BackupSummary> RestoreAsync(Stream source, CancellationToken cancel = default)

@@ -23,7 +23,8 @@ sealed class GossipJob<TResult>(QueueFeature feature, string queue, string id, D
     async Task<ReadOnlyMemory<byte>> WatchAsync(CancellationToken cancel) =>
         (await CallAsync(QueueOperation.Watch, cancel).ConfigureAwait(false)).Result switch
         {
-            { Status: QueueStatus.Lost } => throw Error(QueueError.Lost, "is on no live host. Enqueue it again, or start the hosts that had it"),
+            { Status: QueueStatus.Lost } =>
+                throw Error(QueueError.Lost, "is on no live host. Enqueue it again, or start the hosts that had it"),
             { Items: [{ State: ItemState.Succeeded } item] } => item.Body,
             { Items: [{ State: ItemState.Dead } item] } => throw Error(QueueError.Failed, $"is a dead letter: {item.Error}"),
             { Items: [{ State: ItemState.Deleted }] } => throw Error(QueueError.Failed, "was a dead letter, and has been deleted"),

@@ -114,7 +114,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     static QueueException Full(string queue, QueueResult result) => new(QueueError.Full, $"queue {queue} is full: " + result.Status switch
     {
         QueueStatus.TooManyItems => $"its backlog is at the limit of {result.Limit} items (MaxBacklog)",
-        QueueStatus.QueueTooLarge => $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB, which holds until all hosts are upgraded",
+        QueueStatus.QueueTooLarge =>
+            $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB, which holds until all hosts are upgraded",
         _ => $"the queues on its host have {QueueLimits.HostBytes >> 20} MiB in memory that cannot go to its disk",
     } + ". Retry later, run more handlers, or delete dead letters");
 }

@@ -1,6 +1,5 @@
 using Gossip.Core.Queues;
 using Gossip.Core.Requests;
-using Gossip.Core.View;
 using Gossip.Node.Features;
 
 namespace Gossip.Node.Queues;

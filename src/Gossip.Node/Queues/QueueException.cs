@@ -9,7 +9,9 @@ public enum QueueError
     /// <summary>The backlog is at one of its limits. Nothing was stored.</summary>
     Full,
 
-    /// <summary>No response came, this host has stopped, or there are fewer hosts than <c>MinCopies</c>. The call may have taken effect.</summary>
+    /// <summary>
+    /// No response came, this host has stopped, or there are fewer hosts than <c>MinCopies</c>. The call may have taken effect.
+    /// </summary>
     Unavailable,
 
     /// <summary>The item has used up its attempts.</summary>

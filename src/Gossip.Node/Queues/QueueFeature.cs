@@ -99,7 +99,8 @@ sealed class QueueFeature : IHostFeature
         }
         catch (TimeoutException)
         {
-            throw new QueueException(QueueError.Unavailable, $"queue {queue}: its options are not stored yet. Check this host's network and disk");
+            throw new QueueException(
+                QueueError.Unavailable, $"queue {queue}: its options are not stored yet. Check this host's network and disk");
         }
         catch (OperationCanceledException)
         {

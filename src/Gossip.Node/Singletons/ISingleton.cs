@@ -31,6 +31,8 @@ public sealed record SingletonContext
     /// <summary>Of the category <c>Gossip.Singleton.NAME</c>.</summary>
     public required ILogger Logger { get; init; }
 
-    /// <summary>What the singleton keeps from run to run. In a context that a test creates, it starts empty and is kept in memory.</summary>
+    /// <summary>
+    /// What the singleton keeps from run to run. In a context that a test creates, it starts empty and is kept in memory.
+    /// </summary>
     public IDurableState State { get; init; } = Gossip.Node.State.DurableState.InMemory();
 }

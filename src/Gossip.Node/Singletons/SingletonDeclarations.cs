@@ -12,7 +12,8 @@ public static class SingletonDeclarations
     /// <summary>Runs a delegate on one host at a time, of those that declare it. The same name again replaces the earlier one.</summary>
     /// <param name="name">A DNS label.</param>
     /// <param name="run">As <see cref="ISingleton.RunAsync"/>.</param>
-    public static GossipOptions AddSingleton(this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run) =>
+    public static GossipOptions AddSingleton(
+        this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run) =>
         options.AddSingleton(name, run, _ => { });
 
     /// <summary>Runs a delegate on one host at a time, of those that declare it and meet its placement options.</summary>

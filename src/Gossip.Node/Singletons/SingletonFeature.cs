@@ -18,7 +18,8 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
     {
         var all = context.Options.Singletons.Values;
         if (all.Count > 0)
-            _ = context.Loop.AskAsync(new DeclareSingletons([.. all.Select(one => (one.Name, one.Options.ToRules()))]), CancellationToken.None);
+            _ = context.Loop.AskAsync(
+                new DeclareSingletons([.. all.Select(one => (one.Name, one.Options.ToRules()))]), CancellationToken.None);
     }
 
     public void OnEvent(HostEvent hostEvent)

@@ -43,7 +43,8 @@ sealed class DurableState(string group, long token, Lazy<QueueJson> json, Func<R
             ? json.Value.Read<T>(entry.Value)
             : default;
 
-    public Task SetAsync<T>(string key, T value, CancellationToken cancel = default) => WriteAsync(new StateBatch().Set(key, value), cancel);
+    public Task SetAsync<T>(string key, T value, CancellationToken cancel = default) =>
+        WriteAsync(new StateBatch().Set(key, value), cancel);
 
     public Task DeleteAsync(string key, CancellationToken cancel = default) => WriteAsync(new StateBatch().Delete(key), cancel);
 

@@ -18,7 +18,9 @@ public interface IDurableState
     /// <summary>Removes the key, if it exists.</summary>
     Task DeleteAsync(string key, CancellationToken cancel = default);
 
-    /// <summary>The entries whose keys start with the prefix, in ordinal order. A long list is read in pages, and sees writes made meanwhile.</summary>
+    /// <summary>
+    /// The entries whose keys start with the prefix, in ordinal order. A long list is read in pages, and sees writes made meanwhile.
+    /// </summary>
     IAsyncEnumerable<KeyValuePair<string, T>> ListAsync<T>(string prefix, CancellationToken cancel = default);
 
     /// <summary>Makes all of the batch's changes, or none. Together they may take 512 KiB.</summary>

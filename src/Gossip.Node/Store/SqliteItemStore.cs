@@ -59,12 +59,10 @@ sealed class SqliteItemStore : IItemStore, IDisposable
     }
 
     /// <remarks>In pages: an open read would hide later writes, and keep SQLite's log from being reused.</remarks>
-    public IEnumerable<ItemHeader> List(string queue, BacklogKind kind, Dot after = default)
+    public IEnumerable<ItemHeader> List(string queue, BacklogKind kind)
     {
         List<ItemHeader> page = [];
         var position = (Due: long.MinValue, Key: Dot.None);
-        Query(table => table.ReadHeaders(queue, kind, position, 1, page));
-        if (page is not [{ Due: < 0 }]) position = (0, after);
         do
         {
             page.Clear();

@@ -9,7 +9,9 @@ using MessagePack;
 
 namespace Gossip.Simulation.Checkers;
 
-/// <summary>D4: reads the nodes' logs to know which disks have synced a write of state. Each write sets one key to a growing number.</summary>
+/// <summary>
+/// D4: reads the nodes' logs to know which disks have synced a write of state. Each write sets one key to a growing number.
+/// </summary>
 internal sealed class StateDiskChecker(World world, string markKey) : Checker(world, "D4")
 {
     readonly Queue<(string Group, long Mark)?>[] unsynced = [.. world.Nodes.Select(_ => new Queue<(string, long)?>())];

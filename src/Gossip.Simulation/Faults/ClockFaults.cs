@@ -8,7 +8,7 @@ namespace Gossip.Simulation.Faults;
 /// <remarks>Invariant TIME1: meanwhile, the cluster's time stays right on every node.</remarks>
 internal static class ClockFaults
 {
-    const string Name = "one wall clock is wrong for some seconds";
+    public const string Name = "one wall clock is wrong for some seconds";
     const long MaxError = 5000;
 
     static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(250);

@@ -101,7 +101,8 @@ internal sealed class StateUsers : IHostApp
             var (isOpen, name) = (false, KeyOf(key));
             var hasRead = world.RunUntil(() =>
             {
-                if (done > key || isOpen || runs.Values.FirstOrDefault(one => one.Group == group && one.Holds) is not { } run) return done > key;
+                if (done > key || isOpen || runs.Values.FirstOrDefault(one => one.Group == group && one.Holds) is not { } run)
+                    return done > key;
                 isOpen = true;
                 Read(run, name, reply => (isOpen, done, why) = (false, done + (reply is StateResult ? 1 : 0), $"responds {reply}"));
                 return false;
@@ -116,7 +117,8 @@ internal sealed class StateUsers : IHostApp
         var up = Array.FindAll(world.Nodes, node => node.IsUp);
         var points = up.Select(node => node.Machine!.Library.State.Host.Server.Find(group)?.Point ?? default)
             .Where(point => point != default).ToArray();
-        return points.Length == Math.Min(2, up.Length) && points.Distinct().Count() == 1 ? null : $"has copies at {string.Join(", ", points)}";
+        return points.Length == Math.Min(2, up.Length) && points.Distinct().Count() == 1
+            ? null : $"has copies at {string.Join(", ", points)}";
     }
 
     void Contend(SimNode node, string group)

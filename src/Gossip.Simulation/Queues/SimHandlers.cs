@@ -2,6 +2,7 @@ using Gossip.Core;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
+using Gossip.Simulation.Faults;
 using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Queues;
@@ -108,7 +109,10 @@ internal sealed class SimHandlers
         item.Starts++;
         if (RunsOn(node).Count(other => other.Item.Queue == item.Queue) > Concurrency)
             world.Violate("Q3", node, $"runs more than {Concurrency} items of {item.Queue}");
-        if (world.Elapsed < item.EnqueuedAt + item.Delay) world.Violate("Q4", node, $"starts {item.Id} before its delay is over");
+        // A host with a wrong clock follows the others', which it can read only to within a round trip.
+        var clockError = world.Sometimes[ClockFaults.Name] > 0 ? TimeSpan.FromMilliseconds(5) : TimeSpan.Zero;
+        if (item.EnqueuedAt + item.Delay - world.Elapsed is var early && early > clockError)
+            world.Violate("Q4", node, $"starts {item.Id} {early.TotalMilliseconds:0.#} ms before its delay is over");
         var backoff = TimeSpan.FromMilliseconds((Policy.RetryDelay << Math.Max(0, item.FailedRuns - 1)) - 1);
         if (level == QueueFaultLevel.Deploys && item.FailedRuns > 0 && world.Elapsed < item.FailedAt + backoff)
             world.Violate("Q4", node, $"retries {item.Id} before its back-off is over");

@@ -1,6 +1,7 @@
 using Gossip.Core.Images;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Topology;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Tests.Images;
@@ -24,13 +25,14 @@ public sealed class ImageCopiesTests
         new([first, .. Names[1..].Select(n => Node(n))], Repository, holders);
 
     static NodeView InZone(NodeView node) =>
-        node with { Labels = node.Labels.With(Labels.Of(("topology.kubernetes.io/zone", Names[4..].Contains(node.Member.Name) ? "b" : "a"))) };
+        node with { Labels = node.Labels.With(Labels.Of((Siblings.ZoneLabel, Names[4..].Contains(node.Member.Name) ? "b" : "a"))) };
 
     [Fact]
     public void Two_copies_in_one_zone_become_one_in_each()
     {
         NodeView[] nodes = [.. Names.Select(name => InZone(Node(name)))];
-        var (before, after) = (new ImageCopies(nodes, Repository, Names[..2]), new ImageCopies(nodes, Repository, [.. Names[..2], Names[4]]));
+        var (before, after) = (new ImageCopies(nodes, Repository, Names[..2]),
+            new ImageCopies(nodes, Repository, [.. Names[..2], Names[4]]));
 
         Assert.Equal([Names[4]], Names.Where(name => before.TakesAfter(name) == TimeSpan.Zero));
         Assert.Equal([Names[1]], Names.Where(name => after.Replacing(name).Count > 0));

@@ -19,7 +19,8 @@ public sealed class KeySetTests
             Assert.Equal(expected.Count, keys.Count);
             Assert.Equal(expected.Where(later => later.CompareTo(key) > 0), keys.After(key));
             Assert.Equal(expected, keys.Ranges(maxLength: 7).SelectMany(range =>
-                Enumerable.Range(0, (int)(range.Last - range.First.Seq) + 1).Select(at => range.First with { Seq = range.First.Seq + (ulong)at })));
+                Enumerable.Range(0, (int)(range.Last - range.First.Seq) + 1)
+                    .Select(at => range.First with { Seq = range.First.Seq + (ulong)at })));
         }
     }
 }

@@ -36,7 +36,7 @@ internal static class GroupMutants
         new("a restarted host forgets its rows", "Queues/QueueRouter.Start", "queue.Replica.Store.Rows.Open();", ";", Backlog),
         new("rows are never deleted", "Queues/QueueRows.OnOutdated", "keys.Contains(key)", "false", Backlog),
         new("an evicted item that is due first is overlooked", "Queues/QueueRows.Evict",
-            "Math.Min(earliest[(int)kind], entry.Due)", "earliest[(int)kind]", Backlog),
+            "OrderOf(entry).CompareTo(earliest[(int)kind]) < 0", "false", Backlog),
         new("a missing item store is not reported", "Queues/ItemPager.Start", "logged % 2 == 1", "false", Backlog),
         new("a shared renewal covers other grants than the holder's", "Leases/Voter.TryRenew",
             "shared.Aggregate(0UL, (sum, grant) => sum + LeaseRenewal.DigestOf(grant.Run)) != renewal.Digest", "false", "NodeLeaseTests"),

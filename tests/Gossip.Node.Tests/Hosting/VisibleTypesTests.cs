@@ -17,6 +17,8 @@ public class VisibleTypesTests
         "IGossipShards", "IShard", "ShardContext", "ShardOptions",
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
         "QueueException", "QueueError", "LegacyBehaviors",
+        "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",
+        "BackupSummary",
     ];
 
     static readonly Type[] Visible =

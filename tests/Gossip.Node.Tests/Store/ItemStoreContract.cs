@@ -37,14 +37,14 @@ public abstract class ItemStoreContract
     }
 
     [Fact]
-    public void Dead_letters_are_paged_by_key_and_can_be_read_while_they_are_listed()
+    public void Dead_letters_are_ordered_by_key_and_can_be_read_while_they_are_listed()
     {
         var items = Items(700, BacklogKind.Dead);
         Put(items);
 
-        var records = Store.List("q", BacklogKind.Dead, after: Key(100)).Select(header => Store.Read("q", header.Key).ToArray());
+        var records = Store.List("q", BacklogKind.Dead).Select(header => Store.Read("q", header.Key).ToArray());
 
-        Assert.Equal(items[100..].Select(item => item.Record.ToArray()), records);
+        Assert.Equal(items.Select(item => item.Record.ToArray()), records);
     }
 
     [Fact]

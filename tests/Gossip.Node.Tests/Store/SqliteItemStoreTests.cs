@@ -55,7 +55,7 @@ public sealed class SqliteItemStoreTests : ItemStoreContract, IDisposable
             foreach (var (queue, key) in keys[40..60])
             {
                 var (kind, id) = ((BacklogKind)random.Next(3), $"id-{random.Next(50)}");
-                Assert.Equal(model.List(queue, kind, key), store.List(queue, kind, key));
+                Assert.Equal(model.List(queue, kind), store.List(queue, kind));
                 Assert.Equal(model.FindKeys(queue, id).Order(), store.FindKeys(queue, id).Order());
                 Assert.Equal(model.Read(queue, key).ToArray(), store.Read(queue, key).ToArray());
             }

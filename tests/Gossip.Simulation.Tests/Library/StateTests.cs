@@ -144,13 +144,15 @@ public sealed class StateTests
         Assert.IsType<StateResult>(cluster.Ask(cluster.Nodes[4], new ImportState(Group, [Entry("imported")])));
         Core.Ports.Reply? reply = null;
 
-        run.Node.Ask(writes ? new WriteState(Group, run.Token, [Entry("stale")]) : new GetState(Group, run.Token, "key"), got => reply = got);
+        run.Node.Ask(
+            writes ? new WriteState(Group, run.Token, [Entry("stale")]) : new GetState(Group, run.Token, "key"), got => reply = got);
         cluster.World.Network.Block(0, 4, false);
         cluster.World.Network.Block(4, 0, false);
         cluster.Run(20);
 
         Assert.IsType<StateFailed>(reply);
         cluster.World.Network.Heal();
+        run.Node.Ask(new ReleaseLock(run.Id), _ => { });
         Own(1);
         Assert.Equal("imported", Read());
     }
@@ -158,7 +160,8 @@ public sealed class StateTests
     void Own(int index)
     {
         var (node, id, token) = (cluster.Nodes[index], ++lastId, 0L);
-        node.Signalled += (_, hostEvent) => token = hostEvent is LockChanged { Status: LockStatus.Held } held && held.Id == id ? held.Token : token;
+        node.Signalled += (_, hostEvent) =>
+            token = hostEvent is LockChanged { Status: LockStatus.Held } held && held.Id == id ? held.Token : token;
         node.Ask(new AcquireLock(id, Group, Waits: true), _ => { });
         Assert.True(cluster.World.RunUntil(() => token > 0, 90.Seconds(), TimeSpan.FromMilliseconds(100)));
         run = (node, id, token);
