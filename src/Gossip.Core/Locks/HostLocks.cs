@@ -76,6 +76,8 @@ sealed class HostLocks(LockClient client) : INodePart
 
     void Report(LockTicket ticket, Turn turn)
     {
-        if (!ticket.Name.StartsWith(LockNames.Lock, StringComparison.Ordinal)) OwnerChanged?.Invoke(ticket, turn);
+        if (ticket.Name.StartsWith(LockNames.Singleton, StringComparison.Ordinal)
+            || ticket.Name.StartsWith(LockNames.Shard, StringComparison.Ordinal))
+            OwnerChanged?.Invoke(ticket, turn);
     }
 }
