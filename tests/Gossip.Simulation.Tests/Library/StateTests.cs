@@ -141,13 +141,15 @@ public sealed class StateTests
         Own(0);
         Write("old");
         cluster.World.Cut(..1);
-        Assert.IsType<StateResult>(cluster.Ask(cluster.Nodes[4], new ImportState(Group, [Entry("imported")])));
+        cluster.Cordon(cluster.Nodes[4]); // So that the successor leaves that copy as it is.
+        cluster.Run(0.5);
+        Assert.IsType<StateResult>(cluster.Ask(cluster.Nodes[1], new ImportState(Group, [Entry("imported")])));
+        cluster.World.Network.Block(0, 4, false);
+        cluster.World.Network.Block(4, 0, false);
         Core.Ports.Reply? reply = null;
 
         run.Node.Ask(
             writes ? new WriteState(Group, run.Token, [Entry("stale")]) : new GetState(Group, run.Token, "key"), got => reply = got);
-        cluster.World.Network.Block(0, 4, false);
-        cluster.World.Network.Block(4, 0, false);
         cluster.Run(20);
 
         Assert.IsType<StateFailed>(reply);
