@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Gossip.Cli;
 
 /// <summary>Something that a person can act on: what went wrong, and what to do next.</summary>
@@ -9,4 +11,7 @@ sealed class CliFailure(string message, int exitCode = 1, params IEnumerable<str
     public int ExitCode { get; } = exitCode;
 
     public IReadOnlyList<string> Details { get; } = [.. details];
+
+    /// <summary>Of the response that said so, if any did.</summary>
+    public HttpStatusCode? Status { get; init; }
 }

@@ -24,5 +24,32 @@ static class NewFile
         }
     }
 
+    /// <summary>Like <see cref="Write"/>, for content that takes long. The file gets its name only once it is complete and synced.</summary>
+    public static async Task WriteAsync(string option, string path, Func<Stream, Task> write)
+    {
+        var partial = Path.Join(Path.GetDirectoryName(path), $"gossip-{Guid.NewGuid():N}.partial");
+        try
+        {
+            await using (var file = OwnerOnly.Open(partial, FileMode.CreateNew, FileAccess.Write, FileShare.None))
+            {
+                await write(file);
+                file.Flush(flushToDisk: true);
+            }
+            File.Move(partial, path, overwrite: false);
+        }
+        catch (IOException) when (File.Exists(path) || new FileInfo(path).LinkTarget is not null)
+        {
+            throw Taken(option, path);
+        }
+        catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
+        {
+            throw new CliFailure($"{option} {path}: {unwritable.Message.Replace(partial, path, StringComparison.Ordinal)}");
+        }
+        finally
+        {
+            if (File.Exists(partial)) File.Delete(partial);
+        }
+    }
+
     public static CliFailure Taken(string option, string path) => new($"{option} {path}: the file already exists; choose another name", 2);
 }

@@ -15,9 +15,11 @@ namespace Gossip.Cli.Client;
 /// </summary>
 sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 {
-    /// <summary>Raise it when an earlier version would restore a backup wrongly.</summary>
-    const int Format = 1;
-    const string FormatField = "formatVersion";
+    /// <summary>
+    /// Add one when an earlier version would restore a backup wrongly. A file gets the lowest that fits, so more releases can read it.
+    /// </summary>
+    public const int FormatOfObjects = 1, FormatWithHostApps = 2;
+    public const string FormatField = "formatVersion";
 
     static readonly string[] NotWanted = ["Endpoints", "Event", "Lease", "Node", "NodeMetrics", "PodMetrics"];
     internal static readonly string[] NeededFirst =
@@ -34,44 +36,31 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 
     /// <summary>One <c>List</c>. What others need comes first.</summary>
     /// <param name="keyring">Seals the Secrets; null leaves them readable.</param>
-    public JsonObject ToList(Keyring? keyring) => new()
+    public JsonObject ToList(Keyring? keyring, int format = FormatOfObjects) => new()
     {
         ["apiVersion"] = "v1",
         ["kind"] = "List",
-        [FormatField] = Format,
+        [FormatField] = format,
         ["items"] = new JsonArray(
             [.. Documents.Select(one => keyring is not null && IsSecret(one) ? SealedSecrets.Close(one, keyring) : one.DeepClone())]),
     };
 
-    /// <summary>Reads a file of any size and decrypts its Secrets.</summary>
-    /// <exception cref="CliFailure">It is not a backup, its format is newer, or the key does not decrypt it.</exception>
-    public static ClusterBackup Read(string path, ClusterKey? key)
-    {
-        try
-        {
-            using var file = File.OpenRead(path);
-            var list = JsonNode.Parse(file, documentOptions: new JsonDocumentOptions { AllowDuplicateProperties = false }) as JsonObject;
-            CheckFormat(path, list?[FormatField]);
-            if (list?["items"] is not JsonArray items) throw new JsonException("it has no list of items");
-            return new ClusterBackup([.. items.Select((item, index) =>
-                SealedSecrets.Open(item as JsonObject ?? throw new JsonException($"item {index + 1} is not an object"), key))]);
-        }
-        catch (Exception unreadable)
-            when (unreadable is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
-        {
-            throw new CliFailure($"cannot read {path} as a backup: {unreadable.Message.TrimEnd('.')}. Nothing was changed.", 2);
-        }
-    }
+    /// <summary>Decrypts the Secrets of a <c>List</c>.</summary>
+    /// <exception cref="CliFailure">The key does not decrypt them.</exception>
+    public static ClusterBackup Of(JsonObject list, ClusterKey? key) => list["items"] is JsonArray items
+        ? new ClusterBackup([.. items.Select((item, index) =>
+            SealedSecrets.Open(item as JsonObject ?? throw new JsonException($"item {index + 1} is not an object"), key))])
+        : throw new JsonException("it has no list of items");
 
     /// <param name="stated">Null in a backup of 0.1.0, which has format 1.</param>
-    static void CheckFormat(string path, JsonNode? stated)
+    public static void CheckFormat(string path, JsonNode? stated)
     {
         if (stated is null) return;
         if (stated.AsInteger() is not (>= 1 and var format)) throw new JsonException($"its {FormatField} is not a positive whole number");
-        if (format > Format)
+        if (format > FormatWithHostApps)
             throw new CliFailure(
-                $"{path} has backup format {format}, and Gossip {Releases.Current} reads formats up to {Format}. Nothing was changed. "
-                + "Restore it with a newer version.", 2);
+                $"{path} has backup format {format}, and Gossip {Releases.Current} reads formats up to {FormatWithHostApps}. "
+                + "Nothing was changed. Restore it with a newer version.", 2);
     }
 
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";

@@ -218,7 +218,7 @@ sealed class NodeClient : IDisposable
     public static async Task<JsonNode> ReadAsync(HttpResponseMessage response, CancellationToken cancel)
     {
         var node = Parse(await response.Content.ReadAsStringAsync(cancel));
-        if (!response.IsSuccessStatusCode) throw new CliFailure(Said(response, node));
+        if (!response.IsSuccessStatusCode) throw new CliFailure(Said(response, node)) { Status = response.StatusCode };
         return node
             ?? throw new CliFailure($"the server at {response.RequestMessage?.RequestUri} is not a Gossip node: it did not send JSON");
     }

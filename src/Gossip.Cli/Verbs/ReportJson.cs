@@ -11,7 +11,7 @@ namespace Gossip.Cli.Verbs;
 
 sealed record DoctorReport(bool Healthy, IEnumerable<Finding> Checks);
 
-sealed record DrainReport(string Node, bool Drained, IReadOnlyList<DrainedPod> Pods);
+sealed record DrainReport(string Node, bool Drained, IReadOnlyList<DrainedPod> Pods, IReadOnlyList<DrainedGroup> HostApps);
 
 sealed record SimSummary(
     int Seeds, int Violations, double EventsPerSecond, double EventsPerCoreSecond, long Events, double NodeSecondsPerCoreSecond,

@@ -1,35 +1,90 @@
 using System.CommandLine;
+using System.Net;
+using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Verbs;
 
-/// <summary>Why a pod is where it is, or why it is nowhere.</summary>
+/// <summary>Why a pod, singleton, shard set or queue is where it is, or why it is nowhere.</summary>
 static class WhyVerb
 {
+    static readonly string[] Resources = ["singletons", "shards", "queues"];
+
     public static Command Create()
     {
-        var pod = PodOptions.Pod();
+        var subject = new Argument<string>("NAME") { Description = "A pod's name, or singleton/NAME, shards/NAME or queue/NAME" };
         var ns = PodOptions.Namespace();
         var server = ServerOption.Create();
         var json = ServerOption.Json();
         var command = new Command("why", """
-            Explain why a pod runs on its node, or why it is pending.
+            Explain where a pod, singleton, shard set or queue is, and why.
 
-            Shows each node's bid, or its reason for rejecting the pod.
+            Shows each node's bid, or its reason for rejecting it. A name that matches no
+            pod is looked up among the singletons, shard sets and queues of host apps.
 
             Examples:
               gossip why hello-1234abcd-0
               gossip why redis -n shop --json
-            """) { pod, ns, server, json };
+              gossip why queue/mail
+            """) { subject, ns, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
-            var why = await node.WhyAsync(parsed.GetValue(ns)!, parsed.GetValue(pod)!, cancel);
-            if (parsed.GetValue(json)) Output.Json(why, ResponseJson.Default.WhyInfo);
-            else foreach (var line in why.Lines) Output.Line(line);
-            return 0;
+            var (resource, name) = Read(parsed.GetValue(subject)!);
+            if (resource is not (null or "pods")) return Print(await node.GetAsync(PathOf(resource, name), cancel), parsed.GetValue(json));
+            try
+            {
+                var why = await node.WhyAsync(parsed.GetValue(ns)!, name, cancel);
+                if (parsed.GetValue(json)) Output.Json(why, ResponseJson.Default.WhyInfo);
+                else foreach (var line in why.Lines) Output.Line(line);
+                return 0;
+            }
+            catch (CliFailure noPod) when (resource is null && noPod.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
+            {
+                if (await FindAsync(node, name, cancel) is { } group) return Print(group, parsed.GetValue(json));
+                throw;
+            }
         });
         return command;
+    }
+
+    static (string? Resource, string Name) Read(string subject) => subject.Split('/') switch
+    {
+        [var name] => (null, name),
+        [var kind, [not '.', ..] name] when Resources.Append("pods").FirstOrDefault(resource => IsKind(resource, kind)) is { } resource =>
+            (resource, name),
+        _ => throw new CliFailure($"'{subject}' is not a pod's name, singleton/NAME, shards/NAME or queue/NAME", 2),
+    };
+
+    static bool IsKind(string resource, string kind) =>
+        resource.Equals(kind, StringComparison.OrdinalIgnoreCase) || resource.Equals($"{kind}s", StringComparison.OrdinalIgnoreCase);
+
+    static string PathOf(string resource, string name) => $"gossip/v1/dashboard/groups/{resource}/{Uri.EscapeDataString(name)}";
+
+    static async Task<JsonNode?> FindAsync(NodeClient node, string name, CancellationToken cancel)
+    {
+        var responses = await Task.WhenAll(Resources.Select(resource =>
+            node.TryAsync(HttpMethod.Get, PathOf(resource, name), null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel)));
+        JsonNode[] found = [.. responses.Select(response => response.Body).OfType<JsonNode>()];
+        return found.Length <= 1 ? found.FirstOrDefault() : throw new CliFailure(
+            $"'{name}' is ambiguous: ask for {string.Join(" or ", found.Select(group => $"{group.Text("kind")}/{name}"))}", 2);
+    }
+
+    static int Print(JsonNode group, bool json)
+    {
+        if (json)
+        {
+            Output.Json(group.ToJsonString(ResponseJson.Default.Options));
+            return 0;
+        }
+        Output.Line(group.Text("headline"));
+        var hosts = group.Items("hosts").Select(host => (
+            Name: host.Text("zone") is { Length: > 0 } zone ? $"{host.Text("node")} ({zone})" : host.Text("node"),
+            Text: host.Text("has") is { Length: > 0 } has ? $"{has}; {host.Text("why")}" : host.Text("why"))).ToArray();
+        var width = hosts.Select(host => host.Name.Length).DefaultIfEmpty().Max();
+        foreach (var (name, text) in hosts) Output.Line($"  {name.PadRight(width)}  {text}");
+        foreach (var remark in group.Texts("remarks")) Output.Line(remark);
+        return 0;
     }
 }

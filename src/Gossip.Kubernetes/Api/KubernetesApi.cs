@@ -83,6 +83,7 @@ sealed class KubernetesApi
             new ServerEndpoints(cluster, aggregator).Map(routes);
             new ObjectEndpoints(cluster).Map(routes);
             new GossipEndpoints(cluster).Map(routes);
+            new BackupEndpoints(cluster, authorizer).Map(routes);
             dashboard.Map(routes);
             PodMetrics.Map(routes, cluster);
             new MetricsEndpoints(cluster, authorizer).Map(routes);

@@ -34,6 +34,7 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
                 await new SummaryStream(context, node, authorizer, visitor, usage).RunAsync();
                 return null;
             case DashboardPage.Host: return new ApiAnswer(200, await hosts.ShowAsync(visitor, context.RequestAborted));
+            case DashboardPage.Group: return await hosts.ExplainAsync(route.Subject.Kind, name, context.RequestAborted);
             case DashboardPage.FailedItems: return await HostActions.ListFailedAsync(context, node, visitor, name);
             case DashboardPage.RetryItem: return await HostActions.RetryAsync(context, node, visitor, name);
             case DashboardPage.RunSchedule: return await HostActions.RunAsync(context, node, visitor, name);
@@ -44,6 +45,7 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
             DashboardPage.Pod => PodDetails.Of(route.Subject, cluster, visitor),
             DashboardPage.Workload => WorkloadDetails.Of(route.Subject, cluster, visitor),
             DashboardPage.Node => NodeDetails.Of(name, cluster, visitor),
+            DashboardPage.NodeGroups => await hosts.ListOnAsync(name, cluster, visitor, context.RequestAborted),
             _ => ServiceDetails.Of(route.Subject, cluster, visitor),
         };
         return details is null ? Statuses.NotFound(ServedKinds.Of(route.Subject.Kind)!, name) : new ApiAnswer(200, details);

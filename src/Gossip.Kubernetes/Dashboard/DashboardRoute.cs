@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard;
 
-enum DashboardPage : byte { Stream, Pod, Workload, Node, Service, Host, FailedItems, RetryItem, RunSchedule }
+enum DashboardPage : byte { Stream, Pod, Workload, Node, Service, Host, Group, NodeGroups, FailedItems, RetryItem, RunSchedule }
 
 /// <summary>
 /// A request that the dashboard serves itself. Authorization and dispatch both read it, so they cannot disagree about a path.
@@ -30,6 +30,9 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
         ("GET", ["pods", var ns, var name]) => OfObject(DashboardPage.Pod, PodKind.Instance, ns, name),
         ("GET", ["services", var ns, var name]) => OfObject(DashboardPage.Service, ServiceKind.Instance, ns, name),
         ("GET", ["nodes", var name]) => OfObject(DashboardPage.Node, NodeKind.Instance, "", name),
+        ("GET", ["nodes", var name, "groups"]) => OfObject(DashboardPage.NodeGroups, NodeKind.Instance, "", name),
+        ("GET", ["groups", ("singletons" or "shards" or "queues") and var resource, var name]) =>
+            new(DashboardPage.Group, Visitor.OnHosts("list", resource), new ObjectName(resource, "", name)),
         ("GET", ["workloads", var kind, var ns, var name]) when WorkloadKindOf(kind) is { } served =>
             OfObject(DashboardPage.Workload, served, ns, name),
         ("GET", ["queues", var name, "failed"]) => OfHost(DashboardPage.FailedItems, Visitor.OnHosts("get", "queues", "failed", name)),

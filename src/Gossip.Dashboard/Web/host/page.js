@@ -10,6 +10,7 @@ import { html } from '../ui/html.js';
 import { Card, Empty, Forbidden, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { href } from '../ui/route.js';
 import { Badge } from '../ui/status.js';
+import { Placement } from './placement.js';
 
 const POLL = 1_500;
 const MAX_NODES = 4;
@@ -28,6 +29,8 @@ const holders = {
   'Fencing token': ({ token }) => token && html`<code>${token}</code>`,
   'Waiting': ({ waiting }) => nodes(waiting),
 };
+
+const singletons = { ...holders, Placement };
 
 const took = milliseconds => milliseconds < 1000 ? `${milliseconds} ms` : duration(milliseconds);
 
@@ -60,7 +63,7 @@ const schedules = (can, refresh) => ({
       run=${() => post(`schedules/${escapeKey(name)}/run`).finally(refresh)}>Run now<//>`,
 });
 
-const counter = field => queue => queue[field] === null ? '?' : number(queue[field]);
+const counter = field => queue => queue[field] === null ? '?' : number(queue[field]) + (queue.partial ? '+' : '');
 
 const queues = can => ({
   Name,
@@ -70,8 +73,9 @@ const queues = can => ({
   Failed: queue => !queue.failed ? counter('failed')(queue) : can.failed
     ? html`<a class="badge bad" href=${href(`host/queues/${queue.name}`)}>${number(queue.failed)} failed</a>`
     : html`<${Badge} tone="bad" text="${number(queue.failed)} failed" />`,
-  Owner: ({ owner }) => owner ? nodeLink(owner) : nobody('None'),
+  Owners: ({ owners }) => owners.length ? nodes(owners) : nobody('None'),
   Handlers: ({ handlers }) => handlers.length ? nodes(handlers) : nobody('None'),
+  Placement,
 });
 
 const shards = {
@@ -83,6 +87,7 @@ const shards = {
         <li style=${{ flexGrow: count }} title=${shards}>${nodeLink(node)} <b>${count}</b><p class="message">${shards}</p></li>`)}
       ${unowned && html`<li class="unowned" title=${unowned}>No owner<p class="message">${unowned}</p></li>`}
     </ul>`,
+  Placement,
 };
 
 export function HostPage() {
@@ -90,7 +95,7 @@ export function HostPage() {
   const filter = useFilter();
   if (!host) return html`<${Missing} title="Host apps" error=${error} />`;
   const sections = Object.entries({
-    schedules: schedules(host.can, refresh), queues: queues(host.can), singletons: holders, locks: holders, shards,
+    schedules: schedules(host.can, refresh), queues: queues(host.can), singletons, locks: holders, shards,
   }).map(([name, columns]) => ({ name, columns, rows: host[name]?.filter(row => filter.matches(row.name)) }));
   const unused = sections.filter(({ rows }) => rows?.length === 0).map(({ name }) => name);
   return html`

@@ -1,5 +1,6 @@
 import { escapeKey, post } from '../cluster/api.js';
 import { cluster, podsOn } from '../cluster/store.js';
+import { NodeGroups } from '../host/placement.js';
 import { PodTable } from '../pod/table.js';
 import { ActionButton } from '../ui/actions.js';
 import { Events } from '../ui/events.js';
@@ -42,6 +43,7 @@ export function NodePage({ id: name }) {
           ${pods.length ? html`<${PodTable} rows=${pods} without=${['Node']} />`
             : node.pods ? html`<${Empty}>No pods run here.<//>` : html`<${Forbidden} what="all its pods" />`}
         <//>
+        <${NodeGroups} name=${name} />
         <${Events} events=${node.events} of=${name} />
       </div>
       <div class="stack">

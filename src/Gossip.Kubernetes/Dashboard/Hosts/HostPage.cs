@@ -1,20 +1,25 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Gossip.Core.Groups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Locks;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
 using Gossip.Core.Shards;
 using Gossip.Core.Survey;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
+using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
 
 /// <summary>The singletons, locks, schedules, shards and queues of all host apps in the cluster. Thread-safe.</summary>
 sealed class HostPage(ClusterAccess node)
 {
-    const int MaxLocks = 500, MaxNodesNamed = 5;
+    const int MaxLocks = 500, MaxBids = 12;
 
     static readonly string[] Resources = ["singletons", "locks", "schedules", "shards", "queues"];
 
@@ -34,11 +39,11 @@ sealed class HostPage(ClusterAccess node)
         {
             ["now"] = node.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
             ["warnings"] = Json.Texts(WarningsOf(found, LocksOf(locks, LockNames.Lock).Count())),
-            ["singletons"] = IfSeen("singletons", LocksOf(locks, LockNames.Singleton)),
+            ["singletons"] = IfSeen("singletons", Placed(GroupKind.Singleton, SingletonsOf(locks, found), found)),
             ["locks"] = IfSeen("locks", LocksOf(locks, LockNames.Lock).Take(MaxLocks)),
             ["schedules"] = IfSeen("schedules", SchedulesOf(found)),
-            ["shards"] = IfSeen("shards", found.Shards.Select(ShardsOf)),
-            ["queues"] = IfSeen("queues", QueuesOf(found)),
+            ["shards"] = IfSeen("shards", Placed(GroupKind.Shards, found.Shards.Select(ShardsOf), found)),
+            ["queues"] = IfSeen("queues", Placed(GroupKind.Queue, QueuesOf(found), found)),
             ["can"] = new JsonObject
             {
                 ["run"] = visitor.MayAct(Visitor.OnHosts("create", "schedules", "run")),
@@ -47,6 +52,50 @@ sealed class HostPage(ClusterAccess node)
             },
         };
     }
+
+    /// <param name="resource">singletons, shards or queues.</param>
+    public async Task<ApiAnswer> ExplainAsync(string resource, string name, CancellationToken cancel)
+    {
+        var found = await SurveyAsync(cancel);
+        GroupInfo[] alike = [.. found.Groups.Where(group => GroupExplanation.ResourceOf(group.Kind) == resource)];
+        string[] unknown = found.Silent.IsEmpty ? [] : [$"No response from {GroupExplanation.Names(found.Silent)}."];
+        if (Array.Find(alike, group => group.Name == name) is not { } named)
+        {
+            var known = alike.Length == 0 ? "There are none." : $"There are: {GroupExplanation.Names([.. alike.Select(one => one.Name)])}.";
+            return Statuses.Missing(string.Join(' ', [$"{resource} \"{name}\" not found on any live host.", known, .. unknown]));
+        }
+        var json = GroupExplanation.Of(named);
+        string[] noMajority = named.Kind != GroupKind.Queue && found.WhyNoMajority is { } why ? [$"The voters cannot decide: {why}."] : [];
+        foreach (var remark in unknown.Concat(noMajority)) json["remarks"]!.AsArray().Add((JsonNode)remark);
+        return new ApiAnswer(200, json);
+    }
+
+    /// <summary>Null if there is no such node.</summary>
+    public async Task<JsonObject?> ListOnAsync(string name, ClusterIndex cluster, Visitor visitor, CancellationToken cancel)
+    {
+        if (cluster.Node(NodeId.Of(name)) is not { } host) return null;
+        var found = IsVisibleTo(visitor) ? await SurveyAsync(cancel) : HostsSurveyed.None;
+        var seen = found.Groups.Where(group => Sees(GroupExplanation.ResourceOf(group.Kind), visitor));
+        return new JsonObject { ["groups"] = Json.Array(seen.Select(new NodeGroups(host, cluster.View, found).Of).OfType<JsonObject>()) };
+    }
+
+    /// <summary>Whether an owner is silent, or still collects its items. One that does not list the queue has none.</summary>
+    public static bool LacksCounts(GroupInfo queue, HostsSurveyed found) => queue.Hosts.Any(host => host.Owned > 0
+        && (!found.Reports.TryGetValue(host.Node, out var report) || report.Queues.Any(one => one.Name == queue.Name && !one.IsOwner)));
+
+    static IEnumerable<JsonObject> Placed(GroupKind kind, IEnumerable<JsonObject> rows, HostsSurveyed found)
+    {
+        var groups = found.Groups.Where(group => group.Kind == kind).ToDictionary(group => group.Name);
+        return rows.Select(row =>
+            row.With("placement", groups.TryGetValue((string)row["name"]!, out var group) ? GroupExplanation.Of(group, MaxBids) : null));
+    }
+
+    /// <summary>A singleton that no host may run has nobody waiting for its lock.</summary>
+    static IEnumerable<JsonObject> SingletonsOf((string Node, LockInfo Lock)[] locks, HostsSurveyed found) =>
+        LocksOf(locks, LockNames.Singleton)
+            .Concat(found.Groups.Where(group => group.Kind == GroupKind.Singleton)
+                .Select(group => new JsonObject { ["name"] = group.Name, ["holder"] = null, ["waiting"] = new JsonArray() }))
+            .DistinctBy(row => (string)row["name"]!).OrderBy(row => (string)row["name"]!, StringComparer.Ordinal);
 
     static bool Sees(string resource, Visitor visitor) => visitor.May(Visitor.OnHosts("list", resource));
 
@@ -73,13 +122,11 @@ sealed class HostPage(ClusterAccess node)
     static IEnumerable<string> WarningsOf(HostsSurveyed found, int locks)
     {
         if (found.WhyNoMajority is { } why) yield return $"Singletons, locks, schedules and exclusive shards cannot proceed: {why}.";
-        if (!found.Silent.IsEmpty) yield return $"No response from {Name(found.Silent)}: locks and queues there are missing.";
+        if (!found.Silent.IsEmpty)
+            yield return $"No response from {GroupExplanation.Names(found.Silent)}: locks and queues there are missing.";
         if (found.Reports.Where(report => report.Value.IsCut).Select(report => report.Key).ToArray() is [_, ..] cut)
-            yield return $"Only the first {HostReport.MaxEntries} locks, schedules and queues of {Name(cut)} are known.";
+            yield return $"Only the first {HostReport.MaxEntries} locks, schedules and queues of {GroupExplanation.Names(cut)} are known.";
         else if (locks > MaxLocks) yield return $"Only {MaxLocks} of {locks} locks are listed.";
-
-        static string Name(IReadOnlyCollection<string> nodes) => string.Join(", ", nodes.Take(MaxNodesNamed))
-            + (nodes.Count > MaxNodesNamed ? $" and {nodes.Count - MaxNodesNamed} more" : "");
     }
 
     static IEnumerable<JsonObject> LocksOf((string Node, LockInfo Lock)[] all, string prefix)
@@ -155,16 +202,19 @@ sealed class HostPage(ClusterAccess node)
         var named = from report in found.Reports from one in report.Value.Queues group (Node: report.Key, Queue: one) by one.Name;
         foreach (var parts in named.OrderBy(parts => parts.Key, StringComparer.Ordinal))
         {
-            var (owner, counts) = parts.FirstOrDefault(part => part.Queue.IsOwner);
-            int? Known(int count) => owner is null ? null : count;
+            var owners = parts.Where(part => part.Queue.IsOwner).ToArray();
+            long? Sum(Func<QueueInfo, long> count) => owners.Length == 0 ? null : owners.Sum(owner => count(owner.Queue));
+            var placed = found.Groups.FirstOrDefault(group => group.Kind == GroupKind.Queue && group.Name == parts.Key);
+            var chosen = placed?.Hosts.Where(host => host.Owned > 0).Select(host => host.Node) ?? [];
             yield return new JsonObject
             {
                 ["name"] = parts.Key,
-                ["owner"] = owner,
-                ["waiting"] = Known(counts.Waiting),
-                ["delayed"] = Known(counts.Delayed),
-                ["running"] = Known(counts.Running),
-                ["failed"] = Known(counts.Failed),
+                ["owners"] = Json.Texts(owners.Select(owner => owner.Node).Union(chosen).Order(StringComparer.Ordinal)),
+                ["partial"] = placed is not null && LacksCounts(placed, found),
+                ["waiting"] = Sum(queue => queue.Waiting),
+                ["delayed"] = Sum(queue => queue.Delayed),
+                ["running"] = Sum(queue => queue.Running),
+                ["failed"] = Sum(queue => queue.Failed),
                 ["handlers"] = Json.Texts(parts.Where(part => part.Queue.HasHandler).Select(part => part.Node)),
             };
         }

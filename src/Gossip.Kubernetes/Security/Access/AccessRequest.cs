@@ -86,6 +86,7 @@ readonly ref struct AccessRequest
             "why" => new AccessRequest { Verb = "get", Resource = "pods", Namespace = first, Name = second },
             "pods" when third is "copy" =>
                 new AccessRequest { Verb = "create", Resource = "pods", Subresource = "exec", Namespace = first, Name = second },
+            "backup" => new AccessRequest { Verb = method is "GET" ? "get" : "update", Group = "gossip.dev", Resource = "backups" },
             "voters" or "plan" => new AccessRequest { Verb = method is "GET" ? "get" : "create", Group = "gossip.dev", Resource = what },
             _ => OfPath(method, whole),
         };

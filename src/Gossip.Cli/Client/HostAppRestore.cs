@@ -1,0 +1,72 @@
+using System.Net.Http.Headers;
+using Gossip.Cli.Display;
+using Gossip.Kubernetes.Dashboard.Hosts;
+using Gossip.Node.Backup;
+
+namespace Gossip.Cli.Client;
+
+/// <summary>Checks the queues, schedules and state in a backup against the cluster, and sends them to a node.</summary>
+/// <param name="node">Without a timeout: both steps take as long as there is data.</param>
+/// <param name="state">What to do with a state that has data in the cluster: keep, replace, or null if the user has not said.</param>
+sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, bool isQuiet)
+{
+    const string Rest = "--objects-only restores the rest.";
+
+    /// <summary>Changes nothing.</summary>
+    /// <returns>What a restore would write, and how many states it would keep.</returns>
+    /// <exception cref="CliFailure">The file is damaged, or the cluster cannot take it.</exception>
+    public async Task<(BackupSummary Restored, int Kept)> CheckAsync(CancellationToken cancel)
+    {
+        var (summary, saved) = await StatusLine.ShowAsync(show => ReadAsync(show, cancel), isQuiet);
+        var target = await node.FindAsync("gossip/v1/backup/target", cancel) ?? throw new CliFailure(
+            "the node runs release 0.2.0 or earlier, which cannot restore queues, schedules or state. Nothing was changed.", 2,
+            $"Upgrade it first. {Rest}");
+        if (summary.Items > 0 && target.Texts("oldHosts") is [_, ..] old)
+            throw new CliFailure(
+                $"queue items cannot be restored while release 0.2.0 runs on {GroupExplanation.Names(old)}. Nothing was changed.", 2,
+                $"Upgrade them first. {Rest}");
+        string[] used = [.. target.Texts("states").Where(saved.Contains)];
+        if (used.Length > 0 && state is null)
+            throw new CliFailure(
+                $"the cluster already has state for {GroupExplanation.Names(used)}. Nothing was changed.", 2,
+                "Pass '--state replace' to roll it back to the backup, or '--state keep' to restore everything else.");
+        var kept = state == "keep" ? used.Length : 0;
+        return (summary with { States = summary.States - kept }, kept);
+    }
+
+    /// <exception cref="CliFailure">A write failed.</exception>
+    public Task<(BackupSummary Restored, int Kept)> PerformAsync(CancellationToken cancel) => StatusLine.ShowAsync(async show =>
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Put, $"gossip/v1/backup?state={state ?? "replace"}");
+        request.Content = new StreamContent(backup.ReadHostApps(() => show($"restoring the data of host apps: {backup.Percent}%")));
+        request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        try
+        {
+            using var response = await node.SendAsync(request, cancel);
+            var counts = await NodeClient.ReadAsync(response, cancel);
+            return (HostAppDownload.SummaryOf(counts), counts.Number("keptStates"));
+        }
+        catch (Exception failed) when (failed is CliFailure || BackupFile.IsUnreadable(failed))
+        {
+            throw new CliFailure(
+                $"restored the objects, but not all data of host apps: {failed.Message}", 1,
+                "It is safe to run the restore again with '--state keep'.");
+        }
+    }, isQuiet);
+
+    async Task<(BackupSummary Summary, HashSet<string> States)> ReadAsync(Action<string> show, CancellationToken cancel)
+    {
+        try
+        {
+            await using var all = backup.ReadHostApps(() => show($"checking the backup: {backup.Percent}%"));
+            var summary = await BackupRestorer.CheckAsync(all, cancel);
+            await using var again = backup.ReadHostApps(() => { });
+            var states = BackupLine.ReadAllAsync(again, cancel).OfType<StateLine>().Take(summary.States).Select(line => line.Group);
+            return (summary, await states.ToHashSetAsync(StringComparer.Ordinal, cancel));
+        }
+        catch (Exception unreadable) when (BackupFile.IsUnreadable(unreadable))
+        {
+            throw backup.Unreadable(unreadable);
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.State;
+using Gossip.Core.Survey;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Api.Pods;
+using Gossip.Kubernetes.Dashboard;
+using Gossip.Kubernetes.Dashboard.Hosts;
+using Gossip.Kubernetes.Dashboard.Rows;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Security.Access;
+using Gossip.Node;
+using Gossip.Node.Backup;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace Gossip.Kubernetes.Api;
+
+/// <summary>Streams the queues, schedules and state of host apps to <c>gossip backup</c>, and from <c>gossip restore</c>.</summary>
+sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
+{
+    /// <summary>
+    /// Follows the backup's lines, which never contain it, and precedes the outcome. A failure can come long after the status code.
+    /// </summary>
+    public const byte Separator = 0;
+
+    const string Root = "/gossip/v1/backup";
+
+    static readonly Permission Everything = new("*", "*", "*");
+
+    public void Map(Routes routes)
+    {
+        Map(Root, "GET", WriteAsync);
+        Map(Root, "PUT", RestoreAsync);
+        Map(Root + "/target", "GET", DescribeTargetAsync);
+
+        void Map(string path, string method, Func<HttpContext, Task<ApiAnswer?>> respond) => routes.Map(path, async context =>
+            new Visitor(context, await authorizer.LookAsync(context.RequestAborted)).MayAct(Everything)
+                ? await respond(context)
+                : Statuses.Forbidden("only a cluster administrator may back up or restore queues, schedules and state"), method);
+    }
+
+    async Task<ApiAnswer?> WriteAsync(HttpContext context)
+    {
+        var (oldHosts, leftOut) = (await OldHostsAsync(context.RequestAborted), new List<string>());
+        await using var output = new ResponseStream(context.Response, "application/octet-stream", null);
+        await output.BeginAsync();
+        var hasState = false;
+        JsonObject outcome;
+        try
+        {
+            outcome = Counts(await new BackupWriter(new BackupNode(AskAsync, node.Clock)).WriteAsync(output, context.RequestAborted));
+            outcome["leftOut"] = Json.Texts(leftOut);
+        }
+        catch (GossipRefusedException refused)
+        {
+            outcome = new JsonObject { ["error"] = refused.Message };
+        }
+        await output.WriteAsync((byte[])[Separator, .. JsonBytes.Of(outcome)], context.RequestAborted);
+        return null;
+
+        async Task<Reply> AskAsync(Request request, CancellationToken cancel)
+        {
+            var reply = await node.AskAsync(request, cancel);
+            hasState |= reply is StateGroups groups && groups.Names.Any();
+            return reply is HostsSurveyed found ? Readable(found, hasState, oldHosts, leftOut) : reply;
+        }
+    }
+
+    /// <summary>Neither an upgrade, nor a silent node in a cluster without host apps, may prevent a backup of the rest.</summary>
+    static HostsSurveyed Readable(HostsSurveyed found, bool hasState, string[] oldHosts, List<string> leftOut)
+    {
+        string[] queues = [.. found.Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct()];
+        var hasHostApps = hasState || !found.Groups.IsEmpty || !found.Schedules.IsEmpty;
+        if (!found.Silent.IsEmpty && (!hasHostApps || oldHosts.Length > 0))
+        {
+            leftOut.Add($"any queues on {GroupExplanation.Names(found.Silent)}, which did not respond");
+            found = found with { Silent = [] };
+        }
+        if (oldHosts.Length == 0 || queues.Length == 0) return found;
+        leftOut.Add($"the items of all queues ({GroupExplanation.Names(queues)}), which cannot be listed while release 0.2.0 runs on "
+            + $"{GroupExplanation.Names(oldHosts)}. Back up again after the upgrade");
+        return found with { Reports = found.Reports.Clear() };
+    }
+
+    async Task<ApiAnswer?> RestoreAsync(HttpContext context)
+    {
+        var existing = context.Request.Query["state"].ToString();
+        if (existing is not ("" or "keep" or "replace")) return Statuses.BadRequest("state: must be keep or replace");
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size) size.MaxRequestBodySize = null;
+        if (context.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate) rate.MinDataRate = null;
+        var kept = 0;
+        try
+        {
+            var restorer = new BackupRestorer(new BackupNode(AskAsync, node.Clock));
+            var restored = await restorer.RestoreAsync(context.Request.Body, context.RequestAborted);
+            return new ApiAnswer(200, Counts(restored with { States = restored.States - kept }).With("keptStates", kept));
+        }
+        catch (Exception failed) when (failed is GossipRefusedException or InvalidDataException)
+        {
+            // A client reads the response only once it has sent everything.
+            await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
+            return failed is InvalidDataException
+                ? Statuses.BadRequest($"the body is not a valid backup: {failed.Message}")
+                : Statuses.Unavailable(failed.Message);
+        }
+
+        async Task<Reply> AskAsync(Request request, CancellationToken cancel)
+        {
+            if (request is not ImportState import || existing == "replace" || !await HasDataAsync(import.Group, cancel))
+                return await node.AskAsync(request, cancel);
+            kept++;
+            return StateResult.Empty;
+        }
+    }
+
+    /// <summary>What a restore must know before it changes anything.</summary>
+    async Task<ApiAnswer?> DescribeTargetAsync(HttpContext context)
+    {
+        var reply = await node.AskAsync(new ListStateGroups(), context.RequestAborted);
+        if (reply is not StateGroups groups) return Statuses.Unavailable(((Refused)reply).Message);
+        ConcurrentBag<string> used = [];
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = context.RequestAborted };
+        await Parallel.ForEachAsync(groups.Names, parallel, async (group, cancel) =>
+        {
+            if (await HasDataAsync(group, cancel)) used.Add(group);
+        });
+        return new ApiAnswer(200, new JsonObject
+        {
+            ["states"] = Json.Texts(used.Order(StringComparer.Ordinal)),
+            ["oldHosts"] = Json.Texts(await OldHostsAsync(context.RequestAborted)),
+        });
+    }
+
+    /// <summary>A state that cannot be read at the moment may have some.</summary>
+    async Task<bool> HasDataAsync(string group, CancellationToken cancel) =>
+        await node.AskAsync(new ExportState(group), cancel) is not (StateResult { Entries.Length: 0 } or StateFailed(StateFailure.Lost, _));
+
+    async Task<string[]> OldHostsAsync(CancellationToken cancel) =>
+    [
+        .. (await node.LookAsync(cancel)).View.Nodes.Select(one => one.Member)
+            .Where(member => member.IsLive && member.Supports(Protocol.Queues) && !member.Supports(Protocol.Groups))
+            .Select(member => member.Name),
+    ];
+
+    static JsonObject Counts(BackupSummary summary) =>
+        new() { ["items"] = summary.Items, ["schedules"] = summary.Schedules, ["states"] = summary.States };
+}
