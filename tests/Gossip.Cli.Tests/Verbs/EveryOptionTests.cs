@@ -98,6 +98,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("backup", "--to", ["--to", "{new}"], "{manifest}"), new("backup", "--json", ["--to", "{new}"]),
         new("backup", "--server", ["--to", "{new}"], "{second}"),
         new("backup", "--plain", ["--to", "{new}"]), new("backup", "--key-file", ["--to", "{new}"], "{manifest}"),
+        new("backup", "--objects-only", ["--to", "{new}"]), new("restore", "--json", ["--from", "{backup}"]),
         new("restore", "--from", ["--from", "{backup}"], "{manifest}"), new("restore", "--server", ["--from", "{backup}"], "{second}"),
         new("restore", "--key-file", ["--from", "{backup}"], "{manifest}"),
         new("hello", "--port", ["--port", "{taken}"], "70000"),
@@ -123,6 +124,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            select (verb, option, "InstallTests"),
         .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
         ("restore", "--dry-run", "RestoreVerbTests"),
+        ("restore", "--state", "HostAppBackupTests"), ("restore", "--objects-only", "HostAppBackupTests"),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),
         ("demo", "--json", "DemoTests.The_demo_holds_every_step_and_leaves_nothing"),
         ("demo", "--ui", "DemoTests"), ("demo", "--no-open", "DemoTests"),
@@ -285,6 +287,8 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             {"faults": [], "warnings": [], "steps": [], "placement": {"workloads": [], "evictions": 0, "fits": true}}
             """),
         "/gossip/v1/nodes/node/pods" => new("""{"state": "Alive", "pods": []}"""),
+        "/gossip/v1/dashboard/nodes/node/groups" => new("""{"groups": []}"""),
+        "/gossip/v1/backup" => new("\0" + """{"items": 0, "schedules": 0, "states": 0, "leftOut": []}"""),
         "/gossip/v1/network/check" => new("""{"findings": []}"""),
         "/gossip/v1/network" => new("""{"ranges": [], "services": []}"""),
         var path when path.StartsWith("/gossip/v1/names/", StringComparison.Ordinal) =>

@@ -83,7 +83,8 @@ public sealed class RestoreVerbTests : IDisposable
     }
 
     [Theory]
-    [InlineData("2", "has backup format 2")]
+    [InlineData("3", "has backup format 3")]
+    [InlineData("2", "its hostApps are missing")]
     [InlineData("0", "formatVersion is not a positive whole number")]
     [InlineData("\"two\"", "formatVersion is not a positive whole number")]
     public async Task A_newer_or_invalid_format_version_changes_nothing(string version, string problem)

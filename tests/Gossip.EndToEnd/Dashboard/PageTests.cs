@@ -122,6 +122,8 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.SeeAsync(".host-singletons tr", $"outbox{HostApp.Name}");
         await Tab.SeeAsync(".host-locks tr", $"{Markup}{HostApp.Name}");
         await Tab.SeeAsync(".host-shards tr", "0-7");
+        await Tab.ClickAsync(".host-singletons summary", "Bids");
+        await Tab.SeeAsync(".host-singletons details[open]", "Owns it; no host has a better bid");
 
         await Tab.ClickAsync(".host-schedules button", "Run now");
         await Tab.SeeAsync(".host-schedules tr", "Succeeded");
@@ -133,5 +135,8 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.ClickAsync("td button", "Retry");
         await Tab.SeeAsync(".empty", "No failed items");
         Assert.Equal("invoice 7", await host.Mailed.Task.WaitAsync(TimeSpan.FromMinutes(1)));
+
+        await OpenAsync($"{host.Dashboard}#/nodes/{HostApp.Name}");
+        await Tab.SeeAsync(".node-groups li", "This node owns 8 of 8 shards");
     }
 }

@@ -57,6 +57,32 @@ public sealed class HostPageTests
 
     [Fact]
     [SystemTest]
+    public async Task Placement_needs_the_role_of_its_kind_and_a_backup_needs_an_administrator()
+    {
+        await using var cluster = await RealCluster.StartAsync(
+            1, configure: options => options.AddShards("tenants", 4, (_, stop) => Task.Delay(Timeout.Infinite, stop)));
+        var url = cluster.UrlOf(0);
+        using Page master = Page.Of(url), viewer = Page.Of(url, "viewer"), reader = Page.Of(url, "reader"), admin = Page.Of(url, "admin");
+        await master.CreateAsync("/apis/rbac.authorization.k8s.io/v1/clusterroles", """
+            metadata: {name: reader}
+            rules: [{apiGroups: ["*"], resources: ["*"], verbs: [get, update]}, {nonResourceURLs: ["*"], verbs: ["*"]}]
+            """);
+        await Task.WhenAll(master.BindAsync("viewer", "view"), master.BindAsync("reader", "reader"));
+        await master.BindAsync("admin", "cluster-admin");
+
+        await admin.UntilAsync("nodes/n1/groups", node => One(node, "groups", "name", "has") == "tenants owns 4 of 4 shards");
+        Assert.Equal("n1 4", One(await viewer.GetAsync("groups/shards/tenants"), "hosts", "node", "owned"));
+        Assert.Empty((await reader.GetAsync("nodes/n1/groups")).Items("groups"));
+        Assert.Equal(403, (await reader.SendAsync("GET", "groups/shards/tenants")).Code);
+        foreach (var user in (Page[])[viewer, reader])
+            foreach (var (method, path) in ((string, string)[])[("GET", "backup"), ("PUT", "backup"), ("GET", "backup/target")])
+                Assert.Equal(403, (await user.SendAsync(method, $"/gossip/v1/{path}")).Code);
+        Assert.Equal(200, (await admin.SendAsync("GET", "/gossip/v1/backup")).Code);
+        Assert.Equal(400, (await admin.SendAsync("PUT", "/gossip/v1/backup", "{}")).Code);
+    }
+
+    [Fact]
+    [SystemTest]
     public async Task A_stream_ends_when_its_node_stops()
     {
         await using var cluster = await RealCluster.StartAsync(1);
