@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Node.Store;
 
 namespace Gossip.Cli;
 
@@ -33,7 +34,8 @@ static class NewFile
             await using (var file = OwnerOnly.Open(partial, FileMode.CreateNew, FileAccess.Write, FileShare.None))
             {
                 await write(file);
-                file.Flush(flushToDisk: true);
+                file.Flush();
+                Posix.Sync(file.SafeFileHandle);
             }
             File.Move(partial, path, overwrite: false);
         }

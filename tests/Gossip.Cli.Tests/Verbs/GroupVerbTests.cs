@@ -52,7 +52,8 @@ public sealed class GroupVerbTests
         await SeeAsync(asked, "shards/tenants", "a  owns 2 of 4 shards", "b  owns 2 of 4 shards");
         await SeeAsync(asked, "queue/mail", "owns 2 of 6 shards");
         var queues = new GossipQueues(a.Node);
-        await Task.WhenAll(Enumerable.Range(0, 60).Select(i => queues.EnqueueAsync("mail", "", new() { Delay = TimeSpan.FromDays(1) })));
+        var later = new EnqueueOptions { Delay = TimeSpan.FromDays(1) };
+        await Task.WhenAll(Enumerable.Range(0, 60).Select(i => queues.EnqueueAsync("mail", i, later)));
         await ServedNode.UntilAsync(async () => await MailAsync(asked) == """60 ["a","api","b"]""");
 
         var drain = await asked.RunAsync("drain", "a", "--json");

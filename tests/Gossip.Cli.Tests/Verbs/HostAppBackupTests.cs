@@ -20,6 +20,7 @@ public sealed class HostAppBackupTests : IDisposable
     public void Dispose() => folder.Delete(recursive: true);
 
     [Theory]
+    [SystemTest]
     [InlineData("encrypted")]
     [InlineData("plain")]
     [InlineData("library")]
@@ -69,6 +70,7 @@ public sealed class HostAppBackupTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_cut_or_edited_backup_changes_nothing()
     {
         await using var source = await StartFilledAsync();
