@@ -32,7 +32,7 @@ static class WhyVerb
         {
             using var node = new NodeClient(parsed.GetValue(server)!);
             var (resource, name) = Read(parsed.GetValue(subject)!);
-            if (resource is not (null or "pods")) return Print(await node.GetAsync(PathOf(resource, name), cancel), parsed.GetValue(json));
+            if (resource is not (null or "pods")) return Print(await GetAsync(node, resource, name, cancel), parsed.GetValue(json));
             try
             {
                 var why = await node.WhyAsync(parsed.GetValue(ns)!, name, cancel);
@@ -61,6 +61,19 @@ static class WhyVerb
         resource.Equals(kind, StringComparison.OrdinalIgnoreCase) || resource.Equals($"{kind}s", StringComparison.OrdinalIgnoreCase);
 
     static string PathOf(string resource, string name) => $"gossip/v1/dashboard/groups/{resource}/{Uri.EscapeDataString(name)}";
+
+    static async Task<JsonNode> GetAsync(NodeClient node, string resource, string name, CancellationToken cancel)
+    {
+        try
+        {
+            return await node.GetAsync(PathOf(resource, name), cancel);
+        }
+        catch (CliFailure failed)
+            when (failed.Status == HttpStatusCode.NotFound && !failed.Message.StartsWith(resource, StringComparison.Ordinal))
+        {
+            throw new CliFailure($"the node runs release 0.2.0 or earlier, which cannot explain {resource}. Choose another with --server");
+        }
+    }
 
     static async Task<JsonNode?> FindAsync(NodeClient node, string name, CancellationToken cancel)
     {

@@ -35,8 +35,8 @@ sealed class NodeGroups(NodeView node, ClusterView cluster, HostsSurveyed found)
     string? WhyItStays(GroupInfo group, HostPlacement host)
     {
         if (!node.Member.IsLive) return "the node is down";
-        if (group.Remark is { } remark && cluster.Nodes.Any(one => one.Member.IsLive && !one.Member.Supports(Protocol.Groups)))
-            return remark;
+        if (group.Remark is not null && cluster.Nodes.Any(one => one.Member.IsLive && !one.Member.Supports(Protocol.Groups)))
+            return "a cordon does not move it while some hosts run release 0.2.0";
         if (group.Kind != GroupKind.Queue && found.WhyNoMajority is { } noMajority && (group.Kind == GroupKind.Singleton || host.Copies > 0))
             return noMajority;
         // The node's own bid may not show the cordon yet.
