@@ -25,7 +25,7 @@ static class NewFile
         }
     }
 
-    /// <summary>Like <see cref="Write"/>, for content that takes long. The file gets its name only once it is complete and synced.</summary>
+    /// <summary>Like <see cref="Write"/>, for content that takes long. The file gets its name only once it is complete.</summary>
     public static async Task WriteAsync(string option, string path, Func<Stream, Task> write)
     {
         var partial = Path.Join(Path.GetDirectoryName(path), $"gossip-{Guid.NewGuid():N}.partial");

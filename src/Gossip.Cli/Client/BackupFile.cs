@@ -41,7 +41,7 @@ sealed class BackupFile : IDisposable
     /// <param name="keyring">Null leaves Secrets and lines readable.</param>
     public static async Task WriteAsync(Stream to, ClusterBackup objects, IAsyncEnumerable<ReadOnlyMemory<byte>> blocks, Keyring? keyring)
     {
-        var list = objects.ToList(keyring, ClusterBackup.FormatWithHostApps).ToJsonString(ResponseJson.Default.Options);
+        var list = objects.ToJson(keyring, ClusterBackup.FormatWithHostApps);
         to.Write(Encoding.UTF8.GetBytes($"{list[..^1].TrimEnd()},\n  \"{Field}\": [\n"));
         var (id, number, needsComma) = (RandomNumberGenerator.GetBytes(IdBytes), 0L, false);
         await foreach (var block in blocks)

@@ -36,14 +36,14 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 
     /// <summary>One <c>List</c>. What others need comes first.</summary>
     /// <param name="keyring">Seals the Secrets; null leaves them readable.</param>
-    public JsonObject ToList(Keyring? keyring, int format = FormatOfObjects) => new()
+    public string ToJson(Keyring? keyring, int format = FormatOfObjects) => new JsonObject
     {
         ["apiVersion"] = "v1",
         ["kind"] = "List",
         [FormatField] = format,
         ["items"] = new JsonArray(
             [.. Documents.Select(one => keyring is not null && IsSecret(one) ? SealedSecrets.Close(one, keyring) : one.DeepClone())]),
-    };
+    }.ToJsonString(ResponseJson.Default.Options);
 
     /// <summary>Decrypts the Secrets of a <c>List</c>.</summary>
     /// <exception cref="CliFailure">The key does not decrypt them.</exception>

@@ -53,8 +53,7 @@ static class BackupVerb
                     await BackupFile.WriteAsync(file, backup, blocks, key?.Keyring);
                     return 0;
                 }, parsed.GetValue(json))
-                : file.WriteAsync(Encoding.UTF8.GetBytes(backup.ToList(key?.Keyring).ToJsonString(ResponseJson.Default.Options) + "\n"), cancel)
-                    .AsTask());
+                : file.WriteAsync(Encoding.UTF8.GetBytes(backup.ToJson(key?.Keyring) + "\n"), cancel).AsTask());
             if (parsed.GetValue(plain)) Output.Note($"{secret} in this file are not encrypted. Store it as safely as you store them");
             else if (backup.HasSecrets || hasHostApps)
                 Output.Note($"{secret} are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
@@ -64,7 +63,8 @@ static class BackupVerb
         return command;
     }
 
-    public static Option<bool> ObjectsOnly() => new("--objects-only") { Description = "Leave out the queues, schedules and state of host apps" };
+    public static Option<bool> ObjectsOnly() =>
+        new("--objects-only") { Description = "Leave out the queues, schedules and state of host apps" };
 
     public static JsonObject ToJson(BackupSummary saved) =>
         new() { ["queueItems"] = saved.Items, ["schedules"] = saved.Schedules, ["states"] = saved.States };

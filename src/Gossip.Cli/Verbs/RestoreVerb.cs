@@ -43,7 +43,8 @@ static class RestoreVerb
                 : null;
             var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
             var plan = await RestorePlan.CheckAsync(backup.Objects, node, cancel);
-            if (hostApps is not null && !backup.IsEncrypted) Output.Note("the data of host apps is not encrypted, so edits cannot be detected");
+            if (hostApps is not null && !backup.IsEncrypted)
+                Output.Note("the data of host apps is not encrypted, so edits cannot be detected");
             if (!isDry)
             {
                 // Objects go first: they include the options of queues.

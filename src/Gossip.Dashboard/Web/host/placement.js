@@ -22,7 +22,10 @@ export const Placement = ({ placement }) => placement && html`
     <summary>${summary(placement)}</summary>
     <ul>
       ${placement.hosts.map(({ node, zone, has, why }) => html`
-        <li key=${node}>${nodeLink(node)} ${zone && html`<span class="tag">${zone}</span>`}<p class="message">${sentence(has, why)}</p></li>`)}
+        <li key=${node}>
+          ${nodeLink(node)} ${zone && html`<span class="tag">${zone}</span>`}
+          <p class="message">${sentence(has, why)}</p>
+        </li>`)}
       ${placement.remarks.map(remark => html`<li class="message">${remark}</li>`)}
     </ul>
   </details>`;

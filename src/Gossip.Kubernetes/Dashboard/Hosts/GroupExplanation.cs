@@ -86,6 +86,7 @@ static class GroupExplanation
         if (group.Remark is { } remark) yield return remark;
         if (group.Shards - group.Hosts.Sum(host => host.Owned) is > 0 and var free && free < group.Shards)
             yield return $"No host owns {free} of its {group.Shards} shards.";
-        if (group.Hosts.Length > maxHosts) yield return $"'gossip why {KindOf(group.Kind)}/{group.Name}' lists all {group.Hosts.Length} hosts.";
+        if (group.Hosts.Length > maxHosts)
+            yield return $"'gossip why {KindOf(group.Kind)}/{group.Name}' lists all {group.Hosts.Length} hosts.";
     }
 }

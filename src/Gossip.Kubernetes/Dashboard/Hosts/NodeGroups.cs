@@ -37,8 +37,8 @@ sealed class NodeGroups(NodeView node, ClusterView cluster, HostsSurveyed found)
         if (!node.Member.IsLive) return "the node is down";
         if (group.Remark is not null && cluster.Nodes.Any(one => one.Member.IsLive && !one.Member.Supports(Protocol.Groups)))
             return "a cordon does not move it while some hosts run release 0.2.0";
-        if (group.Kind != GroupKind.Queue && found.WhyNoMajority is { } noMajority && (group.Kind == GroupKind.Singleton || host.Copies > 0))
-            return noMajority;
+        var needsVoters = group.Kind == GroupKind.Singleton || (group.Kind == GroupKind.Shards && host.Copies > 0);
+        if (needsVoters && found.WhyNoMajority is { } noMajority) return noMajority;
         // The node's own bid may not show the cordon yet.
         var own = host.Bid.Tier == BidTier.Ready ? (BidTier.Reserved, host.Bid.Penalty) : host.Bid.Order;
         HostPlacement[] others = [.. group.Hosts.Where(one => one.Node != host.Node)];
