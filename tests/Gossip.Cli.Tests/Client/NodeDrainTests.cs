@@ -25,6 +25,7 @@ public sealed class NodeDrainTests
 
         public Answer Tell(Asked asked)
         {
+            if (asked.Path.EndsWith("/groups", StringComparison.Ordinal)) return new Answer("""{"groups": []}""");
             lock (gate)
             {
                 if (asked.Method == "PATCH")

@@ -44,7 +44,8 @@ static class HostActions
                 ["payloadBytes"] = item.Body.Length,
             }.With("payload", seesPayloads ? Codec.Cut(Encoding.UTF8.GetString(item.Body.Span), MaxPayloadBytes) : null))),
         };
-        if (next is var (remaining, current, after)) page["next"] = $"{after.Writer.Value:x}-{after.Seq:x}-{remaining.Bits:x}-{current.Bits:x}";
+        if (next is var (remaining, current, after))
+            page["next"] = $"{after.Writer.Value:x}-{after.Seq:x}-{remaining.Bits:x}-{current.Bits:x}";
         return new ApiAnswer(200, page);
     }
 
