@@ -40,7 +40,7 @@ sealed class LibraryParts
         var copies = new StateHost(config, swim, auction, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
         State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
         var hostLocks = new HostLocks(Locks) { OwnerChanged = State.OnLock };
-        var placements = new GroupPlacements(auction, shards, Queues, records);
+        var placements = new GroupPlacements(swim, auction, shards, Queues, records);
         All =
         [
             new LockVoter(voter, voters, swim, epochs, outbox, wasAlone), Locks, lookups, hostLocks,

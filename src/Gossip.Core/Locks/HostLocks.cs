@@ -19,6 +19,10 @@ sealed record LockChanged(long Id, LockStatus Status, long Token, string Why) : 
 static class LockNames
 {
     public const string Lock = "lock/", Singleton = "singleton/", Shard = "shard/";
+
+    /// <summary>Whether the library takes it for a singleton or a shard.</summary>
+    public static bool IsOfGroup(string name) =>
+        name.StartsWith(Singleton, StringComparison.Ordinal) || name.StartsWith(Shard, StringComparison.Ordinal);
 }
 
 /// <summary>A lock that a host holds or awaits.</summary>
@@ -76,8 +80,6 @@ sealed class HostLocks(LockClient client) : INodePart
 
     void Report(LockTicket ticket, Turn turn)
     {
-        if (ticket.Name.StartsWith(LockNames.Singleton, StringComparison.Ordinal)
-            || ticket.Name.StartsWith(LockNames.Shard, StringComparison.Ordinal))
-            OwnerChanged?.Invoke(ticket, turn);
+        if (LockNames.IsOfGroup(ticket.Name)) OwnerChanged?.Invoke(ticket, turn);
     }
 }

@@ -32,7 +32,7 @@ sealed record NodeConfig(
     public string Release { get; init; } = "";
 
     /// <summary>Bytes of queue items that it keeps in memory. The rest goes to its <see cref="IItemStore"/>.</summary>
-    public long QueueMemory { get; init; } = 16 << 20;
+    public long QueueMemory { get; init; } = 8 << 20;
 
     /// <summary>How its pods see the cluster's network; null on a node that does nothing for it.</summary>
     public NetworkTerms? Network { get; init; }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Locks;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.State;
@@ -32,7 +33,8 @@ sealed record GroupRecord(long Token, long Epoch, ulong Claimant, LogPoint Floor
     {
         var records = new SortedDictionary<string, GroupRecord>(StringComparer.Ordinal);
         foreach (var line in text?.Split('\n') ?? [])
-            if (line.Split(' ') is [var group, var token, var epoch, var claimant, var floorEpoch, var floorSeq, var role, .. var holders])
+            if (line.Split(' ') is [var group, var token, var epoch, var claimant, var floorEpoch, var floorSeq, var role, .. var holders]
+                && LockNames.IsOfGroup(group))
                 records[group] = new GroupRecord(
                     Number(token), Number(epoch), Hex(claimant), new LogPoint(Number(floorEpoch), Number(floorSeq)),
                     [.. holders.Select(holder => holder.Split('@')).Select(parts => new CopyHolder(parts[0], Hex(parts[^1])))])

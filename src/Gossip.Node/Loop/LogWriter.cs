@@ -67,11 +67,12 @@ sealed class LogWriter
     }
 
     /// <summary>Everything appended so far is in the snapshot: it takes the place of the log, if the disk has room for both.</summary>
-    public void Compact(ReadOnlySpan<byte> with)
+    /// <param name="with">Must not change afterwards.</param>
+    public void Compact(ReadOnlyMemory<byte> with)
     {
         lock (gate)
         {
-            snapshot = with.ToArray();
+            snapshot = with;
             covered = filling.Length;
             Monitor.Pulse(gate);
         }

@@ -342,7 +342,7 @@ sealed class NodeLoop : IArrivals, IPodReports
             case ArrivalKind.Compact:
                 var snapshot = new WireBuffer(64 * 1024);
                 machine.WriteSnapshot(snapshot);
-                log.Compact(snapshot.Written);
+                log.Compact(snapshot.WrittenMemory);
                 break;
             case ArrivalKind.Stop:
                 return false;

@@ -8,6 +8,12 @@ static class SealedBytes
     public const int KeyLength = 32, TagLength = 16;
     const int NonceLength = 12, HeadLength = 4 + NonceLength + TagLength;
 
+    /// <summary>A call to the system's generator costs more than encrypting a small record.</summary>
+    const int NoncesPerDraw = 64;
+
+    [ThreadStatic] static byte[]? nonces;
+    [ThreadStatic] static int unusedNonces;
+
     /// <summary>What sealed bytes begin with.</summary>
     public static ReadOnlySpan<byte> Mark => "GSR1"u8;
 
@@ -34,7 +40,9 @@ static class SealedBytes
         var closed = new byte[HeadLength + text.Length];
         Mark.CopyTo(closed);
         var nonce = closed.AsSpan(Mark.Length, NonceLength);
-        RandomNumberGenerator.Fill(nonce);
+        if (unusedNonces == 0) RandomNumberGenerator.Fill(nonces ??= new byte[NonceLength * NoncesPerDraw]);
+        unusedNonces = (unusedNonces + NoncesPerDraw - 1) % NoncesPerDraw;
+        nonces.AsSpan(unusedNonces * NonceLength, NonceLength).CopyTo(nonce);
         cipher.Encrypt(nonce, text, closed.AsSpan(HeadLength), closed.AsSpan(Mark.Length + NonceLength, TagLength));
         return closed;
     }
