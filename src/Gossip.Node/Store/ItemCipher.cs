@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Node.Sealing;
@@ -18,13 +19,19 @@ sealed class ItemCipher(byte[] key) : IDisposable
 
     public byte[]? TryDecrypt(ReadOnlySpan<byte> encrypted) => SealedBytes.TryOpen(cipher, encrypted);
 
-    /// <summary>48 bits, which SQLite stores in 6 bytes.</summary>
+    /// <summary>
+    /// About 48 bits, which SQLite stores in 6 bytes. A number at the end of the id is added instead of hashed. Consecutive ids, such as
+    /// the generated ones, then share the pages of the index, and a batch rewrites a few of them instead of one for each item.
+    /// </summary>
     public long HashOf(string queue, string id)
     {
+        const int MaxDigits = 9;
+        var stem = Math.Max(id.AsSpan().LastIndexOfAnyExceptInRange('0', '9') + 1, id.Length - MaxDigits);
+        var number = stem == id.Length ? 0 : int.Parse(id.AsSpan(stem), CultureInfo.InvariantCulture);
         Span<byte> digest = stackalloc byte[HMACSHA256.HashSizeInBytes];
-        hash.AppendData(Encoding.UTF8.GetBytes($"{queue}\0{id}"));
+        hash.AppendData(Encoding.UTF8.GetBytes($"{queue}\0{id.AsSpan(0, stem)}\0{id.Length}"));
         hash.GetHashAndReset(digest);
-        return BinaryPrimitives.ReadInt64LittleEndian(digest) >> 16;
+        return (BinaryPrimitives.ReadInt64LittleEndian(digest) >> 16) + number;
     }
 
     public void Dispose()
