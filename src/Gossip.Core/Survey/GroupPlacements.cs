@@ -37,7 +37,8 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
         {
             foreach (var set in report.Sets)
                 yield return Of(LockNames.Shard + set.Name)
-                    with { Owned = set.Running.Sum(bits => byte.PopCount(bits)), Shards = set.Layout.Count };
+                    with
+                { Owned = set.Running.Sum(bits => byte.PopCount(bits)), Shards = set.Layout.Count };
             foreach (var group in report.Bids.Keys.Where(IsSingleton)) yield return Of(group);
 
             Declarer Of(string group) => new(group, host.Name,
