@@ -18,7 +18,7 @@ readonly record struct QueueCall(
     ulong Ticket, QueueOperation Operation, string Id, Dot Key, long Delay, string Trace, ReadOnlyMemory<byte> Body)
     : IQueueElement<QueueCall>
 {
-    /// <summary>Release 0.2.0 sends only the first ones.</summary>
+    /// <summary>Release 0.2.0 knows only the first ones.</summary>
     const int Fields = 8, AllFields = 12;
 
     /// <summary>Of a listing.</summary>
@@ -44,7 +44,8 @@ readonly record struct QueueCall(
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(AllFields);
+        var hasAll = Operation == QueueOperation.Restore || Slots != QueueSlots.All;
+        writer.WriteArrayHeader(hasAll ? AllFields : Fields);
         writer.Write(Ticket);
         writer.Write((byte)Operation);
         writer.Write(Id);
@@ -52,6 +53,7 @@ readonly record struct QueueCall(
         writer.Write(Delay);
         writer.Write(Trace);
         writer.Write(Body.Span);
+        if (!hasAll) return;
         writer.Write(Slots.Bits);
         writer.Write(Failures);
         writer.Write(Error);
@@ -104,13 +106,13 @@ readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, in
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(Fields + Slots.Fields);
         writer.Write(Ticket);
         writer.Write((byte)Status);
         QueueCodec.WriteDot(ref writer, Key);
         writer.Write(Limit);
         QueueCodec.WriteList(ref writer, Items);
-        writer.Write(Slots.Bits);
+        Slots.WriteUnlessAll(ref writer);
     }
 
     public static QueueResult Read(ref MessagePackReader reader)

@@ -16,13 +16,13 @@ readonly record struct QueuePush(string Queue, ulong Tenure, ulong Number, KeyRa
 
     public static void Write(ref MessagePackWriter writer, in QueuePush message)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(Fields + message.Slots.Fields);
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
         QueueCodec.WriteList(ref writer, message.Expired);
         QueueCodec.WriteList(ref writer, message.Items);
-        writer.Write(message.Slots.Bits);
+        message.Slots.WriteUnlessAll(ref writer);
     }
 
     public static QueuePush Read(ref MessagePackReader reader)
@@ -74,11 +74,11 @@ readonly record struct QueueProbe(string Queue, ulong Tenure, ulong Number) : IW
 
     public static void Write(ref MessagePackWriter writer, in QueueProbe message)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(Fields + message.Slots.Fields);
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
-        writer.Write(message.Slots.Bits);
+        message.Slots.WriteUnlessAll(ref writer);
     }
 
     public static QueueProbe Read(ref MessagePackReader reader)

@@ -15,11 +15,11 @@ readonly record struct QueueOffer(string Queue, ulong Number, KeyRange[] Keys) :
 
     public static void Write(ref MessagePackWriter writer, in QueueOffer message)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(Fields + message.Slots.Fields);
         writer.Write(message.Queue);
         writer.Write(message.Number);
         QueueCodec.WriteList(ref writer, message.Keys);
-        writer.Write(message.Slots.Bits);
+        message.Slots.WriteUnlessAll(ref writer);
     }
 
     public static QueueOffer Read(ref MessagePackReader reader)

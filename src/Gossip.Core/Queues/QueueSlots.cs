@@ -20,6 +20,9 @@ readonly record struct QueueSlots(ulong Bits)
 
     public int First => BitOperations.TrailingZeroCount(Bits);
 
+    /// <summary>How many <see cref="WriteUnlessAll"/> writes.</summary>
+    public int Fields => this == All ? 0 : 1;
+
     public static int SlotOf(string id) => (int)(StableHash.Of(id) % Total);
 
     public static QueueSlots Of(int slot) => new(1UL << slot);
@@ -36,7 +39,12 @@ readonly record struct QueueSlots(ulong Bits)
 
     public bool Overlaps(QueueSlots other) => !(this & other).IsEmpty;
 
-    /// <summary>Of a message whose next field is a set of slots. Release 0.2.0 has no shards, and ends before it.</summary>
+    /// <summary>A message about all slots leaves the field out, because release 0.2.0 would warn of it.</summary>
+    public void WriteUnlessAll(ref MessagePackWriter writer)
+    {
+        if (this != All) writer.Write(Bits);
+    }
+
     /// <param name="left">The fields that have not been read.</param>
     public static QueueSlots ReadIfSent(ref MessagePackReader reader, ref int left)
     {

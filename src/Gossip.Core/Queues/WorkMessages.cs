@@ -82,7 +82,7 @@ readonly record struct QueuePull(
 
     public static void Write(ref MessagePackWriter writer, in QueuePull message)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(Fields + message.Slots.Fields);
         writer.Write(message.Queue);
         writer.Write(message.Session);
         writer.Write(message.Seen);
@@ -91,7 +91,7 @@ readonly record struct QueuePull(
         QueueCodec.WriteList(ref writer, message.Reports);
         writer.Write(message.IsHeartbeat);
         QueueCodec.WriteList(ref writer, message.Held);
-        writer.Write(message.Slots.Bits);
+        message.Slots.WriteUnlessAll(ref writer);
     }
 
     public static QueuePull Read(ref MessagePackReader reader)
@@ -122,14 +122,14 @@ readonly record struct QueueGrant(string Queue, ulong Session, ulong Number, Que
 
     public static void Write(ref MessagePackWriter writer, in QueueGrant message)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(message.HasWaiting ? Fields + 1 : Fields);
         writer.Write(message.Queue);
         writer.Write(message.Session);
         writer.Write(message.Number);
         QueueCodec.WriteList(ref writer, message.Items);
         QueueCodec.WriteList(ref writer, message.Confirmed);
         QueueCodec.WriteList(ref writer, message.Cancelled);
-        writer.Write(message.HasWaiting);
+        if (message.HasWaiting) writer.Write(true);
     }
 
     public static QueueGrant Read(ref MessagePackReader reader)

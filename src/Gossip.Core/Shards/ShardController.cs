@@ -104,6 +104,9 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     public void OnMember(in MemberChange change, Turn turn)
     {
         reports.OnMember(change);
+        // An upgraded host may already have acknowledged the report without bids that was meant for its former release.
+        if (DeclaresAny && change.Before?.Supports(Protocol.Groups) == false && change.After?.Supports(Protocol.Groups) == true)
+            (version, isDirty) = (version + 1, true);
         isDirty |= change.ChangesLiveness || change.Before?.Incarnation != change.After?.Incarnation
             || change.Before?.Release != change.After?.Release;
     }

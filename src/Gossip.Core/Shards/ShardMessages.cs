@@ -38,7 +38,7 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
 
     const int Fields = 4, SetFields = 4, BidFields = 4, GroupBytes = 80;
 
-    /// <summary>See <see cref="OwnBids.All"/>. Release 0.2.0 sends none.</summary>
+    /// <summary>See <see cref="OwnBids.All"/>. Release 0.2.0 neither sends nor gets any.</summary>
     public ImmutableSortedDictionary<string, GroupBid> Bids { get; init; } = NoBids;
 
     public static MessageKind Kind => MessageKind.ShardReport;
@@ -47,7 +47,7 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
 
     public static void Write(ref MessagePackWriter writer, in ShardReport message)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(message.Bids.IsEmpty ? Fields : Fields + 1);
         writer.Write(message.Boot);
         writer.Write(message.Version);
         writer.Write(message.IsLeaving);
@@ -60,6 +60,7 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
             writer.Write(set.Layout.IsExclusive);
             writer.Write(set.Running.AsSpan());
         }
+        if (message.Bids.IsEmpty) return;
         writer.WriteArrayHeader(message.Bids.Count);
         foreach (var (group, bid) in message.Bids)
         {

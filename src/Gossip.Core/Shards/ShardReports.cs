@@ -51,7 +51,7 @@ sealed class ShardReports(IMemberList members, Outbox outbox)
         foreach (var member in members.Live)
         {
             if (!IsPeer(member) || AckOf(member)?.Version >= own.Version) continue;
-            outbox.Send(member.Address, own, turn);
+            outbox.Send(member.Address, member.Supports(Protocol.Groups) ? own : own with { Bids = ShardReport.NoBids }, turn);
             hasSent = true;
         }
         return hasSent;

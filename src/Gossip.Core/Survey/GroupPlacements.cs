@@ -36,9 +36,10 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
         foreach (var (host, report) in shards.Reports())
         {
             foreach (var set in report.Sets)
-                yield return Of(LockNames.Shard + set.Name)
-                    with
-                { Owned = set.Running.Sum(bits => byte.PopCount(bits)), Shards = set.Layout.Count };
+            {
+                var owned = set.Running.Sum(bits => byte.PopCount(bits));
+                yield return Of(LockNames.Shard + set.Name) with { Owned = owned, Shards = set.Layout.Count };
+            }
             foreach (var group in report.Bids.Keys.Where(IsSingleton)) yield return Of(group);
 
             Declarer Of(string group) => new(group, host.Name,

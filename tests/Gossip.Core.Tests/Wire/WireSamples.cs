@@ -141,16 +141,22 @@ static class WireSamples
         Of(new HostReport(7, true,
             [new("lock/a", true, 8, 9)], [new("report", "every 5 ms", 10)], [new("mail", true, false, 1, 2, 3, 4)])),
         Of(new TickStarted(21, 1_767_225_600_000)),
-        Of(new QueueCalls("mail", [new QueueCall(9, QueueOperation.Enqueue, "order-7", Item.Key, 500, "00-ab", "1"u8.ToArray())])),
-        Of(new QueueResults("mail", [new QueueResult(9, QueueStatus.Duplicate, Item.Key, 100, [Item])])),
+        Of(new QueueCalls("mail", [new QueueCall(9, QueueOperation.Enqueue, "order-7", Item.Key, 500, "00-ab", "1"u8.ToArray())
+        {
+            Slots = new(5),
+        }])),
+        Of(new QueueResults("mail", [new QueueResult(9, QueueStatus.Duplicate, Item.Key, 100, [Item]) { Slots = new(5) }])),
         Of(new QueuePull("mail", 9, 2, 16, new QueuePolicy(5, 1000, 9000, 100, 60_000),
-            [new RunReport(Item.Key, 3, RunOutcome.Failed, "no", "2"u8.ToArray())], true, [new QueueRun(Item.Key, 3)])),
-        Of(new QueueGrant("mail", 9, 3, [Item], [new QueueRun(Item.Key, 1)], [new QueueRun(Item.Key, 2)])),
-        Of(new QueuePush("mail", 9, 4, [new KeyRange(Item.Key, 8)], [Item])),
+            [new RunReport(Item.Key, 3, RunOutcome.Failed, "no", "2"u8.ToArray())], true, [new QueueRun(Item.Key, 3)])
+        {
+            Slots = new(5),
+        }),
+        Of(new QueueGrant("mail", 9, 3, [Item], [new QueueRun(Item.Key, 1)], [new QueueRun(Item.Key, 2)]) { HasWaiting = true }),
+        Of(new QueuePush("mail", 9, 4, [new KeyRange(Item.Key, 8)], [Item]) { Slots = new(5) }),
         Of(new QueuePushAck("mail", 9, 4)),
-        Of(new QueueProbe("mail", 9, 5)),
+        Of(new QueueProbe("mail", 9, 5) { Slots = new(5) }),
         Of(new QueueDrained("mail", 5)),
-        Of(new QueueOffer("mail", 6, [new KeyRange(new Dot(new WriterId(7), 1), 3)])),
+        Of(new QueueOffer("mail", 6, [new KeyRange(new Dot(new WriterId(7), 1), 3)]) { Slots = new(5) }),
         Of(new QueueInventory("mail", 9, 6, [new KeyRange(new Dot(new WriterId(7), 1), 2)])),
     ];
 

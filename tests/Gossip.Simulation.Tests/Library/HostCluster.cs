@@ -87,10 +87,10 @@ sealed class HostCluster : Checker
 
     public QueueResult Enqueue(SimNode node, string id, long delay = 0) => Call(node, Item(id, delay));
 
-    public void EnqueueMany(SimNode node, int count, Func<int, long>? delay = null)
+    public void EnqueueMany(SimNode node, int count, Func<int, long>? delay = null, int first = 0)
     {
         var accepted = 0;
-        for (var i = 0; i < count; i++)
+        for (var i = first; i < first + count; i++)
             node.Ask(
                 new CallQueue(Queue, Item($"{i}", delay?.Invoke(i) ?? 0)),
                 reply => accepted += reply is QueueReply { Result.Status: QueueStatus.Done } ? 1 : 0);

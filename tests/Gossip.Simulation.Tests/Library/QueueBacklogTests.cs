@@ -45,6 +45,23 @@ public sealed class QueueBacklogTests
     }
 
     [Fact]
+    public void Items_that_move_to_disk_after_it_was_emptied_run_in_order()
+    {
+        var cluster = HostCluster.Start(1, queueMemory: Memory);
+        var node = cluster.Nodes[0];
+        List<string> started = [];
+        cluster.Serve(node, item => started.Add(item.Id), concurrency: 1);
+
+        for (var round = 0; round < 2; round++)
+        {
+            started.Clear();
+            cluster.EnqueueMany(node, Items, _ => 3000, first: round * Items);
+            cluster.Run(15);
+            Assert.Equal(Enumerable.Range(round * Items, Items).Select(id => $"{id}"), started);
+        }
+    }
+
+    [Fact]
     public void A_new_item_is_acknowledged_while_a_new_home_still_gets_the_backlog()
     {
         var cluster = Fill(3);
