@@ -30,11 +30,11 @@ static class ScheduleHealth
         if (!record.Spec.NeedsMajority && !context.HasMajority) return false; // It runs without recording its progress.
         var isRunning = context.HasMajority && known.Running.Any(run => context.Peers.CanRespond(NodeId.Of(run.Host)));
         if (isRunning && !record.Spec.AllowsOverlap) return false; // The next tick waits for a long run, as declared.
-        if (now - record.ChangedAt < MaxDelay) return false;
+        if (now - record.ProgressAt < MaxDelay) return false;
 
         // The next tick moves on as ticks are missed, so the delay counts from the one that was next at the last change.
         return known.Triggers.Length > 0
-            || record.NextTick(known, now) <= now && record.NextTick(known, record.ChangedAt) <= now - MaxDelay;
+            || record.NextTick(known, now) <= now && record.NextTick(known, record.ProgressAt) <= now - MaxDelay;
     }
 
     static string? Names(List<DeclaredSchedule> schedules, Func<ScheduleRecord, bool> hasProblem)

@@ -17,18 +17,22 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
     /// <summary>When this node last saw it change.</summary>
     public long ChangedAt { get; private set; }
 
+    /// <summary>The same, but for the ends of runs that no tick was waiting for.</summary>
+    public long ProgressAt { get; private set; }
+
     /// <summary>Takes the gossiped copy if that is newer.</summary>
     public void Refresh(long now)
     {
         if (context.Registers.CopyVersion(register) <= version) return;
         var copy = context.Registers.Copy(register);
-        (Known, version, ChangedAt) = (ScheduleJson.Read(copy.Text) ?? Known, copy.Version, now);
+        Learn(ScheduleJson.Read(copy.Text) ?? Known, copy.Version, now);
     }
 
     public void OnClockStep(long step)
     {
         DeclaredAt += step;
         ChangedAt += step;
+        ProgressAt += step;
         if (version == 0) Known = Known with { Settled = DeclaredAt };
         if (step < -FutureTimes.Tolerance && unlockedUntil > 0) unlockedUntil += step;
     }
@@ -73,7 +77,13 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
         {
             context.IsDirty = true;
             var stored = result.Error is null ? ScheduleJson.Read(result.Text) : null;
-            if (stored is not null && result.Version != version) (Known, version, ChangedAt) = (stored, result.Version, context.Now(later));
+            if (stored is not null && result.Version != version) Learn(stored, result.Version, context.Now(later));
             done(stored, later);
         });
+
+    void Learn(ScheduleState state, uint itsVersion, long now)
+    {
+        if (!spec.AllowsOverlap || !state.OnlyEndsRunsOf(Known)) ProgressAt = now;
+        (Known, version, ChangedAt) = (state, itsVersion, now);
+    }
 }

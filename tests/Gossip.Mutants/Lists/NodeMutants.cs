@@ -28,7 +28,7 @@ internal static class NodeMutants
         new("a long run is overdue", "Schedules/ScheduleHealth.IsOverdue",
             "isRunning && !record.Spec.AllowsOverlap", "isRunning && now < 0", Health),
         new("missed ticks hide a stalled schedule", "Schedules/ScheduleHealth.IsOverdue",
-            "record.NextTick(known, record.ChangedAt)", "record.NextTick(known, now)", Health),
+            "record.NextTick(known, record.ProgressAt)", "record.NextTick(known, now)", Health),
         new("progress in the future is no health problem", "Schedules/ScheduleHealth.Check",
             "record.Known.Settled > now + MaxDelay", "false", Health),
     ];
