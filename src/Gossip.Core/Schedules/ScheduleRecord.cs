@@ -17,7 +17,7 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
     /// <summary>When this node last saw it change.</summary>
     public long ChangedAt { get; private set; }
 
-    /// <summary>The same, but for the ends of runs that no tick was waiting for.</summary>
+    /// <summary>When the last known change was made. One from before a partition may be stored only after it.</summary>
     public long ProgressAt { get; private set; }
 
     /// <summary>Takes the gossiped copy if that is newer.</summary>
@@ -83,7 +83,8 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
 
     void Learn(ScheduleState state, uint itsVersion, long now)
     {
-        if (!spec.AllowsOverlap || !state.OnlyEndsRunsOf(Known)) ProgressAt = now;
+        var madeAt = version == 0 || state.Spec != Known.Spec ? now : state.LastProgress(spec);
+        ProgressAt = Math.Min(now, Math.Max(ProgressAt, madeAt));
         (Known, version, ChangedAt) = (state, itsVersion, now);
     }
 }

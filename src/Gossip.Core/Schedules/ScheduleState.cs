@@ -33,9 +33,9 @@ sealed record ScheduleState(string Spec, long Settled, ImmutableArray<TickRun> R
     /// <summary>The host that has the first right to the next tick.</summary>
     public string? Host => Running is [.., var newest] ? newest.Host : LastRun?.Host;
 
-    public bool OnlyEndsRunsOf(ScheduleState earlier) =>
-        Running.Length < earlier.Running.Length && Running.All(earlier.Running.Contains)
-        && (Settled, LastTrigger, Triggers.Length) == (earlier.Settled, earlier.LastTrigger, earlier.Triggers.Length);
+    /// <summary>The time of the last start or trigger, or of the last end if ticks wait for it.</summary>
+    public long LastProgress(ScheduleSpec spec) => Running.Select(run => run.StartedAt)
+        .Append(LastTrigger).Append((spec.AllowsOverlap ? LastRun?.StartedAt : LastRun?.EndedAt) ?? 0).Max();
 
     /// <summary>Discards progress that lies in the future, so that the ticks from now on are due.</summary>
     public ScheduleState Rewind(long now) => this with { Settled = now, RewoundFrom = Settled };
