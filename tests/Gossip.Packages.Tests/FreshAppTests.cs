@@ -10,6 +10,7 @@ public sealed class FreshAppTests(Workshop workshop)
     {
         "Gossip.Core", "Gossip.Node", "MessagePack", "MessagePack.Annotations", "Microsoft.NET.StringTools", "Cronos",
         "System.Diagnostics.EventLog", "System.Diagnostics.EventLog.Messages",
+        "e_sqlite3", // native, and loaded only for a large queue backlog
     };
 
     static readonly TimeSpan FirstRun = TimeSpan.FromSeconds(60); // three copies start within seconds; a busy machine takes longer
