@@ -146,7 +146,7 @@ public class ScheduleTests
     [Theory]
     [InlineData("report", "0 3 * *", "is not a cron expression")]
     [InlineData("report", "", "is not a cron expression")]
-    [InlineData("report", "0 0 30 2 *", "never occurs")]
+    [InlineData("report", "0 0 9 ? * 2 *", "set Dialect to CronDialect.Quartz")]
     [InlineData("Daily Report", "@daily", "not a DNS label")]
     public void A_bad_declaration_is_named(string name, string cron, string message)
     {

@@ -73,7 +73,7 @@ sealed record CronTerms(
         CronSchedule.Parse(schedule) is null && CronExpression.TryParse(schedule, CronFormat.Standard, out _);
 
     /// <summary>Earlier releases read schedules with Cronos. What only that accepts, such as <c>L</c>, keeps its meaning.</summary>
-    static Func<DateTimeOffset, DateTimeOffset, DateTimeOffset?>? Parse(string schedule, TimeZoneInfo zone) =>
+    public static Func<DateTimeOffset, DateTimeOffset, DateTimeOffset?>? Parse(string schedule, TimeZoneInfo zone) =>
         CronSchedule.Parse(schedule) is { } fields ? (time, _) => fields.NextAfter(time, zone)
         : CronSchedule.ParseInterval(schedule) is { } every ? new TimerSchedule([], [(every, every)]).NextAfter
         : CronExpression.TryParse(schedule, CronFormat.Standard, out var extended) ? (time, _) => extended.GetNextOccurrence(time, zone)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cronos;
 
 namespace Gossip.Core.Schedules;
 
@@ -22,13 +21,17 @@ sealed record ScheduleSpec(string Name, string Text, Func<long, long?> NextAfter
         name, string.Create(CultureInfo.InvariantCulture, $"every {interval} ms"), after => ((after / interval) + 1) * interval);
 
     /// <exception cref="FormatException">It is no cron expression.</exception>
-    public static ScheduleSpec Cron(string name, string text, TimeZoneInfo zone)
+    public static ScheduleSpec Cron(string name, string text, TimeZoneInfo zone, CronSyntax syntax = default)
     {
-        var fields = text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
-        var cron = CronExpression.Parse(string.Join(' ', fields), fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
+        var fields = CronParser.Split(text);
+        var next = CronParser.Parse(fields, zone, syntax);
+        var dialect = syntax is CronSyntax.Unspecified or CronSyntax.Hangfire ? "" : $" ({syntax})";
+
+        // The search for a day that never comes is long, so it is made once.
+        var occurs = next(DateTimeOffset.UnixEpoch) is not null;
         return new ScheduleSpec(
-            name, $"{string.Join(' ', fields)} in {zone.Id}",
-            after => cron.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(after), zone)?.ToUnixTimeMilliseconds());
+            name, $"{string.Join(' ', fields)}{dialect} in {zone.Id}",
+            after => occurs ? next(DateTimeOffset.FromUnixTimeMilliseconds(after))?.ToUnixTimeMilliseconds() : null);
     }
 
     /// <summary>The tick to run after <paramref name="last"/>. It may lie in the future.</summary>

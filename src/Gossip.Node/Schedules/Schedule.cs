@@ -13,7 +13,8 @@ sealed record Schedule(
     static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366);
 
     public ScheduleSpec ToSpec() =>
-        (Cron is null ? ScheduleSpec.Every(Name, (long)Interval.TotalMilliseconds) : ScheduleSpec.Cron(Name, Cron, Options.TimeZone)) with
+        (Cron is null ? ScheduleSpec.Every(Name, (long)Interval.TotalMilliseconds)
+            : ScheduleSpec.Cron(Name, Cron, Options.TimeZone, (CronSyntax)Options.Dialect)) with
         {
             AllowsOverlap = Options.AllowOverlap,
             NeedsMajority = Options.RequireMajority,
@@ -30,6 +31,7 @@ sealed record Schedule(
     {
         if (!NameGrammar.IsDnsLabel(Name)) return "the name is not a DNS label (a-z, 0-9 and '-')";
         if (!Enum.IsDefined(Options.MissedTicks)) return $"MissedTicks: unknown value {Options.MissedTicks}";
+        if (!Enum.IsDefined(Options.Dialect)) return $"Dialect: unknown value {Options.Dialect}";
         if (Options.TimeZone is null) return "TimeZone must not be null";
         if (Cron is null)
             return Interval < MinInterval || Interval > MaxInterval ? $"the interval {Interval} must be from 100 ms to 366 days"
@@ -37,11 +39,12 @@ sealed record Schedule(
                 : "TimeZone has no effect on an interval: use a cron expression";
         try
         {
-            return ToSpec().NextAfter(0) is null ? $"'{Cron}' never occurs: check its day and month" : null;
+            _ = ToSpec();
+            return null;
         }
-        catch (Exception invalid) when (invalid is FormatException or ArgumentException)
+        catch (FormatException invalid)
         {
-            return $"'{Cron}' is not a cron expression, such as '0 3 * * *' or, with seconds, '*/10 * * * * *': {invalid.Message}";
+            return invalid.Message;
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Schedules;
 using Gossip.Node.Features;
@@ -26,8 +27,26 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
     public static string IdOf(string schedule, TickId tick) => FormattableString.Invariant(
         $"{schedule}@{DateTimeOffset.FromUnixTimeMilliseconds(tick.At):yyyy-MM-ddTHH:mm:ss.fff}Z{(tick.IsTriggered ? "/triggered" : "")}");
 
-    public void Start() => Declared = Task.WhenAll(context.Options.Schedules.Values.Select(
-        schedule => context.Loop.AskAsync(new DeclareSchedule(schedule.ToSpec()), CancellationToken.None)));
+    public void Start() => Declared = Task.WhenAll(context.Options.Schedules.Values.Select(DeclareAsync));
+
+    Task DeclareAsync(Schedule schedule)
+    {
+        var spec = schedule.ToSpec();
+        var logger = context.App.LoggerOf($"Gossip.Schedule.{spec.Name}");
+        if (schedule is { Cron: { } cron, Options.Dialect: CronDialect.Unspecified } && CronAmbiguity.Explain(cron) is { } warning)
+            LogAmbiguous(logger, spec.Name, warning);
+        var next = string.Join(", ", NextRuns(spec, schedule.Options.TimeZone).Take(3));
+        if (next.Length > 0) LogNextRuns(logger, spec.Name, spec.Text, next);
+        else LogNeverDue(logger, spec.Name, spec.Text);
+        return context.Loop.AskAsync(new DeclareSchedule(spec), CancellationToken.None);
+    }
+
+    IEnumerable<string> NextRuns(ScheduleSpec spec, TimeZoneInfo zone)
+    {
+        for (var next = spec.NextAfter(context.App.Now.Wall.UnixMilliseconds); next is { } at; next = spec.NextAfter(at))
+            yield return TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(at), zone)
+                .ToString("ddd yyyy-MM-dd HH:mm:ss.FFF zzz", CultureInfo.InvariantCulture);
+    }
 
     public void OnEvent(HostEvent hostEvent)
     {
@@ -123,4 +142,13 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
 
     [LoggerMessage(107, LogLevel.Error, "{Tick} failed")]
     static partial void LogFailed(ILogger logger, string tick, Exception error);
+
+    [LoggerMessage(108, LogLevel.Warning, "schedule {Name}: {Warning}")]
+    static partial void LogAmbiguous(ILogger logger, string name, string warning);
+
+    [LoggerMessage(109, LogLevel.Information, "schedule {Name}, {Expression}, runs next on {NextRuns}")]
+    static partial void LogNextRuns(ILogger logger, string name, string expression, string nextRuns);
+
+    [LoggerMessage(110, LogLevel.Warning, "schedule {Name}, {Expression}, never comes due: it runs only when it is triggered")]
+    static partial void LogNeverDue(ILogger logger, string name, string expression);
 }

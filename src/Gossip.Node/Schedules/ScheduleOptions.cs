@@ -9,6 +9,9 @@ public sealed class ScheduleOptions
     /// </summary>
     public TimeZoneInfo TimeZone { get; set; } = TimeZoneInfo.Utc;
 
+    /// <summary>The scheduler that the cron expression was written for.</summary>
+    public CronDialect Dialect { get; set; }
+
     /// <summary>Whether a tick may start while earlier ones run, up to 64. False by default.</summary>
     public bool AllowOverlap { get; set; }
 
