@@ -71,6 +71,66 @@ public class ScheduleTests
     }
 
     [Fact]
+    public async Task The_start_logs_next_runs_and_ambiguity_and_a_schedule_that_never_occurs_can_be_triggered()
+    {
+        using var log = new WorkLog();
+        await using var cluster = await Clusters.StartAsync(gossip => gossip
+            .AddSchedule("never", "0 0 31 2 *", RecordAsync)
+            .AddSchedule("unsure", "0 0 9 ? * 2", RecordAsync)
+            .AddSchedule("quartz", "0 0 9 ? * 2", RecordAsync, schedule => schedule.Dialect = CronDialect.Quartz), hosts: 1, log.Options);
+
+        await cluster.RunAsync(cluster.Hosts[0].Get<IGossipSchedules>().TriggerAsync("never"));
+        await cluster.AdvanceUntilAsync(() => !runs.IsEmpty);
+
+        Assert.True(log.Has("schedule never", "only when it is triggered"));
+        Assert.True(log.Has("Warning", "schedule unsure", "'0 0 9 ? * 2'"));
+        Assert.True(log.Has("schedule quartz", "Mon 2030-01-07 09:00:00 +00:00, Mon 2030-01-14"));
+        Assert.False(log.Has("Warning", "schedule quartz"));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_pause_outlasts_a_deployment_and_its_ticks_are_not_made_up_for(int caller)
+    {
+        await using var cluster = await TestCluster.StartAsync(3, (host, services) => services.AddGossip(gossip =>
+        {
+            if (host.Index > 0) gossip.AddSchedule("report", "30 * * * *", RecordAsync, its => its.MissedTicks = MissedTicks.RunAll);
+        }));
+        var schedules = cluster.Hosts[caller].Get<IGossipSchedules>();
+
+        await cluster.RunAsync(schedules.PauseAsync("report"));
+        Assert.True(await cluster.RunAsync(schedules.GetStatusAsync("report")) is { IsPaused: true, NextRun: null });
+        await cluster.Hosts[2].RestartAsync();
+        var triggered = await cluster.RunAsync(schedules.TriggerAsync("report"));
+        await cluster.AdvanceAsync(TimeSpan.FromHours(2));
+        await cluster.RunAsync(schedules.ResumeAsync("report"));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+        Assert.True(await cluster.RunAsync(schedules.GetStatusAsync("report")) is { IsPaused: false, NextRun.Hour: 14 });
+        await cluster.AdvanceAsync(TimeSpan.FromHours(1));
+
+        Assert.Equal([triggered, "report@2030-01-01T14:30:00.000Z"], runs.Select(run => run.Tick.Id));
+        await Assert.ThrowsAsync<GossipRefusedException>(() => cluster.RunAsync(schedules.PauseAsync("typo")));
+    }
+
+    [Fact]
+    public async Task The_last_ten_runs_are_kept_however_long_their_errors_are()
+    {
+        await using var cluster = await Clusters.StartAsync(gossip => gossip.AddSchedule("poll", "* * * * * *", async (tick, stop) =>
+        {
+            await RecordAsync(tick, stop);
+            throw new IOException(new string('<', 5000));
+        }));
+        await cluster.AdvanceUntilAsync(() => runs.Count > 12);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(0.5));
+
+        var status = await cluster.RunAsync(cluster[runs.Last().Tick.Node].Get<IGossipSchedules>().GetStatusAsync("poll"));
+
+        Assert.Equal(runs.Reverse().Take(10).Select(run => run.Tick.Id), status.RecentRuns.Select(run => run.Id));
+        Assert.All(status.RecentRuns, run => Assert.StartsWith("IOException: <<<", run.Error));
+    }
+
+    [Fact]
     public async Task Of_a_flood_of_triggers_each_runs_or_is_rejected()
     {
         await using var cluster = await Clusters.StartAsync(gossip => gossip.AddSchedule("report", "@yearly", RecordAsync));

@@ -20,7 +20,7 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
     readonly long standbyDelay = StandbyDelay + (long)(StableHash.Mix(StableHash.Of(spec.Name), context.Members.Self.Value) % 200);
     long ownTrigger;
     long? futureSince;
-    bool isRegistered, isRegistering;
+    bool isRegistered, isRegistering, isStoringNext;
 
     public ScheduleSpec Spec => spec;
     public ScheduleRecord Record { get; } = new(spec, declaredAt, context);
@@ -36,6 +36,7 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
         Record.Refresh(now);
         runners.RemoveAll(runner => runner.Step == TickStep.Done);
         if (!isRegistered && !isRegistering && !context.IsStopping) Register(turn);
+        if (isRegistered && !isStoringNext && context.HasMajority && LacksNext(Record.Known, now)) StoreNext(turn);
         var isUnlocked = !spec.NeedsMajority && !context.HasMajority;
         var wakeAt = RewindIfInFuture(now, isUnlocked, turn);
         if (isUnlocked && wakeAt is not null) return wakeAt;
@@ -91,6 +92,15 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
                 ? null
                 : stored with { Spec = spec.Text, Settled = Math.Max(stored.Settled, Record.DeclaredAt) },
             turn, (stored, _) => (isRegistering, isRegistered) = (false, stored is not null));
+    }
+
+    bool LacksNext(ScheduleState state, long now) => state.Next is null && Record.NextTick(state, now) is not null;
+
+    /// <summary>The host that resumed the schedule may not declare it, and then cannot tell its next tick.</summary>
+    void StoreNext(Turn turn)
+    {
+        isStoringNext = true;
+        Record.Update((stored, now) => LacksNext(stored, now) ? stored : null, turn, (_, _) => isStoringNext = false);
     }
 
     long? AdvanceUnlocked(long now, Turn turn)

@@ -22,6 +22,8 @@ static class ScheduleJson
             ["next"] = state.Next,
         };
         if (state.RewoundFrom != 0) json["rewoundFrom"] = state.RewoundFrom;
+        if (state.IsPaused) json["paused"] = true;
+        if (!state.EarlierRuns.IsEmpty) json["earlier"] = new JsonArray([.. state.EarlierRuns.Select(WriteEarlier)]);
         return json.ToJsonString();
     }
 
@@ -39,6 +41,8 @@ static class ScheduleJson
                 LastTrigger = Time(json["lastTrigger"]),
                 LastRun = json["lastRun"] is { } last ? ReadRun(last) : null,
                 RewoundFrom = json["rewoundFrom"] is { } from ? Time(from) : 0,
+                IsPaused = (bool?)json["paused"] ?? false,
+                EarlierRuns = [.. json["earlier"]?.AsArray().Select(ReadEarlier) ?? []],
                 Next = json["next"] is { } next ? Time(next) : null,
             };
         }
@@ -71,6 +75,19 @@ static class ScheduleJson
             Error = (string?)json["error"],
         };
     }
+
+    /// <summary>Without member names, because every tick sends all of them to the voters twice.</summary>
+    static JsonNode WriteEarlier(TickRun run) =>
+        new JsonArray(run.Tick.At, run.Tick.IsTriggered, run.Attempt, run.Host, run.StartedAt, run.EndedAt ?? run.StartedAt, run.Error);
+
+    static TickRun ReadEarlier(JsonNode? node) =>
+        Required(node).AsArray() is [var at, { } triggered, { } attempt, { } host, var started, var ended, var error, ..]
+            ? new TickRun(new TickId(Time(at), (bool)triggered), (int)attempt, (string)host!, Token: 0, Time(started))
+            {
+                EndedAt = Time(ended),
+                Error = (string?)error,
+            }
+            : throw new FormatException();
 
     static long Time(JsonNode? node) => (long)Required(node) is >= 0 and < MaxTime and var time ? time : throw new FormatException();
 

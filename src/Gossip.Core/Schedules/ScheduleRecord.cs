@@ -51,6 +51,7 @@ sealed class ScheduleRecord(ScheduleSpec spec, long declaredAt, ScheduleContext 
 
     public long? NextTick(ScheduleState known, long now)
     {
+        if (known.IsPaused) return null;
         var last = Math.Max(known.Settled, unlockedUntil);
 
         // If the clock was wrong when the progress was rewound, it has jumped back over ticks that ran before. They were not missed.

@@ -12,6 +12,9 @@ sealed record StopSchedules : DisklessRequest;
 /// <summary>The response is a <see cref="ScheduleTriggered"/> once the voters have stored it.</summary>
 sealed record TriggerSchedule(string Name) : Request;
 
+/// <summary>Pauses or resumes. The response comes once the voters have stored it.</summary>
+sealed record SetSchedulePaused(string Name, bool IsPaused) : Request;
+
 sealed record ReadSchedule(string Name) : DisklessRequest;
 
 /// <summary>Brings a schedule's progress back from a backup. Progress that the voters have stored since stays, if it is further.</summary>

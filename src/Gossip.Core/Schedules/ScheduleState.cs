@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Core.Wire;
 
 namespace Gossip.Core.Schedules;
 
@@ -21,8 +22,19 @@ sealed record ScheduleState(string Spec, long Settled, ImmutableArray<TickRun> R
     /// <summary>With a record of 200 B for each run, the state stays far below a register's limit.</summary>
     public const int MaxRunning = 64, MaxTriggers = 64;
 
+    /// <summary>Escaping can make an error seven times as long, so the earlier runs take at most 10 KB.</summary>
+    const int MaxEarlierRuns = 9, MaxEarlierErrorBytes = 128;
+
     public long LastTrigger { get; init; }
     public TickRun? LastRun { get; init; }
+
+    /// <summary>The runs that ended before <see cref="LastRun"/>, latest first. A host of release 0.2 drops them when it writes.</summary>
+    public ImmutableArray<TickRun> EarlierRuns { get; init; } = [];
+
+    public IEnumerable<TickRun> RecentRuns => LastRun is null ? [] : EarlierRuns.Prepend(LastRun);
+
+    /// <summary>No tick comes due. Triggered and interrupted ones still run.</summary>
+    public bool IsPaused { get; init; }
 
     /// <summary>What <see cref="Settled"/> was before it was found to lie in the future; zero if it never was.</summary>
     public long RewoundFrom { get; init; }
@@ -68,5 +80,12 @@ sealed record ScheduleState(string Spec, long Settled, ImmutableArray<TickRun> R
             Settled = spec.SettledAfterRun(Settled, ended.StartedAt, ended.EndedAt!.Value),
             Running = Running.Remove(stored),
             LastRun = ended,
+            EarlierRuns = [.. RecentRuns.Take(MaxEarlierRuns).Select(Shorten)],
         };
+
+    /// <summary>Null if nothing changes. The ticks of a pause were never due, so they do not count as missed.</summary>
+    public ScheduleState? SetPaused(bool isPaused, long now) =>
+        isPaused == IsPaused ? null : this with { IsPaused = isPaused, Settled = Math.Max(Settled, now), Next = null };
+
+    static TickRun Shorten(TickRun run) => run.Error is null ? run : run with { Error = Codec.Cut(run.Error, MaxEarlierErrorBytes) };
 }

@@ -31,7 +31,7 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
     public ReadOnlySpan<Type> Questions => new[]
     {
         typeof(DeclareSchedule), typeof(StopSchedules), typeof(TriggerSchedule), typeof(ReadSchedule), typeof(EndTick),
-        typeof(RestoreSchedule),
+        typeof(RestoreSchedule), typeof(SetSchedulePaused),
     };
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
@@ -53,6 +53,9 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
                 break;
             case TriggerSchedule trigger:
                 Trigger(id, trigger.Name, turn);
+                break;
+            case SetSchedulePaused pause:
+                SetPaused(id, pause, turn);
                 break;
             case RestoreSchedule restore:
                 context.Registers.Update(
@@ -151,6 +154,27 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
             id,
             result.Error is { } error ? new Refused(RefusedBecause.Unavailable, error)
                 : (Reply?)rejection ?? new ScheduleTriggered(new TickId(at, IsTriggered: true))));
+    }
+
+    void SetPaused(RequestId id, SetSchedulePaused request, Turn turn)
+    {
+        foreach (var member in context.Members.All)
+            if (request.IsPaused && member.HasPods && !member.Supports(Protocol.PausedSchedules))
+            {
+                turn.Reply(id, new Refused(
+                    RefusedBecause.Unavailable, $"{member.Name} runs a release that would ignore the pause: upgrade it first"));
+                return;
+            }
+        var declared = schedules.Find(one => one.Spec.Name == request.Name)?.Record;
+        ScheduleState? state = null;
+        context.Registers.Update(ScheduleContext.RegisterOf(request.Name), (text, later) =>
+        {
+            state = ScheduleJson.Read(text) ?? declared?.Known;
+            return state?.SetPaused(request.IsPaused, context.Now(later))?.Write();
+        }, turn, (result, later) => later.Reply(
+            id,
+            result.Error is { } error ? new Refused(RefusedBecause.Unavailable, error)
+                : state is null ? Unknown(request.Name) : new ScheduleAccepted()));
     }
 
     static Refused Unknown(string name) => new(RefusedBecause.NotFound, $"no host has declared a schedule '{name}': see AddSchedule");

@@ -1,8 +1,9 @@
 using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
+using Gossip.Node.Work;
 
 namespace Gossip.Node.Features;
 
 /// <summary>What a feature uses of its node and its host app.</summary>
 /// <param name="Node">The node's name.</param>
-sealed record FeatureContext(string Node, GossipOptions Options, HostApp App, NodeLoop Loop, NodeMeter Meter);
+sealed record FeatureContext(string Node, GossipOptions Options, HostApp App, NodeLoop Loop, NodeMeter Meter, WorkRunner Runner);

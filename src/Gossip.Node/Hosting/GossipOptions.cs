@@ -218,6 +218,8 @@ public sealed class GossipOptions
 
     internal SortedDictionary<string, Schedule> Schedules { get; } = new(StringComparer.Ordinal);
 
+    internal List<Func<WorkContext, Func<Task>, CancellationToken, Task>> Middleware { get; } = [];
+
     internal QueueHandlers Queues { get; } = new();
 
     internal SortedDictionary<string, ShardSet> ShardSets { get; } = new(StringComparer.Ordinal);

@@ -52,14 +52,6 @@ sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services
         else canceller.Cancel(source);
     }
 
-    /// <summary>Runs the app's code in a dependency injection scope that ends with it.</summary>
-    public async Task InScopeAsync(Func<IServiceProvider, Task> work)
-    {
-        await Ready;
-        await using var scope = Services?.GetService<IServiceScopeFactory>()?.CreateAsyncScope();
-        await work(scope?.ServiceProvider ?? NoServices.Instance);
-    }
-
     /// <summary>Calls a class of the app: the registered service if there is one, or else an instance for this call.</summary>
     public static async Task CallAsync<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         IServiceProvider services, Func<T, Task> call) where T : class

@@ -19,6 +19,7 @@ using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 using Gossip.Node.Streams;
 using Gossip.Node.Transport;
+using Gossip.Node.Work;
 using Gossip.Node.Workloads;
 using HostQuestion = Gossip.Core.Scheduling.HostQuestion;
 using HostRules = Gossip.Node.Scheduling.HostRules;
@@ -76,9 +77,10 @@ sealed class RunningNode
                     $"migrated from format 1. The old files are in {copy}, unencrypted. Delete them when you no longer need to roll back"));
             var facts = new RuntimeFacts(
                 Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note) { Legacy = options.Legacy };
+            var runner = new WorkRunner(Name, app, meter) { Middleware = [.. options.Middleware] };
             if (workloads.All.Count > 0)
                 inProcess = new InProcessRuntime(
-                    new WorkloadHost(workloads, Name, app, meter), Address.ToIPAddress().ToString());
+                    new WorkloadHost(workloads, Name, app, meter) { Runner = runner }, Address.ToIPAddress().ToString());
             if (app.Sandbox is null && options.Images is { } images) undo.Push(Images = images.Create(facts, Link()));
             var own = Runtimes(options, facts with { SetCondition = conditions.Set, Images = Images }, inProcess);
             network = options.Network?.Invoke(facts with
@@ -102,7 +104,7 @@ sealed class RunningNode
                 Health = new HealthSampler(meter, conditions.Set),
                 Items = contents.Items,
             };
-            Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter));
+            Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter, runner));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network, options.Credentials) { Legacy = options.Legacy };

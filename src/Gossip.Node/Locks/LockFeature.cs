@@ -41,6 +41,21 @@ sealed partial class LockFeature : IHostFeature
     public async Task<IGossipLock> AcquireAsync(LockScope scope, string name, CancellationToken cancel) =>
         (await AcquireAsync(scope, name, Timeout.InfiniteTimeSpan, cancel).ConfigureAwait(false))!;
 
+    /// <summary>For declared work, which has no caller to tell that this host holds too many locks, and so keeps trying.</summary>
+    public async Task<IGossipLock> AcquireForWorkAsync(LockScope scope, string name, CancellationToken cancel)
+    {
+        while (true)
+            try
+            {
+                return await AcquireAsync(scope, name, cancel).ConfigureAwait(false);
+            }
+            catch (GossipRefusedException error)
+            {
+                LogRejected(FullName(scope, name), error);
+                await Task.Delay(RestartDelay.Max, context.App.Time, cancel).ConfigureAwait(false);
+            }
+    }
+
     /// <param name="timeout">Null not to wait for a holder: the result is then null if there is one.</param>
     public async Task<IGossipLock?> AcquireAsync(LockScope scope, string name, TimeSpan? timeout, CancellationToken cancel)
     {
@@ -138,4 +153,7 @@ sealed partial class LockFeature : IHostFeature
 
     [LoggerMessage(100, LogLevel.Warning, "{Lock} was lost, because it could not be renewed: {Reason}")]
     partial void LogLost(string @lock, string reason);
+
+    [LoggerMessage(112, LogLevel.Error, "{Work} cannot start on this host, which tries again in a minute")]
+    partial void LogRejected(string work, Exception error);
 }

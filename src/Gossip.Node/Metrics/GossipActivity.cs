@@ -2,10 +2,7 @@ using System.Diagnostics;
 
 namespace Gossip.Node.Metrics;
 
-/// <summary>
-/// Spans of the source "Gossip", around what begins and ends. A run itself has none: it may last for months, and what it does is not
-/// to hang below it. Nothing is made while nobody listens.
-/// </summary>
+/// <summary>Spans of the source "Gossip". Nothing is made while nobody listens.</summary>
 static class GossipActivity
 {
     public const string Name = "Gossip";

@@ -23,7 +23,7 @@ sealed class NodeMeter : IDisposable
 
     internal Meter Meter => meter;
 
-    readonly Histogram<double> workloadStart, auction, storeSync, requestDuration;
+    readonly Histogram<double> workloadStart, auction, storeSync, requestDuration, runDuration;
     readonly Counter<long> runs, runFailures, requests;
     readonly long[] rejects = new long[reasons.Length];
     volatile int members, pods, voters, liveVoters;
@@ -62,6 +62,8 @@ sealed class NodeMeter : IDisposable
             "time from preparing a replica until its code starts", advice: Seconds);
         runs = meter.CreateCounter<long>("gossip.runs", "{run}", "runs of the app's code that have ended");
         runFailures = meter.CreateCounter<long>("gossip.run.failures", "{run}", "runs of the app's code that threw");
+        runDuration = meter.CreateHistogram<double>("gossip.run.duration", "s", "time that runs of the app's code took",
+            advice: new() { HistogramBucketBoundaries = [.. Seconds.HistogramBucketBoundaries!, 300, 900, 3600] });
         auction = Totals.FromZero(meter.CreateHistogram("gossip.auction.duration", "s",
             "time from pending to placed, for auctions that this node ran", advice: Seconds));
         meter.CreateObservableGauge("gossip.auctions", () => openAuctions, "{pod}", "pods that wait for a node");
@@ -135,6 +137,9 @@ sealed class NodeMeter : IDisposable
         runs.Add(1, new("kind", kind), new("name", name));
         if (failed) runFailures.Add(1, new("kind", kind), new("name", name));
     }
+
+    public void RunTook(string kind, string name, TimeSpan took) =>
+        runDuration.Record(took.TotalSeconds, new("kind", kind), new("name", name));
 
     public void Measured(NodeMeasure what, TimeSpan took)
     {

@@ -1,4 +1,5 @@
 using Gossip.Core.Queues;
+using Gossip.Node.Work;
 
 namespace Gossip;
 
@@ -13,6 +14,11 @@ public sealed class QueueOptions : PlacementOptions
 
     /// <summary>After so many failed attempts an item is a dead letter. 1 means no retries. Default: 5.</summary>
     public int MaxAttempts { get; set; } = QueuePolicy.Default.MaxAttempts;
+
+    /// <summary>
+    /// How long a run may take, at most 45 days. Then its token is cancelled, and the attempt has failed. Default: null, for no limit.
+    /// </summary>
+    public TimeSpan? Timeout { get; set; }
 
     /// <summary>The wait after the first failure. It doubles with each further one, plus up to 25 % of jitter. Default: 1 s.</summary>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromMilliseconds(QueuePolicy.Default.RetryDelay);
@@ -54,6 +60,7 @@ public sealed class QueueOptions : PlacementOptions
         if (Concurrency is < 1 or > QueueLimits.MaxConcurrency)
             yield return $"Concurrency: {Concurrency} must be from 1 to {QueueLimits.MaxConcurrency}";
         if (MaxAttempts < 1) yield return $"MaxAttempts: {MaxAttempts} must be at least 1";
+        if (WorkTimeout.Error(Timeout) is { } timeout) yield return timeout;
         if (RetryDelay < TimeSpan.Zero) yield return $"RetryDelay: {RetryDelay} must not be negative";
         if (MaxRetryDelay < TimeSpan.Zero) yield return $"MaxRetryDelay: {MaxRetryDelay} must not be negative";
         if (MaxBacklog is < 1 or > QueueLimits.MaxBacklog)

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Wire;
 using Gossip.Node.Features;
+using Gossip.Node.Work;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Queues;
@@ -69,50 +69,51 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
 
     async Task<RunReport> RunAsync(QueueItem item, CancellationToken stop)
     {
-        var report = new RunReport(item.Key, item.Version, RunOutcome.Succeeded, "", default);
         var attempt = item.Failures + 1;
-        using var activity = QueueTracing.StartRun(queue, item);
-        try
+        if (attempt > 1) metrics.Retried(queue);
+        byte[] result = [];
+        var ended = await context.Runner.RunAsync(new WorkRun(WorkKind.Queue, queue, item.Id, attempt, logger)
         {
-            if (attempt > 1) metrics.Retried(queue);
-            report = report with { Result = await HandleAsync(item, attempt, stop) };
-        }
-        catch (Exception error) when (isStopping || stop.IsCancellationRequested)
-        {
+            Code = async (services, token) => result = await HandleAsync(item, attempt, services, token),
+            LogEnd = end => LogEnd(item, attempt, end),
+            Timeout = handler.Options.Timeout,
+            Parent = QueueTracing.ParentOf(item),
+
             // During a shutdown an error may come from a service that has stopped, so it costs no attempt.
-            if (error is not OperationCanceledException) LogInterrupted(logger, queue, item.Id, error);
-            report = report with { Outcome = RunOutcome.Released };
-        }
-        catch (Exception error) // The app's code may throw anything.
+            IsStopping = () => isStopping,
+        }, stop);
+        var report = new RunReport(item.Key, item.Version, RunOutcome.Succeeded, "", default);
+        return ended.Outcome switch
         {
-            if (attempt < handler.Options.MaxAttempts) LogFailed(logger, queue, item.Id, attempt, handler.Options.MaxAttempts, error);
-            else LogDead(logger, queue, item.Id, attempt, error);
-            activity?.SetStatus(ActivityStatusCode.Error, error.Message).AddException(error);
-            var text = Codec.Cut($"{error.GetType().FullName}: {error.Message}", QueueLimits.ErrorBytes);
-            report = report with { Outcome = RunOutcome.Failed, Error = text };
-        }
-        context.Meter.Ran("queue", queue, report.Outcome == RunOutcome.Failed);
-        return report;
+            WorkOutcome.Returned => report with { Result = result },
+            WorkOutcome.Failed => report with { Outcome = RunOutcome.Failed, Error = TextOf(ended.Error!) },
+            _ => report with { Outcome = RunOutcome.Released },
+        };
     }
 
-    async Task<byte[]> HandleAsync(QueueItem item, int attempt, CancellationToken stop)
+    static string TextOf(Exception error) => Codec.Cut($"{error.GetType().FullName}: {error.Message}", QueueLimits.ErrorBytes);
+
+    void LogEnd(QueueItem item, int attempt, WorkResult end)
     {
-        byte[] result = [];
-        await context.App.InScopeAsync(async services =>
+        if (end.Error is not { } error || end.Outcome == WorkOutcome.Postponed) return;
+        if (end.Outcome == WorkOutcome.Interrupted) LogInterrupted(logger, queue, item.Id, error);
+        else if (attempt >= handler.Options.MaxAttempts || error is PermanentFailureException)
+            LogDead(logger, queue, item.Id, attempt, error);
+        else LogFailed(logger, queue, item.Id, attempt, handler.Options.MaxAttempts, error);
+    }
+
+    async Task<byte[]> HandleAsync(QueueItem item, int attempt, IServiceProvider services, CancellationToken stop)
+    {
+        var given = new QueueContext
         {
-            stop.ThrowIfCancellationRequested();
-            using var tracked = context.App.Track(queue);
-            var given = new QueueContext
-            {
-                Queue = queue,
-                Id = item.Id,
-                Attempt = attempt,
-                Node = context.Node,
-                Services = services,
-                Logger = logger,
-            };
-            result = await handler.Handle(json, item.Body, given, stop);
-        });
+            Queue = queue,
+            Id = item.Id,
+            Attempt = attempt,
+            Node = context.Node,
+            Services = services,
+            Logger = logger,
+        };
+        var result = await handler.Handle(json, item.Body, given, stop);
         return result.Length <= QueueLimits.BodyBytes ? result : throw new QueueException(QueueError.TooLarge,
             $"the result takes {result.Length} bytes as JSON, and the limit is {QueueLimits.BodyBytes}. "
             + "Store it elsewhere and return a key");

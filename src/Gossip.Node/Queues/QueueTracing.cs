@@ -19,12 +19,10 @@ static class QueueTracing
         return Encoding.UTF8.GetByteCount(whole) <= QueueLimits.TraceBytes ? whole.TrimEnd() : parent;
     }
 
-    public static Activity? StartRun(string queue, QueueItem item)
+    public static ActivityContext ParentOf(QueueItem item)
     {
-        if (!GossipActivity.Source.HasListeners()) return null;
+        if (!GossipActivity.Source.HasListeners()) return default;
         var parts = item.Trace.Split(' ', 2);
-        var parent = ActivityContext.TryParse(parts[0], parts.ElementAtOrDefault(1), isRemote: true, out var parsed) ? parsed : default;
-        return GossipActivity.Source.StartActivity("gossip.queue.run", ActivityKind.Consumer, parent)
-            ?.SetTag("gossip.queue", queue).SetTag("gossip.item", item.Id).SetTag("gossip.attempt", item.Failures + 1);
+        return ActivityContext.TryParse(parts[0], parts.ElementAtOrDefault(1), isRemote: true, out var parsed) ? parsed : default;
     }
 }

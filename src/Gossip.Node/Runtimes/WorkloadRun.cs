@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Gossip.Core.Ports;
 using Gossip.Node.Metrics;
+using Gossip.Node.Work;
 using Gossip.Node.Workloads;
 using Microsoft.Extensions.Logging;
 
@@ -8,7 +9,10 @@ namespace Gossip.Node.Runtimes;
 
 /// <summary>What runs of a host app's code need of it.</summary>
 /// <param name="Node">The node's name.</param>
-sealed record WorkloadHost(WorkloadSet Workloads, string Node, HostApp App, NodeMeter? Meter = null);
+sealed record WorkloadHost(WorkloadSet Workloads, string Node, HostApp App, NodeMeter? Meter = null)
+{
+    public WorkRunner Runner { get; init; } = new(Node, App, Meter);
+}
 
 /// <summary>One attempt of one container: a run of a workload's code, from the start of its scope to the end of it.</summary>
 sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch launch, ContainerStarted report, IPodReports reports)
@@ -76,35 +80,33 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
 
     async Task RunAsync(WorkloadContext context, long since)
     {
-        var (code, reason, message) = (0, "Completed", "");
-        try
+        var run = new WorkRun(WorkKind.Workload, workload.Name, context.PodName, context.Restarts + 1, logger)
         {
-            await host.App.InScopeAsync(services => RunInScopeAsync(context with { Services = services }, since)).ConfigureAwait(false);
+            Index = context.Ordinal,
+            Timeout = workload.Options.Timeout,
+            Code = (services, token) =>
+            {
+                using (GossipActivity.Start(workload.Name, launch.Name))
+                    host.Meter?.WorkloadStarted(workload.Name, host.App.Time.GetElapsedTime(since));
+                Begins(context.PodName, context.Run, context.Restarts);
+                return workload.Run!(context with { Services = services }, token);
+            },
+            LogEnd = end =>
+            {
+                if (end.Error is not null) Failed(context.PodName, end.Error);
+                else if (!stop.IsCancellationRequested) Returned(context.PodName);
+            },
+        };
+        var (outcome, error) = await host.Runner.RunAsync(run, stop.Token).ConfigureAwait(false);
+        if (outcome == WorkOutcome.Returned && workload is { IsOnEveryHost: true, Options.RestartPolicy: RestartPolicy.OnFailure })
+        {
             // What it did may last only as long as this process, so the pod stays, and runs again when the host restarts.
-            if (workload is { IsOnEveryHost: true, Options.RestartPolicy: RestartPolicy.OnFailure })
-                await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(false);
+            await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            outcome = WorkOutcome.Interrupted;
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            (code, reason) = (Terminated, "Error");
-        }
-        catch (Exception failed) // the host app's code: whatever it throws is an exit code
-        {
-            Failed(context.PodName, failed);
-            (code, reason, message) = (1, "Error", $"{failed.GetType().Name}: {failed.Message}");
-        }
-        host.Meter?.Ran("workload", workload.Name, failed: code == 1);
-        Tell(code, reason, message);
-    }
-
-    async Task RunInScopeAsync(WorkloadContext context, long since)
-    {
-        using var tracked = host.App.Track(workload.Name, context.Ordinal);
-        using (GossipActivity.Start(workload.Name, launch.Name))
-            host.Meter?.WorkloadStarted(workload.Name, host.App.Time.GetElapsedTime(since));
-        Begins(context.PodName, context.Run, context.Restarts);
-        await workload.Run!(context, stop.Token).ConfigureAwait(false);
-        if (!stop.IsCancellationRequested) Returned(context.PodName);
+        if (error is not null) Tell(1, "Error", $"{error.GetType().Name}: {error.Message}");
+        else if (outcome == WorkOutcome.Interrupted) Tell(Terminated, "Error", "");
+        else Tell(0, "Completed", "");
     }
 
     /// <summary>Once: of code that was given up nobody waits for the end.</summary>

@@ -16,12 +16,22 @@ sealed class GossipSchedules(GossipNode node) : IGossipSchedules
     public async Task<ScheduleStatus> GetStatusAsync(string schedule, CancellationToken cancel = default)
     {
         var state = (await AskAsync<ScheduleIs>(schedule, new ReadSchedule(schedule), cancel).ConfigureAwait(false)).State;
-        return new ScheduleStatus(TimeOf(state.Next), state.LastRun is { } last ? RunOf(last) : null, [.. state.Running.Select(RunOf)]);
+        return new ScheduleStatus(TimeOf(state.Next), state.LastRun is { } last ? RunOf(last) : null, [.. state.Running.Select(RunOf)])
+        {
+            RecentRuns = [.. state.RecentRuns.Select(RunOf)],
+            IsPaused = state.IsPaused,
+        };
 
         ScheduleRun RunOf(TickRun run) => new(
             ScheduleFeature.IdOf(schedule, run.Tick), TimeOf(run.Tick.At)!.Value, run.Host, run.Attempt, TimeOf(run.StartedAt)!.Value,
             TimeOf(run.EndedAt), run.Error);
     }
+
+    public Task PauseAsync(string schedule, CancellationToken cancel = default) =>
+        AskAsync<ScheduleAccepted>(schedule, new SetSchedulePaused(schedule, IsPaused: true), cancel);
+
+    public Task ResumeAsync(string schedule, CancellationToken cancel = default) =>
+        AskAsync<ScheduleAccepted>(schedule, new SetSchedulePaused(schedule, IsPaused: false), cancel);
 
     static DateTimeOffset? TimeOf(long? time) => time is { } known ? DateTimeOffset.FromUnixTimeMilliseconds(known) : null;
 

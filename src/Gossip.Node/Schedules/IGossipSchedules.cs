@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Gossip;
 
-/// <summary>Triggers and inspects the schedules of any host of the cluster. Thread-safe.</summary>
+/// <summary>Triggers, pauses and inspects the schedules of any host of the cluster. Thread-safe.</summary>
 public interface IGossipSchedules
 {
     /// <summary>Adds a tick that is due now, and returns its <see cref="ScheduleTick.Id"/> once the voters have stored it.</summary>
@@ -14,13 +14,32 @@ public interface IGossipSchedules
     /// <summary>The last and the next run, as far as gossip has told this host.</summary>
     /// <exception cref="Node.GossipRefusedException">This host knows no such schedule.</exception>
     Task<ScheduleStatus> GetStatusAsync(string schedule, CancellationToken cancel = default);
+
+    /// <summary>Lets no tick come due until <see cref="ResumeAsync"/>. A tick that has started goes on, and triggers still work.</summary>
+    /// <exception cref="Node.GossipRefusedException">
+    /// There is no such schedule, a host runs a release before 0.3, or no majority of the voters responds.
+    /// </exception>
+    Task PauseAsync(string schedule, CancellationToken cancel = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PauseAsync)}.");
+
+    /// <summary>Ends a pause. The ticks that fell into it do not run.</summary>
+    /// <exception cref="Node.GossipRefusedException">There is no such schedule, or no majority of the voters responds.</exception>
+    Task ResumeAsync(string schedule, CancellationToken cancel = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ResumeAsync)}.");
 }
 
 /// <summary>The state of a schedule.</summary>
-/// <param name="NextRun">When the next tick is or was due.</param>
+/// <param name="NextRun">When the next tick is or was due; null if it is paused or never comes due.</param>
 /// <param name="LastRun">The run that ended last; null before the first.</param>
 /// <param name="Running">Runs that have started, and whose end is not recorded.</param>
-public sealed record ScheduleStatus(DateTimeOffset? NextRun, ScheduleRun? LastRun, ImmutableArray<ScheduleRun> Running);
+public sealed record ScheduleStatus(DateTimeOffset? NextRun, ScheduleRun? LastRun, ImmutableArray<ScheduleRun> Running)
+{
+    /// <summary>The last 10 runs that have ended, latest first. All but the first have their error cut to 128 bytes.</summary>
+    public ImmutableArray<ScheduleRun> RecentRuns { get; init; } = [];
+
+    /// <summary>See <see cref="IGossipSchedules.PauseAsync"/>.</summary>
+    public bool IsPaused { get; init; }
+}
 
 /// <summary>A run of a tick.</summary>
 /// <param name="Id">As <see cref="ScheduleTick.Id"/>.</param>

@@ -1,5 +1,6 @@
 using Gossip.Core.Schedules;
 using Gossip.Core.Templates;
+using Gossip.Node.Work;
 
 namespace Gossip.Node.Schedules;
 
@@ -32,6 +33,7 @@ sealed record Schedule(
         if (!NameGrammar.IsDnsLabel(Name)) return "the name is not a DNS label (a-z, 0-9 and '-')";
         if (!Enum.IsDefined(Options.MissedTicks)) return $"MissedTicks: unknown value {Options.MissedTicks}";
         if (!Enum.IsDefined(Options.Dialect)) return $"Dialect: unknown value {Options.Dialect}";
+        if (WorkTimeout.Error(Options.Timeout) is { } timeout) return timeout;
         if (Options.TimeZone is null) return "TimeZone must not be null";
         if (Cron is null)
             return Interval < MinInterval || Interval > MaxInterval ? $"the interval {Interval} must be from 100 ms to 366 days"

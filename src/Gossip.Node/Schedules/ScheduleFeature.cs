@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Schedules;
 using Gossip.Node.Features;
 using Gossip.Node.Metrics;
+using Gossip.Node.Work;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Schedules;
@@ -91,20 +91,16 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
     {
         var (name, run, id) = (tick.Schedule, tick.Run, IdOf(tick.Schedule, tick.Run.Tick));
         var (schedule, logger) = (context.Options.Schedules[name], context.App.LoggerOf($"Gossip.Schedule.{name}"));
-        var end = new EndTick(tick.Id, Error: null, IsInterrupted: false);
-        using var activity = GossipActivity.Source.StartActivity("gossip.schedule.run")
-            ?.SetTag("gossip.schedule", name).SetTag("gossip.tick", id).SetTag("gossip.attempt", run.Attempt);
-        try
+        var (outcome, error) = await context.Runner.RunAsync(new WorkRun(WorkKind.Schedule, name, id, run.Attempt, logger)
         {
-            await context.App.InScopeAsync(async services =>
+            Timeout = schedule.Options.Timeout,
+            Code = (services, token) =>
             {
-                stop.ThrowIfCancellationRequested();
-                using var tracked = context.App.Track(name);
                 var due = DateTimeOffset.FromUnixTimeMilliseconds(run.Tick.At);
                 var late = context.Loop.ClockOffset.Apply(context.App.Now).Wall.ToDateTimeOffset() - due;
                 delay.Record(Math.Max(0, late.TotalSeconds), new KeyValuePair<string, object?>("name", name));
                 LogStarting(logger, id, run.Attempt);
-                await schedule.Run(new ScheduleTick
+                return schedule.Run(new ScheduleTick
                 {
                     Schedule = name,
                     Id = id,
@@ -115,23 +111,15 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
                     Node = context.Node,
                     Services = services,
                     Logger = logger,
-                }, stop);
-            });
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            end = end with { IsInterrupted = true };
-            LogInterrupted(logger, id);
-        }
-        catch (Exception error) // The app's code may throw anything.
-        {
-            // Libraries such as database clients report a cancellation with exceptions of their own.
-            end = end with { Error = $"{error.GetType().Name}: {error.Message}", IsInterrupted = stop.IsCancellationRequested };
-            activity?.SetStatus(ActivityStatusCode.Error, error.Message);
-            LogFailed(logger, id, error);
-        }
-        context.Meter.Ran("schedule", name, end.Error is not null);
-        return end;
+                }, token);
+            },
+            LogEnd = end =>
+            {
+                if (end.Error is not null) LogFailed(logger, id, end.Error);
+                else if (end.Outcome == WorkOutcome.Interrupted) LogInterrupted(logger, id);
+            },
+        }, stop);
+        return new EndTick(tick.Id, error is null ? null : $"{error.GetType().Name}: {error.Message}", outcome == WorkOutcome.Interrupted);
     }
 
     [LoggerMessage(105, LogLevel.Debug, "{Tick} starting, attempt {Attempt}")]

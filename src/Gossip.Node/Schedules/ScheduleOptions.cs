@@ -12,6 +12,11 @@ public sealed class ScheduleOptions
     /// <summary>The scheduler that the cron expression was written for.</summary>
     public CronDialect Dialect { get; set; }
 
+    /// <summary>
+    /// How long a run may take, at most 45 days. Then its token is cancelled, and the tick has failed. Default: null, for no limit.
+    /// </summary>
+    public TimeSpan? Timeout { get; set; }
+
     /// <summary>Whether a tick may start while earlier ones run, up to 64. False by default.</summary>
     public bool AllowOverlap { get; set; }
 

@@ -39,6 +39,11 @@ public sealed class ShardOptions : PlacementOptions
 
     /// <summary>How long a shard may take to end once its token is cancelled, at most a day. Then it is abandoned, and moves.</summary>
     public TimeSpan StopWithin { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// How long a run may take, at most 45 days. Then its token is cancelled, and it fails and restarts. Default: null, for no limit.
+    /// </summary>
+    public TimeSpan? Timeout { get; set; }
 }
 
 /// <summary>What one run of a shard is given. Tests may create their own.</summary>

@@ -3,6 +3,7 @@ using System.Globalization;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
 using Gossip.Node.State;
+using Gossip.Node.Work;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Shards;
@@ -13,6 +14,8 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
 {
     readonly CancellationTokenSource moved = new();
     readonly ILogger logger = context.App.LoggerOf($"Gossip.Shard.{set.Name}");
+    readonly string id = string.Create(CultureInfo.InvariantCulture, $"{set.Name}/{index}");
+    int attempts;
 
     /// <summary>Runs none of the app's code on the caller's thread.</summary>
     public void Stop() => context.App.Cancel(moved);
@@ -26,19 +29,13 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
         while (!owned.IsCancellationRequested)
             try
             {
-                var name = string.Create(CultureInfo.InvariantCulture, $"{set.Name}/{index}");
-                await using var held = set.Options.Exclusive ? await locks.AcquireAsync(LockScope.Shard, name, owned.Token) : null;
+                await using var held = set.Options.Exclusive ? await locks.AcquireForWorkAsync(LockScope.Shard, id, owned.Token) : null;
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(owned.Token, held?.Lost ?? default);
                 await RestartUntilAsync(held, stop.Token);
             }
             catch (OperationCanceledException)
             {
                 return; // The shard has moved, or the node has stopped.
-            }
-            catch (GossipRefusedException error) // This host holds too many locks.
-            {
-                LogFailed(set.Name, index, error);
-                await Task.Delay(RestartDelay.Max, context.App.Time, owned.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
     }
 
@@ -59,15 +56,13 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
         }
     }
 
-    async Task CallAsync(IGossipLock? held, CancellationToken stop)
-    {
-        var hasFailed = false;
-        try
+    Task<WorkResult> CallAsync(IGossipLock? held, CancellationToken stop) =>
+        context.Runner.RunAsync(new WorkRun(WorkKind.Shard, set.Name, id, ++attempts, logger)
         {
-            await context.App.InScopeAsync(async services =>
+            Index = index,
+            Timeout = set.Options.Timeout,
+            Code = (services, token) =>
             {
-                stop.ThrowIfCancellationRequested();
-                using var tracked = context.App.Track(set.Name, index);
                 LogStarting(set.Name, index);
                 var shard = new ShardContext
                 {
@@ -80,21 +75,14 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
                     Logger = logger,
                     State = held is null ? DurableState.NotExclusive(set.Name) : state.Of(LockScope.Shard, held),
                 };
-                await set.Run(shard, stop);
-            });
-            if (!stop.IsCancellationRequested) LogReturned(set.Name, index);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // It has stopped as it was told to.
-        }
-        catch (Exception error) // The app's code may throw anything.
-        {
-            hasFailed = true;
-            LogFailed(set.Name, index, error);
-        }
-        context.Meter.Ran("shard", set.Name, hasFailed);
-    }
+                return set.Run(shard, token);
+            },
+            LogEnd = end =>
+            {
+                if (end.Error is not null) LogFailed(set.Name, index, end.Error);
+                else if (!stop.IsCancellationRequested) LogReturned(set.Name, index);
+            },
+        }, stop);
 
     [LoggerMessage(140, LogLevel.Debug, "shard {Name}/{Index} starting")]
     partial void LogStarting(string name, int index);

@@ -1,5 +1,6 @@
 using Gossip.Core.Shards;
 using Gossip.Core.Templates;
+using Gossip.Node.Work;
 
 namespace Gossip.Node.Shards;
 
@@ -15,6 +16,7 @@ sealed record ShardSet(string Name, int Count, ShardOptions Options, Func<ShardC
             if (!NameGrammar.IsDnsLabel(set.Name)) yield return $"Shards: '{set.Name}' is not a DNS label (a-z, 0-9 and '-', at most 63)";
             if (set.Count is < 1 or > ShardLayout.MaxCount)
                 yield return $"Shards: {set.Name} has {set.Count} shards; must be from 1 to {ShardLayout.MaxCount}";
+            if (WorkTimeout.Error(set.Options.Timeout) is { } timeout) yield return $"Shards: {set.Name}: {timeout}";
             foreach (var error in set.Options.PlacementErrors()) yield return $"Shards: {set.Name}: {error}";
             if (set.Options.StopWithin < TimeSpan.Zero || set.Options.StopWithin > TimeSpan.FromDays(1))
                 yield return $"Shards: {set.Name}: StopWithin: {set.Options.StopWithin} must be from 0 to one day";

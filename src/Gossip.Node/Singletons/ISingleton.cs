@@ -10,8 +10,14 @@ public interface ISingleton
     Task RunAsync(SingletonContext context, CancellationToken stop);
 }
 
-/// <summary>Where a singleton runs.</summary>
-public sealed class SingletonOptions : PlacementOptions;
+/// <summary>How and where a singleton runs.</summary>
+public sealed class SingletonOptions : PlacementOptions
+{
+    /// <summary>
+    /// How long a run may take, at most 45 days. Then its token is cancelled, and it fails and restarts. Default: null, for no limit.
+    /// </summary>
+    public TimeSpan? Timeout { get; set; }
+}
 
 /// <summary>What one run of a singleton is given. Tests may create their own.</summary>
 public sealed record SingletonContext

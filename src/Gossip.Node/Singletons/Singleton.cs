@@ -1,5 +1,6 @@
 using Gossip.Core.Shards;
 using Gossip.Core.Templates;
+using Gossip.Node.Work;
 
 namespace Gossip.Node.Singletons;
 
@@ -13,6 +14,7 @@ sealed record Singleton(string Name, SingletonOptions Options, Func<SingletonCon
         foreach (var (name, options, _) in singletons)
         {
             if (!NameGrammar.IsDnsLabel(name)) yield return $"Singletons: '{name}' is not a DNS label (a-z, 0-9 and '-')";
+            if (WorkTimeout.Error(options.Timeout) is { } timeout) yield return $"Singletons: {name}: {timeout}";
             foreach (var error in options.PlacementErrors()) yield return $"Singletons: {name}: {error}";
         }
     }

@@ -4,6 +4,7 @@ using Gossip.Core.Shards;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
 using Gossip.Node.State;
+using Gossip.Node.Work;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Singletons;
@@ -36,7 +37,7 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
         {
             await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             using var placement = CancellationTokenSource.CreateLinkedTokenSource(moved.Token, stopping.Token);
-            await ContendAsync(name, context.Options.Singletons[name].Run, placement.Token);
+            await ContendAsync(name, placement.Token);
         }), moved);
     }
 
@@ -52,15 +53,15 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
 
     ILogger LoggerOf(string name) => context.App.LoggerOf($"Gossip.Singleton.{name}");
 
-    async Task ContendAsync(string name, Func<SingletonContext, CancellationToken, Task> run, CancellationToken placed)
+    async Task ContendAsync(string name, CancellationToken placed)
     {
         var (time, restart) = (context.App.Time, new RestartDelay(context.App.Time));
-        while (true)
+        for (var attempt = 1; ; attempt++)
         {
-            await using var held = await locks.AcquireAsync(LockScope.Singleton, name, placed);
+            await using var held = await locks.AcquireForWorkAsync(LockScope.Singleton, name, placed);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, placed);
             var started = time.GetTimestamp();
-            var hasFailed = !await TryRunAsync(name, run, held, stop.Token);
+            var hasFailed = (await RunAsync(name, attempt, held, stop.Token)).Outcome == WorkOutcome.Failed;
             if (stop.IsCancellationRequested) continue;
 
             // The cause of a failure may lie in this host, so another gets its turn at once. After a return, all wait.
@@ -69,15 +70,15 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
         }
     }
 
-    async Task<bool> TryRunAsync(string name, Func<SingletonContext, CancellationToken, Task> run, IGossipLock held, CancellationToken stop)
+    Task<WorkResult> RunAsync(string name, int attempt, IGossipLock held, CancellationToken stop)
     {
-        var (logger, hasFailed) = (LoggerOf(name), false);
-        try
+        var declared = context.Options.Singletons[name];
+        var logger = LoggerOf(name);
+        return context.Runner.RunAsync(new WorkRun(WorkKind.Singleton, name, name, attempt, logger)
         {
-            await context.App.InScopeAsync(async services =>
+            Timeout = declared.Options.Timeout,
+            Code = (services, token) =>
             {
-                stop.ThrowIfCancellationRequested();
-                using var tracked = context.App.Track(name);
                 LogStarting(logger, name, held.FencingToken);
                 var singleton = new SingletonContext
                 {
@@ -88,21 +89,14 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
                     Logger = logger,
                     State = state.Of(LockScope.Singleton, held),
                 };
-                await run(singleton, stop);
-            });
-            if (!stop.IsCancellationRequested) LogReturned(logger, name);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // It has stopped as it was told to.
-        }
-        catch (Exception error) // The app's code may throw anything.
-        {
-            hasFailed = true;
-            LogFailed(logger, name, error);
-        }
-        context.Meter.Ran("singleton", name, hasFailed);
-        return !hasFailed;
+                return declared.Run(singleton, token);
+            },
+            LogEnd = end =>
+            {
+                if (end.Error is not null) LogFailed(logger, name, end.Error);
+                else if (!stop.IsCancellationRequested) LogReturned(logger, name);
+            },
+        }, stop);
     }
 
     [LoggerMessage(101, LogLevel.Information, "singleton {Name} starting with fencing token {Token}")]

@@ -181,7 +181,7 @@ public sealed class GossipTests
     }
 
     [Fact]
-    public async Task Starts_and_stops_are_activities_and_a_run_is_none()
+    public async Task Starts_and_stops_are_activities_and_a_run_has_no_current_one()
     {
         await using var cluster = new TestCluster();
         var workload = $"w{Guid.NewGuid():N}"[..20];

@@ -15,6 +15,7 @@ public class VisibleTypesTests
         "ISingleton", "SingletonContext", "IGossipLocks", "IGossipLock",
         "IGossipSchedules", "IScheduledJob", "ScheduleTick", "ScheduleOptions", "MissedTicks", "ScheduleStatus", "ScheduleRun",
         "IGossipShards", "IShard", "ShardContext", "ShardOptions",
+        "CronDialect", "IWorkMiddleware", "WorkContext", "WorkKind", "PostponeJobException", "PermanentFailureException",
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
         "QueueException", "QueueError", "LegacyBehaviors",
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",

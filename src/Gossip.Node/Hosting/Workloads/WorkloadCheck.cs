@@ -1,5 +1,6 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Templates;
+using Gossip.Node.Work;
 
 namespace Gossip.Node.Workloads;
 
@@ -41,6 +42,9 @@ static class WorkloadCheck
         var placement = workload.Options.Placement;
         foreach (var error in placement.Requests.Errors()) yield return $"Requests: {error}";
         foreach (var error in RuleErrors(placement)) yield return error;
+        if (WorkTimeout.Error(workload.Options.Timeout) is { } timeout) yield return timeout;
+        if (workload is { Program: not null, Options.Timeout: not null })
+            yield return "Timeout: applies only to code of the app; limit the time in the container's or process's command";
         if (workload.Program?.Image is { } image && !ImageName.TryRead(image, out _))
             yield return $"'{image}' is not an image name, such as redis:7 or example.com/team/app:1.2";
         foreach (var error in (workload.Options as ContainerOptions)?.Errors(needsCommand: workload.Program?.Image is null) ?? [])

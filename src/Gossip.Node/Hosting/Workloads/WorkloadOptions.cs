@@ -13,6 +13,12 @@ public class WorkloadOptions
     /// </summary>
     public TimeSpan StopWithin { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// How long a run may take, at most 45 days. Then its token is cancelled, and it has failed. Default: null, for no limit.
+    /// Only for code of the app, not for a container or a process.
+    /// </summary>
+    public TimeSpan? Timeout { get; set; }
+
     /// <summary>Whether its copies go to the hosts with the fewest of them before anything else counts, and move when hosts come.</summary>
     public bool Spread { get; set; } = true;
 

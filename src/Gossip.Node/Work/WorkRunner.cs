@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Gossip.Node.Metrics;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.Node.Work;
+
+/// <summary>
+/// The one place that runs the app's work: in a service scope, a logging scope and a span, through the middleware, and with a timeout.
+/// When a run starts, and what follows its end, is up to the caller.
+/// </summary>
+sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
+{
+    public Func<WorkContext, Func<Task>, CancellationToken, Task>[] Middleware { get; init; } = [];
+
+    /// <summary>Whatever the app's code throws is in the result.</summary>
+    public async Task<WorkResult> RunAsync(WorkRun run, CancellationToken stop)
+    {
+        await app.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var scope = run.Logger.BeginScope(run);
+        using var span = StartSpan(run);
+        var started = app.Time.GetTimestamp();
+        var result = new WorkResult(WorkOutcome.Returned);
+        try
+        {
+            if (run.Timeout > TimeSpan.Zero) await WorkTimeout.RunAsync(run, token => CallAsync(run, token), app, stop);
+            else await CallAsync(run, stop);
+        }
+        catch (Exception error) // The app's code may throw anything.
+        {
+            result = ResultOf(run, error, stop.IsCancellationRequested || run.IsStopping?.Invoke() == true);
+        }
+        var hasFailed = result.Outcome == WorkOutcome.Failed;
+        if (hasFailed) span?.SetStatus(ActivityStatusCode.Error, result.Error!.Message).AddException(result.Error);
+        meter?.Ran(run.KindName, run.Name, hasFailed);
+        meter?.RunTook(run.KindName, run.Name, app.Time.GetElapsedTime(started));
+        run.LogEnd(result);
+        return result;
+    }
+
+    static WorkResult ResultOf(WorkRun run, Exception error, bool isStopping) => error switch
+    {
+        PostponeJobException when run.Kind == WorkKind.Queue => new(WorkOutcome.Postponed, error),
+        PermanentFailureException or WorkTimeoutException => new(WorkOutcome.Failed, error),
+        OperationCanceledException when isStopping => new(WorkOutcome.Interrupted),
+
+        // Libraries such as database clients report a cancellation with exceptions of their own.
+        _ => new(isStopping ? WorkOutcome.Interrupted : WorkOutcome.Failed, error),
+    };
+
+    async Task CallAsync(WorkRun run, CancellationToken stop)
+    {
+        await app.Ready;
+        stop.ThrowIfCancellationRequested();
+        await using var scope = app.Services?.GetService<IServiceScopeFactory>()?.CreateAsyncScope();
+        using var tracked = app.Track(run.Name, run.Index);
+        var services = scope?.ServiceProvider ?? NoServices.Instance;
+        await (Middleware is [] ? run.Code(services, stop) : CallMiddlewareAsync(run, services, stop));
+    }
+
+    Task CallMiddlewareAsync(WorkRun run, IServiceProvider services, CancellationToken stop)
+    {
+        var work = new WorkContext
+        {
+            Kind = run.Kind,
+            Name = run.Name,
+            Id = run.Id,
+            Attempt = run.Attempt,
+            Node = node,
+            Services = services,
+            Logger = run.Logger,
+        };
+        return From(0);
+
+        Task From(int at) => at == Middleware.Length ? run.Code(services, stop) : Middleware[at](work, () => From(at + 1), stop);
+    }
+
+    static Activity? StartSpan(WorkRun run)
+    {
+        if (!GossipActivity.Source.HasListeners()) return null;
+        var kind = run.Kind == WorkKind.Queue ? ActivityKind.Consumer : ActivityKind.Internal;
+        var span = GossipActivity.Source.StartActivity($"gossip.{run.KindName}.run", kind, run.Parent)
+            ?.SetTag("gossip.name", run.Name).SetTag("gossip.id", run.Id).SetTag("gossip.attempt", run.Attempt);
+        if (run.Kind == WorkKind.Queue) return span?.SetTag("gossip.queue", run.Name).SetTag("gossip.item", run.Id);
+        if (run.Kind == WorkKind.Schedule) return span?.SetTag("gossip.schedule", run.Name).SetTag("gossip.tick", run.Id);
+
+        // The other kinds may run for months, and what they do must not become one endless trace.
+        Activity.Current = null;
+        return span;
+    }
+}
