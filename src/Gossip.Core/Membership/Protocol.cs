@@ -35,6 +35,7 @@ static class Protocol
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
+    public const ProtocolLevel UsageHistory = ProtocolLevel.V3;
     public const ProtocolLevel VoteCounts = ProtocolLevel.V3;
     public const ProtocolLevel VoterLeaving = ProtocolLevel.V3;
 

@@ -42,4 +42,7 @@ public enum LegacyBehaviors
 
     /// <summary>Containers on runc get no AppArmor profile.</summary>
     NoAppArmor = 1 << 11,
+
+    /// <summary>Queue items, results and state silently lose the members that System.Text.Json does not restore.</summary>
+    UncheckedPayloads = 1 << 12,
 }

@@ -45,6 +45,8 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
             DashboardPage.Pod => PodDetails.Of(route.Subject, cluster, visitor),
             DashboardPage.Workload => WorkloadDetails.Of(route.Subject, cluster, visitor),
             DashboardPage.Node => NodeDetails.Of(name, cluster, visitor),
+            DashboardPage.PodUsage => await UsageDetails.OfPodAsync(route.Subject, cluster, node, context.RequestAborted),
+            DashboardPage.NodeUsage => await UsageDetails.OfNodeAsync(name, cluster, node, context.RequestAborted),
             DashboardPage.NodeGroups => await hosts.ListOnAsync(name, cluster, visitor, context.RequestAborted),
             _ => ServiceDetails.Of(route.Subject, cluster, visitor),
         };

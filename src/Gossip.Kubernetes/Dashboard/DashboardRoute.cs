@@ -5,7 +5,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard;
 
-enum DashboardPage : byte { Stream, Pod, Workload, Node, Service, Host, Group, NodeGroups, FailedItems, RetryItem, RunSchedule }
+enum DashboardPage : byte
+{
+    Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, FailedItems, RetryItem, RunSchedule,
+}
 
 /// <summary>
 /// A request that the dashboard serves itself. Authorization and dispatch both read it, so they cannot disagree about a path.
@@ -30,6 +33,8 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
         ("GET", ["pods", var ns, var name]) => OfObject(DashboardPage.Pod, PodKind.Instance, ns, name),
         ("GET", ["services", var ns, var name]) => OfObject(DashboardPage.Service, ServiceKind.Instance, ns, name),
         ("GET", ["nodes", var name]) => OfObject(DashboardPage.Node, NodeKind.Instance, "", name),
+        ("GET", ["pods", var ns, var name, "usage"]) => OfUsage(DashboardPage.PodUsage, PodKind.Instance, ns, name),
+        ("GET", ["nodes", var name, "usage"]) => OfUsage(DashboardPage.NodeUsage, NodeKind.Instance, "", name),
         ("GET", ["nodes", var name, "groups"]) => OfObject(DashboardPage.NodeGroups, NodeKind.Instance, "", name),
         ("GET", ["groups", ("singletons" or "shards" or "queues") and var resource, var name]) =>
             new(DashboardPage.Group, Visitor.OnHosts("list", resource), new ObjectName(resource, "", name)),
@@ -52,6 +57,9 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
 
     static DashboardRoute OfObject(DashboardPage page, ServedKind kind, string ns, string name) =>
         new(page, Visitor.On("get", kind, ns, name), kind.Name(ns, name));
+
+    static DashboardRoute OfUsage(DashboardPage page, ServedKind kind, string ns, string name) =>
+        new(page, new Permission("get", "metrics.k8s.io", kind.Plural, ns, name), kind.Name(ns, name));
 
     static DashboardRoute OfHost(DashboardPage page, Permission permission) =>
         new(page, permission, new ObjectName(permission.Resource, "", permission.Name));

@@ -44,6 +44,7 @@ sealed class RunningNode
     readonly NetworkDriver? driver;
     readonly HostRules host;
     readonly ClaimSweeper claims;
+    readonly UsageHistory usage;
     readonly RangeOptions ranges;
     readonly Action<NodeNote> note;
     readonly AbandonedNodes abandoned;
@@ -113,6 +114,7 @@ sealed class RunningNode
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
             {
                 Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
+                History = usage = new UsageHistory(own, LookAsync),
             };
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
@@ -210,6 +212,7 @@ sealed class RunningNode
     {
         Begin(new AddressWatch(sockets, options.Advertise is not null, Loop, note).RunAsync);
         Begin(claims.RunAsync);
+        Begin(usage.RunAsync);
         var watch = new SeedWatch(seeds, Name, sockets, Loop, options.Timings, app.Logger, options.Discover);
         if (seeds.Length > 0) Begin(watch.RunAsync);
         if (discovery is not null) Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));

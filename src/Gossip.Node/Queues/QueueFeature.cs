@@ -20,7 +20,7 @@ sealed class QueueFeature : IHostFeature
     public QueueFeature(FeatureContext context)
     {
         this.context = context;
-        json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json));
+        json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
         Metrics = new QueueMetrics(context.Meter.Meter);
         Handover = new QueueHandover(context);
         runners = context.Options.Queues.Handlers.ToDictionary(

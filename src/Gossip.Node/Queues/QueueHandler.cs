@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 
 namespace Gossip.Node.Queues;
@@ -17,10 +18,10 @@ sealed class QueueHandlers
 
     public JsonSerializerOptions? Json { get; set; }
 
-    public IEnumerable<string> Errors()
+    public IEnumerable<string> Errors(LegacyBehaviors legacy)
     {
         if (Handlers.Count == 0) yield break;
-        var json = new QueueJson(Json);
+        var json = new QueueJson(Json, legacy);
         foreach (var (name, handler) in Handlers)
         {
             if (!NameGrammar.IsDnsLabel(name)) yield return $"Queues: '{name}' is not a DNS label (a-z, 0-9 and '-')";

@@ -1,34 +1,88 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Gossip.Core.Ports;
+using Gossip.Node.Payloads;
 
 namespace Gossip.Node.Queues;
 
-/// <summary>Serializes items and results: with the app's metadata, or else by reflection, or else with metadata for simple types.</summary>
+/// <summary>
+/// Serializes the app's values: with its metadata, or else by reflection, or else with metadata for simple types.
+/// A value arrives whole, or the call fails with the member's name. Thread-safe.
+/// </summary>
 sealed class QueueJson
 {
     readonly JsonSerializerOptions options;
+    readonly bool isChecked;
+    readonly ConcurrentDictionary<Type, Shape?> shapes = new();
 
-    public QueueJson(JsonSerializerOptions? ofApp)
+    public QueueJson(JsonSerializerOptions? ofApp, LegacyBehaviors legacy = default)
     {
         // Without fields, a tuple would silently become {}. The JSON never goes into a page, so text needs no escapes.
         options = ofApp is null
             ? new JsonSerializerOptions { IncludeFields = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
             : new JsonSerializerOptions(ofApp);
         options.TypeInfoResolver = JsonTypeInfoResolver.Combine(ofApp?.TypeInfoResolver, ByReflection(), SimpleTypes.Default);
+        isChecked = !legacy.HasFlag(LegacyBehaviors.UncheckedPayloads);
+        if (isChecked)
+        {
+            options.IncludeFields = true;
+            var stock = new JsonSerializerOptions(options);
+            stock.MakeReadOnly();
+            options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(new ContractRepair(stock).Apply);
+        }
         options.MakeReadOnly();
     }
 
-    public byte[] Write<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, InfoOf<T>());
+    /// <exception cref="NotSupportedException">A part of the value would not arrive.</exception>
+    public byte[] Write<T>(T value)
+    {
+        var info = InfoOf<T>();
+        if (!isChecked || value is null) return JsonSerializer.SerializeToUtf8Bytes(value, info);
+        var shape = ShapeOf(typeof(T))!;
+        // The compiler infers the derived type for a call, but a reader of the base type needs the discriminator.
+        var declared = (value.GetType() == typeof(T) ? shape.PolymorphicBase : null) ?? info;
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, declared);
+        return new WriteCheck(Copy).FindLoss(value, shape) is { } loss
+            ? throw new NotSupportedException(Members.NameOf(shape.Info.Type) + loss)
+            : json;
+    }
 
-    public T Read<T>(ReadOnlyMemory<byte> json) => JsonSerializer.Deserialize(json.Span, InfoOf<T>())!;
+    /// <exception cref="JsonException">The JSON does not fit the type, or a part of it would be dropped.</exception>
+    public T Read<T>(ReadOnlyMemory<byte> json)
+    {
+        var info = InfoOf<T>();
+        if (!isChecked || info.Kind == JsonTypeInfoKind.None || json.Span.SequenceEqual("null"u8))
+            return JsonSerializer.Deserialize(json.Span, info)!;
+        var (fitted, shape) = new ReadCheck(json).Fit(ShapeOf(typeof(T))!);
+        return (T)Deserialize(fitted.Span, shape)!;
+    }
 
     /// <summary>Why values of the type cannot be serialized, or null.</summary>
     public string? ErrorOf(Type type) => options.TryGetTypeInfo(type, out _) ? null
         : $"there is no JSON metadata for {type}, and reflection is off. Add [JsonSerializable(typeof({type.Name}))] to a "
             + $"JsonSerializerContext, and pass its Options to {nameof(GossipQueueExtensions.UseQueueJson)}";
+
+    static object? Copy(object value, Shape shape) => Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, shape.Info), shape);
+
+    /// <summary>The serializer turns each stack upside down. A second pass turns it back, and needs no code for its item type.</summary>
+    static object? Deserialize(ReadOnlySpan<byte> json, Shape shape)
+    {
+        var info = shape.Info;
+        var value = JsonSerializer.Deserialize(json, info);
+        return shape.HasStack ? JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, info), info) : value;
+    }
+
+    Shape? ShapeOf(Type type)
+    {
+        if (shapes.TryGetValue(type, out var known)) return known;
+        return shapes[type] = !options.TryGetTypeInfo(type, out var info) ? null
+            : info.Kind != JsonTypeInfoKind.None && Nullable.GetUnderlyingType(type) is { } underlying ? ShapeOf(underlying)
+            : new Shape(info, ShapeOf);
+    }
 
     JsonTypeInfo<T> InfoOf<T>() =>
         options.TryGetTypeInfo(typeof(T), out var info) ? (JsonTypeInfo<T>)info : throw new NotSupportedException(ErrorOf(typeof(T)));

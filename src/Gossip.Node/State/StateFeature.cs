@@ -9,7 +9,7 @@ namespace Gossip.Node.State;
 /// <summary>Gives runs their state, and keeps a stopping host alive until other hosts have its copies.</summary>
 sealed partial class StateFeature(FeatureContext context) : IHostFeature
 {
-    readonly Lazy<QueueJson> json = new(() => new QueueJson(context.Options.Queues.Json));
+    readonly Lazy<QueueJson> json = new(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
     readonly ILogger logger = context.App.Logger;
 
     public IDurableState Of(LockScope scope, IGossipLock held) =>

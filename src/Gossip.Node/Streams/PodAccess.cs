@@ -144,10 +144,23 @@ public sealed class PodAccess
         if (!node.IsLive) throw new PodAccessException($"node {node.Name} is {node.State}: it has no metrics until it runs again");
         if (Releases.Of(node) == Releases.First)
             throw new PodAccessException($"node {node.Name} runs release {Releases.First}, which has no metrics: upgrade it");
+        return await MetricsOfAsync(node, new MetricsQuestion(sets), MetricsBytesMax, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>The recent CPU and memory of one of a node's pods, or without one of its machine.</summary>
+    internal async Task<UsagePoint[]> HistoryAsync(Member node, PodPlace? pod, CancellationToken cancel)
+    {
+        if (!node.IsLive) throw new PodAccessException($"node {node.Name} is {node.State}: it has no metrics until it runs again");
+        if (!node.Supports(Protocol.UsageHistory))
+            throw new PodAccessException($"node {node.Name} runs an older release, which records no usage: upgrade it");
+        return UsagePoint.Read(await MetricsOfAsync(node, new HistoryQuestion(pod), UsagePoint.MaxBytes, cancel).ConfigureAwait(false));
+    }
+
+    async Task<byte[]> MetricsOfAsync(Member node, PodQuestion question, int maxBytes, CancellationToken cancel)
+    {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(ScrapeTimeout);
-        using var text = new BoundedStream(MetricsBytesMax);
-        var question = new MetricsQuestion(sets);
+        using var text = new BoundedStream(maxBytes);
         try
         {
             if (node.Id == self) await handler.PerformAsync(question, Only(text), timeout.Token).ConfigureAwait(false);

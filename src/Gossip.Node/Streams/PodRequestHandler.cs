@@ -32,6 +32,9 @@ sealed class PodRequestHandler(
     /// <summary>Null where there is no node behind it.</summary>
     public NodeMetrics? Metrics { get; init; }
 
+    /// <inheritdoc cref="Metrics"/>
+    public UsageHistory? History { get; init; }
+
     /// <summary>Serves one session to its end.</summary>
     /// <param name="stop">This node stops.</param>
     /// <returns>What the asker did wrong, if anything.</returns>
@@ -113,6 +116,10 @@ sealed class PodRequestHandler(
             case MachineQuestion:
                 var machine = MachineMeter.Read() ?? throw new PodAccessException("the node cannot measure its machine");
                 await console.Output.WriteAsync(machine.Usage.Write(), cancel).ConfigureAwait(false);
+                return 0;
+            case HistoryQuestion history:
+                var points = History is null ? [] : await History.ReadAsync(history.At, cancel).ConfigureAwait(false);
+                await console.Output.WriteAsync(UsagePoint.Write(points), cancel).ConfigureAwait(false);
                 return 0;
             case MetricsQuestion scrape:
                 if (Metrics is null) throw new PodAccessException("the node has no metrics");
