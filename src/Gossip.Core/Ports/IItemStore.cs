@@ -9,13 +9,20 @@ enum BacklogKind : byte
     Ready,
     Delayed,
     Dead,
+
+    /// <summary>Waits for an item with its key, or is a schedule without a next tick.</summary>
+    Held,
+
+    /// <summary>Waits for other jobs to succeed.</summary>
+    Awaiting,
 }
 
 /// <summary>What is known of a stored queue item without reading it.</summary>
-/// <param name="Slot">From a hash of its id. It decides the item's shard.</param>
-/// <param name="Due">In Unix milliseconds; 0 for a dead letter.</param>
+/// <param name="Slot">From a hash of its id or the user's key. It decides the item's shard.</param>
+/// <param name="Due">In Unix milliseconds, and for a ready item shifted by its priority. 0 unless it is ready or delayed.</param>
 /// <param name="Bytes">Of its payload.</param>
-readonly record struct ItemHeader(Dot Key, BacklogKind Kind, byte Slot, long Due, int Bytes);
+/// <param name="KeyHash">Of the user's key, or 0. <paramref name="Sequence"/> orders the items of one key.</param>
+readonly record struct ItemHeader(Dot Key, BacklogKind Kind, byte Slot, long Due, int Bytes, ulong KeyHash = 0, long Sequence = 0);
 
 /// <param name="Since">With <paramref name="Wait"/>, for <see cref="ItemWrite.Retime"/>.</param>
 /// <param name="Record">The encoded item.</param>

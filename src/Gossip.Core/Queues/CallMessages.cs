@@ -5,7 +5,27 @@ using MessagePack;
 namespace Gossip.Core.Queues;
 
 /// <summary>The numbers are on the wire.</summary>
-enum QueueOperation : byte { Enqueue, Watch, Cancel, ListDead, RetryDead, DeleteDead, ListBacklog, Restore }
+enum QueueOperation : byte
+{
+    Enqueue, Watch, Cancel, ListDead, RetryDead, DeleteDead, ListBacklog, Restore,
+
+    /// <summary>Goes on while the item is a dead letter.</summary>
+    WatchFinal,
+
+    /// <summary>A dead letter, or a delayed item.</summary>
+    Retry,
+    Find,
+
+    /// <summary>Newest first, without payloads. The call's id is the text to search for.</summary>
+    List,
+    Describe,
+    SetSchedule,
+    PauseSchedule,
+    ResumeSchedule,
+
+    /// <summary>Adds the one job in <see cref="JobDetails.After"/> to a schedule's history.</summary>
+    RecordTrigger,
+}
 
 /// <summary>The numbers are on the wire.</summary>
 enum QueueStatus : byte { Done, Duplicate, NotFound, TooManyItems, QueueTooLarge, HostTooLarge, NotOwner, TooFewCopies, Lost }
@@ -19,9 +39,9 @@ readonly record struct QueueCall(
     : IQueueElement<QueueCall>
 {
     /// <summary>Release 0.2.0 knows only the first ones.</summary>
-    const int Fields = 8, AllFields = 12;
+    const int Fields = 8, RestoreFields = 12, AllFields = 15;
 
-    /// <summary>Of a listing.</summary>
+    /// <summary>Of a listing, or where to look for an item whose id does not tell its slot.</summary>
     public QueueSlots Slots { get; init; } = QueueSlots.All;
 
     /// <summary>Of an item that is restored, as are <see cref="Error"/> and <see cref="IsDead"/>.</summary>
@@ -31,20 +51,33 @@ readonly record struct QueueCall(
 
     public bool IsDead { get; init; }
 
+    public JobDetails Details { get; init; } = JobDetails.None;
+
+    /// <summary>Of a <see cref="QueueOperation.List"/>, as is <see cref="Limit"/>. Null for all unfinished items.</summary>
+    public ItemStage? Stage { get; init; }
+
+    public int Limit { get; init; }
+
     public bool AddsItem => Operation is QueueOperation.Enqueue or QueueOperation.Restore;
 
-    /// <summary>The call goes to its owner.</summary>
-    public int Slot => Operation is QueueOperation.ListDead or QueueOperation.ListBacklog
-        ? Slots.First % QueueSlots.Total
-        : QueueSlots.SlotOf(Id);
+    public bool IsWatch => Operation is QueueOperation.Watch or QueueOperation.WatchFinal;
 
-    public int Size => 80 + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length;
+    public bool IsListing =>
+        Operation is QueueOperation.ListDead or QueueOperation.ListBacklog or QueueOperation.List or QueueOperation.Describe;
+
+    /// <summary>Release 0.2.0 would reject or misread it.</summary>
+    public bool NeedsNewHosts => Operation > QueueOperation.DeleteDead || !Details.IsNone;
+
+    /// <summary>The call goes to its owner.</summary>
+    public int Slot => IsListing || Slots != QueueSlots.All ? Slots.First % QueueSlots.Total : Details.SlotOf(Id);
+
+    public int Size => 88 + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length + Details.Size;
 
     public static QueueCall Of(QueueOperation operation, string id, Dot key = default) => new(0, operation, id, key, 0, "", default);
 
     public void Write(ref MessagePackWriter writer)
     {
-        var hasAll = Operation == QueueOperation.Restore || Slots != QueueSlots.All;
+        var hasAll = NeedsNewHosts || Slots != QueueSlots.All;
         writer.WriteArrayHeader(hasAll ? AllFields : Fields);
         writer.Write(Ticket);
         writer.Write((byte)Operation);
@@ -58,17 +91,22 @@ readonly record struct QueueCall(
         writer.Write(Failures);
         writer.Write(Error);
         writer.Write(IsDead);
+        if (Details.IsNone) writer.WriteNil();
+        else Details.Write(ref writer);
+        if (Stage is { } stage) writer.Write((byte)stage);
+        else writer.WriteNil();
+        writer.Write(Limit);
     }
 
     public static QueueCall Read(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueCall));
         var element = new QueueCall(
-            reader.ReadUInt64(), (QueueOperation)Codec.ReadUpTo(ref reader, (ulong)QueueOperation.Restore, "queue.operation"),
+            reader.ReadUInt64(), (QueueOperation)Codec.ReadUpTo(ref reader, (ulong)QueueOperation.RecordTrigger, "queue.operation"),
             Codec.ReadText(ref reader, QueueLimits.IdBytes, "queue.id"), QueueCodec.ReadDot(ref reader),
             QueueCodec.ReadDuration(ref reader), Codec.ReadText(ref reader, QueueLimits.TraceBytes, "queue.trace"),
             QueueCodec.ReadBody(ref reader));
-        if (fields >= AllFields)
+        if (fields >= RestoreFields)
             element = element with
             {
                 Slots = new QueueSlots(reader.ReadUInt64()),
@@ -76,7 +114,14 @@ readonly record struct QueueCall(
                 Error = Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error"),
                 IsDead = reader.ReadBoolean(),
             };
-        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : Fields));
+        if (fields >= AllFields)
+            element = element with
+            {
+                Details = reader.TryReadNil() ? JobDetails.None : JobDetails.Read(ref reader),
+                Stage = reader.TryReadNil() ? null : QueueCodec.ReadStage(ref reader),
+                Limit = QueueCodec.ReadCount(ref reader),
+            };
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : fields >= RestoreFields ? RestoreFields : Fields));
         return element;
     }
 }
@@ -89,12 +134,26 @@ readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, in
 {
     const int Fields = 6;
 
-    /// <summary>Those that a page covers.</summary>
+    /// <summary>Those that a page or a search covers, or an item's slot if its id does not tell it.</summary>
     public QueueSlots Slots { get; init; } = QueueSlots.All;
 
-    public int Size => 60 + Items.Sum(item => item.Size);
+    public QueueReport? Report { get; init; }
+
+    public int Size => 60 + Items.Sum(item => item.Size) + (Report?.Size ?? 0);
 
     public static QueueResult Of(ulong ticket, QueueStatus status) => new(ticket, status, Dot.None, 0, []);
+
+    /// <summary>Why an enqueue was rejected, and what to do.</summary>
+    public string Explain(string queue) => Status == QueueStatus.TooFewCopies
+        ? $"queue {queue}: fewer than {Limit} hosts can store its items (MinCopies). "
+            + "Start more hosts that meet its placement options, and repeat the call with the same id"
+        : $"queue {queue} is full: " + Status switch
+        {
+            QueueStatus.TooManyItems => $"its backlog is at the limit of {Limit} items (MaxBacklog)",
+            QueueStatus.QueueTooLarge =>
+                $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB, which holds until all hosts are upgraded",
+            _ => $"the queues on its host have {QueueLimits.HostBytes >> 20} MiB in memory that cannot go to its disk",
+        } + ". Retry later, run more handlers, or delete dead letters";
 
     /// <summary>With the nearest status that release 0.2.0 can read.</summary>
     public QueueResult ForOldCaller() => Status switch
@@ -106,13 +165,15 @@ readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, in
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields + Slots.Fields);
+        writer.WriteArrayHeader(Fields + (Report is null ? Slots.Fields : 2));
         writer.Write(Ticket);
         writer.Write((byte)Status);
         QueueCodec.WriteDot(ref writer, Key);
         writer.Write(Limit);
         QueueCodec.WriteList(ref writer, Items);
-        Slots.WriteUnlessAll(ref writer);
+        if (Report is null) Slots.WriteUnlessAll(ref writer);
+        else writer.Write(Slots.Bits);
+        Report?.Write(ref writer);
     }
 
     public static QueueResult Read(ref MessagePackReader reader)
@@ -123,6 +184,7 @@ readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, in
             QueueCodec.ReadDot(ref reader), QueueCodec.ReadCount(ref reader), QueueCodec.ReadList<QueueItem>(ref reader))
         {
             Slots = QueueSlots.ReadIfSent(ref reader, ref left),
+            Report = left-- > 0 ? QueueReport.Read(ref reader) : null,
         };
         Codec.SkipRest(ref reader, left);
         return element;

@@ -59,6 +59,17 @@ sealed class KeySet
                     yield return next;
     }
 
+    /// <summary>The smaller keys, greatest first. <see cref="Dot.None"/> stands for the end.</summary>
+    public IEnumerable<Dot> Before(Dot key)
+    {
+        var isEnd = key == Dot.None;
+        if (Count == 0 || (!isEnd && key.CompareTo(firsts.Min) < 0)) yield break;
+        foreach (var first in (isEnd ? firsts : firsts.GetViewBetween(firsts.Min, key)).Reverse())
+            for (var bits = words[first]; bits != 0; bits ^= 1UL << BitOperations.Log2(bits))
+                if (first with { Seq = first.Seq + (ulong)BitOperations.Log2(bits) } is var next && (isEnd || next.CompareTo(key) < 0))
+                    yield return next;
+    }
+
     /// <summary>In order, each at most this long.</summary>
     public IEnumerable<KeyRange> Ranges(ulong maxLength = ulong.MaxValue)
     {

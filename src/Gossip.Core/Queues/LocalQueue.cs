@@ -1,4 +1,3 @@
-using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
@@ -24,14 +23,13 @@ sealed class LocalQueue(string name, QueueHost host)
 
     public bool IsHandedOver => Replica.IsHandedOver && Worker is not { HasReported: false } && !Client.HasWrites;
 
-    public QueueInfo Describe(WallTime now)
+    public QueueInfo Describe()
     {
         if (Replica.Owner is not { Takeover.IsDone: true }) return new QueueInfo(name, Worker is not null, IsOwner: false, 0, 0, 0, 0);
         var store = Replica.Store;
         var count = store.Counts.In(store.Index.Owned);
-        var delayed = count.Delayed - store.Rows.CountDue(now)
-            - store.Index.Waiting.TakeWhile(entry => entry.Due <= now.UnixMilliseconds).Count(entry => entry.Item.Wait > 0);
-        return new QueueInfo(name, Worker is not null, IsOwner: true, count.Waiting - delayed, delayed, count.Running, count.Dead);
+        return new QueueInfo(
+            name, Worker is not null, IsOwner: true, count.Ready + count.Blocked, count.Delayed, count.Running, count.Dead);
     }
 
     public void Place(Turn turn)
@@ -48,7 +46,7 @@ sealed class LocalQueue(string name, QueueHost host)
         Client.Flush(turn);
         Replica.Flush(turn);
         var count = Replica.Store.Counts.In(Replica.Store.Index.Owned);
-        if ((count.Waiting + count.Running, count.Dead) == counted) return;
+        if ((count.Waiting + count.Running, count.Dead) == counted || name == ScheduleQueue.Name) return;
         counted = (count.Waiting + count.Running, count.Dead);
         turn.Signal(new QueueCounted(name, counted.Depth, counted.DeadLetters));
     }

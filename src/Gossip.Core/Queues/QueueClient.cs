@@ -16,13 +16,19 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <summary>Calls beyond this wait here, so that a burst does not overflow the stream to the owner.</summary>
     const int WindowBytes = 1 << 20;
 
-    sealed class Pending(RequestId id, CallQueue request, QueueCall call)
+    /// <summary>Watches are outside the window, so a burst of them is spread out instead: one batch in this time.</summary>
+    static readonly TimeSpan WatchBatchInterval = TimeSpan.FromMilliseconds(50);
+
+    sealed class Pending(RequestId id, Action<Reply, Turn>? then, CallQueue request, QueueCall call)
     {
         public RequestId Id => id;
+
+        /// <summary>Set for a call that the node itself makes.</summary>
+        public Action<Reply, Turn>? Then => then;
         public CallQueue Request => request;
-        public QueueCall Call => call;
-        public bool IsWatch => call.Operation == QueueOperation.Watch;
-        public int Slot { get; } = call.Slot;
+        public QueueCall Call { get; set; } = call;
+        public bool IsWatch { get; } = call.IsWatch;
+        public int Slot { get; set; } = call.Slot;
         public bool IsInWindow { get; set; }
 
         /// <summary>Null until it was sent, and while it is about to be sent again.</summary>
@@ -31,13 +37,13 @@ sealed class QueueClient(string queue, QueueHost host)
 
     readonly Dictionary<ulong, Pending> byTicket = [];
     readonly Dictionary<CallQueue, Pending> byRequest = new(ReferenceEqualityComparer.Instance);
-    readonly Queue<Pending> waiting = [], due = [];
+    readonly Queue<Pending> waiting = [], due = [], dueWatches = [];
     readonly Queue<(Pending Call, Instant At)> deadlines = [];
     readonly ulong idPrefix = host.NewToken();
     QueuePlacement? placement;
     ulong ids;
-    int windowBytes, watches;
-    Instant scanAt, respondedAt, waitedAt;
+    int windowBytes, watches, watchesSent;
+    Instant scanAt, respondedAt, waitedAt, watchBatchAt;
 
     public bool IsIdle => byTicket.Count == 0;
 
@@ -60,22 +66,22 @@ sealed class QueueClient(string queue, QueueHost host)
             if (pending.ResendAt is not null && !kept.Contains(next.OwnerOf(pending.Slot))) Resend(pending);
     }
 
-    public void Call(RequestId id, CallQueue request, Turn turn)
+    public void Call(RequestId id, CallQueue request, Turn turn, Action<Reply, Turn>? then = null)
     {
         var call = request.Call with { Ticket = host.NewToken() };
         if (call is { Operation: QueueOperation.Enqueue, Id.Length: 0 })
             call = call with { Id = string.Create(CultureInfo.InvariantCulture, $"{idPrefix:x16}-{++ids}") };
-        if (call.Operation > QueueOperation.DeleteDead && placement!.HasOldHosts)
-        {
-            turn.Reply(id, new Refused(RefusedBecause.Unavailable, "some hosts run release 0.2.0. Upgrade them first"));
-            return;
-        }
-        var pending = new Pending(id, request, call);
+        var pending = new Pending(id, then, request, call);
         byTicket.Add(call.Ticket, pending);
         byRequest.Add(request, pending);
-        (pending.IsWatch ? due : waiting).Enqueue(pending);
-        if (pending.IsWatch) watches++;
-        else deadlines.Enqueue((pending, turn.Monotonic + Timeout));
+        if (call.NeedsNewHosts && !call.IsWatch && placement!.HasOldHosts)
+        {
+            End(pending, new Refused(RefusedBecause.Unavailable, "some hosts run release 0.2.0. Upgrade them first"), turn);
+            return;
+        }
+        (pending.IsWatch ? dueWatches : waiting).Enqueue(pending);
+        if (!pending.IsWatch) deadlines.Enqueue((pending, turn.Monotonic + Timeout));
+        else if (then is null) watches++;
     }
 
     public void Abandon(CallQueue request, Turn turn)
@@ -88,7 +94,14 @@ sealed class QueueClient(string queue, QueueHost host)
         foreach (var result in results)
         {
             if (!byTicket.TryGetValue(result.Ticket, out var pending)) continue;
-            if (result.Status != QueueStatus.NotOwner)
+            if (result.Status == QueueStatus.NotFound && pending.Call.Slots - result.Slots is { IsEmpty: false } rest)
+            {
+                // An item with a user's key is not where its id points, so the other owners are asked in turn.
+                pending.Call = pending.Call with { Slots = rest };
+                pending.Slot = rest.First;
+                if (pending.ResendAt is not null) Resend(pending);
+            }
+            else if (result.Status != QueueStatus.NotOwner)
             {
                 if (!pending.IsWatch) respondedAt = turn.Monotonic;
                 WaitsSince = null;
@@ -112,6 +125,7 @@ sealed class QueueClient(string queue, QueueHost host)
         {
             waiting.Clear();
             due.Clear();
+            dueWatches.Clear();
             return;
         }
         if (turn.Monotonic >= scanAt)
@@ -131,15 +145,28 @@ sealed class QueueClient(string queue, QueueHost host)
             (next.IsInWindow, windowBytes) = (true, windowBytes + next.Call.Size);
             due.Enqueue(next);
         }
+        AdmitWatches(turn);
         while (due.Count > 0)
         {
             var batch = Array.FindAll(QueueLimits.TakeBatch(due, pending => pending.Call.Size), IsOpen);
             foreach (var pending in batch) pending.ResendAt = turn.Monotonic + (pending.IsWatch ? RenewWatch : host.Resend);
+            if (placement!.HasOldHosts) batch = Array.FindAll(batch, pending => !pending.Call.NeedsNewHosts);
             foreach (var calls in batch.GroupBy(pending => placement!.OwnerOf(pending.Slot).Id))
                 if (calls.Key != NodeId.None) host.Send(calls.Key, new QueueCalls(queue, [.. calls.Select(pending => pending.Call)]), turn);
                 else
                     foreach (var pending in calls.Where(pending => pending.Call.AddsItem)) End(pending, TooFewCopies(pending), turn);
         }
+    }
+
+    void AdmitWatches(Turn turn)
+    {
+        if (turn.Monotonic >= watchBatchAt)
+        {
+            watchBatchAt = turn.Monotonic + WatchBatchInterval;
+            watchesSent = 0;
+        }
+        for (; watchesSent < QueueLimits.BatchCount && dueWatches.TryDequeue(out var watch); watchesSent++) due.Enqueue(watch);
+        if (dueWatches.Count > 0) host.FlushAt(watchBatchAt, turn);
     }
 
     QueueReply TooFewCopies(Pending pending) =>
@@ -176,15 +203,16 @@ sealed class QueueClient(string queue, QueueHost host)
     void Resend(Pending pending)
     {
         pending.ResendAt = null;
-        due.Enqueue(pending);
+        (pending.IsWatch ? dueWatches : due).Enqueue(pending);
     }
 
     void End(Pending pending, Reply reply, Turn turn)
     {
         byTicket.Remove(pending.Call.Ticket);
         byRequest.Remove(pending.Request);
-        if (pending.IsWatch) watches--;
+        if (pending is { IsWatch: true, Then: null }) watches--;
         if (pending.IsInWindow) windowBytes -= pending.Call.Size;
-        turn.Reply(pending.Id, reply);
+        if (pending.Then is { } then) then(reply, turn);
+        else turn.Reply(pending.Id, reply);
     }
 }

@@ -49,8 +49,23 @@ static class QueueCodec
 
     public static int ReadCount(ref MessagePackReader reader) => (int)Codec.ReadUpTo(ref reader, int.MaxValue, "queue.count");
 
+    /// <summary>Unix milliseconds, which may come from a wrong clock.</summary>
+    public static long ReadTime(ref MessagePackReader reader) =>
+        Math.Clamp(reader.ReadInt64(), 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
+
+    public static string ReadError(ref MessagePackReader reader) => Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error");
+
+    public static ItemStage ReadStage(ref MessagePackReader reader) =>
+        (ItemStage)Codec.ReadUpTo(ref reader, (ulong)ItemStage.Cancelled, "queue.stage");
+
+    public static int ReadPriority(ref MessagePackReader reader) =>
+        Math.Clamp(reader.ReadInt32(), -QueueLimits.MaxPriority, QueueLimits.MaxPriority);
+
     /// <summary>A copy, because a message's bytes are reused after the turn.</summary>
     public static byte[] ReadBody(ref MessagePackReader reader) => WireBytes.Read(ref reader, QueueLimits.BodyBytes).ToArray();
+
+    /// <summary>The clock is read in whole milliseconds, and an item must not start early.</summary>
+    public static long WaitFor(long delay) => delay == 0 ? 0 : Math.Min(delay + 1, MaxDuration);
 
     public static long Milliseconds(TimeSpan duration) => Math.Clamp((long)Math.Ceiling(duration.TotalMilliseconds), 0, MaxDuration);
 }

@@ -1,23 +1,30 @@
 namespace Gossip.Core.Queues;
 
 /// <summary>How many items a queue has in some of its slots.</summary>
-/// <param name="Waiting">Delayed ones included.</param>
 /// <param name="Bytes">Of the unfinished items' payloads.</param>
-readonly record struct QueueCount(int Waiting, int Delayed, int Running, int Dead, int Finished, long Bytes)
+readonly record struct QueueCount(int Ready, int Delayed, int Blocked, int Running, int Succeeded, int Dead, int Cancelled, long Bytes)
 {
+    public int Waiting => Ready + Delayed + Blocked;
+
     public int Backlog => Waiting + Running + Dead;
 
-    public static QueueCount Of(QueueItem item) => item.State switch
+    public int[] ByStage() => [Ready, Delayed, Blocked, Running, Succeeded, Dead, Cancelled];
+
+    public static QueueCount Of(in ItemFacts item) => item.Stage switch
     {
-        ItemState.Waiting => new(1, item.Wait > 0 ? 1 : 0, 0, 0, 0, item.Body.Length),
-        ItemState.Running => new(0, 0, 1, 0, 0, item.Body.Length),
-        ItemState.Dead => new(0, 0, 0, 1, 0, item.Body.Length),
-        _ => new(0, 0, 0, 0, 1, 0),
+        ItemStage.Ready => new() { Ready = 1, Bytes = item.Bytes },
+        ItemStage.Delayed => new() { Delayed = 1, Bytes = item.Bytes },
+        ItemStage.Blocked => new() { Blocked = 1, Bytes = item.Bytes },
+        ItemStage.Running => new() { Running = 1, Bytes = item.Bytes },
+        ItemStage.Failed => new() { Dead = 1, Bytes = item.Bytes },
+        ItemStage.Succeeded => new() { Succeeded = 1 },
+        _ => new() { Cancelled = 1 },
     };
 
     public QueueCount Plus(in QueueCount other, int sign = 1) => new(
-        Waiting + (sign * other.Waiting), Delayed + (sign * other.Delayed), Running + (sign * other.Running), Dead + (sign * other.Dead),
-        Finished + (sign * other.Finished), Bytes + (sign * other.Bytes));
+        Ready + (sign * other.Ready), Delayed + (sign * other.Delayed), Blocked + (sign * other.Blocked), Running + (sign * other.Running),
+        Succeeded + (sign * other.Succeeded), Dead + (sign * other.Dead), Cancelled + (sign * other.Cancelled),
+        Bytes + (sign * other.Bytes));
 }
 
 /// <summary>The counts of one host's copy of a queue, in memory and on disk together.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -6,17 +7,24 @@ namespace Gossip.Core.Queues;
 /// <summary>Gives due items to the hosts with free slots, applies their reports, and takes items back from lost hosts.</summary>
 sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
 {
+    public const string SetAside = "QueueItemSetAside";
+
     /// <summary>For a live member that no longer pulls, such as one that restarted without the handler.</summary>
     static readonly TimeSpan WorkerTimeout = TimeSpan.FromSeconds(10);
 
     readonly QueueStore store = replica.Store;
     readonly List<WorkerSession> sessions = [];
+    readonly ReadyItems ready = new(host, replica.Store);
+    readonly StartPacer pacer = new();
     bool hasWaiting;
     int next;
     Instant checkAt;
 
     /// <summary>From the last pull.</summary>
-    public QueuePolicy Policy { get; private set; } = QueuePolicy.Default;
+    public QueuePolicy Policy { get; private set; } = queue == ScheduleQueue.Name ? ScheduleQueue.Policy : QueuePolicy.Default;
+
+    /// <summary>In Unix milliseconds, while the rate limit holds an item back.</summary>
+    public long? RateLimitedUntil { get; private set; }
 
     public bool IsIdle => sessions.Count == 0;
 
@@ -34,61 +42,113 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     public void Resume(Turn turn)
     {
         foreach (var session in sessions) session.HeardAt = turn.Monotonic;
+        pacer.Resume(store.Activity.LastStart);
+    }
+
+    /// <summary>The next owner must not take a grant that was never sent for a crash.</summary>
+    public void Resign(WallTime now)
+    {
+        foreach (var session in sessions) Withdraw(session, now);
     }
 
     public void OnPull(NodeId worker, in QueuePull pull, Turn turn)
     {
         var session = SessionOf(worker, turn);
         (Policy, session.HeardAt) = (pull.Policy, turn.Monotonic);
+        var isKnown = session.OnPull(pull);
         foreach (var report in pull.Reports)
         {
-            Apply(worker, report, turn.Wall);
-            session.Confirm(new QueueRun(report.Key, report.Version), store.Changes);
+            Apply(session, report, turn.Wall);
+            if (report.Outcome != RunOutcome.Progress) session.Confirm(new QueueRun(report.Key, report.Version), store.Changes);
         }
-        if (!session.OnPull(pull) || !pull.IsHeartbeat) return;
-        foreach (var run in pull.Held)
-            if (store.Index.Find(run.Key)?.Item.State == ItemState.Cancelled) session.Cancel(run);
-        if (store.Index.Running.Count == 0) return;
-        HashSet<Dot> held = [.. pull.Held.Select(run => run.Key), .. session.Unseen];
-        TakeBack(item => item.Runner == worker && !held.Contains(item.Key), turn.Wall);
+        if (isKnown && pull.IsHeartbeat) OnHeartbeat(session, pull.Held, turn);
     }
 
-    public void Cancel(QueueItem running) =>
-        sessions.Find(session => session.Worker == running.Runner)?.Cancel(new QueueRun(running.Key, running.Version));
+    public void Cancel(QueueItem running)
+    {
+        if (sessions.Find(session => session.Worker == running.Runner) is not { } session) return;
+        session.Cancel(new QueueRun(running.Key, running.Version));
+        ready.OnStopping(running, running.Runner);
+    }
 
-    public void Assign(Turn turn)
+    public void Assign(QueuePlacement placement, Turn turn)
     {
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
-        var now = turn.Wall;
+        if (sessions.Count > 0) host.FlushAt(checkAt, turn);
+        ready.Advance(turn);
         hasWaiting = false;
-        while (NextWaiting(turn) is { } first)
+        RateLimitedUntil = null;
+        if (placement.IsPaused) return;
+        var maxRunning = ReadLimits();
+        var now = turn.Wall;
+        while (store.Index.Running.Count + ready.Stopping < maxRunning && ready.First(now) is { } item)
         {
-            if (first.Due > now.UnixMilliseconds && first.Item.Wait > 0)
+            RateLimitedUntil = pacer.WaitUntil(now.UnixMilliseconds, sessions.Sum(session => session.ReservedCount));
+            if (RateLimitedUntil is { } until)
             {
-                host.FlushAt(turn.Monotonic + TimeSpan.FromMilliseconds(Math.Min(first.Due - now.UnixMilliseconds, 1000)), turn);
-                break;
+                host.FlushAt(new WallTime(until), turn);
+                return;
             }
             if (NextWithRoom() is not { } session)
             {
                 hasWaiting = store.Index.Owned != QueueSlots.All;
-                break;
+                return;
             }
-            store.Merge(first.Item.To(ItemState.Running, now) with { Runner = session.Worker }, now);
-            session.Grant(first.Item);
+            var isLimited = maxRunning < int.MaxValue;
+            if (placement.HasOldHosts) Grant(item, item.Details, session, isLimited, now);
+            else if (item.Interruptions > 0 && !MayRisk(item, session, now))
+                store.Merge(item.To(ItemState.Waiting, now, 500 + host.Random.Below(1500)), now);
+            else if (ItemCrashRules.IsSuspect(item))
+                Grant(item, item.Details with { Isolation = IsolationStep.Requested }, session, isLimited, now);
+            else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
         }
-        if (sessions.Count > 0) host.FlushAt(checkAt, turn);
     }
 
     public void Send(long safe, Turn turn)
     {
-        foreach (var session in sessions) session.Send(queue, host, safe, hasWaiting, turn);
+        foreach (var session in sessions)
+        {
+            var started = session.GrantStored(safe, store.Index);
+            pacer.OnStarted(started, turn.Wall.UnixMilliseconds);
+            if (started > 0 && RateLimitedUntil is not null) host.FlushSoon(turn);
+            session.Send(queue, host, safe, hasWaiting, turn);
+        }
     }
 
-    /// <summary>Until a peer has confirmed the time, only items without a delay may start.</summary>
-    QueueEntry? NextWaiting(Turn turn)
+    /// <summary>The strictest limits of all workers count, so that they do not flap during a deployment.</summary>
+    /// <returns>How many items may run.</returns>
+    int ReadLimits()
     {
-        store.Rows.LoadEarliest(turn.Wall, onlyReady: turn.Now.IsWallUncertain);
-        return turn.Now.IsWallUncertain ? store.Index.Waiting.FirstOrDefault(entry => entry.Item.Wait == 0) : store.Index.Waiting.Min;
+        var maxRunning = int.MaxValue;
+        QueuePolicy? slowest = null;
+        foreach (var session in sessions)
+        {
+            var policy = session.Policy;
+            if (policy.MaxRunning > 0) maxRunning = Math.Min(maxRunning, policy.MaxRunning);
+            if (policy.Rate > 0 && !(policy.RatePeriod / (double)policy.Rate <= slowest?.RatePeriod / (double?)slowest?.Rate)) slowest = policy;
+        }
+        pacer.Limit(slowest?.Rate ?? 0, slowest?.RatePeriod ?? 0);
+        return maxRunning;
+    }
+
+    /// <summary>Suspects take turns, so that several bad items do not crash all hosts at once.</summary>
+    bool MayRisk(QueueItem item, WorkerSession session, WallTime now) =>
+        !(ItemCrashRules.IsSuspect(item) && store.Index.Running.Any(entry => entry.Item.Details.Isolation != IsolationStep.None))
+        && (sessions.Exists(other => other != session && IsLive(other.Worker))
+            || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now));
+
+    void Grant(QueueItem item, JobDetails details, WorkerSession session, bool isLimited, WallTime now)
+    {
+        item = item.To(ItemState.Running, now) with { Runner = session.Worker, Details = details };
+        store.Merge(item, now);
+        // The next owner must know of a start to keep a key's order or a limit, and to count a crash that takes this owner along.
+        if (isLimited || details.KeyHash != 0 || session.Worker == host.Members.Self || item.Interruptions > 0)
+        {
+            session.Reserve(item, store.Changes);
+            return;
+        }
+        session.Grant(item);
+        pacer.OnStarted(1, now.UnixMilliseconds);
     }
 
     WorkerSession? NextWithRoom()
@@ -101,17 +161,67 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         return null;
     }
 
-    void Apply(NodeId worker, in RunReport report, WallTime now)
+    void OnHeartbeat(WorkerSession session, QueueRun[] runs, Turn turn)
     {
+        var now = turn.Wall;
+        foreach (var run in runs)
+        {
+            if (store.Index.Find(run.Key)?.Item is not { } item) continue;
+            if (item.State == ItemState.Cancelled)
+            {
+                session.Cancel(run);
+                ready.OnStopping(item, session.Worker);
+            }
+            else if (item.Details.Isolation > IsolationStep.Requested
+                && Math.Abs(now.UnixMilliseconds - item.Since.UnixMilliseconds) >= ItemCrashRules.WindowOf(item).TotalMilliseconds)
+                store.Merge(item.Revise(item.Details with { Isolation = IsolationStep.None }), now);
+        }
+        if (store.Index.Running.Count + ready.Stopping == 0) return;
+        HashSet<Dot> held = [.. runs.Select(run => run.Key), .. session.Unseen];
+        ready.OnStoppedAllBut(held, session.Worker);
+        TakeBack(item => item.Runner == session.Worker && !held.Contains(item.Key), session.Boot, turn);
+    }
+
+    void Apply(WorkerSession session, in RunReport report, WallTime now)
+    {
+        if (report.Outcome != RunOutcome.Progress) ready.OnStopped(report.Key, session.Worker);
         if (store.Find(report.Key, now) is not { } entry) return;
         replica.Expedite(entry);
         if (entry.Item is not { IsFinal: false } item) return;
         // A success counts even if the item was taken back meanwhile.
         if (report.Outcome == RunOutcome.Succeeded)
-            store.Merge(item.Finish(ItemState.Succeeded, now, Policy.Retention, report.Result), now);
-        else if (item.Runner != worker || item.Version != report.Version) return;
-        else if (report.Outcome == RunOutcome.Released) store.Merge(item.To(ItemState.Waiting, now), now);
-        else store.Merge(AfterFailure(item with { Error = report.Error }, now), now);
+        {
+            if (item.Runner != session.Worker && sessions.Exists(other => other.Worker == item.Runner)) ready.OnStopping(item, item.Runner);
+            store.Merge(RunRecord.End(item, RunResult.Succeeded, now).Finish(ItemState.Succeeded, now, Policy.Retention, report.Result), now);
+        }
+        else if (item.Runner != session.Worker || item.Version != report.Version) return;
+        else if (report.Outcome == RunOutcome.Isolated)
+        {
+            var step = report.Value == (long)IsolationStep.Alone ? IsolationStep.Alone : IsolationStep.Crowded;
+            Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now) with { Isolation = step }, session, isLimited: false, now);
+        }
+        else store.Merge(After(report, item, now), now);
+    }
+
+    QueueItem After(in RunReport report, QueueItem item, WallTime now)
+    {
+        switch (report.Outcome)
+        {
+            case RunOutcome.Progress:
+                return item.Revise(item.Details with { Percent = (int)Math.Min(report.Value, 100), Message = report.Error });
+            case RunOutcome.Declined:
+                return Unstarted(item, now);
+            case RunOutcome.Released:
+                return RunRecord.End(item, RunResult.Interrupted, now).To(ItemState.Waiting, now);
+            case RunOutcome.Postponed:
+                return ItemCrashRules.Acquit(RunRecord.End(item, RunResult.Postponed, now))
+                    .To(ItemState.Waiting, now, QueueCodec.WaitFor(report.Value));
+            default:
+                item = ItemCrashRules.Acquit(RunRecord.End(item, RunResult.Failed, now, report.Error)) with { Error = report.Error };
+                return report.Outcome == RunOutcome.Failed
+                    ? AfterFailure(item, now)
+                    : item.To(ItemState.Dead, now) with { Failures = item.Failures + 1 };
+        }
     }
 
     QueueItem AfterFailure(QueueItem item, WallTime now)
@@ -135,22 +245,33 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         foreach (var lost in sessions.FindAll(session => !IsLive(session.Worker) || now - session.HeardAt > WorkerTimeout))
         {
             sessions.Remove(lost);
-            TakeBack(item => item.Runner == lost.Worker, turn.Wall);
+            Withdraw(lost, turn.Wall);
+            ready.OnStoppedAllBut([], lost.Worker);
+            TakeBack(item => item.Runner == lost.Worker, liveBoot: 0, turn);
         }
     }
 
-    void TakeBack(Func<QueueItem, bool> isLost, WallTime now)
+    void Withdraw(WorkerSession session, WallTime now)
+    {
+        foreach (var unsent in session.Reserved) store.Merge(Unstarted(unsent, now), now);
+    }
+
+    /// <param name="liveBoot">Of the worker's process, if it is there. What that process lacks, it never got.</param>
+    void TakeBack(Func<QueueItem, bool> isLost, ulong liveBoot, Turn turn)
     {
         foreach (var item in store.Index.Running.Select(entry => entry.Item).Where(isLost).ToArray())
         {
-            var lost = item with { Interruptions = item.Interruptions + 1 };
-            store.Merge(
-                lost.Interruptions < QueueLimits.MaxInterruptions
-                    ? lost.To(ItemState.Waiting, now)
-                    : lost.To(ItemState.Dead, now) with { Error = $"its host was lost during {lost.Interruptions} runs" },
-                now);
+            var hasStarted = item.Details.Isolation != IsolationStep.Requested && (liveBoot == 0 || liveBoot != item.Details.RunnerBoot);
+            var taken = hasStarted ? ItemCrashRules.AfterLoss(item, turn.Wall) : Unstarted(item, turn.Wall);
+            store.Merge(taken, turn.Wall);
+            if (taken.State == ItemState.Dead)
+                turn.Note(new NodeNote(NoteLevel.Warning, SetAside, queue, $"item {item.Id} is a dead letter: {taken.Error}"));
         }
     }
+
+    static QueueItem Unstarted(QueueItem item, WallTime now) => RunRecord.End(item, null, now).To(ItemState.Waiting, now);
+
+    string NameOf(WorkerSession session) => host.Members.Find(session.Worker)?.Name ?? "";
 
     bool IsLive(NodeId node) => host.Members.Find(node) is { IsLive: true };
 

@@ -8,7 +8,7 @@ sealed class QueueEntry(QueueItem item)
 
     public QueueItem Item { get; set; } = item;
 
-    public int Slot { get; } = QueueSlots.SlotOf(item.Id);
+    public int Slot { get; } = item.Slot;
 
     /// <summary>Of its record in the node's log. Null while it is only a cached copy of a row on disk.</summary>
     public string? RecordKey { get; set; }
@@ -19,7 +19,7 @@ sealed class QueueEntry(QueueItem item)
     /// <summary>The store's last change of it.</summary>
     public long ChangedAt { get; set; }
 
-    /// <summary>When the item's wait ends by this host's wall clock, in Unix milliseconds.</summary>
+    /// <summary>When the item's wait ends by this host's wall clock, in Unix milliseconds. A ready item's priority shifts it.</summary>
     public long Due { get; set; }
 
     /// <summary>Another entry with the same id.</summary>

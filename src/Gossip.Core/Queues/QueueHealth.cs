@@ -31,6 +31,8 @@ static class QueueHealth
             problems.Add(new HealthProblem(Unavailable,
                 $"queue {stalled} has confirmed nothing for {MaxWait.TotalSeconds:0} s. "
                 + "Check the hosts' network and disks, or wait until a large backlog has moved"));
+        if (queues.Select(queue => queue.Replica.Owner?.Ticker?.Problem).FirstOrDefault(why => why is not null) is { } failing)
+            problems.Add(new HealthProblem(ScheduleTicker.Failing, failing));
 
         string? Names(Func<LocalQueue, bool> hasProblem) => List(queues.Where(hasProblem).Select(queue => queue.Name));
 

@@ -33,6 +33,15 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public required Func<string, QueueSpec> SpecOf { get; init; }
 
+    public required Func<string, bool> IsPaused { get; init; }
+
+    public ulong Boot => outbox.Boot;
+
+    public Isolation Isolation => field ??= new Isolation(this);
+
+    /// <summary>What <see cref="OwnerCalls"/> has for the clients. A call without an action is to be abandoned.</summary>
+    public Queue<(CallQueue Call, Action<Reply, Turn>? Then)> OwnCalls { get; } = [];
+
     public IItemStore? Items { get; init; }
 
     public ItemPager Pager => field ??= new ItemPager(this);
@@ -92,6 +101,10 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
         var after = at > turn.Monotonic ? at - turn.Monotonic : TimeSpan.Zero;
         turn.Wake(new NodeTimer(NodeTimerKind.QueueDue, Later, (ulong)at.Ticks), after);
     }
+
+    /// <summary>Within a second at the latest, because the wall clock can jump.</summary>
+    public void FlushAt(WallTime at, Turn turn) =>
+        FlushAt(turn.Monotonic + TimeSpan.FromMilliseconds(Math.Min(at.UnixMilliseconds - turn.Wall.UnixMilliseconds, 1000)), turn);
 
     /// <returns>False for a stale timer.</returns>
     public bool OnTimer(NodeTimer timer)

@@ -15,26 +15,29 @@ sealed class QueueIndex
     public QueueSlots Owned { get; private set; }
 
     /// <summary>Only of the owned slots.</summary>
-    public SortedSet<QueueEntry> Waiting { get; } = new(QueueEntry.ByDue);
+    public SortedSet<QueueEntry> Ready { get; } = new(QueueEntry.ByDue);
+
+    /// <summary>Only of the owned slots.</summary>
+    public SortedSet<QueueEntry> Delayed { get; } = new(QueueEntry.ByDue);
 
     /// <summary>Only of the owned slots.</summary>
     public HashSet<QueueEntry> Running { get; } = [];
 
-    /// <summary>Dead letters, and the unfinished items of other owners.</summary>
+    /// <summary>Dead letters, blocked items, and the unfinished items of other owners.</summary>
     public HashSet<QueueEntry> Others { get; } = [];
 
     public SortedSet<QueueEntry> Finished { get; } = new(QueueEntry.ByDue);
 
     public IReadOnlyCollection<QueueEntry> All => byKey.Values;
 
-    public IEnumerable<QueueEntry> Unfinished => Waiting.Concat(Running).Concat(Others);
+    public IEnumerable<QueueEntry> Unfinished => Ready.Concat(Delayed).Concat(Running).Concat(Others);
 
     /// <summary>The memory that the unfinished entries take.</summary>
     public long BacklogBytes { get; private set; }
 
     public long ResultBytes { get; private set; }
 
-    public static int BytesOf(QueueItem item) => EntryBytes + item.Body.Length;
+    public static int BytesOf(QueueItem item) => EntryBytes + item.Body.Length + item.Details.VariableBytes;
 
     public QueueEntry? Find(Dot key) => byKey.GetValueOrDefault(key);
 
@@ -83,6 +86,8 @@ sealed class QueueIndex
         var item = entry.Item;
         // A timestamp from a clock that is ahead must not extend the wait.
         entry.Due = Math.Min(item.Since.UnixMilliseconds, now.UnixMilliseconds) + item.Wait;
+        // One step of priority outweighs any age, so one number orders the ready items, on disk too.
+        if (item.Stage == ItemStage.Ready) entry.Due -= (long)item.Details.Priority << 44;
         SetOf(entry).Add(entry);
         Count(item, 1);
     }
@@ -95,13 +100,14 @@ sealed class QueueIndex
 
     void Count(QueueItem item, int sign)
     {
-        if (item.IsFinal) ResultBytes += sign * item.Body.Length;
+        if (item.IsFinal) ResultBytes += sign * (item.Body.Length + item.Details.VariableBytes);
         else BacklogBytes += sign * BytesOf(item);
     }
 
     ISet<QueueEntry> SetOf(QueueEntry entry) =>
         entry.Item.IsFinal ? Finished
-        : entry.Item.State == ItemState.Dead || !Owned.Has(entry.Slot) ? Others
+        : entry.Item.Stage is ItemStage.Failed or ItemStage.Blocked || !Owned.Has(entry.Slot) ? Others
         : entry.Item.State == ItemState.Running ? Running
-        : Waiting;
+        : entry.Item.Wait > 0 ? Delayed
+        : Ready;
 }

@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Wire;
 using MessagePack;
 
@@ -46,16 +47,37 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     /// <summary>The payload. In a final state, the result or nothing.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
 
+    public JobDetails Details { get; init; } = JobDetails.None;
+
     public bool IsFinal => State >= ItemState.Deleted;
 
+    public bool IsAwaiting => State == ItemState.Waiting && Details.After.Length > 0;
+
+    public int Slot => Details.SlotOf(Id);
+
+    /// <summary>0 unless it is a schedule.</summary>
+    public long EditedAt => Details.Recurrence?.EditedAt ?? 0;
+
+    public ItemStage Stage => State switch
+    {
+        ItemState.Waiting => Details.IsHeld || IsAwaiting ? ItemStage.Blocked : Wait > 0 ? ItemStage.Delayed : ItemStage.Ready,
+        ItemState.Running => ItemStage.Running,
+        ItemState.Dead => ItemStage.Failed,
+        ItemState.Succeeded => ItemStage.Succeeded,
+        _ => ItemStage.Cancelled,
+    };
+
     /// <summary>An upper bound of the encoded size.</summary>
-    public int Size => 112 + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length;
+    public int Size => 112 + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length + Details.Size;
 
     /// <summary>A final state wins over any other. The last fields only break ties between the sides of a partition.</summary>
     public bool Supersedes(QueueItem other) =>
         IsFinal != other.IsFinal ? IsFinal
-        : (Version, (byte)State, Runner.Value, Since.UnixMilliseconds).CompareTo(
-            (other.Version, (byte)other.State, other.Runner.Value, other.Since.UnixMilliseconds)) > 0;
+        : (EditedAt, Version, (byte)State, Runner.Value, Since.UnixMilliseconds, Details.Revision).CompareTo((other.EditedAt,
+            other.Version, (byte)other.State, other.Runner.Value, other.Since.UnixMilliseconds, other.Details.Revision)) > 0;
+
+    /// <summary>A change that leaves the version as it is.</summary>
+    public QueueItem Revise(JobDetails details) => this with { Details = details with { Revision = Details.Revision + 1 } };
 
     /// <summary>The next version.</summary>
     public QueueItem To(ItemState state, WallTime now, long wait = 0) =>
@@ -64,26 +86,39 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     public QueueItem Finish(ItemState state, WallTime now, long retention, ReadOnlyMemory<byte> result = default) =>
         To(state, now, retention) with { Trace = "", Error = "", Body = result };
 
-    public byte[] Encode()
+    /// <param name="body">The payload within the record.</param>
+    public byte[] Encode(out ReadOnlyMemory<byte> body)
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        Write(ref writer);
+        WriteUpToDetails(ref writer);
         writer.Flush();
-        return buffer.Written.ToArray();
+        var bodyEnd = buffer.Written.Length;
+        if (!Details.IsNone) Details.Write(ref writer);
+        writer.Flush();
+        var record = buffer.Written.ToArray();
+        body = record.AsMemory(bodyEnd - Body.Length, Body.Length);
+        return record;
     }
 
     /// <summary>The payload shares the record's memory.</summary>
     public static QueueItem Decode(ReadOnlyMemory<byte> record)
     {
         var reader = new MessagePackReader(record);
-        var item = Read(ref reader);
-        return record.Span.EndsWith(item.Body.Span) ? item with { Body = record[^item.Body.Length..] } : item;
+        return Read(ref reader, sharesBody: true);
     }
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        WriteUpToDetails(ref writer);
+        if (!Details.IsNone) Details.Write(ref writer);
+    }
+
+    public static QueueItem Read(ref MessagePackReader reader) => Read(ref reader, sharesBody: false);
+
+    void WriteUpToDetails(ref MessagePackWriter writer)
+    {
+        writer.WriteArrayHeader(Details.IsNone ? Fields : Fields + 1);
         QueueCodec.WriteDot(ref writer, Key);
         writer.Write(Id);
         writer.Write((byte)State);
@@ -100,7 +135,7 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
         writer.Write(Body.Span); // Last, so that the store can find it in the record.
     }
 
-    public static QueueItem Read(ref MessagePackReader reader)
+    static QueueItem Read(ref MessagePackReader reader, bool sharesBody)
     {
         var fields = Codec.ReadArray(ref reader, Fields, "queue.item");
         var item = new QueueItem(QueueCodec.ReadDot(ref reader), Codec.ReadText(ref reader, QueueLimits.IdBytes, "queue.id"))
@@ -116,9 +151,10 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
             Wait = QueueCodec.ReadDuration(ref reader),
             Trace = Codec.ReadText(ref reader, QueueLimits.TraceBytes, "queue.trace"),
             Error = Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error"),
-            Body = QueueCodec.ReadBody(ref reader),
+            Body = sharesBody ? WireBytes.Read(ref reader, QueueLimits.BodyBytes) : QueueCodec.ReadBody(ref reader),
+            Details = fields > Fields ? JobDetails.Read(ref reader) : JobDetails.None,
         };
-        Codec.SkipRest(ref reader, fields - Fields);
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return item;
     }
 }

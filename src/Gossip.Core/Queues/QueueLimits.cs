@@ -25,6 +25,15 @@ static class QueueLimits
 
     public const int MaxConcurrency = 1024;
 
+    /// <summary>The history of one item or schedule.</summary>
+    public const int KeptRuns = 10, KeptErrorBytes = 500;
+
+    /// <summary>In both directions. Each step counts as 2^44 ms of age, and the sum must fit a long.</summary>
+    public const int MaxPriority = 100_000;
+
+    /// <summary>The jobs that one item waits for. At 290 bytes each, they fit a batch beside its payload.</summary>
+    public const int MaxParents = 1000;
+
     /// <summary>An item whose runs were cut short this often is a dead letter: it may be what crashes the hosts.</summary>
     public const int MaxInterruptions = 10;
 

@@ -27,6 +27,9 @@ static class QueueListing
 {
     const int DeadLettersPerPage = 100;
 
+    /// <summary>What one call of a search reads, so that it holds up the event loop for some milliseconds only.</summary>
+    public const int MaxSearched = 1024;
+
     public static bool IsFull(QueueItem[] page) =>
         page.Length == DeadLettersPerPage || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
 
@@ -42,11 +45,37 @@ static class QueueListing
         var bytes = 0;
         foreach (var key in next)
         {
-            if (store.Peek(key) is not { } item || !result.Slots.Has(QueueSlots.SlotOf(item.Id))) continue;
+            if (store.Peek(key) is not { } item || !result.Slots.Has(item.Slot)) continue;
             page.Add(item);
             if (page.Count == maxItems || (bytes += item.Size) >= QueueLimits.BodyBytes)
                 return result with { Items = [.. page], Key = key };
         }
         return result with { Items = [.. page], Key = next.Length == QueueLimits.BatchCount ? next[^1] : Dot.None };
     }
+
+    /// <summary>Its cost follows the page, not the queue: the keys of each stage are in memory, and ordered by the time of the enqueue.</summary>
+    public static QueueResult Search(in QueueCall call, QueueStore store)
+    {
+        var result = QueueResult.Of(call.Ticket, QueueStatus.Done) with { Slots = call.Slots & store.Index.Owned };
+        var keys = call.Stage is { } stage ? store.KeysIn(stage) : store.Backlog;
+        var next = keys.Before(call.Key).Take(MaxSearched + 1).ToArray();
+        List<QueueItem> page = [];
+        int index = 0, bytes = 0, read = 0;
+        while (index < Math.Min(next.Length, MaxSearched))
+        {
+            if (store.Peek(next[index++]) is not { } item) continue;
+            read += item.Body.Length;
+            if (result.Slots.Has(item.Slot) && Matches(item, call.Id))
+            {
+                page.Add(item with { Body = default, Trace = "" });
+                bytes += page[^1].Size;
+            }
+            if (page.Count >= call.Limit || bytes >= QueueLimits.BodyBytes || read >= 32 * QueueLimits.BodyBytes) break;
+        }
+        return result with { Items = [.. page], Key = index < next.Length ? next[index - 1] : Dot.None };
+    }
+
+    static bool Matches(QueueItem item, string text) =>
+        item.Id.Contains(text, StringComparison.OrdinalIgnoreCase) || item.Error.Contains(text, StringComparison.OrdinalIgnoreCase)
+        || (item.Details.Recurrence?.OrderKey ?? item.Details.OrderKey).Contains(text, StringComparison.OrdinalIgnoreCase);
 }

@@ -16,6 +16,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     readonly QueueStore store = replica.Store;
     readonly QueueDispatcher dispatcher = new(queue, host, replica);
     readonly QueueWatches watches = new(host, replica);
+    readonly OwnerCalls ownCalls = new(host);
     readonly Queue<Action<Turn>> deferred = [];
     readonly Queue<(long Change, NodeId Caller, QueueResult Result, bool NeedsCopies)> responses = [];
 
@@ -26,6 +27,14 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
 
     public QueueTakeover Takeover { get; } = new(queue, host, replica.Store.Index.Owned);
 
+    /// <summary>In place of the dispatcher, if the items are schedules.</summary>
+    public ScheduleTicker? Ticker => queue == ScheduleQueue.Name ? field ??= new ScheduleTicker(host, store, ownCalls) : null;
+
+    /// <inheritdoc cref="QueueDispatcher.RateLimitedUntil"/>
+    public long? RateLimitedUntil => dispatcher.RateLimitedUntil;
+
+    JobDependencies Dependencies => field ??= new JobDependencies(host, store, ownCalls, () => dispatcher.Policy.Retention);
+
     /// <summary>The last change that a response waits for.</summary>
     public long Needed => Math.Max(responses.Count > 0 ? lastResponse : -1, dispatcher.Needed);
 
@@ -35,6 +44,12 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     public bool IsIdle => deferred.Count + responses.Count == 0 && watches.IsEmpty && dispatcher.IsIdle;
 
     public void Place(QueuePlacement next, Turn turn) => Takeover.Place(placement = next, turn);
+
+    public void Resign(WallTime now)
+    {
+        dispatcher.Resign(now);
+        ownCalls.AbandonAll();
+    }
 
     public void OnCalls(NodeId caller, QueueCall[] calls, Turn turn)
     {
@@ -52,6 +67,8 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     public void OnChanged(QueueItem item)
     {
         foreach (var (caller, result) in watches.End(item)) Respond(caller, result);
+        Ticker?.OnChanged(item);
+        if (Takeover.IsDone) Dependencies.OnChanged(item);
     }
 
     public void Decide(Turn turn)
@@ -61,9 +78,11 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             Takeover.Flush(replica.Tenure, turn);
             if (!Takeover.IsDone) return;
             dispatcher.Resume(turn);
+            Dependencies.Resume();
             while (deferred.TryDequeue(out var message)) message(turn);
         }
-        dispatcher.Assign(turn);
+        if (Ticker is { } ticker) ticker.Tick(turn);
+        else dispatcher.Assign(placement, turn);
         watches.Sweep(turn);
     }
 
@@ -98,10 +117,15 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         foreach (var call in calls)
         {
-            var result = !store.Index.Owned.Has(call.Slot) ? QueueResult.Of(call.Ticket, QueueStatus.NotOwner) : call.Operation switch
+            var mayAct = store.Index.Owned.Has(call.Slot) && (call.IsListing || Ticker is not { MustWait: true });
+            var result = !mayAct ? QueueResult.Of(call.Ticket, QueueStatus.NotOwner) : call.Operation switch
             {
+                QueueOperation.List => QueueListing.Search(call, store),
+                QueueOperation.Describe => Describe(call, turn.Wall),
+                not QueueOperation.Cancel when Ticker is not null && !call.IsListing => OnSchedule(call, turn.Wall),
                 QueueOperation.Enqueue or QueueOperation.Restore => Enqueue(call, turn.Wall),
-                QueueOperation.Watch => watches.Start(caller, call, turn),
+                QueueOperation.Watch or QueueOperation.WatchFinal => watches.Start(caller, call, turn),
+                QueueOperation.Find => Found(call, store.FindLatest(call.Id, turn.Wall)),
                 QueueOperation.ListDead or QueueOperation.ListBacklog => QueueListing.Page(call, store),
                 _ => Change(call, turn.Wall),
             };
@@ -116,35 +140,85 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         var result = QueueResult.Of(call.Ticket, QueueStatus.Done);
         if (placement.IsShort) return TooFewCopies(result);
-        for (var twin = store.Find(call.Id, now); twin is not null; twin = twin.Twin)
+        foreach (var twin in store.FindOwned(call.Id, now))
         {
             replica.Expedite(twin);
-            if (twin.Item.EnqueuedBy == call.Ticket) return result with { Key = twin.Item.Key };
+            if (twin.Item.EnqueuedBy == call.Ticket) return Locate(result, twin.Item);
             if (twin.Item.State is ItemState.Cancelled or ItemState.Deleted) continue;
             if (twin.Item.IsFinal && twin.Due <= now.UnixMilliseconds) continue;
-            result = result with { Status = QueueStatus.Duplicate, Key = twin.Item.Key };
+            result = Locate(result with { Status = QueueStatus.Duplicate }, twin.Item);
         }
         if (result.Status == QueueStatus.Duplicate) return result;
         if (CheckLimits(call) is { } full) return full;
-        var shard = call.Slot % placement.Shards.Length;
-        var key = lastKeys.TryGetValue(shard, out var last) ? last with { Seq = last.Seq + 1 } : new Dot(new WriterId(host.NewToken()), 1);
-        lastKeys[shard] = key;
-        // The clock is read in whole milliseconds, and an item must not start early.
-        var wait = call.Delay == 0 ? 0 : Math.Min(call.Delay + 1, QueueCodec.MaxDuration);
-        store.Merge(
-            new QueueItem(key, call.Id)
-            {
-                State = call.IsDead ? ItemState.Dead : ItemState.Waiting,
-                EnqueuedBy = call.Ticket,
-                Failures = call.Failures,
-                Since = now,
-                Wait = wait,
-                Trace = call.Trace,
-                Error = call.Error,
-                Body = call.Body,
-            },
-            now);
-        return result with { Key = key };
+        var item = new QueueItem(NewKey(call.Slot, now), call.Id)
+        {
+            State = call.IsDead ? ItemState.Dead : ItemState.Waiting,
+            EnqueuedBy = call.Ticket,
+            Failures = call.Failures,
+            Since = now,
+            Wait = QueueCodec.WaitFor(call.Delay),
+            Trace = call.Trace,
+            Error = call.Error,
+            Body = call.Body,
+            Details = placement.HasOldHosts && call.Details.IsNone ? JobDetails.None : Admit(call.Details, now.UnixMilliseconds),
+        };
+        store.Merge(item, now);
+        return Locate(result, item);
+
+        static QueueResult Locate(in QueueResult result, QueueItem item) =>
+            result with { Key = item.Key, Slots = item.Details.KeyHash == 0 ? QueueSlots.All : QueueSlots.Of(item.Slot) };
+    }
+
+    /// <summary>Puts an item behind the others of its key. The time in its sequence orders the two sides of a partition.</summary>
+    JobDetails Admit(JobDetails given, long now)
+    {
+        var last = store.Order.LastSequence(given.KeyHash);
+        return given with
+        {
+            EnqueuedAt = given.EnqueuedAt == 0 ? now : given.EnqueuedAt,
+            IsHeld = last is not null,
+            Sequence = given.KeyHash == 0 || given.Sequence != 0 ? given.Sequence : Math.Max(now << 10, (last ?? 0) + 1),
+        };
+    }
+
+    /// <summary>An owner's first key begins with the time, so keys sort by age. Its 50 random bits keep it from another owner's.</summary>
+    Dot NewKey(int slot, WallTime now)
+    {
+        var shard = slot % placement.Shards.Length;
+        if (lastKeys.TryGetValue(shard, out var last)) return lastKeys[shard] = last with { Seq = last.Seq + 1 };
+        var random = host.NewToken();
+        return lastKeys[shard] = new Dot(new WriterId(((ulong)now.UnixMilliseconds << 21) | (random & 0x1FFFFF)), (random >> 34 << 32) + 1);
+    }
+
+    QueueResult OnSchedule(in QueueCall call, WallTime now)
+    {
+        var entry = ScheduleQueue.Latest(call.Id, store, now);
+        if (entry is { Item: { IsFinal: false, Details.Recurrence: not null } item })
+        {
+            if (call is { Operation: QueueOperation.RecordTrigger, Details.After: [var job] }) Ticker!.OnTriggered(item, job, now);
+            else if (ScheduleEdits.Apply(call, item, now) is { } edited) store.Merge(edited, now);
+            return Found(call, entry);
+        }
+        if (call is not { Operation: QueueOperation.SetSchedule or QueueOperation.Restore, Details.Recurrence: not null })
+            return Found(call, null);
+        if (CheckLimits(call) is { } full) return full;
+        var key = NewKey(call.Slot, now);
+        store.Merge(ScheduleEdits.Create(call, key, entry?.Item, now), now);
+        return Found(call, store.Index.Find(key));
+    }
+
+    QueueResult Found(in QueueCall call, QueueEntry? entry)
+    {
+        if (entry is null) return QueueResult.Of(call.Ticket, QueueStatus.NotFound) with { Slots = store.Index.Owned };
+        replica.Expedite(entry);
+        return new QueueResult(call.Ticket, QueueStatus.Done, entry.Item.Key, 0, [entry.Item]);
+    }
+
+    QueueResult Describe(in QueueCall call, WallTime now)
+    {
+        var slots = call.Slots & store.Index.Owned;
+        var report = new QueueReport(placement.IsPaused, store.Counts.In(slots).ByStage(), store.Activity.In(slots, now));
+        return QueueResult.Of(call.Ticket, QueueStatus.Done) with { Slots = slots, Report = report };
     }
 
     QueueResult? CheckLimits(in QueueCall call)
@@ -167,22 +241,25 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     /// <summary>Cancels, retries or deletes the items with an id, or only the one with the call's key if it has one.</summary>
     QueueResult Change(in QueueCall call, WallTime now)
     {
-        var first = store.Find(call.Id, now);
+        var twins = store.FindOwned(call.Id, now).ToArray();
         // A repeated call must not hit an item that was enqueued with the same id since.
-        for (var twin = first; twin is not null; twin = twin.Twin)
+        foreach (var twin in twins)
         {
             replica.Expedite(twin);
             if (twin.Item.ChangedBy == call.Ticket) return QueueResult.Of(call.Ticket, QueueStatus.Done);
         }
         var (isDone, retention) = (false, dispatcher.Policy.Retention);
-        for (var twin = first; twin is not null; twin = twin.Twin)
+        foreach (var twin in twins)
         {
             var item = twin.Item;
             if (call.Key != Dot.None && call.Key != item.Key) continue;
             var next = (call.Operation, item.State) switch
             {
-                (QueueOperation.Cancel, ItemState.Waiting or ItemState.Running) => item.Finish(ItemState.Cancelled, now, retention),
-                (QueueOperation.RetryDead, ItemState.Dead) => item.To(ItemState.Waiting, now) with { Failures = 0, Interruptions = 0 },
+                (QueueOperation.Cancel, ItemState.Waiting or ItemState.Running) =>
+                    RunRecord.End(item, RunResult.Interrupted, now).Finish(ItemState.Cancelled, now, retention),
+                (QueueOperation.RetryDead or QueueOperation.Retry, ItemState.Dead) =>
+                    ItemCrashRules.Acquit(item).To(ItemState.Waiting, now) with { Failures = 0 },
+                (QueueOperation.Retry, _) when item.Stage == ItemStage.Delayed => item.To(ItemState.Waiting, now),
                 (QueueOperation.DeleteDead, ItemState.Dead) => item.Finish(ItemState.Deleted, now, retention),
                 _ => null,
             };
@@ -191,6 +268,6 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             store.Merge(next with { ChangedBy = call.Ticket }, now);
             if (next.IsFinal && item.State == ItemState.Running) dispatcher.Cancel(item);
         }
-        return QueueResult.Of(call.Ticket, isDone ? QueueStatus.Done : QueueStatus.NotFound);
+        return isDone ? QueueResult.Of(call.Ticket, QueueStatus.Done) : Found(call, null);
     }
 }

@@ -16,6 +16,8 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     const int MaxNearby = 8, MaxNearbyOfShards = 256;
     const ulong OverQuota = 1UL << 63;
 
+    public bool IsPaused { get; init; }
+
     public bool IsShort => Shards[0].Length < Spec.MinCopies;
 
     public IEnumerable<QueuePeer> Homes => Shards.SelectMany(homes => homes).Distinct();
@@ -31,7 +33,8 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     public static QueuePlacement Of(string queue, QueueHost host)
     {
         var spec = host.SpecOf(queue);
-        var bids = host.Auction.Candidates(queue, spec.Rules, Protocol.Queues, host.IsStopping);
+        var bids = host.Auction.Candidates(
+            queue, spec.Rules, queue == ScheduleQueue.Name ? Protocol.Jobs : Protocol.Queues, host.IsStopping);
         var hasOldHosts = bids.Exists(bid => !bid.Member.Supports(Protocol.Groups));
         if (hasOldHosts)
         {
@@ -45,7 +48,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         }
         var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
-        return new QueuePlacement(spec, Assign(spec, eligible), [.. nearby], [.. bids], hasOldHosts);
+        return new QueuePlacement(spec, Assign(spec, eligible), [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
 
         IEnumerable<NodeId> Nearest(List<CopyCandidate> some, int count) =>
             some.OrderBy(bid => bid.Rank).Select(bid => bid.Member.Id).Where(node => node != host.Members.Self).Take(count);

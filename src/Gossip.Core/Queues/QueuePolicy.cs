@@ -6,9 +6,19 @@ namespace Gossip.Core.Queues;
 /// <summary>What a handler's host has declared for its queue. The owner learns it from the pulls. Durations are milliseconds.</summary>
 sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, int MaxBacklog, long Retention)
 {
-    const int Fields = 5;
+    const int Fields = 5, AllFields = 8;
 
     public static QueuePolicy Default { get; } = new(5, 1000, 300_000, QueueLimits.DefaultBacklog, 3_600_000);
+
+    /// <summary>Items that may run at a time in the whole cluster; 0 for no limit.</summary>
+    public int MaxRunning { get; init; }
+
+    /// <summary>Items that may start in the whole cluster within <see cref="RatePeriod"/>; 0 for no limit.</summary>
+    public int Rate { get; init; }
+
+    public long RatePeriod { get; init; }
+
+    public bool HasLimits => MaxRunning > 0 || Rate > 0;
 
     /// <summary>Doubles with each failure. The jitter adds up to a quarter, so that items that failed together spread out.</summary>
     /// <param name="jitter">From 0 to 1.</param>
@@ -17,12 +27,16 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(HasLimits ? AllFields : Fields);
         writer.Write(MaxAttempts);
         writer.Write(RetryDelay);
         writer.Write(MaxRetryDelay);
         writer.Write(MaxBacklog);
         writer.Write(Retention);
+        if (!HasLimits) return;
+        writer.Write(MaxRunning);
+        writer.Write(Rate);
+        writer.Write(RatePeriod);
     }
 
     public static QueuePolicy Read(ref MessagePackReader reader)
@@ -31,7 +45,14 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
         var policy = new QueuePolicy(
             QueueCodec.ReadCount(ref reader), QueueCodec.ReadDuration(ref reader), QueueCodec.ReadDuration(ref reader),
             QueueCodec.ReadCount(ref reader), QueueCodec.ReadDuration(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields >= AllFields)
+            policy = policy with
+            {
+                MaxRunning = QueueCodec.ReadCount(ref reader),
+                Rate = QueueCodec.ReadCount(ref reader),
+                RatePeriod = QueueCodec.ReadDuration(ref reader),
+            };
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : Fields));
         return policy;
     }
 }

@@ -63,7 +63,9 @@ sealed class QueueReplica
         if (owned != Store.Index.Owned)
         {
             // Callers and workers repeat what the former owner has not responded to.
+            Owner?.Resign(turn.Wall);
             Store.Index.Own(owned);
+            Store.Order.Own(owned);
             Store.Rows.ForgetOrder();
             Owner = owned.IsEmpty ? null : new QueueOwner(queue, host, this);
         }

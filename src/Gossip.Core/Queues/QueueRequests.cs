@@ -6,7 +6,7 @@ namespace Gossip.Core.Queues;
 /// <summary>This host has a handler for the queue. Items arrive as <see cref="RunItem"/>.</summary>
 sealed record ServeQueue(string Queue, int Concurrency, QueuePolicy Policy) : DisklessRequest;
 
-/// <summary>A run has ended. The report's version is filled in by the node.</summary>
+/// <summary>A run has ended, or reports progress. The report's version is filled in by the node.</summary>
 sealed record EndRun(string Queue, RunReport Report) : DisklessRequest;
 
 /// <summary>Answered by <see cref="QueueReply"/>. The node fills in the ticket, and an empty id of a new item.</summary>

@@ -18,7 +18,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     static readonly Type[] requests =
     [
         typeof(ServeQueue), typeof(EndRun), typeof(CallQueue), typeof(AbandonCall), typeof(HandOverQueues), typeof(CountItemsLeft),
-        typeof(ServeWaitingCallers), typeof(ItemsWritten),
+        typeof(ServeWaitingCallers), typeof(ItemsWritten), typeof(BeginIsolation), typeof(EndIsolation),
     ];
 
     readonly QueueHost host;
@@ -35,7 +35,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         {
             PartitionGrace = config.Timings.PartitionGrace,
             Auction = auction,
-            SpecOf = queue => QueueSpec.Of(queue, objects),
+            SpecOf = queue => queue == ScheduleQueue.Name ? ScheduleQueue.Spec : QueueSpec.Of(queue, objects),
+            IsPaused = queue => QueuePause.Of(queue, objects),
             Items = items,
             MemoryBytes = config.QueueMemory,
         };
@@ -54,7 +55,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     /// <summary>The earliest time after <paramref name="now"/> at which a waiting item on this host becomes due.</summary>
     public WallTime? NextDue(WallTime now) => queues.Values
-        .Select(queue => queue.Replica.Store.Index.Waiting.FirstOrDefault(entry => entry.Due > now.UnixMilliseconds)?.Due)
+        .Select(queue => queue.Replica.Store.Index.Delayed.FirstOrDefault(entry => entry.Due > now.UnixMilliseconds)?.Due)
+        .Concat(queues.Values.Select(queue => queue.Replica.Owner?.RateLimitedUntil))
         .Min() is { } due ? new WallTime(due) : null;
 
     public QueueStore? StoreOf(string queue) => queues.GetValueOrDefault(queue)?.Replica.Store;
@@ -62,16 +64,15 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     public QueuePlacement PlacementOf(string queue) => QueuePlacement.Of(queue, host);
 
     /// <summary>The queues that this host has a handler for or items of, by name.</summary>
-    public IEnumerable<QueueInfo> List(WallTime now) => queues.Values
+    public IEnumerable<QueueInfo> List() => queues.Values.Where(queue => queue.Name != ScheduleQueue.Name)
         .Where(queue => queue.Worker is not null || !queue.Replica.Store.IsEmpty || queue.Replica.Owner is { IsIdle: false })
-        .OrderBy(queue => queue.Name, StringComparer.Ordinal).Select(queue => queue.Describe(now));
+        .OrderBy(queue => queue.Name, StringComparer.Ordinal).Select(queue => queue.Describe());
 
     public void Start(Turn turn)
     {
         foreach (var (key, record) in host.Records.Held)
         {
-            if (!key.StartsWith(QueueStore.Prefix, StringComparison.Ordinal)) continue;
-            var name = key[QueueStore.Prefix.Length..Math.Max(QueueStore.Prefix.Length, key.LastIndexOf('/'))];
+            if (QueueStore.QueueOf(key) is not { } name) continue;
             if (!queues.TryGetValue(name, out var queue)) queues[name] = queue = new LocalQueue(name, host);
             try
             {
@@ -118,7 +119,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         if (after.Capacity.IsStopping && !before.Capacity.IsStopping) host.Announce(after.Capacity, turn);
     }
 
-    public void OnConfig(ObjectName config, Turn turn) => hasMoved |= QueueSpec.QueueOf(config) is { } name && queues.ContainsKey(name);
+    public void OnConfig(ObjectName config, Turn turn) =>
+        hasMoved |= (QueueSpec.QueueOf(config) ?? QueuePause.QueueOf(config)) is { } name && queues.ContainsKey(name);
 
     public void OnSettled(Turn turn)
     {
@@ -132,11 +134,13 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     {
         if (host.WasPaused(turn)) RestartTakeovers(turn);
         if (!host.OnTimer(timer)) return;
+        host.Isolation.Flush(turn);
         foreach (var queue in queues.Values)
         {
             queue.Flush(turn);
             if (queue.IsUnused) queues.Remove(queue.Name);
         }
+        MakeOwnCalls(turn);
         host.Pager.Flush(queues.Values, turn);
         if (handovers.Count > 0) FinishHandover(turn);
     }
@@ -156,6 +160,12 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
                 var left = queues.Values.Select(one => one.Replica.CountLeft()).ToArray();
                 turn.Reply(id, new ItemsLeft(left.Sum(one => one.Unsent), left.Sum(one => one.WithoutHost)));
                 return;
+            case BeginIsolation begin:
+                host.Isolation.Begin(begin.Token, Isolation.DefaultDrain, (_, later) => later.Reply(id, QueueAccepted.Instance), turn);
+                return;
+            case EndIsolation end:
+                host.Isolation.End(end.Token, turn);
+                break;
             case ItemsWritten written:
                 host.Pager.OnWritten(written.Error, queues.Values, turn);
                 break;
@@ -244,6 +254,17 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         queues[name] = queue = new LocalQueue(name, host);
         queue.Place(turn);
         return queue;
+    }
+
+    void MakeOwnCalls(Turn turn)
+    {
+        while (host.OwnCalls.TryDequeue(out var own))
+        {
+            var client = Open(own.Call.Queue, turn).Client;
+            if (own.Then is null) client.Abandon(own.Call, turn);
+            else client.Call(default, own.Call, turn, own.Then);
+            host.FlushSoon(turn);
+        }
     }
 
     void RestartTakeovers(Turn turn)

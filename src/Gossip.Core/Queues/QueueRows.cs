@@ -11,7 +11,7 @@ namespace Gossip.Core.Queues;
 /// </summary>
 sealed class QueueRows(string queue, QueueHost host, QueueStore store)
 {
-    static readonly BacklogKind[] Kinds = [BacklogKind.Ready, BacklogKind.Delayed, BacklogKind.Dead];
+    static readonly BacklogKind[] Kinds = Enum.GetValues<BacklogKind>();
 
     static readonly (long, Dot) First = (long.MinValue, Dot.None), Never = (long.MaxValue, Dot.None);
 
@@ -34,10 +34,6 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
     /// <summary>An item could not be read, so the peers must send theirs again.</summary>
     public Action? Damaged { get; set; }
 
-    public static QueueCount CountOf(in ItemHeader row) => row.Kind == BacklogKind.Dead
-        ? new QueueCount(0, 0, 0, 1, 0, row.Bytes)
-        : new QueueCount(1, row.Kind == BacklogKind.Delayed ? 1 : 0, 0, 0, 0, row.Bytes);
-
     /// <summary>After the log's items were loaded.</summary>
     public void Open()
     {
@@ -45,7 +41,7 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
         {
             keys.Add(row.Key);
             if (store.Knows(row.Key)) OnOutdated(row.Key);
-            else store.Count(row.Key, row.Slot, CountOf(row), 1);
+            else store.Count(ItemFacts.Of(row), 1);
         }
     }
 
@@ -83,30 +79,20 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
         foreach (var key in host.Items!.FindKeys(queue, id)) Load(key, now);
     }
 
-    /// <summary>Loads a page of each kind of waiting item whose rows are due before those in memory.</summary>
-    /// <param name="onlyReady">The delayed entries do not count, because none may start.</param>
-    public void LoadEarliest(WallTime now, bool onlyReady)
+    /// <summary>Loads a page of ready or of delayed items, if a row may come before the first such entry in memory.</summary>
+    public void LoadBefore(QueueEntry? first, BacklogKind kind, WallTime now)
     {
-        if (IsEmpty) return;
-        for (var kind = BacklogKind.Ready; kind <= (onlyReady ? BacklogKind.Ready : BacklogKind.Delayed); kind++)
-        {
-            var first = onlyReady ? store.Index.Waiting.FirstOrDefault(entry => entry.Item.Wait == 0) : store.Index.Waiting.Min;
-            if (earliest[(int)kind].CompareTo(first is null ? Never : OrderOf(first)) < 0) LoadPage(kind, now);
-        }
+        if (!IsEmpty && earliest[(int)kind].CompareTo(first is null ? Never : OrderOf(first)) < 0) LoadPage(kind, now);
     }
 
     /// <summary>The owned slots or the due times have changed.</summary>
     public void ForgetOrder() => Array.Fill(earliest, First);
 
-    /// <summary>How many delayed items of the owned slots are due, and only on disk.</summary>
-    public int CountDue(WallTime now) => IsEmpty ? 0
-        : List(BacklogKind.Delayed).TakeWhile(row => row.Due <= now.UnixMilliseconds).Count(IsOwnedAndOnlyOnDisk);
-
     public void Remove(Func<ItemHeader, bool> isUnwanted)
     {
         foreach (var row in Headers().Where(isUnwanted))
         {
-            store.Count(row.Key, row.Slot, CountOf(row), -1);
+            store.Count(ItemFacts.Of(row), -1);
             OnOutdated(row.Key);
         }
     }
@@ -121,10 +107,16 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
     /// <param name="safe">Later changes of owned items may still have to be sent to a new home.</param>
     public IEnumerable<QueueEntry> Evictable(long safe)
     {
-        var (index, bytes) = (store.Index, 0L);
-        var later = index.Waiting.SkipWhile(entry => (bytes += QueueIndex.BytesOf(entry.Item)) <= host.PageBytes).Reverse();
+        var index = store.Index;
+        var later = BeyondFirstPage(index.Delayed).Concat(BeyondFirstPage(index.Ready));
         return index.Others.Where(entry => entry.Item.State != ItemState.Running).OrderByDescending(entry => entry, QueueEntry.ByDue)
             .Concat(later).Where(entry => !entry.IsUnsaved && (entry.ChangedAt <= safe || !index.Owned.Has(entry.Slot)));
+
+        IEnumerable<QueueEntry> BeyondFirstPage(SortedSet<QueueEntry> entries)
+        {
+            var bytes = 0L;
+            return entries.Skip(1).SkipWhile(entry => (bytes += QueueIndex.BytesOf(entry.Item)) <= host.PageBytes).Reverse();
+        }
     }
 
     /// <summary>Drops an entry from memory whose row is up to date.</summary>
@@ -134,7 +126,7 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
         store.Index.Remove(entry);
         if (entry.RecordKey is { } logged) host.Records.Keep(logged, default, turn);
         entry.RecordKey = null;
-        if (KindOf(entry.Item) is not BacklogKind.Dead and var kind && store.Index.Owned.Has(entry.Slot)
+        if (KindOf(entry.Item) is <= BacklogKind.Delayed and var kind && store.Index.Owned.Has(entry.Slot)
             && OrderOf(entry).CompareTo(earliest[(int)kind]) < 0)
             earliest[(int)kind] = OrderOf(entry);
     }
@@ -142,7 +134,9 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
     public StoredItem RowOf(QueueEntry entry)
     {
         var (item, kind) = (entry.Item, KindOf(entry.Item));
-        var header = new ItemHeader(item.Key, kind, (byte)entry.Slot, kind == BacklogKind.Dead ? 0 : entry.Due, item.Body.Length);
+        var header = new ItemHeader(
+            item.Key, kind, (byte)entry.Slot, kind <= BacklogKind.Delayed ? entry.Due : 0, item.Body.Length, item.Details.KeyHash,
+            item.Details.Sequence);
         return new StoredItem(queue, header, item.Id, item.Since.UnixMilliseconds, item.Wait, host.Records.Held[entry.RecordKey!]);
     }
 
@@ -179,7 +173,7 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
         readable.UnionWith(store.Backlog);
         store.ForgetRows();
         foreach (var row in Kinds.SelectMany(List).Where(row => readable.Contains(row.Key) && store.Index.Find(row.Key) is null))
-            store.Count(row.Key, row.Slot, CountOf(row), 1);
+            store.Count(ItemFacts.Of(row), 1);
         host.Pager.ReportDamage($"items of queue {queue} cannot be read", turn);
         Damaged?.Invoke();
     }
@@ -207,6 +201,11 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
 
     static (long, Dot) OrderOf(QueueEntry entry) => (entry.Due, entry.Item.Key);
 
-    static BacklogKind KindOf(QueueItem item) =>
-        item.State == ItemState.Dead ? BacklogKind.Dead : item.Wait > 0 ? BacklogKind.Delayed : BacklogKind.Ready;
+    static BacklogKind KindOf(QueueItem item) => item.Stage switch
+    {
+        ItemStage.Failed => BacklogKind.Dead,
+        ItemStage.Blocked => item.IsAwaiting ? BacklogKind.Awaiting : BacklogKind.Held,
+        ItemStage.Delayed => BacklogKind.Delayed,
+        _ => BacklogKind.Ready,
+    };
 }

@@ -5,8 +5,8 @@ using MessagePack;
 namespace Gossip.Core.Queues;
 
 /// <summary>
-/// A set of a queue's 64 slots. An item's id decides its slot for good, and slot s belongs to shard s mod the number of shards. So that
-/// number can change like any other placement.
+/// A set of a queue's 64 slots. An item's id or user's key decides its slot for good, and slot s belongs to shard s mod the number of
+/// shards. So that number can change like any other placement.
 /// </summary>
 readonly record struct QueueSlots(ulong Bits)
 {
@@ -26,6 +26,9 @@ readonly record struct QueueSlots(ulong Bits)
     public static int SlotOf(string id) => (int)(StableHash.Of(id) % Total);
 
     public static QueueSlots Of(int slot) => new(1UL << slot);
+
+    /// <summary>Names an item's slot in a message only if its id does not tell it.</summary>
+    public static QueueSlots UnlessImplied(int slot, string id) => slot == SlotOf(id) ? All : Of(slot);
 
     public static QueueSlots operator |(QueueSlots a, QueueSlots b) => new(a.Bits | b.Bits);
 

@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Turns;
@@ -22,6 +23,7 @@ sealed class QueueStore
     readonly QueueHost host;
     readonly List<QueueEntry> unsaved = [];
     readonly long[] lastChanges = new long[QueueSlots.Total];
+    readonly KeySet[] byStage = [.. Enum.GetValues<ItemStage>().Select(_ => new KeySet())];
     bool areKeysUnsaved;
     Instant expireAt;
 
@@ -40,7 +42,14 @@ sealed class QueueStore
     /// <summary>The keys of the unfinished items, wherever they are.</summary>
     public KeySet Backlog { get; } = new();
 
-    public KeySet Dead { get; } = new();
+    public KeySet Dead => KeysIn(ItemStage.Failed);
+
+    /// <summary>The keys of the items that wait for other jobs.</summary>
+    public KeySet Awaiting { get; } = new();
+
+    public KeyOrder Order { get; } = new();
+
+    public QueueActivityLog Activity { get; } = new();
 
     public ExpiredKeys Expired { get; } = new();
 
@@ -57,6 +66,12 @@ sealed class QueueStore
 
     public bool IsEmpty => !HasItems && Expired.Ranges.Length == 0 && unsaved.Count == 0 && !areKeysUnsaved;
 
+    /// <summary>The queue that one of the node's own records belongs to, or null.</summary>
+    public static string? QueueOf(string recordKey) =>
+        recordKey.StartsWith(ScheduleQueue.RecordPrefix, StringComparison.Ordinal) ? ScheduleQueue.Name
+        : !recordKey.StartsWith(Prefix, StringComparison.Ordinal) ? null
+        : recordKey[Prefix.Length..Math.Max(Prefix.Length, recordKey.LastIndexOf('/'))];
+
     public void Load(string recordKey, ReadOnlyMemory<byte> record, WallTime now)
     {
         if (recordKey == RecordKey(ExpiredName))
@@ -68,6 +83,26 @@ sealed class QueueStore
         var entry = new QueueEntry(QueueItem.Decode(record)) { RecordKey = recordKey };
         Index.Add(entry, now);
         Count(entry.Item, entry.Slot, 1);
+        Activity.Observe([], entry.Item.Details.Runs, entry.Slot, now);
+    }
+
+    public KeySet KeysIn(ItemStage stage) => byStage[(int)stage];
+
+    /// <summary>Of the owned items that are ready, or delayed.</summary>
+    public QueueEntry? First(BacklogKind kind, WallTime now)
+    {
+        var entries = kind == BacklogKind.Ready ? Index.Ready : Index.Delayed;
+        Rows.LoadBefore(entries.Min, kind, now);
+        return entries.Min;
+    }
+
+    /// <summary>The first owned item whose delay is over. If there is none yet, it sets the timer.</summary>
+    public QueueEntry? NextDue(Turn turn)
+    {
+        var first = First(BacklogKind.Delayed, turn.Wall);
+        if (first is null || first.Due <= turn.Wall.UnixMilliseconds) return first;
+        host.FlushAt(new WallTime(first.Due), turn);
+        return null;
     }
 
     public bool Knows(Dot key) => Backlog.Contains(key) || Index.Find(key) is not null || Expired.Contains(key);
@@ -83,6 +118,17 @@ sealed class QueueStore
         Rows.Load(id, now);
         return Index.Find(id);
     }
+
+    /// <summary>The owned entries with the id. Other owners can have some too, with another user's key.</summary>
+    public IEnumerable<QueueEntry> FindOwned(string id, WallTime now)
+    {
+        for (var twin = Find(id, now); twin is not null; twin = twin.Twin)
+            if (Index.Owned.Has(twin.Slot)) yield return twin;
+    }
+
+    /// <summary>The owned entry that a user means by the id: an unfinished one, or else the one that finished last.</summary>
+    public QueueEntry? FindLatest(string id, WallTime now) =>
+        FindOwned(id, now).MaxBy(entry => (!entry.Item.IsFinal, entry.Item.Since.UnixMilliseconds, entry.Item.Key));
 
     public long LastChangeIn(QueueSlots slots) => lastChanges.Where((_, slot) => slots.Has(slot)).DefaultIfEmpty().Max();
 
@@ -103,6 +149,7 @@ sealed class QueueStore
     public void Merge(QueueItem item, WallTime now, NodeId source = default)
     {
         var known = Find(item.Key, now);
+        var knownRuns = known?.Item.Details.Runs ?? [];
         if (known is { } entry)
         {
             if (!item.Supersedes(entry.Item)) return;
@@ -112,6 +159,7 @@ sealed class QueueStore
         else if (Expired.Contains(item.Key)) return;
         else Index.Add(entry = new QueueEntry(item), now);
         Count(item, entry.Slot, 1);
+        Activity.Observe(knownRuns, item.Details.Runs, entry.Slot, now);
         Touch(entry, source, known is null);
     }
 
@@ -144,6 +192,7 @@ sealed class QueueStore
     {
         foreach (var entry in Index.All.Where(entry => !slots.Has(entry.Slot)).ToArray()) Remove(entry);
         Rows.Remove(row => !slots.Has(row.Slot));
+        Activity.KeepOnly(slots);
         if (!slots.IsEmpty) return;
         areKeysUnsaved |= Expired.Ranges.Length > 0;
         Expired.Clear();
@@ -192,11 +241,15 @@ sealed class QueueStore
     }
 
     /// <param name="sign">1 when the item enters the store or this state, and -1 when it leaves.</param>
-    public void Count(Dot key, int slot, in QueueCount count, int sign)
+    public void Count(in ItemFacts item, int sign)
     {
-        Counts.Add(slot, count, sign);
-        if (count.Backlog > 0) _ = sign > 0 ? Backlog.Add(key) : Backlog.Remove(key);
-        if (count.Dead > 0) _ = sign > 0 ? Dead.Add(key) : Dead.Remove(key);
+        Counts.Add(item.Slot, QueueCount.Of(item), sign);
+        Order.Count(item, sign, Index.Owned.Has(item.Slot));
+        Mark(KeysIn(item.Stage), item.Key);
+        if (!item.IsFinal) Mark(Backlog, item.Key);
+        if (item.IsAwaiting) Mark(Awaiting, item.Key);
+
+        void Mark(KeySet keys, Dot key) => _ = sign > 0 ? keys.Add(key) : keys.Remove(key);
     }
 
     /// <summary>Leaves only the entries in memory counted, so that the rows can be counted from scratch.</summary>
@@ -204,11 +257,13 @@ sealed class QueueStore
     {
         Counts.Clear();
         Backlog.Clear();
-        Dead.Clear();
+        Awaiting.Clear();
+        Order.Clear();
+        foreach (var keys in byStage) keys.Clear();
         foreach (var entry in Index.All) Count(entry.Item, entry.Slot, 1);
     }
 
-    void Count(QueueItem item, int slot, int sign) => Count(item.Key, slot, QueueCount.Of(item), sign);
+    void Count(QueueItem item, int slot, int sign) => Count(ItemFacts.Of(item, slot), sign);
 
     void Remove(QueueEntry entry)
     {
@@ -225,13 +280,13 @@ sealed class QueueStore
         entry.IsUnsaved = true;
     }
 
-    string RecordKey(string name) => $"{Prefix}{queue}/{name}";
+    string RecordKey(string name) => queue == ScheduleQueue.Name ? ScheduleQueue.RecordPrefix + name : $"{Prefix}{queue}/{name}";
 
     /// <summary>The record stays in memory for snapshots, so the item uses its bytes and not a second copy.</summary>
     static ReadOnlyMemory<byte> Encode(QueueEntry entry)
     {
-        ReadOnlyMemory<byte> record = entry.Item.Encode();
-        entry.Item = entry.Item with { Body = record[^entry.Item.Body.Length..] };
+        var record = entry.Item.Encode(out var body);
+        entry.Item = entry.Item with { Body = body };
         return record;
     }
 

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -15,11 +16,27 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     /// <summary>The owner limits the bytes that it has granted since the last pull.</summary>
     const int PullAfterBytes = QueueLimits.BodyBytes / 4;
 
+    /// <summary>Each report of progress rewrites its item on all homes.</summary>
+    static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
+
+    sealed class Suspect(QueueItem item)
+    {
+        public QueueItem Item => item;
+
+        /// <summary>When its isolation ends; null while it waits for it.</summary>
+        public Instant? Until { get; set; }
+    }
+
     readonly Dictionary<Dot, (int Version, int Slot)> running = [];
     readonly Dictionary<Dot, (RunReport Report, int Slot)> reports = [];
+    readonly Dictionary<Dot, RunReport> progress = [];
+
+    /// <summary>The items that wait for this host's <see cref="Isolation"/>, or have it.</summary>
+    readonly Dictionary<Dot, Suspect> suspects = [];
     OwnerChannel[] channels = [];
+    bool hasOldHosts;
     int nextChannel = host.Random.Below(QueueSlots.Total);
-    Instant resendAt;
+    Instant resendAt, progressAt;
 
     public bool HasReported => reports.Count == 0;
 
@@ -30,8 +47,12 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
 
     int Free => !TakesItems || reports.Count >= MaxReports ? 0 : Math.Max(0, handler.Concurrency - running.Count);
 
+    /// <summary>An owner of release 0.2.0 would ignore the queue's limits.</summary>
+    int Offered => host.Isolation.IsOn || (hasOldHosts && handler.Policy.HasLimits && !Array.TrueForAll(channels, IsNew)) ? 0 : Free;
+
     public void Place(QueuePlacement placement, Turn turn)
     {
+        hasOldHosts = placement.HasOldHosts;
         var earlier = channels;
         channels =
         [
@@ -64,11 +85,22 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         }
         foreach (var run in grant.Cancelled)
             if (running.ContainsKey(run.Key)) turn.Signal(new CancelRun(handler.Queue, run.Key));
+            else EndIsolation(run.Key, turn);
     }
 
     public void OnEnded(in RunReport report, Turn turn)
     {
-        if (running.Remove(report.Key, out var run)) Report(report with { Version = run.Version }, run.Slot, turn);
+        if (!running.TryGetValue(report.Key, out var run)) return;
+        if (report.Outcome == RunOutcome.Progress)
+        {
+            if (!hasOldHosts) progress[report.Key] = report;
+            return;
+        }
+        SendProgress(report.Key);
+        running.Remove(report.Key);
+        host.Isolation.RunningItems--;
+        EndIsolation(report.Key, turn);
+        Report(report with { Version = run.Version }, run.Slot, turn);
     }
 
     public void Flush(Turn turn)
@@ -82,7 +114,15 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             foreach (var channel in channels) channel.Unsent.Clear();
             foreach (var (report, slot) in reports.Values) ChannelOf(slot)?.Unsent.Enqueue(report);
         }
-        OwnerChannel.Share(channels, Free, ref nextChannel);
+        foreach (var (key, suspect) in suspects)
+            if (suspect.Until <= turn.Monotonic) EndIsolation(key, turn);
+        if (progress.Count > 0 && turn.Monotonic < progressAt) host.FlushAt(progressAt, turn);
+        else if (progress.Count > 0)
+        {
+            progressAt = turn.Monotonic + ProgressInterval;
+            foreach (var key in progress.Keys) SendProgress(key);
+        }
+        OwnerChannel.Share(channels, Offered, ref nextChannel);
         foreach (var channel in channels) Pull(channel, turn);
     }
 
@@ -96,6 +136,11 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             QueueRun[] held = isHeartbeat ? [.. RunsIn(channel.Slots).Take(QueueLimits.BatchCount)] : [];
             var pull = new QueuePull(
                 handler.Queue, channel.Session, channel.Seen, channel.Credit, handler.Policy, batch, isHeartbeat, held);
+            pull = !hasOldHosts || IsNew(channel) ? pull with { Boot = host.Boot } : pull with
+            {
+                Policy = handler.Policy with { MaxRunning = 0, Rate = 0 },
+                Reports = [.. batch.Where(report => report.Outcome != RunOutcome.Progress).Select(report => report.ForOldOwner())],
+            };
             host.Send(channel.Owner.Id, pull with { Slots = channel.Slots }, turn);
             (isHeartbeat, channel.ReportedCredit, channel.GrantedBytes) = (false, channel.Credit, 0);
         }
@@ -104,7 +149,18 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
 
     IEnumerable<QueueRun> RunsIn(QueueSlots slots) =>
         running.Where(run => slots.Has(run.Value.Slot)).Select(run => new QueueRun(run.Key, run.Value.Version))
-            .Concat(reports.Values.Where(one => slots.Has(one.Slot)).Select(one => new QueueRun(one.Report.Key, one.Report.Version)));
+            .Concat(reports.Values.Where(one => slots.Has(one.Slot)).Select(one => new QueueRun(one.Report.Key, one.Report.Version)))
+            .Concat(suspects.Values.Where(one => one.Until is null && slots.Has(one.Item.Slot))
+                .Select(one => new QueueRun(one.Item.Key, one.Item.Version)));
+
+    bool IsNew(OwnerChannel channel) => host.Members.Find(channel.Owner.Id)?.Supports(Protocol.Jobs) == true;
+
+    void SendProgress(Dot key)
+    {
+        if (!progress.Remove(key, out var report)) return;
+        var (version, slot) = running[key];
+        ChannelOf(slot)?.Unsent.Enqueue(report with { Version = version });
+    }
 
     OwnerChannel? ChannelOf(int slot)
     {
@@ -115,16 +171,47 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
 
     void Take(QueueItem item, Turn turn)
     {
-        var slot = QueueSlots.SlotOf(item.Id);
+        var slot = item.Slot;
         // An owner that took this host for dead can grant an item that is still here.
         if (running.ContainsKey(item.Key)) running[item.Key] = (item.Version, slot);
         else if (reports.Remove(item.Key, out var sent) && sent.Report.Outcome == RunOutcome.Succeeded) Report(sent.Report, slot, turn);
-        else if (Free == 0) Report(new RunReport(item.Key, item.Version, RunOutcome.Released, "", default), slot, turn);
-        else
+        else if (item.Details.Isolation == IsolationStep.Requested && Free > 0) BeginIsolation(item, turn);
+        else if (MayStart(item))
         {
+            if (suspects.TryGetValue(item.Key, out var suspect)) suspect.Until = turn.Monotonic + ItemCrashRules.WindowOf(item);
             running.Add(item.Key, (item.Version, slot));
+            host.Isolation.RunningItems++;
             turn.Signal(new RunItem(handler.Queue, item));
         }
+        else
+        {
+            EndIsolation(item.Key, turn);
+            Report(new RunReport(item.Key, item.Version, RunOutcome.Declined, "", default), slot, turn);
+        }
+    }
+
+    bool MayStart(QueueItem item) => item.Details.Isolation == IsolationStep.None
+        ? Offered > 0
+        : Free > 0 && suspects.GetValueOrDefault(item.Key)?.Until is not null;
+
+    /// <summary>The suspect starts only once its owner has stored that it is alone, so that a crash is put down to it.</summary>
+    void BeginIsolation(QueueItem item, Turn turn)
+    {
+        EndIsolation(item.Key, turn);
+        var suspect = suspects[item.Key] = new Suspect(item);
+        host.Isolation.Begin(suspect, ItemCrashRules.WindowOf(item), OnIsolated, turn);
+
+        void OnIsolated(IsolationStep step, Turn later)
+        {
+            if (step == IsolationStep.None) return;
+            suspect.Until = later.Monotonic + Isolation.DefaultDrain; // In case the second grant never comes.
+            Report(new RunReport(item.Key, item.Version, RunOutcome.Isolated, "", default) { Value = (long)step }, item.Slot, later);
+        }
+    }
+
+    void EndIsolation(Dot key, Turn turn)
+    {
+        if (suspects.Remove(key, out var suspect)) host.Isolation.End(suspect, turn);
     }
 
     void Report(in RunReport report, int slot, Turn turn)

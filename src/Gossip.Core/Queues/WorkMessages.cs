@@ -33,6 +33,17 @@ enum RunOutcome : byte
 
     /// <summary>The host gives the item back, and no attempt is counted.</summary>
     Released,
+
+    /// <summary>Given back without a start.</summary>
+    Declined,
+    Postponed,
+    FailedForGood,
+
+    /// <summary>The host is ready for a suspect, which the owner then grants again.</summary>
+    Isolated,
+
+    /// <summary>The run goes on. Such a report is neither confirmed nor repeated.</summary>
+    Progress,
 }
 
 /// <summary>How a run ended.</summary>
@@ -41,16 +52,29 @@ readonly record struct RunReport(Dot Key, int Version, RunOutcome Outcome, strin
 {
     const int Fields = 6;
 
+    /// <summary>By the outcome: a delay in milliseconds, an <see cref="IsolationStep"/>, or a percentage.</summary>
+    public long Value { get; init; }
+
     public int Size => 48 + (3 * Error.Length) + Result.Length;
+
+    /// <summary>With the nearest outcome that release 0.2.0 can read.</summary>
+    public RunReport ForOldOwner() => Outcome switch
+    {
+        <= RunOutcome.Released => this,
+        RunOutcome.Postponed => this with { Outcome = RunOutcome.Failed, Error = "postponed, which release 0.2.0 cannot do", Value = 0 },
+        RunOutcome.FailedForGood => this with { Outcome = RunOutcome.Failed },
+        _ => this with { Outcome = RunOutcome.Released, Value = 0 },
+    };
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Value == 0 ? Fields : Fields + 1);
         QueueCodec.WriteDot(ref writer, Key);
         writer.Write(Version);
         writer.Write((byte)Outcome);
         writer.Write(Error);
         writer.Write(Result.Span);
+        if (Value != 0) writer.Write(Value);
     }
 
     public static RunReport Read(ref MessagePackReader reader)
@@ -58,9 +82,12 @@ readonly record struct RunReport(Dot Key, int Version, RunOutcome Outcome, strin
         var fields = Codec.ReadArray(ref reader, Fields, nameof(RunReport));
         var element = new RunReport(
             QueueCodec.ReadDot(ref reader), QueueCodec.ReadCount(ref reader),
-            (RunOutcome)Codec.ReadUpTo(ref reader, (ulong)RunOutcome.Released, "queue.outcome"),
-            Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error"), QueueCodec.ReadBody(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+            (RunOutcome)Codec.ReadUpTo(ref reader, (ulong)RunOutcome.Progress, "queue.outcome"),
+            Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error"), QueueCodec.ReadBody(ref reader))
+        {
+            Value = fields > Fields ? QueueCodec.ReadDuration(ref reader) : 0,
+        };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return element;
     }
 }
@@ -78,11 +105,14 @@ readonly record struct QueuePull(
     /// <summary>The slots that it is about.</summary>
     public QueueSlots Slots { get; init; } = QueueSlots.All;
 
+    /// <summary>Of the worker's process; 0 to or from release 0.2.0.</summary>
+    public ulong Boot { get; init; }
+
     public static MessageKind Kind => MessageKind.QueuePull;
 
     public static void Write(ref MessagePackWriter writer, in QueuePull message)
     {
-        writer.WriteArrayHeader(Fields + message.Slots.Fields);
+        writer.WriteArrayHeader(Fields + (message.Boot == 0 ? message.Slots.Fields : 2));
         writer.Write(message.Queue);
         writer.Write(message.Session);
         writer.Write(message.Seen);
@@ -91,7 +121,13 @@ readonly record struct QueuePull(
         QueueCodec.WriteList(ref writer, message.Reports);
         writer.Write(message.IsHeartbeat);
         QueueCodec.WriteList(ref writer, message.Held);
-        message.Slots.WriteUnlessAll(ref writer);
+        if (message.Boot == 0)
+        {
+            message.Slots.WriteUnlessAll(ref writer);
+            return;
+        }
+        writer.Write(message.Slots.Bits);
+        writer.Write(message.Boot);
     }
 
     public static QueuePull Read(ref MessagePackReader reader)
@@ -101,7 +137,7 @@ readonly record struct QueuePull(
             QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64(), QueueCodec.ReadCount(ref reader),
             QueuePolicy.Read(ref reader), QueueCodec.ReadList<RunReport>(ref reader), reader.ReadBoolean(),
             QueueCodec.ReadList<QueueRun>(ref reader));
-        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left) };
+        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left), Boot = left-- > 0 ? reader.ReadUInt64() : 0 };
         Codec.SkipRest(ref reader, left);
         return message;
     }

@@ -11,10 +11,11 @@ sealed class WorkerSession(NodeId worker, ulong id)
 
     readonly Queue<(ulong Grant, Dot Key, int Size)> unseen = [];
     readonly Queue<(long Change, QueueRun Run)> unconfirmed = [];
+    readonly Queue<(long Change, QueueItem Item)> reserved = [];
     readonly List<QueueItem> granted = [];
     readonly Queue<QueueRun> cancelled = [];
     ulong grants;
-    int free, unseenBytes;
+    int free, unseenBytes, reservedBytes;
     bool isGrantDue, toldWaiting;
 
     public NodeId Worker => worker;
@@ -24,14 +25,26 @@ sealed class WorkerSession(NodeId worker, ulong id)
     /// <summary>The last change that a confirmation waits for.</summary>
     public long Needed { get; private set; } = -1;
 
-    public bool HasRoom => free > unseen.Count && unseenBytes < MaxUnseenBytes;
+    /// <inheritdoc cref="QueuePull.Boot"/>
+    public ulong Boot { get; private set; }
 
-    /// <summary>Items in grants that the worker had not received at its last pull.</summary>
-    public IEnumerable<Dot> Unseen => unseen.Select(item => item.Key);
+    public QueuePolicy Policy { get; private set; } = QueuePolicy.Default;
+
+    public bool HasRoom => free > unseen.Count + reserved.Count && unseenBytes + reservedBytes < MaxUnseenBytes;
+
+    public int ReservedCount => reserved.Count;
+
+    /// <summary>Items that are not sent until their start is stored.</summary>
+    public IEnumerable<QueueItem> Reserved => reserved.Select(grant => grant.Item);
+
+    /// <summary>Items that the worker had not received at its last pull.</summary>
+    public IEnumerable<Dot> Unseen => unseen.Select(item => item.Key).Concat(Reserved.Select(item => item.Key));
 
     /// <returns>Whether the worker knows this session. If not, the next grant introduces it.</returns>
     public bool OnPull(in QueuePull pull)
     {
+        Boot = pull.Boot;
+        Policy = pull.Policy;
         var isKnown = pull.Session == id;
         while (isKnown && unseen.TryPeek(out var item) && item.Grant <= pull.Seen) unseenBytes -= unseen.Dequeue().Size;
         free = isKnown ? Math.Min(pull.Free, QueueLimits.MaxConcurrency) : 0;
@@ -45,6 +58,26 @@ sealed class WorkerSession(NodeId worker, ulong id)
         granted.Add(item);
         unseen.Enqueue((grants + 1, item.Key, item.Size));
         unseenBytes += item.Size;
+    }
+
+    public void Reserve(QueueItem item, long change)
+    {
+        reserved.Enqueue((change, item));
+        reservedBytes += item.Size;
+    }
+
+    /// <summary>Grants the reserved items whose start is stored, unless they have changed since.</summary>
+    /// <returns>How many.</returns>
+    public int GrantStored(long safe, QueueIndex index)
+    {
+        var before = granted.Count;
+        while (reserved.TryPeek(out var next) && next.Change <= safe)
+        {
+            var item = reserved.Dequeue().Item;
+            reservedBytes -= item.Size;
+            if (index.Find(item.Key)?.Item is { } current && current.Runner == worker && current.Version == item.Version) Grant(item);
+        }
+        return granted.Count - before;
     }
 
     public void Confirm(QueueRun run, long change) => unconfirmed.Enqueue((Needed = change, run));

@@ -123,7 +123,7 @@ sealed class HostSurvey(
             isCut |= first.Length > HostReport.MaxEntries;
             return first[..Math.Min(first.Length, HostReport.MaxEntries)];
         }
-        var (held, declared, served) = (First(locks.List()), First(scheduler.ListDeclared(turn)), First(queues.List(turn.Wall)));
+        var (held, declared, served) = (First(locks.List()), First(scheduler.ListDeclared(turn)), First(queues.List()));
         return new HostReport(number, isCut, held, declared, served);
     }
 }

@@ -10,13 +10,15 @@ namespace Gossip.Node.Backup;
 [JsonDerivedType(typeof(HeaderLine), "gossip-backup")]
 [JsonDerivedType(typeof(ItemLine), "item")]
 [JsonDerivedType(typeof(ScheduleLine), "schedule")]
+[JsonDerivedType(typeof(JobScheduleLine), "job-schedule")]
+[JsonDerivedType(typeof(PausedQueueLine), "paused-queue")]
 [JsonDerivedType(typeof(StateLine), "state")]
 [JsonDerivedType(typeof(EntryLine), "entry")]
 [JsonDerivedType(typeof(EndLine), "end")]
 record BackupLine
 {
     /// <summary>A payload of 256 KiB in Base64, with room for escapes in the other fields.</summary>
-    const int MaxBytes = 1 << 20;
+    const int MaxBytes = 2 << 20;
 
     public void WriteTo(Stream buffer)
     {
@@ -63,10 +65,6 @@ sealed record HeaderLine(int Format) : BackupLine
 {
     public const int Current = 1;
 }
-
-/// <param name="DueAt">In Unix milliseconds; 0 for an item without a delay.</param>
-sealed record ItemLine(string Queue, string Id, byte[] Payload, long DueAt, bool IsDead, int Failures, string Error, string Trace)
-    : BackupLine;
 
 /// <param name="Progress">As the voters store it.</param>
 sealed record ScheduleLine(string Name, string Progress) : BackupLine;

@@ -20,7 +20,7 @@ sealed class BackupRestorer(BackupNode node)
     public static BackupSummary Count(BackupSummary summary, BackupLine line) => line switch
     {
         ItemLine => summary with { Items = summary.Items + 1 },
-        ScheduleLine => summary with { Schedules = summary.Schedules + 1 },
+        ScheduleLine or JobScheduleLine => summary with { Schedules = summary.Schedules + 1 },
         StateLine or StateContent => summary with { States = summary.States + 1 },
         _ => summary,
     };
@@ -41,7 +41,8 @@ sealed class BackupRestorer(BackupNode node)
         await foreach (var line in ReadAsync(source, cancel).ConfigureAwait(false))
         {
             summary = Count(summary, line);
-            if (line is ItemLine item) open.Enqueue(RestoreAsync(item, cancel));
+            if (line is QueueLine item) open.Enqueue(RestoreAsync(item, cancel));
+            else if (line is PausedQueueLine paused) await PauseAsync(paused.Queue, cancel).ConfigureAwait(false);
             else if (line is StateContent state)
                 await node.AskAsync<StateResult>(new ImportState(state.Group, state.Entries), $"state of {state.Group}", cancel)
                     .ConfigureAwait(false);
@@ -54,20 +55,24 @@ sealed class BackupRestorer(BackupNode node)
         return summary;
     }
 
-    async Task RestoreAsync(ItemLine item, CancellationToken cancel)
+    async Task RestoreAsync(QueueLine line, CancellationToken cancel)
     {
-        var call = QueueCall.Of(QueueOperation.Restore, item.Id) with
-        {
-            Delay = item.IsDead ? 0 : Math.Clamp(item.DueAt - node.Time.GetUtcNow().ToUnixTimeMilliseconds(), 0, QueueCodec.MaxDuration),
-            Trace = item.Trace,
-            Body = item.Payload,
-            Failures = item.Failures,
-            Error = item.Error,
-            IsDead = item.IsDead,
-        };
-        var reply = await node.AskAsync<QueueReply>(new CallQueue(item.Queue, call), $"queue {item.Queue}", cancel).ConfigureAwait(false);
+        var call = line.ToCall(node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var reply = await node.AskAsync<QueueReply>(call, $"queue {call.Queue}", cancel).ConfigureAwait(false);
         if (reply.Result.Status is not (QueueStatus.Done or QueueStatus.Duplicate))
-            throw new GossipRefusedException(Queues.GossipQueues.Rejection(item.Queue, reply.Result).Message);
+            throw new GossipRefusedException(reply.Result.Explain(call.Queue));
+    }
+
+    async Task PauseAsync(string queue, CancellationToken cancel)
+    {
+        try
+        {
+            await new Jobs.GossipJobs(node.Ask, node.Time).PauseQueueAsync(queue, cancel).ConfigureAwait(false);
+        }
+        catch (QueueException error)
+        {
+            throw new GossipRefusedException(error.Message);
+        }
     }
 
     /// <summary>The items, schedules and whole states, each within the limits of what a node accepts.</summary>
@@ -83,7 +88,7 @@ sealed class BackupRestorer(BackupNode node)
             if (hasEnded || number == 0 != line is HeaderLine || state is not null != line is EntryLine || !IsValid(line, number))
                 throw new InvalidDataException($"line {number + 1} is out of place or has a bad value. Use an unedited backup");
             (number, hasEnded) = (number + 1, line is EndLine);
-            if (line is ItemLine or ScheduleLine) yield return line;
+            if (line is QueueLine or PausedQueueLine or ScheduleLine) yield return line;
             if (line is StateLine next) (state, bytes) = (next, 0);
             if (line is EntryLine entry) entries.Add(new StateEntry(entry.Key, entry.Value));
             if (line is EntryLine && (bytes += entries[^1].Size) > StateLimits.GroupBytes)
@@ -98,9 +103,8 @@ sealed class BackupRestorer(BackupNode node)
     static bool IsValid(BackupLine line, long linesBefore) => line switch
     {
         HeaderLine => true,
-        ItemLine item => NameGrammar.IsDnsLabel(item.Queue) && item.Id.Length > 0 && Fits(item.Id, QueueLimits.IdBytes)
-            && item is { Payload.Length: <= QueueLimits.BodyBytes, Failures: >= 0, DueAt: >= 0 }
-            && Fits(item.Error, QueueLimits.ErrorBytes) && Fits(item.Trace, QueueLimits.TraceBytes),
+        QueueLine item => item.IsValid(),
+        PausedQueueLine paused => NameGrammar.IsDnsLabel(paused.Queue),
         ScheduleLine schedule => NameGrammar.IsDnsLabel(schedule.Name) && ScheduleJson.Read(schedule.Progress) is not null,
         StateLine state => state.Entries >= 0 && IsGroup(state.Group),
         EntryLine entry => Fits(entry.Key, StateLimits.KeyBytes) && entry.Value.Length is > 0 and <= StateLimits.ValueBytes,

@@ -51,16 +51,20 @@ sealed class BackupWriter(BackupNode node)
             throw new GossipRefusedException($"{crowded} has more than {HostReport.MaxEntries} queues, which a backup cannot list");
         foreach (var (name, progress) in hosts.Schedules.OrderBy(schedule => schedule.Key, StringComparer.Ordinal))
             yield return new ScheduleLine(name, progress.Write());
-        foreach (var queue in hosts.Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct())
+        var queues = hosts.Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct().ToArray();
+        foreach (var queue in queues)
+            if ((await CallAsync(queue, QueueCursor.Start.Call(QueueOperation.Describe)).ConfigureAwait(false)).Report!.IsPaused)
+                yield return new PausedQueueLine(queue);
+        foreach (var queue in queues.Prepend(ScheduleQueue.Name))
             for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
             {
-                var call = new CallQueue(queue, cursor.Call(QueueOperation.ListBacklog));
-                var page = (await node.AskAsync<QueueReply>(call, $"queue {queue}", cancel).ConfigureAwait(false)).Result;
+                var page = await CallAsync(queue, cursor.Call(QueueOperation.ListBacklog)).ConfigureAwait(false);
                 foreach (var item in page.Items)
-                    yield return new ItemLine(
-                        queue, item.Id, item.Body.ToArray(), item.Wait == 0 ? 0 : item.Since.UnixMilliseconds + item.Wait,
-                        item.State == ItemState.Dead, item.Failures, item.Error, item.Trace);
+                    yield return item.Details.Recurrence is { } schedule ? JobScheduleLine.Of(item, schedule) : ItemLine.Of(queue, item);
                 next = cursor.Next(page);
             }
+
+        async Task<QueueResult> CallAsync(string queue, QueueCall call) =>
+            (await node.AskAsync<QueueReply>(new CallQueue(queue, call), $"queue {queue}", cancel).ConfigureAwait(false)).Result;
     }
 }

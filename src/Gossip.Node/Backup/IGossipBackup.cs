@@ -22,6 +22,6 @@ public interface IGossipBackup
 
 /// <summary>What a backup holds.</summary>
 /// <param name="Items">Unfinished items and dead letters, of all queues.</param>
-/// <param name="Schedules">The schedules that have stored their progress.</param>
+/// <param name="Schedules">The schedules that have stored their progress, and those that were added at run time.</param>
 /// <param name="States">The singletons and shards that have used their state.</param>
 public sealed record BackupSummary(long Items, int Schedules, int States);

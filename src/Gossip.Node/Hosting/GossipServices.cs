@@ -30,6 +30,7 @@ public static class GossipServices
         services.TryAddSingleton<IGossipShards, Gossip.Node.Shards.GossipShards>();
         services.TryAddSingleton<IGossipLocks, GossipLocks>();
         services.TryAddSingleton<IGossipSchedules, GossipSchedules>();
+        services.TryAddSingleton<IGossipJobs, Gossip.Node.Jobs.GossipJobs>();
         services.TryAddSingleton<IGossipQueues, GossipQueues>();
         services.TryAddSingleton<IGossipBackup, Gossip.Node.Backup.GossipBackup>();
         services.TryAddEnumerable(

@@ -1,39 +1,49 @@
-using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 
 namespace Gossip.Node.Queues;
 
 /// <summary>Holds no state of the item: each call asks the queue's present owner.</summary>
-sealed class GossipJob<TResult>(QueueFeature feature, string queue, string id, Dot key, bool isDuplicate) : IGossipJob<TResult>
+class GossipJob(QueueCaller caller, JobRef job, bool isDuplicate) : IGossipJob
 {
-    public string Id => id;
+    public JobRef Ref => job;
+
+    public string Id => job.Id;
 
     public bool IsDuplicate => isDuplicate;
 
+    /// <summary>Lets a job follow this one even after the queue has forgotten it.</summary>
+    public bool IsKnownToHaveSucceeded { get; set; }
+
     public Task WaitAsync(CancellationToken cancel = default) => WatchAsync(cancel);
 
-    public async Task<TResult> ResultAsync(CancellationToken cancel = default) =>
-        await WatchAsync(cancel).ConfigureAwait(false) is { IsEmpty: false } result
-            ? feature.Json.Read<TResult>(result)
-            : throw new InvalidOperationException($"queue {queue}: item {id} has succeeded, but its handler returns no result");
-
     public async Task<bool> CancelAsync(CancellationToken cancel = default) =>
-        (await CallAsync(QueueOperation.Cancel, cancel).ConfigureAwait(false)).Result.Status == QueueStatus.Done;
+        (await caller.CallAsync(job.Call(QueueOperation.Cancel), cancel).ConfigureAwait(false)).Result.Status == QueueStatus.Done;
 
-    async Task<ReadOnlyMemory<byte>> WatchAsync(CancellationToken cancel) =>
-        (await CallAsync(QueueOperation.Watch, cancel).ConfigureAwait(false)).Result switch
+    protected async Task<ReadOnlyMemory<byte>> WatchAsync(CancellationToken cancel)
+    {
+        var result = (await caller.CallAsync(job.Call(QueueOperation.Watch), cancel).ConfigureAwait(false)).Result switch
         {
             { Status: QueueStatus.Lost } =>
                 throw Error(QueueError.Lost, "is on no live host. Enqueue it again, or start the hosts that had it"),
             { Items: [{ State: ItemState.Succeeded } item] } => item.Body,
             { Items: [{ State: ItemState.Dead } item] } => throw Error(QueueError.Failed, $"is a dead letter: {item.Error}"),
             { Items: [{ State: ItemState.Deleted }] } => throw Error(QueueError.Failed, "was a dead letter, and has been deleted"),
-            { Items: [{ State: ItemState.Cancelled }] } => throw Error(QueueError.Cancelled, "was cancelled"),
+            { Items: [{ State: ItemState.Cancelled, Error: var why }] } =>
+                throw Error(QueueError.Cancelled, why.Length == 0 ? "was cancelled" : $"was cancelled: {why}"),
             _ => throw Error(QueueError.Expired, "has finished, but its outcome is no longer kept. Ask sooner, or raise Retention"),
         };
+        IsKnownToHaveSucceeded = true;
+        return result;
+    }
 
-    Task<QueueReply> CallAsync(QueueOperation operation, CancellationToken cancel) =>
-        feature.CallAsync(queue, QueueCall.Of(operation, id, key), cancel);
+    QueueException Error(QueueError error, string what) => new(error, $"queue {job.Queue}: item {job.Id} {what}");
+}
 
-    QueueException Error(QueueError error, string what) => new(error, $"queue {queue}: item {id} {what}");
+sealed class GossipJob<TResult>(QueueFeature feature, JobRef job, bool isDuplicate)
+    : GossipJob(feature.Caller, job, isDuplicate), IGossipJob<TResult>
+{
+    public async Task<TResult> ResultAsync(CancellationToken cancel = default) =>
+        await WatchAsync(cancel).ConfigureAwait(false) is { IsEmpty: false } result
+            ? feature.Json.Read<TResult>(result)
+            : throw new InvalidOperationException($"queue {Ref.Queue}: item {Id} has succeeded, but its handler returns no result");
 }

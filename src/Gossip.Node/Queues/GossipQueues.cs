@@ -2,15 +2,16 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Core.Queues;
-using Gossip.Core.Templates;
 
 namespace Gossip.Node.Queues;
 
 /// <summary>Checks the app's calls, and passes them to the running node.</summary>
 sealed class GossipQueues(GossipNode node) : IGossipQueues
 {
+    /// <summary>Of one <see cref="EnqueueManyAsync"/>. The node sends what is open in batches.</summary>
+    const int MaxOpenEnqueues = 2048;
+
     static readonly EnqueueOptions Defaults = new();
-    static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Kept, so that handlers which finish during a shutdown can still enqueue.</summary>
     volatile QueueFeature? running;
@@ -28,33 +29,48 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     public async Task<IGossipJob<TResult>> EnqueueAsync<TItem, TResult>(
         string queue, TItem item, EnqueueOptions options, CancellationToken cancel = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        if (options.Id is not null) CheckId(options.Id);
-        if (options.Delay.TotalMilliseconds > QueueCodec.MaxDuration)
-            throw new ArgumentOutOfRangeException(nameof(options), options.Delay, "Delay must be at most 3,650 days");
-        var feature = await FeatureAsync(queue, cancel).ConfigureAwait(false);
-        using var activity = QueueTracing.StartEnqueue(queue);
-        try
+        Check(queue, options);
+        var feature = await FeatureAsync(cancel).ConfigureAwait(false);
+        return await SendAsync<TResult>(feature, queue, feature.Json.Write(item), options, null, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>For an item that was serialized earlier, within that trace.</summary>
+    public async Task<IGossipJob> EnqueueJsonAsync(
+        string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, string trace, CancellationToken cancel)
+    {
+        Check(queue, options);
+        var feature = await FeatureAsync(cancel).ConfigureAwait(false);
+        return await SendAsync<object>(feature, queue, json, options, trace, cancel).ConfigureAwait(false);
+    }
+
+    public async Task<IReadOnlyList<IGossipJob>> EnqueueManyAsync<TItem>(
+        string queue, IEnumerable<TItem> items, Func<TItem, EnqueueOptions>? options = null, CancellationToken cancel = default)
+    {
+        ArgumentNullException.ThrowIfNull(items);
+        QueueArguments.CheckQueue(queue);
+        var feature = await FeatureAsync(cancel).ConfigureAwait(false);
+        var all = items.Select(item => (Json: feature.Json.Write(item), Options: options?.Invoke(item) ?? Defaults)).ToArray();
+        foreach (var one in all)
         {
-            var call = QueueCall.Of(QueueOperation.Enqueue, options.Id ?? "") with
-            {
-                Delay = QueueCodec.Milliseconds(options.Delay),
-                Trace = QueueTracing.Capture(),
-                Body = feature.Json.Write(item),
-            };
-            if (call.Body.Length > QueueLimits.BodyBytes)
-                throw new QueueException(QueueError.TooLarge, $"queue {queue}: the item takes {call.Body.Length} bytes as JSON, and the "
-                    + $"limit is {QueueLimits.BodyBytes} (256 KiB). Store it elsewhere and enqueue a key");
-            var (id, result) = await feature.CallAsync(queue, call, cancel).ConfigureAwait(false);
-            if (result.Status is not (QueueStatus.Done or QueueStatus.Duplicate)) throw Rejection(queue, result);
-            if (result.Status == QueueStatus.Done) feature.Metrics.Enqueued(queue);
-            activity?.SetTag("gossip.item", id);
-            return new GossipJob<TResult>(feature, queue, id, result.Key, result.Status == QueueStatus.Duplicate);
+            Check(queue, one.Options);
+            QueueArguments.CheckSize(queue, one.Json.Length);
         }
-        catch (QueueException error)
+        List<IGossipJob> jobs = new(all.Length);
+        foreach (var chunk in all.Chunk(MaxOpenEnqueues))
         {
-            activity?.SetStatus(ActivityStatusCode.Error, error.Message);
-            throw;
+            // Calls can overtake each other when an owner changes, so each item waits for the one before it with its key.
+            Dictionary<string, Task<IGossipJob>> lastOfKey = new(StringComparer.Ordinal);
+            var open = Array.ConvertAll(chunk, one => one.Options.Key is { } key
+                ? lastOfKey[key] = SendAfterAsync(lastOfKey.GetValueOrDefault(key), one.Json, one.Options)
+                : SendAfterAsync(null, one.Json, one.Options));
+            jobs.AddRange(await Task.WhenAll(open).ConfigureAwait(false));
+        }
+        return jobs;
+
+        async Task<IGossipJob> SendAfterAsync(Task? earlier, byte[] json, EnqueueOptions its)
+        {
+            if (earlier is not null) await earlier.ConfigureAwait(false);
+            return await SendAsync<object>(feature, queue, json, its, null, cancel).ConfigureAwait(false);
         }
     }
 
@@ -69,7 +85,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
 
     public async IAsyncEnumerable<DeadLetter> GetDeadLettersAsync(string queue, [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        var feature = await FeatureAsync(queue, cancel).ConfigureAwait(false);
+        QueueArguments.CheckQueue(queue);
+        var feature = await FeatureAsync(cancel).ConfigureAwait(false);
         for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
         {
             var page = (await feature.CallAsync(queue, cursor.Call(QueueOperation.ListDead), cancel).ConfigureAwait(false)).Result;
@@ -82,40 +99,67 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
 
     async Task<bool> ChangeAsync(QueueOperation operation, string queue, string id, CancellationToken cancel)
     {
-        CheckId(id);
-        var feature = await FeatureAsync(queue, cancel).ConfigureAwait(false);
+        QueueArguments.CheckText(id, nameof(id));
+        QueueArguments.CheckQueue(queue);
+        var feature = await FeatureAsync(cancel).ConfigureAwait(false);
         var reply = await feature.CallAsync(queue, QueueCall.Of(operation, id), cancel).ConfigureAwait(false);
         return reply.Result.Status == QueueStatus.Done;
     }
 
-    async ValueTask<QueueFeature> FeatureAsync(string queue, CancellationToken cancel)
+    public async ValueTask<QueueFeature> FeatureAsync(CancellationToken cancel) => running is { HasEnded: false } feature
+        ? feature
+        : running = (await node.StartedAsync(cancel).ConfigureAwait(false)).Features.Get<QueueFeature>();
+
+    /// <exception cref="ArgumentException">An enqueue with these would be rejected.</exception>
+    public static void Check(string queue, EnqueueOptions options)
     {
-        ArgumentNullException.ThrowIfNull(queue);
-        if (!NameGrammar.IsDnsLabel(queue))
-            throw new ArgumentException($"'{queue}' is not a DNS label (a-z, 0-9 and '-', at most 63)", nameof(queue));
-        return running is { HasEnded: false } feature
-            ? feature
-            : running = (await node.StartedAsync(cancel).ConfigureAwait(false)).Features.Get<QueueFeature>();
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(options.After);
+        QueueArguments.CheckQueue(queue);
+        QueueArguments.CheckOrder(options.Key, options.Priority);
+        if (options.Id is { } id) QueueArguments.CheckText(id, nameof(id));
+        if (options.Delay.TotalMilliseconds > QueueCodec.MaxDuration)
+            throw new ArgumentOutOfRangeException(nameof(options), options.Delay, "Delay must be at most 3,650 days");
+        if (options.After.Count > QueueLimits.MaxParents)
+            throw new ArgumentException(
+                $"After takes {QueueLimits.MaxParents} jobs. Enqueue a job after each part of them, and this one after those", nameof(options));
+        if (!options.After.All(job => job is GossipJob))
+            throw new ArgumentException("After takes only the jobs that an enqueue or JobInfo.AsJob has returned", nameof(options));
     }
 
-    /// <summary>Half a surrogate pair is rejected as well: two such ids could become one in UTF-8.</summary>
-    static void CheckId(string id)
+    static async Task<GossipJob<TResult>> SendAsync<TResult>(
+        QueueFeature feature, string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, string? trace, CancellationToken cancel)
     {
-        ArgumentException.ThrowIfNullOrEmpty(id);
-        if (StrictUtf8.GetByteCount(id) > QueueLimits.IdBytes)
-            throw new ArgumentException($"an id may take {QueueLimits.IdBytes} bytes of UTF-8. Use a hash of a longer one", nameof(id));
+        using var activity = QueueTracing.StartEnqueue(queue);
+        try
+        {
+            QueueArguments.CheckSize(queue, json.Length);
+            var call = QueueCall.Of(QueueOperation.Enqueue, options.Id ?? "") with
+            {
+                Delay = QueueCodec.Milliseconds(options.Delay),
+                Trace = trace ?? QueueTracing.Capture(),
+                Body = json,
+                Details = DetailsOf(options),
+            };
+            var reply = await feature.CallAsync(queue, call, cancel).ConfigureAwait(false);
+            var status = reply.Result.Status;
+            if (status is not (QueueStatus.Done or QueueStatus.Duplicate)) throw QueueCaller.Rejection(queue, reply.Result);
+            if (status == QueueStatus.Done) feature.Metrics.Enqueued(queue);
+            activity?.SetTag("gossip.item", reply.Id);
+            return new GossipJob<TResult>(feature, JobRef.Of(queue, reply), status == QueueStatus.Duplicate);
+        }
+        catch (QueueException error)
+        {
+            activity?.SetStatus(ActivityStatusCode.Error, error.Message);
+            throw;
+        }
     }
 
-    public static QueueException Rejection(string queue, QueueResult result) => result.Status != QueueStatus.TooFewCopies
-        ? Full(queue, result)
-        : new(QueueError.Unavailable, $"queue {queue}: fewer than {result.Limit} hosts can store its items (MinCopies). "
-            + "Start more hosts that meet its placement options, and repeat the call with the same id");
-
-    static QueueException Full(string queue, QueueResult result) => new(QueueError.Full, $"queue {queue} is full: " + result.Status switch
+    static JobDetails DetailsOf(EnqueueOptions options) => options is { Key: null, Priority: 0, After.Count: 0 } ? JobDetails.None : new()
     {
-        QueueStatus.TooManyItems => $"its backlog is at the limit of {result.Limit} items (MaxBacklog)",
-        QueueStatus.QueueTooLarge =>
-            $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB, which holds until all hosts are upgraded",
-        _ => $"the queues on its host have {QueueLimits.HostBytes >> 20} MiB in memory that cannot go to its disk",
-    } + ". Retry later, run more handlers, or delete dead letters");
+        OrderKey = options.Key ?? "",
+        Priority = options.Priority,
+        After = options.After.Count == 0 ? []
+            : [.. options.After.Cast<GossipJob>().Where(job => !job.IsKnownToHaveSucceeded).Select(job => job.Ref).Distinct()],
+    };
 }

@@ -4,7 +4,7 @@ namespace Gossip;
 
 /// <summary>
 /// Enqueues items for the hosts that have called <c>AddQueue</c>. This host needs no handler. Items run at least once, in no particular
-/// order. Thread-safe. Calls made before the node has started wait for it.
+/// order unless they have a key. Thread-safe. Calls made before the node has started wait for it.
 /// </summary>
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters or type arguments.")]
 public interface IGossipQueues
@@ -25,6 +25,19 @@ public interface IGossipQueues
 
     /// <inheritdoc cref="EnqueueAsync{TItem, TResult}(string, TItem, CancellationToken)"/>
     Task<IGossipJob> EnqueueAsync<TItem>(string queue, TItem item, EnqueueOptions options, CancellationToken cancel = default);
+
+    /// <summary>
+    /// Enqueues the items in batches, and returns their jobs in the same order. If one is invalid, none is stored. But it is no
+    /// transaction: after another error some may be stored, so give them ids and repeat the call.
+    /// </summary>
+    /// <param name="options">For each item.</param>
+    async Task<IReadOnlyList<IGossipJob>> EnqueueManyAsync<TItem>(
+        string queue, IEnumerable<TItem> items, Func<TItem, EnqueueOptions>? options = null, CancellationToken cancel = default)
+    {
+        List<IGossipJob> jobs = [];
+        foreach (var item in items) jobs.Add(await EnqueueAsync(queue, item, options?.Invoke(item) ?? new(), cancel).ConfigureAwait(false));
+        return jobs;
+    }
 
     /// <summary>Removes a waiting item, or cancels the token of a running one. The item is not retried, and its id is free again.</summary>
     /// <returns>False if no item with that id waits or runs.</returns>
@@ -53,6 +66,21 @@ public sealed class EnqueueOptions
 
     /// <summary>The item does not start earlier. At most 3,650 days.</summary>
     public TimeSpan Delay { get; init; }
+
+    /// <summary>
+    /// Items of one queue with the same key run one at a time, in the order of their enqueues. One that is delayed or waits for a retry
+    /// holds up those behind it; a dead letter does not. At most 200 bytes.
+    /// </summary>
+    public string? Key { get; init; }
+
+    /// <summary>Of the items that may start, those with the highest priority go first. From -100,000 to 100,000. Default: 0.</summary>
+    public int Priority { get; init; }
+
+    /// <summary>
+    /// Up to 1,000 jobs of any queue that must succeed before the item starts. It keeps waiting while one is a dead letter, and is
+    /// cancelled when one is cancelled or deleted.
+    /// </summary>
+    public IReadOnlyList<IGossipJob> After { get; init; } = [];
 }
 
 /// <summary>An item that has used up its attempts.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Node.Queues;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip;
@@ -39,4 +40,12 @@ public sealed record QueueContext
 
     /// <summary>Of the category <c>Gossip.Queue.NAME</c>.</summary>
     public required ILogger Logger { get; init; }
+
+    internal ProgressReporter? Reporter { get; init; }
+
+    /// <summary>Sets <see cref="JobInfo.Progress"/>. It returns at once, and other hosts see the latest report within a second.</summary>
+    /// <param name="percent">Clamped to the range from 0 to 100.</param>
+    /// <param name="message">Cut to 500 bytes.</param>
+    public void ReportProgress(int percent, string? message = null) =>
+        Reporter?.Report(new JobProgress(Math.Clamp(percent, 0, 100), message));
 }

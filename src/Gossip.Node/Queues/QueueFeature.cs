@@ -15,13 +15,13 @@ sealed class QueueFeature : IHostFeature
     /// <summary>By queue: until its options are stored, an item would be placed by the defaults.</summary>
     readonly ConcurrentDictionary<string, Task> declared = new(StringComparer.Ordinal);
     volatile bool hasEnded;
-    int watches;
 
     public QueueFeature(FeatureContext context)
     {
         this.context = context;
         json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
         Metrics = new QueueMetrics(context.Meter.Meter);
+        Caller = new QueueCaller(context.Loop.AskAsync);
         Handover = new QueueHandover(context);
         runners = context.Options.Queues.Handlers.ToDictionary(
             queue => queue.Key, queue => new QueueRunner(queue.Key, queue.Value, context, Json, Metrics), StringComparer.Ordinal);
@@ -30,6 +30,8 @@ sealed class QueueFeature : IHostFeature
     public QueueJson Json => json.Value;
 
     public QueueMetrics Metrics { get; }
+
+    public QueueCaller Caller { get; }
 
     public QueueHandover Handover { get; }
 
@@ -66,7 +68,7 @@ sealed class QueueFeature : IHostFeature
     async Task ReleaseRunsAsync()
     {
         await Task.Delay(Grace, context.App.Time).ConfigureAwait(false);
-        if (Volatile.Read(ref watches) > 0) return;
+        if (Caller.HasWatches) return;
         foreach (var runner in runners.Values) runner.CancelRunning();
     }
 
@@ -87,29 +89,15 @@ sealed class QueueFeature : IHostFeature
     /// <exception cref="QueueException">No response came.</exception>
     public async Task<QueueReply> CallAsync(string queue, QueueCall call, CancellationToken cancel)
     {
-        cancel.ThrowIfCancellationRequested();
-        var request = new CallQueue(queue, call);
-        if (call.Operation == QueueOperation.Watch) Interlocked.Increment(ref watches);
         try
         {
             if (declared.TryGetValue(queue, out var stored))
                 await stored.WaitAsync(QueueClient.Timeout, context.App.Time, cancel).ConfigureAwait(false);
-            var reply = await context.Loop.AskAsync(request, cancel).ConfigureAwait(false);
-            return reply as QueueReply ?? throw new QueueException(QueueError.Unavailable, $"queue {queue}: {((Refused)reply).Message}");
         }
         catch (TimeoutException)
         {
-            throw new QueueException(
-                QueueError.Unavailable, $"queue {queue}: its options are not stored yet. Check this host's network and disk");
+            throw QueueCaller.Unavailable(queue, "its options are not stored yet. Check this host's network and disk");
         }
-        catch (OperationCanceledException)
-        {
-            _ = context.Loop.AskAsync(new AbandonCall(request), CancellationToken.None);
-            throw;
-        }
-        finally
-        {
-            if (call.Operation == QueueOperation.Watch) Interlocked.Decrement(ref watches);
-        }
+        return await Caller.CallAsync(new CallQueue(queue, call), cancel).ConfigureAwait(false);
     }
 }

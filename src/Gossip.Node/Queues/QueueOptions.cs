@@ -9,6 +9,9 @@ namespace Gossip;
 /// </summary>
 public sealed class QueueOptions : PlacementOptions
 {
+    int? maxRunning;
+    (int Starts, TimeSpan Per)? rate;
+
     /// <summary>How many items this host runs at a time, from 1 to 1,024. Default: 16.</summary>
     public int Concurrency { get; set; } = 16;
 
@@ -32,7 +35,7 @@ public sealed class QueueOptions : PlacementOptions
     public int MaxBacklog { get; set; } = QueuePolicy.Default.MaxBacklog;
 
     /// <summary>
-    /// How long the id and result of a finished item are kept, from 1 minute. Beyond 100,000 finished items or 64 MiB of results, the
+    /// How long the id, history and result of a finished item are kept, from 1 minute. Beyond 100,000 finished items or 64 MiB of results, the
     /// oldest go earlier. Default: 1 hour.
     /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromMilliseconds(QueuePolicy.Default.Retention);
@@ -49,11 +52,54 @@ public sealed class QueueOptions : PlacementOptions
     /// <summary>An enqueue fails while fewer hosts can store the item. From 1 to <see cref="Copies"/>. Default: 1.</summary>
     public int MinCopies { get; set; } = QueueSpec.Default.MinCopies;
 
+    /// <summary>Lets at most so many items run at a time in the whole cluster. In a partition, each side has the whole limit.</summary>
+    public QueueOptions LimitConcurrency(int items)
+    {
+        maxRunning = items;
+        return this;
+    }
+
+    /// <summary>
+    /// Lets at most so many runs start in any such period, in the whole cluster. They are evenly spaced, and retries count. In a
+    /// partition, each side has the whole limit.
+    /// </summary>
+    /// <param name="per">From 100 ms to 366 days.</param>
+    public QueueOptions LimitRate(int starts, TimeSpan per)
+    {
+        rate = (starts, per);
+        return this;
+    }
+
+    /// <summary>
+    /// Sets <see cref="MaxAttempts"/> and <see cref="MaxRetryDelay"/> so that a failing item is retried for at least this long. The waits
+    /// double from <see cref="RetryDelay"/> up to a 24th of it: for a day, that makes 36 attempts, the later ones hourly.
+    /// </summary>
+    /// <param name="duration">From 1 second to 366 days.</param>
+    public QueueOptions RetryFor(TimeSpan duration)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.FromSeconds(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(duration, TimeSpan.FromDays(366));
+        if (RetryDelay <= TimeSpan.Zero) RetryDelay = TimeSpan.FromMilliseconds(1);
+        MaxRetryDelay = duration / 24;
+        MaxAttempts = 1;
+        var policy = ToPolicy();
+        for (var waited = 0L; waited < duration.TotalMilliseconds; MaxAttempts++) waited += policy.DelayAfter(MaxAttempts, jitter: 0);
+        return this;
+    }
+
     internal QueueSpec ToSpec() => new(Shards, Copies, MinCopies, ToRules());
 
     internal QueuePolicy ToPolicy() => new(
         MaxAttempts, QueueCodec.Milliseconds(RetryDelay), QueueCodec.Milliseconds(RetryDelay > MaxRetryDelay ? RetryDelay : MaxRetryDelay),
-        MaxBacklog, QueueCodec.Milliseconds(Retention));
+        MaxBacklog, Math.Max(QueueCodec.Milliseconds(Retention), QueueCodec.Milliseconds(StartInterval)))
+    {
+        MaxRunning = maxRunning ?? 0,
+        Rate = rate?.Starts ?? 0,
+        RatePeriod = QueueCodec.Milliseconds(rate?.Per ?? default),
+    };
+
+    /// <summary>Finished items are kept at least this long, because a new owner learns the last start from them.</summary>
+    TimeSpan StartInterval => rate is (> 0 and var starts, var per) ? per / starts : default;
 
     internal IEnumerable<string> Errors()
     {
@@ -68,6 +114,11 @@ public sealed class QueueOptions : PlacementOptions
         if (Shards is < 1 or > QueueSlots.Total) yield return $"Shards: {Shards} must be from 1 to {QueueSlots.Total}";
         if (Copies is < 1 or > QueueSpec.MaxCopies) yield return $"Copies: {Copies} must be from 1 to {QueueSpec.MaxCopies}";
         else if (MinCopies < 1 || MinCopies > Copies) yield return $"MinCopies: {MinCopies} must be from 1 to Copies, which is {Copies}";
+        if (maxRunning < 1) yield return $"LimitConcurrency: {maxRunning} must be at least 1";
+        if (rate is var (starts, per) && (starts < 1 || per.TotalMilliseconds < 100 || per.TotalDays > 366))
+            yield return $"LimitRate: {starts} per {per} must be at least 1, in a period from 100 ms to 366 days";
+        if (Shards > 1 && (maxRunning is not null || rate is not null))
+            yield return "Shards: must be 1 with LimitConcurrency or LimitRate, because one owner counts for the whole cluster";
         foreach (var error in PlacementErrors()) yield return error;
         // An enqueue is repeated for up to 30 s, and only the remembered id keeps it from being stored twice.
         if (Retention < TimeSpan.FromMinutes(1)) yield return $"Retention: {Retention} must be at least one minute";

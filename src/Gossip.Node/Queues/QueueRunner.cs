@@ -72,9 +72,10 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
         var attempt = item.Failures + 1;
         if (attempt > 1) metrics.Retried(queue);
         byte[] result = [];
+        var progress = new ProgressReporter(queue, item.Key, context);
         var ended = await context.Runner.RunAsync(new WorkRun(WorkKind.Queue, queue, item.Id, attempt, logger)
         {
-            Code = async (services, token) => result = await HandleAsync(item, attempt, services, token),
+            Code = async (services, token) => result = await HandleAsync(item, attempt, progress, services, token),
             LogEnd = end => LogEnd(item, attempt, end),
             Timeout = handler.Options.Timeout,
             Parent = QueueTracing.ParentOf(item),
@@ -82,10 +83,15 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
             // During a shutdown an error may come from a service that has stopped, so it costs no attempt.
             IsStopping = () => isStopping,
         }, stop);
+        await progress.EndAsync();
         var report = new RunReport(item.Key, item.Version, RunOutcome.Succeeded, "", default);
         return ended.Outcome switch
         {
             WorkOutcome.Returned => report with { Result = result },
+            WorkOutcome.Postponed when ended.Error is PostponeJobException postponed =>
+                report with { Outcome = RunOutcome.Postponed, Value = QueueCodec.Milliseconds(postponed.Delay) },
+            WorkOutcome.Failed when ended.Error is PermanentFailureException =>
+                report with { Outcome = RunOutcome.FailedForGood, Error = TextOf(ended.Error) },
             WorkOutcome.Failed => report with { Outcome = RunOutcome.Failed, Error = TextOf(ended.Error!) },
             _ => report with { Outcome = RunOutcome.Released },
         };
@@ -102,7 +108,7 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
         else LogFailed(logger, queue, item.Id, attempt, handler.Options.MaxAttempts, error);
     }
 
-    async Task<byte[]> HandleAsync(QueueItem item, int attempt, IServiceProvider services, CancellationToken stop)
+    async Task<byte[]> HandleAsync(QueueItem item, int attempt, ProgressReporter progress, IServiceProvider services, CancellationToken stop)
     {
         var given = new QueueContext
         {
@@ -112,6 +118,7 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
             Node = context.Node,
             Services = services,
             Logger = logger,
+            Reporter = progress,
         };
         var result = await handler.Handle(json, item.Body, given, stop);
         return result.Length <= QueueLimits.BodyBytes ? result : throw new QueueException(QueueError.TooLarge,

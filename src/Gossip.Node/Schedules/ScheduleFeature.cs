@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Schedules;
 using Gossip.Node.Features;
@@ -33,19 +32,9 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
     {
         var spec = schedule.ToSpec();
         var logger = context.App.LoggerOf($"Gossip.Schedule.{spec.Name}");
-        if (schedule is { Cron: { } cron, Options.Dialect: CronDialect.Unspecified } && CronAmbiguity.Explain(cron) is { } warning)
-            LogAmbiguous(logger, spec.Name, warning);
-        var next = string.Join(", ", NextRuns(spec, schedule.Options.TimeZone).Take(3));
-        if (next.Length > 0) LogNextRuns(logger, spec.Name, spec.Text, next);
-        else LogNeverDue(logger, spec.Name, spec.Text);
+        var withoutDialect = schedule.Options.Dialect == CronDialect.Unspecified ? schedule.Cron : null;
+        ScheduleLog.Describe(logger, spec, withoutDialect, schedule.Options.TimeZone, context.App.Now.Wall.UnixMilliseconds);
         return context.Loop.AskAsync(new DeclareSchedule(spec), CancellationToken.None);
-    }
-
-    IEnumerable<string> NextRuns(ScheduleSpec spec, TimeZoneInfo zone)
-    {
-        for (var next = spec.NextAfter(context.App.Now.Wall.UnixMilliseconds); next is { } at; next = spec.NextAfter(at))
-            yield return TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(at), zone)
-                .ToString("ddd yyyy-MM-dd HH:mm:ss.FFF zzz", CultureInfo.InvariantCulture);
     }
 
     public void OnEvent(HostEvent hostEvent)
@@ -130,13 +119,4 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
 
     [LoggerMessage(107, LogLevel.Error, "{Tick} failed")]
     static partial void LogFailed(ILogger logger, string tick, Exception error);
-
-    [LoggerMessage(108, LogLevel.Warning, "schedule {Name}: {Warning}")]
-    static partial void LogAmbiguous(ILogger logger, string name, string warning);
-
-    [LoggerMessage(109, LogLevel.Information, "schedule {Name}, {Expression}, runs next on {NextRuns}")]
-    static partial void LogNextRuns(ILogger logger, string name, string expression, string nextRuns);
-
-    [LoggerMessage(110, LogLevel.Warning, "schedule {Name}, {Expression}, never comes due: it runs only when it is triggered")]
-    static partial void LogNeverDue(ILogger logger, string name, string expression);
 }

@@ -7,7 +7,7 @@ namespace Gossip.Node.Store;
 /// <summary>The schema and SQL of stored queue items, on one connection. Not thread-safe.</summary>
 sealed class ItemTable : IDisposable
 {
-    const int Version = 1, KeyLength = 16, RowsPerCopy = 4096;
+    const int Version = 2, KeyLength = 16, RowsPerCopy = 4096;
 
     // Rows are appended in the order of their arrival. The index by_due has all of an ItemHeader, so a listing reads no row.
     const string Schema = """
@@ -20,7 +20,14 @@ sealed class ItemTable : IDisposable
         create index by_id on items(id);
         """;
 
-    const string Insert = "insert or replace into items values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    const string SchemaOneToTwo = """
+        alter table items add column key_hash integer default 0;
+        alter table items add column sequence integer default 0;
+        drop index by_due;
+        create index by_due on items(queue, kind, due, key, slot, bytes, key_hash, sequence);
+        """;
+
+    const string Insert = "insert or replace into items values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
     readonly SqliteDatabase database;
     readonly ItemCipher cipher;
@@ -60,14 +67,17 @@ sealed class ItemTable : IDisposable
     /// <summary>Adds to a list, so that the rows before a damaged one are kept.</summary>
     public void ReadHeaders(string queue, BacklogKind kind, (long Due, Dot Key) after, int limit, List<ItemHeader> headers)
     {
-        using var query = database.Prepare(
-            "select due, key, slot, bytes from items where queue = ? and kind = ? and (due, key) > (?, ?) order by due, key limit ?");
+        using var query = database.Prepare("""
+            select due, key, slot, bytes, key_hash, sequence from items
+            where queue = ? and kind = ? and (due, key) > (?, ?) order by due, key limit ?
+            """);
         BindKey(query.Bind(1, queue).Bind(2, (long)kind).Bind(3, after.Due).Bind(5, limit), 4, after.Key);
         while (query.Step())
         {
             var next = (Due: query.Number(0), Key: KeyOf(query.Bytes(1)));
             if (next.CompareTo(after) <= 0) throw Corrupt("an index is out of order"); // paging would never end
-            headers.Add(new ItemHeader(next.Key, kind, (byte)query.Number(2), next.Due, (int)query.Number(3)));
+            headers.Add(new ItemHeader(
+                next.Key, kind, (byte)query.Number(2), next.Due, (int)query.Number(3), (ulong)query.Number(4), query.Number(5)));
             after = next;
         }
     }
@@ -98,7 +108,7 @@ sealed class ItemTable : IDisposable
             using var insert = database.Prepare(Insert);
             BindKey(insert.Bind(1, queue), 2, header.Key).Bind(3, (long)header.Kind).Bind(4, header.Due).Bind(5, header.Slot)
                 .Bind(6, header.Bytes).Bind(7, since).Bind(8, wait).Bind(9, cipher.HashOf(queue, id)).Bind(10, cipher.Encrypt(record.Span))
-                .Step();
+                .Bind(11, (long)header.KeyHash).Bind(12, header.Sequence).Step();
         }
         if (write.Retime is { } now) Retime(now);
         using var update = database.Prepare("update store set generation = ?");
@@ -160,11 +170,12 @@ sealed class ItemTable : IDisposable
         if (version == 0)
             database.InTransaction(() =>
             {
-                database.Execute($"{Schema} pragma user_version = {Version}");
+                database.Execute($"{Schema} {SchemaOneToTwo} pragma user_version = {Version}");
                 using var insert = database.Prepare("insert into store values (0, ?)");
                 insert.Bind(1, cipher.Fingerprint).Step();
             });
         if (database.Scalar("select fingerprint from store") != cipher.Fingerprint) throw Corrupt("it belongs to another data directory");
+        if (version == 1) database.InTransaction(() => database.Execute($"{SchemaOneToTwo} pragma user_version = {Version}"));
     }
 
     void Retime(WallTime now)
@@ -184,16 +195,17 @@ sealed class ItemTable : IDisposable
         var isReading = true;
         try
         {
-            using var row = damaged.database.Prepare("select *, rowid from items where rowid > ? order by rowid").Bind(1, after);
+            // The zeros stand in for the two columns that schema 1 lacks.
+            using var row = damaged.database.Prepare("select rowid, *, 0, 0 from items where rowid > ? order by rowid").Bind(1, after);
             for (var count = 0; count < RowsPerCopy; count++)
             {
                 if (!row.Step()) return true;
-                if (row.Bytes(1).Length != KeyLength || cipher.TryDecrypt(row.Bytes(9)) is null) continue;
+                if (row.Bytes(2).Length != KeyLength || cipher.TryDecrypt(row.Bytes(10)) is null) continue;
                 isReading = false;
                 using var insert = database.Prepare(Insert);
-                for (var column = 2; column < 9; column++) insert.Bind(column + 1, row.Number(column));
-                insert.Bind(1, row.Text(0)).Bind(2, row.Bytes(1)).Bind(10, row.Bytes(9)).Step();
-                (isReading, after) = (true, Math.Max(after, row.Number(10)));
+                foreach (var column in (ReadOnlySpan<int>)[3, 4, 5, 6, 7, 8, 9, 11, 12]) insert.Bind(column, row.Number(column));
+                insert.Bind(1, row.Text(1)).Bind(2, row.Bytes(2)).Bind(10, row.Bytes(10)).Step();
+                (isReading, after) = (true, Math.Max(after, row.Number(0)));
             }
         }
         catch (SqliteException) when (isReading)

@@ -26,7 +26,7 @@ internal static class QueueMutants
         new("a result is lost", "Queues/QueueItem.Finish", "Body = result", "Body = default", Scenario),
         new("a host runs more than its concurrency", "Queues/QueueWorker.Free",
             "handler.Concurrency - running.Count", "handler.Concurrency", Scenario),
-        new("a delay is ignored", "Queues/QueueOwner.Enqueue", "call.Delay == 0", "true", Scenario),
+        new("a delay is ignored", "Queues/QueueOwner.Enqueue", "QueueCodec.WaitFor(call.Delay)", "0", Scenario),
         new("the back-off does not grow", "Queues/QueuePolicy.DelayAfter", "Math.Min(failures - 1, 60)", "0", Scenario),
         new("an item gets one attempt too many", "Queues/QueueDispatcher.AfterFailure",
             "failed.Failures < Policy.MaxAttempts", "failed.Failures <= Policy.MaxAttempts", Scenario),

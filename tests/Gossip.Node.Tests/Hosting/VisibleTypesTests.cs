@@ -16,6 +16,8 @@ public class VisibleTypesTests
         "IGossipSchedules", "IScheduledJob", "ScheduleTick", "ScheduleOptions", "MissedTicks", "ScheduleStatus", "ScheduleRun",
         "IGossipShards", "IShard", "ShardContext", "ShardOptions",
         "CronDialect", "IWorkMiddleware", "WorkContext", "WorkKind", "PostponeJobException", "PermanentFailureException",
+        "IGossipJobs", "JobInfo", "JobState", "JobAttempt", "AttemptOutcome", "JobProgress", "JobQuery", "JobPage", "QueueSummary",
+        "QueueActivity", "JobSchedule", "JobScheduleOptions", "JobScheduleRun",
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
         "QueueException", "QueueError", "LegacyBehaviors",
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",

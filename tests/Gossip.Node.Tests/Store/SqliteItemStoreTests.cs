@@ -145,7 +145,7 @@ public sealed class SqliteItemStoreTests : ItemStoreContract, IDisposable
     {
         Put(Items(1));
         directory.Dispose();
-        using (var database = new SqliteDatabase(Database)) database.Execute("pragma user_version = 2");
+        using (var database = new SqliteDatabase(Database)) database.Execute("pragma user_version = 3");
         var before = File.ReadAllBytes(Database);
 
         Assert.Contains("newer version", Assert.Throws<StoreFault>(Open).Message, StringComparison.Ordinal);

@@ -36,7 +36,7 @@ public sealed class QueueBacklogTests
 
         cluster.Serve(node, item => lateness.Add((cluster.World.Elapsed - enqueuedAt).TotalMilliseconds - DelayOf(int.Parse(item.Id))));
         cluster.Run(14.9);
-        var counts = node.Machine!.Library.Queues.List(node.Now.Wall).Single();
+        var counts = node.Machine!.Library.Queues.List().Single();
         Assert.InRange(counts.Delayed, Items - lateness.Count - 5, Items - lateness.Count);
         cluster.Run(12);
 

@@ -1,0 +1,78 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Wire;
+using MessagePack;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>The numbers are stored.</summary>
+enum RunResult : byte { Succeeded, Failed, Interrupted, Postponed, HostLost, Running }
+
+/// <summary>One run in an item's history. Times are Unix milliseconds.</summary>
+/// <param name="Number">From 1.</param>
+/// <param name="Waited">How long the item had been due.</param>
+readonly record struct RunRecord(int Number, string Node, long StartedAt, long Waited, long EndedAt, RunResult Result, string Error)
+    : IQueueElement<RunRecord>
+{
+    /// <summary>Without the error.</summary>
+    public const int MaxBytes = 40 + NodeBytes;
+
+    const int Fields = 7, NodeBytes = 64;
+
+    /// <summary>Adds a run to the history of an item that is due.</summary>
+    public static JobDetails Start(QueueItem item, string node, ulong boot, WallTime now)
+    {
+        var earlier = item.Details.Runs;
+        var waited = Math.Clamp(now.UnixMilliseconds - item.Since.UnixMilliseconds - item.Wait, 0, QueueCodec.MaxDuration);
+        var run = new RunRecord(
+            earlier is [.., var last] ? last.Number + 1 : 1, NameOf(node), now.UnixMilliseconds, waited, 0, RunResult.Running, "");
+        return item.Details with
+        {
+            Runs = [.. earlier.AsSpan(Math.Max(0, earlier.Length + 1 - QueueLimits.KeptRuns)), run],
+            RunnerBoot = boot,
+            Percent = -1,
+            Message = "",
+        };
+    }
+
+    /// <summary>Records how the item's run has ended, if it has one.</summary>
+    /// <param name="result">Null if it never started, which removes it from the history.</param>
+    public static QueueItem End(QueueItem item, RunResult? result, WallTime now, string error = "")
+    {
+        if (item.Details.IsNone) return item;
+        var runs = item.Details.Runs;
+        // A success can arrive after its run was given up.
+        if (runs is [.., var last] && (last.Result == RunResult.Running || result == RunResult.Succeeded))
+        {
+            last = last with { EndedAt = now.UnixMilliseconds, Error = Codec.Cut(error, QueueLimits.KeptErrorBytes) };
+            runs = result is { } known ? [.. runs.AsSpan(..^1), last with { Result = known }] : runs[..^1];
+        }
+        return item with { Details = item.Details with { Runs = runs, RunnerBoot = 0, Isolation = IsolationStep.None } };
+    }
+
+    public bool IsOn(string node) => Node == NameOf(node);
+
+    public void Write(ref MessagePackWriter writer)
+    {
+        writer.WriteArrayHeader(Fields);
+        writer.Write(Number);
+        writer.Write(Node);
+        writer.Write(StartedAt);
+        writer.Write(Waited);
+        writer.Write(EndedAt);
+        writer.Write((byte)Result);
+        writer.Write(Error);
+    }
+
+    public static RunRecord Read(ref MessagePackReader reader)
+    {
+        var fields = Codec.ReadArray(ref reader, Fields, nameof(RunRecord));
+        var run = new RunRecord(
+            QueueCodec.ReadCount(ref reader), Codec.ReadText(ref reader, NodeBytes, "queue.node"), QueueCodec.ReadTime(ref reader),
+            QueueCodec.ReadDuration(ref reader), QueueCodec.ReadTime(ref reader),
+            (RunResult)Codec.ReadUpTo(ref reader, (ulong)RunResult.Running, "queue.result"), QueueCodec.ReadError(ref reader));
+        Codec.SkipRest(ref reader, fields - Fields);
+        return run;
+    }
+
+    static string NameOf(string node) => Codec.Cut(node, NodeBytes);
+}

@@ -1,0 +1,52 @@
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>Users' changes of a schedule.</summary>
+static class ScheduleEdits
+{
+    /// <param name="removed">An earlier schedule with the name, if any.</param>
+    public static QueueItem Create(in QueueCall call, Dot key, QueueItem? removed, WallTime now)
+    {
+        var item = new QueueItem(key, call.Id) { EnqueuedBy = call.Ticket, ChangedBy = call.Ticket, Body = call.Body };
+        var given = call.Details.Recurrence!;
+        var next = call.Operation == QueueOperation.Restore ? given.Next : FirstTick(given, now);
+        return ScheduleQueue.Arm(item, given with { EditedAt = Stamp(removed, now), Next = next }, now);
+    }
+
+    /// <returns>Null if nothing changes.</returns>
+    public static QueueItem? Apply(in QueueCall call, QueueItem item, WallTime now)
+    {
+        if (item.ChangedBy == call.Ticket || item.Details.Recurrence is not { } current) return null;
+        var next = (call.Operation, call.Details.Recurrence) switch
+        {
+            // With the same timing, a tick that is due stays due: apps set their schedules again at each start.
+            (QueueOperation.SetSchedule, { } given) => given with
+            {
+                IsPaused = current.IsPaused,
+                Ticks = current.Ticks,
+                Next = given.Timing == current.Timing ? current.Next : FirstTick(given, now),
+            },
+            (QueueOperation.PauseSchedule, _) => current with { IsPaused = true },
+            (QueueOperation.ResumeSchedule, _) when current.IsPaused => current with { IsPaused = false, Next = FirstTick(current, now) },
+            _ => null,
+        };
+        if (next is null) return null;
+        item = item with { ChangedBy = call.Ticket, Body = call.Operation == QueueOperation.SetSchedule ? call.Body : item.Body };
+        return ScheduleQueue.Arm(item, next with { EditedAt = Stamp(item, now) }, now);
+    }
+
+    static long FirstTick(Recurrence recurrence, WallTime now)
+    {
+        try
+        {
+            return recurrence.Timing.Parse().NextAfter(now.UnixMilliseconds) ?? 0;
+        }
+        catch (FormatException)
+        {
+            return now.UnixMilliseconds + 1; // The ticker reports the error at once, and later looks for a tick from here.
+        }
+    }
+
+    static long Stamp(QueueItem? earlier, WallTime now) => Math.Max(now.UnixMilliseconds, (earlier?.EditedAt ?? 0) + 1);
+}

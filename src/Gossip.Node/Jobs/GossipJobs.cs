@@ -1,0 +1,110 @@
+using System.Collections.Immutable;
+using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
+using Gossip.Core.Queues;
+using Gossip.Core.Requests;
+using Gossip.Node.Queues;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gossip.Node.Jobs;
+
+/// <summary>The calls on jobs and queues. Those on schedules are in the other part of this class.</summary>
+sealed partial class GossipJobs : IGossipJobs
+{
+    static readonly JobQuery FirstPage = new();
+    static readonly TimeSpan PausePollInterval = TimeSpan.FromMilliseconds(20);
+
+    readonly GossipQueues? queues;
+    readonly ILogger logger = NullLogger.Instance;
+    readonly Func<CancellationToken, ValueTask<QueueCaller>> connect;
+    readonly TimeProvider time;
+
+    public GossipJobs(GossipNode node)
+    {
+        logger = node.App.LoggerOf("Gossip.Schedule");
+        queues = new GossipQueues(node);
+        connect = async cancel => (await queues.FeatureAsync(cancel).ConfigureAwait(false)).Caller;
+        time = node.App.Time;
+    }
+
+    /// <summary>For callers without the app's serializer, which cannot add schedules.</summary>
+    internal GossipJobs(Func<Request, CancellationToken, Task<Reply>> ask, TimeProvider time)
+    {
+        var caller = new QueueCaller(ask);
+        connect = _ => ValueTask.FromResult(caller);
+        this.time = time;
+    }
+
+    public async Task<JobInfo?> FindAsync(string queue, string id, CancellationToken cancel = default) =>
+        await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false) is { Items: [var item] }
+            ? JobViews.Job(queue, item, await connect(cancel).ConfigureAwait(false))
+            : null;
+
+    public async Task<JobPage<JobInfo>> ListAsync(string queue, JobState state, JobQuery? query = null, CancellationToken cancel = default)
+    {
+        QueueArguments.CheckQueue(queue);
+        if (!Enum.IsDefined(state)) throw new ArgumentOutOfRangeException(nameof(state), state, $"it is no {nameof(JobState)}");
+        var caller = await connect(cancel).ConfigureAwait(false);
+        return await JobPages.ReadAsync(
+            caller, queue, (ItemStage)state, query ?? FirstPage, item => JobViews.Job(queue, item, caller), cancel).ConfigureAwait(false);
+    }
+
+    public async Task<bool> RetryAsync(string queue, string id, CancellationToken cancel = default) =>
+        (await CallJobAsync(QueueOperation.Retry, queue, id, cancel).ConfigureAwait(false)).Status == QueueStatus.Done;
+
+    public async Task<QueueSummary> GetQueueAsync(string queue, CancellationToken cancel = default) =>
+        JobViews.Queue(await DescribeAsync(queue, cancel).ConfigureAwait(false));
+
+    public Task PauseQueueAsync(string queue, CancellationToken cancel = default) => SetPausedAsync(queue, true, cancel);
+
+    public Task ResumeQueueAsync(string queue, CancellationToken cancel = default) => SetPausedAsync(queue, false, cancel);
+
+    /// <summary>The setting travels by gossip, so the owners are asked until all follow it.</summary>
+    async Task SetPausedAsync(string queue, bool isPaused, CancellationToken cancel)
+    {
+        await DescribeAsync(queue, cancel).ConfigureAwait(false); // Waits for the cluster, and fails if it has hosts that cannot pause.
+        var caller = await connect(cancel).ConfigureAwait(false);
+        var name = QueuePause.NameOf(queue);
+        ImmutableArray<ObjectField> fields = [QueuePause.ToField(isPaused)];
+        for (var started = time.GetTimestamp(); time.GetElapsedTime(started) < QueueClient.Timeout;)
+        {
+            // Written again each time, because this host may not have seen the value that it must replace.
+            var reply = await caller.AskAsync(new ReplaceObject(name, 0, fields), cancel).ConfigureAwait(false);
+            if (reply is Refused { Because: RefusedBecause.NotFound })
+                reply = await caller.AskAsync(new CreateObject(name, "v1", fields), cancel).ConfigureAwait(false);
+            if (reply is Refused { Because: not (RefusedBecause.AlreadyExists or RefusedBecause.Conflict) } refused)
+                throw QueueCaller.Unavailable(queue, refused.Message);
+            var reports = await DescribeAsync(queue, cancel).ConfigureAwait(false);
+            if (reply is not Refused && reports.TrueForAll(report => report.IsPaused == isPaused)) return;
+            await Task.Delay(PausePollInterval, time, cancel).ConfigureAwait(false);
+        }
+        throw QueueCaller.Unavailable(queue, "the setting is stored, but has not reached the queue's owner. Check the hosts' network");
+    }
+
+    async Task<List<QueueReport>> DescribeAsync(string queue, CancellationToken cancel)
+    {
+        QueueArguments.CheckQueue(queue);
+        List<QueueReport> reports = [];
+        for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
+        {
+            var result = await CallAsync(new CallQueue(queue, cursor.Call(QueueOperation.Describe)), cancel).ConfigureAwait(false);
+            reports.Add(result.Report!);
+            next = cursor.Next(result);
+        }
+        return reports;
+    }
+
+    Task<QueueResult> CallJobAsync(QueueOperation operation, string queue, string id, CancellationToken cancel)
+    {
+        QueueArguments.CheckQueue(queue);
+        QueueArguments.CheckText(id, nameof(id));
+        return CallAsync(new CallQueue(queue, QueueCall.Of(operation, id)), cancel);
+    }
+
+    async Task<QueueResult> CallAsync(CallQueue request, CancellationToken cancel)
+    {
+        var caller = await connect(cancel).ConfigureAwait(false);
+        return (await caller.CallAsync(request, cancel).ConfigureAwait(false)).Result;
+    }
+}

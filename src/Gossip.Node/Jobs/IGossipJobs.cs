@@ -1,0 +1,83 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Gossip;
+
+/// <summary>
+/// Inspects and manages the jobs of any queue, and the schedules that are added at run time. A job is an enqueued item. This host needs no
+/// handler. Thread-safe. Every call throws <see cref="QueueException"/> if the hosts that store the data do not respond.
+/// </summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters.")]
+public interface IGossipJobs
+{
+    /// <summary>The latest job with this id.</summary>
+    /// <returns>Null if there is none, or it finished more than <see cref="QueueOptions.Retention"/> ago.</returns>
+    Task<JobInfo?> FindAsync(string queue, string id, CancellationToken cancel = default);
+
+    /// <summary>A page of the jobs in one state, the latest enqueue first. A queue with several shards is listed shard by shard.</summary>
+    Task<JobPage<JobInfo>> ListAsync(string queue, JobState state, JobQuery? query = null, CancellationToken cancel = default);
+
+    /// <summary>Makes a failed job ready again with all its attempts, or ends the delay of a delayed one.</summary>
+    /// <returns>False if no job with that id is failed or delayed.</returns>
+    Task<bool> RetryAsync(string queue, string id, CancellationToken cancel = default);
+
+    /// <summary>A queue's counts, and its activity in the last hour.</summary>
+    Task<QueueSummary> GetQueueAsync(string queue, CancellationToken cancel = default);
+
+    /// <summary>Returns when the queue gives out no more jobs. Running jobs finish, and enqueues still succeed.</summary>
+    Task PauseQueueAsync(string queue, CancellationToken cancel = default);
+
+    /// <summary>Lets a paused queue run its jobs again.</summary>
+    Task ResumeQueueAsync(string queue, CancellationToken cancel = default);
+
+    /// <summary>Adds or replaces a schedule that enqueues the item at each tick. A replaced one keeps its runs, and stays paused.</summary>
+    /// <param name="name">Any text of up to 160 bytes. Schedules of <c>AddSchedule</c> have names of their own.</param>
+    /// <param name="cron">As for <c>AddSchedule</c>.</param>
+    /// <exception cref="ArgumentException">The name, the expression or an option is invalid.</exception>
+    Task<JobSchedule> ScheduleAsync<TItem>(string name, string cron, string queue, TItem item, CancellationToken cancel = default);
+
+    /// <inheritdoc cref="ScheduleAsync{TItem}(string, string, string, TItem, CancellationToken)"/>
+    Task<JobSchedule> ScheduleAsync<TItem>(
+        string name, string cron, string queue, TItem item, JobScheduleOptions options, CancellationToken cancel = default);
+
+    /// <summary>A schedule with its last runs, or null.</summary>
+    Task<JobSchedule?> FindScheduleAsync(string name, CancellationToken cancel = default);
+
+    /// <summary>A page of schedules, the newest first.</summary>
+    Task<JobPage<JobSchedule>> ListSchedulesAsync(JobQuery? query = null, CancellationToken cancel = default);
+
+    /// <summary>Stops a schedule's ticks.</summary>
+    /// <returns>False if there is no such schedule.</returns>
+    Task<bool> PauseScheduleAsync(string name, CancellationToken cancel = default);
+
+    /// <summary>Continues with the next tick. Those of the pause are skipped.</summary>
+    /// <returns>False if there is no such schedule.</returns>
+    Task<bool> ResumeScheduleAsync(string name, CancellationToken cancel = default);
+
+    /// <summary>Enqueues a schedule's item now, even if it is paused.</summary>
+    /// <returns>Null if there is no such schedule.</returns>
+    Task<IGossipJob?> TriggerScheduleAsync(string name, CancellationToken cancel = default);
+
+    /// <summary>Removes a schedule. The jobs that it has enqueued stay.</summary>
+    /// <returns>False if there is no such schedule.</returns>
+    Task<bool> RemoveScheduleAsync(string name, CancellationToken cancel = default);
+}
+
+/// <summary>Which page of jobs or schedules to list.</summary>
+public sealed record JobQuery
+{
+    /// <summary>The most entries on the page, from 1 to 1,000. Default: 50.</summary>
+    public int Limit { get; init; } = 50;
+
+    /// <summary><see cref="JobPage{T}.Next"/> of the previous page.</summary>
+    public string? Cursor { get; init; }
+
+    /// <summary>
+    /// Text of up to 200 bytes that the id or name, the key or the last error must contain, in any case. One page searches about 50,000
+    /// entries, so it can be empty although more follow.
+    /// </summary>
+    public string? Search { get; init; }
+}
+
+/// <summary>A page of jobs or schedules.</summary>
+/// <param name="Next">The cursor of the next page; null on the last.</param>
+public sealed record JobPage<T>(IReadOnlyList<T> Items, string? Next);

@@ -1,0 +1,72 @@
+using System.Text;
+using Gossip.Core.Queues;
+using Gossip.Node.Queues;
+
+namespace Gossip.Node.Jobs;
+
+/// <summary>Turns the items of queues into what users see. The public enums have the numbers of the stored ones.</summary>
+static class JobViews
+{
+    public static JobInfo Job(string queue, QueueItem item, QueueCaller caller)
+    {
+        var details = item.Details;
+        return new JobInfo
+        {
+            Queue = queue,
+            Id = item.Id,
+            State = (JobState)item.Stage,
+            Key = Text(details.OrderKey),
+            Priority = details.Priority,
+            EnqueuedAt = TimeOrNull(details.EnqueuedAt),
+            DueAt = item.Stage is ItemStage.Ready or ItemStage.Delayed ? Time(item.Since.UnixMilliseconds + item.Wait) : null,
+            EndedAt = item.Stage > ItemStage.Running ? item.Since.ToDateTimeOffset() : null,
+            Failures = item.Failures,
+            Attempts = Array.ConvertAll(details.Runs, run => new JobAttempt(
+                run.Node, Time(run.StartedAt), TimeOrNull(run.EndedAt), run.Result == RunResult.Running ? null : (AttemptOutcome)run.Result,
+                Text(run.Error))),
+            WaitsFor = item.IsFinal ? [] : Array.ConvertAll(details.After, parent => parent.ToString()),
+            Progress = details.Percent < 0 ? null : new JobProgress(details.Percent, Text(details.Message)),
+            Error = Text(item.Error),
+            ItemJson = item.IsFinal ? null : Json(item),
+            ResultJson = item.IsFinal ? Json(item) : null,
+            Job = new GossipJob(caller, new JobRef(queue, item.Id, item.Key, item.Slot), isDuplicate: false)
+            {
+                IsKnownToHaveSucceeded = item.State == ItemState.Succeeded,
+            },
+        };
+    }
+
+    public static JobSchedule Schedule(QueueItem item)
+    {
+        var recurrence = item.Details.Recurrence!;
+        return new JobSchedule
+        {
+            Name = item.Id,
+            Cron = recurrence.Timing.Cron,
+            Queue = recurrence.Queue,
+            TimeZone = recurrence.Timing.Zone,
+            IsPaused = recurrence.IsPaused,
+            NextRun = recurrence.IsPaused ? null : TimeOrNull(recurrence.Next),
+            Error = Text(item.Error),
+            ItemJson = Json(item),
+            RecentRuns = Array.ConvertAll(recurrence.Ticks, tick =>
+                new JobScheduleRun(Time(tick.At), tick.Job.Queue, tick.Job.Id, (JobState?)tick.Outcome, Text(tick.Error))),
+        };
+    }
+
+    /// <param name="reports">One from each owner.</param>
+    public static QueueSummary Queue(List<QueueReport> reports) => new(
+        reports.TrueForAll(report => report.IsPaused),
+        Enum.GetValues<JobState>().ToDictionary(state => state, state => reports.Sum(report => report.Counts[(int)state])),
+        Array.ConvertAll(ActivitySample.Sum(reports.SelectMany(report => report.Activity)), sample => new QueueActivity(
+            Time(sample.At), sample.Started, sample.Succeeded, sample.Failed,
+            TimeSpan.FromMilliseconds(sample.Waited / (double)Math.Max(1, sample.Started)))));
+
+    static string? Json(QueueItem item) => Text(Encoding.UTF8.GetString(item.Body.Span));
+
+    static string? Text(string text) => text.Length == 0 ? null : text;
+
+    static DateTimeOffset Time(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);
+
+    static DateTimeOffset? TimeOrNull(long milliseconds) => milliseconds == 0 ? null : Time(milliseconds);
+}
