@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
@@ -17,6 +18,9 @@ sealed class LocalQueue(string name, QueueHost host)
 
     /// <summary>Null until the turn in which the node starts has settled.</summary>
     public QueuePlacement? Placement { get; private set; }
+
+    /// <summary>When a message or call last asked for it.</summary>
+    public Instant OpenedAt { get; set; }
 
     public bool IsUnused => Worker is null && Client.IsIdle && Replica.Store is { IsEmpty: true, Rows.IsEmpty: true }
         && Replica.Owner is not { IsIdle: false } && Client.WaitsSince is null && Replica.Offered.IsEmpty && !host.Pager.IsWriting;

@@ -21,6 +21,9 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         typeof(ServeWaitingCallers), typeof(ItemsWritten), typeof(BeginIsolation), typeof(EndIsolation),
     ];
 
+    /// <summary>A queue greets its other homes when it is opened. If they forgot it at once, they would greet each other for ever.</summary>
+    static readonly TimeSpan KeepUnused = TimeSpan.FromSeconds(30);
+
     readonly QueueHost host;
     readonly Dictionary<string, LocalQueue> queues = new(StringComparer.Ordinal);
     readonly List<RequestId> handovers = [];
@@ -138,7 +141,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         foreach (var queue in queues.Values)
         {
             queue.Flush(turn);
-            if (queue.IsUnused) queues.Remove(queue.Name);
+            if (queue.IsUnused && turn.Monotonic >= queue.OpenedAt + KeepUnused) queues.Remove(queue.Name);
         }
         MakeOwnCalls(turn);
         host.Pager.Flush(queues.Values, turn);
@@ -250,9 +253,12 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     LocalQueue Open(string name, Turn turn)
     {
-        if (queues.TryGetValue(name, out var queue)) return queue;
-        queues[name] = queue = new LocalQueue(name, host);
-        queue.Place(turn);
+        if (!queues.TryGetValue(name, out var queue))
+        {
+            queues[name] = queue = new LocalQueue(name, host);
+            queue.Place(turn);
+        }
+        queue.OpenedAt = turn.Monotonic;
         return queue;
     }
 

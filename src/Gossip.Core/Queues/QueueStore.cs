@@ -47,6 +47,9 @@ sealed class QueueStore
     /// <summary>The keys of the items that wait for other jobs.</summary>
     public KeySet Awaiting { get; } = new();
 
+    /// <summary>The last item that this host saw become a dead letter for losing its hosts, while it is one.</summary>
+    public (Dot Key, string Id)? SetAside { get => field is var (key, _) && Dead.Contains(key) ? field : null; private set; }
+
     public KeyOrder Order { get; } = new();
 
     public QueueActivityLog Activity { get; } = new();
@@ -159,6 +162,7 @@ sealed class QueueStore
         else if (Expired.Contains(item.Key)) return;
         else Index.Add(entry = new QueueEntry(item), now);
         Count(item, entry.Slot, 1);
+        if (item is { State: ItemState.Dead, Details.Runs: [.., { Result: RunResult.HostLost }] }) SetAside = (item.Key, item.Id);
         Activity.Observe(knownRuns, item.Details.Runs, entry.Slot, now);
         Touch(entry, source, known is null);
     }

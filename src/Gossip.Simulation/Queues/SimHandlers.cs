@@ -121,8 +121,23 @@ internal sealed class SimHandlers
             || (item.Keys.Count == 1 && item.Keys.Min == granted.Key && world.Elapsed - item.CancelledAt > TimeSpan.FromSeconds(1));
         if (level != QueueFaultLevel.Chaos && isKnownToHaveEnded && !(world.Elapsed - node.ResumedAt < TimeSpan.FromSeconds(1)))
             world.Violate("Q6", node, $"starts {item.Id} after a user was told that it has ended");
+        CheckOrder(node, item);
         world.After(item.Duration, () => End(run, granted.Failures < item.Failures ? RunOutcome.Failed : RunOutcome.Succeeded));
     }
+
+    void CheckOrder(SimNode node, SimItem item)
+    {
+        if (item.Parent is { Successes: 0 } parent) world.Violate("Q11", node, $"starts {item.Id} before {parent.Id} has succeeded");
+        if (level == QueueFaultLevel.Chaos || item.Details.KeyHash == 0 || WasPausedWithin(node, TimeSpan.FromSeconds(1))) return;
+        if (item.Predecessor is { Successes: 0, IsCancelRequested: false } earlier && earlier.FailedRuns < Policy.MaxAttempts)
+            world.Violate("Q10", node, $"starts {item.Id} before {earlier.Id}, which has its key, has ended");
+        // A host that was paused may still run an item that was taken from it.
+        var beside = runs.Find(run => run.Item != item && run.Item.Queue == item.Queue && run.Item.Details.KeyHash == item.Details.KeyHash
+            && run.Node.IsUp && run.Life == run.Node.Life && !WasPausedWithin(run.Node, run.Item.Duration + TimeSpan.FromSeconds(1)));
+        if (beside is not null) world.Violate("Q10", node, $"starts {item.Id} while {beside.Item.Id}, which has its key, runs");
+    }
+
+    bool WasPausedWithin(SimNode node, TimeSpan time) => node.IsPaused || world.Elapsed - node.ResumedAt < time;
 
     void End(Run run, RunOutcome outcome)
     {

@@ -23,6 +23,17 @@ internal sealed class SimItem(string queue, int number)
     /// <summary>How many of its attempts fail.</summary>
     public required int Failures { get; init; }
 
+    /// <summary>Its user's key, its priority, and the reference to its <see cref="Parent"/>.</summary>
+    public JobDetails Details { get; set; } = JobDetails.None;
+
+    /// <summary>The item that must succeed first.</summary>
+    public SimItem? Parent { get; set; }
+
+    /// <summary>The last item with its user's key that was acknowledged before this one was enqueued.</summary>
+    public SimItem? Predecessor { get; set; }
+
+    public JobRef RefTo(Dot key) => new(Queue, Id, key, Details.SlotOf(Id));
+
     /// <summary>The keys that enqueues were acknowledged with.</summary>
     public SortedSet<Dot> Keys { get; } = [];
 
@@ -38,6 +49,8 @@ internal sealed class SimItem(string queue, int number)
     public TimeSpan FailedAt { get; set; }
 
     public bool IsCancelRequested { get; set; }
+
+    public bool MayBeCancelled => IsCancelRequested || Parent is { IsCancelRequested: true };
 
     /// <summary>When a cancellation was acknowledged.</summary>
     public TimeSpan? CancelledAt { get; set; }

@@ -21,6 +21,7 @@ internal sealed class SimProducers(World world, List<SimItem> items, SimHandlers
                 random.Chance(0.15) ? random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(40)) : TimeSpan.Zero,
                 random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(random.Chance(0.04) ? 6 : 0.2)),
                 random.Chance(0.15) ? 1 + random.Below(3) : 0);
+            Relate(item);
             OnAnyHost(node => Enqueue(node, item));
             var later = random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(random.Chance(0.5) ? 0.01 : 3));
             if (random.Chance(0.2)) world.After(later, () => OnAnyHost(node => Enqueue(node, item)));
@@ -44,11 +45,11 @@ internal sealed class SimProducers(World world, List<SimItem> items, SimHandlers
     public void Enqueue(SimNode node, SimItem item)
     {
         var call = QueueCall.Of(QueueOperation.Enqueue, item.Id) with { Delay = QueueCodec.Milliseconds(item.Delay), Body = item.Payload };
-        Call(node, item, call, result =>
+        Call(node, item, call with { Details = item.Details }, result =>
         {
             if (result.Status == QueueStatus.Duplicate) world.Sometimes.Count("an id is a duplicate");
             // During a long stall the item can finish and expire before a second host gets it.
-            var mayHaveExpired = (item.Successes > 0 || item.IsCancelRequested)
+            var mayHaveExpired = (item.Successes > 0 || item.MayBeCancelled)
                 && (world.Elapsed - item.EnqueuedAt).TotalMilliseconds > SimHandlers.Policy.Retention;
             if (!mayHaveExpired && disks.DisksOf(item.Queue, result.Key) < (disks.AloneAt >= item.EnqueuedAt ? 1 : 2))
                 world.Violate("Q1", node, $"{item.Id} is acknowledged while {disks.DisksOf(item.Queue, result.Key)} disks have it");
@@ -65,7 +66,23 @@ internal sealed class SimProducers(World world, List<SimItem> items, SimHandlers
             foreach (var key in item.Keys.Where(key => !item.Outcomes.ContainsKey(key))) OnAnyHost(node => Watch(node, item, key));
     }
 
-    void Watch(SimNode node, SimItem item, Dot key) => Call(node, item, QueueCall.Of(QueueOperation.Watch, item.Id, key), result =>
+    /// <summary>Gives some items a user's key, a priority, or another item to wait for.</summary>
+    void Relate(SimItem item)
+    {
+        if (random.Chance(0.5)) return;
+        var key = item.Delay == TimeSpan.Zero && random.Chance(0.6) ? FormattableString.Invariant($"key-{random.Below(3)}") : "";
+        if (key.Length > 0)
+            item.Predecessor = items.FindLast(other => other.Queue == item.Queue && other.Details.OrderKey == key && other.Keys.Count > 0);
+        else item.Parent = items.FindLast(other => other is { Keys.Count: > 0, Failures: < 2, Parent: null });
+        item.Details = new JobDetails
+        {
+            OrderKey = key,
+            Priority = random.Below(3) - 1,
+            After = item.Parent is { } parent ? [parent.RefTo(parent.Keys.Min)] : [],
+        };
+    }
+
+    void Watch(SimNode node, SimItem item, Dot key) => Call(node, item, item.RefTo(key).Call(QueueOperation.Watch).Call, result =>
     {
         if (result.Status == QueueStatus.Lost) return; // It is beyond a partition, and must have ended by the last look.
         var ended = result.Items.SingleOrDefault();
@@ -74,9 +91,11 @@ internal sealed class SimProducers(World world, List<SimItem> items, SimHandlers
         var isExplained = ended?.State switch
         {
             ItemState.Succeeded => item.Successes > 0 && ended.Body.Span.SequenceEqual(item.Result),
-            ItemState.Cancelled => item.IsCancelRequested,
-            ItemState.Dead => item.FailedRuns >= SimHandlers.Policy.MaxAttempts || ended.Interruptions >= QueueLimits.MaxInterruptions,
-            _ => item.Successes > 0 || item.IsCancelRequested,
+            ItemState.Cancelled => item.MayBeCancelled,
+            ItemState.Dead => item.FailedRuns >= SimHandlers.Policy.MaxAttempts || ended.Interruptions >= QueueLimits.MaxInterruptions
+                || (item is { Starts: 0, Parent: { } parent } && (parent.Successes > 0 || parent.IsCancelRequested)
+                    && (world.Elapsed - parent.EnqueuedAt).TotalMilliseconds > SimHandlers.Policy.Retention),
+            _ => item.Successes > 0 || item.MayBeCancelled,
         };
         if (!isExplained) world.Violate("Q2", node, $"{item.Id} ends as {ended?.State}, which its runs do not explain");
     });

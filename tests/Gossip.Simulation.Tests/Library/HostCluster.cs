@@ -117,7 +117,8 @@ sealed class HostCluster : Checker
     public override void Logged(SimNode node, ReadOnlySpan<byte> record) =>
         LoggedBytes[node.Index] = LoggedBytes.GetValueOrDefault(node.Index) + record.Length;
 
-    static QueueCall Item(string id, long delay) => QueueCall.Of(QueueOperation.Enqueue, id) with { Body = Payload(id), Delay = delay };
+    public static QueueCall Item(string id, long delay) =>
+        QueueCall.Of(QueueOperation.Enqueue, id) with { Body = Payload(id), Delay = delay };
 
     static byte[] Payload(string id) => Encoding.UTF8.GetBytes(id.PadRight(300));
 }
