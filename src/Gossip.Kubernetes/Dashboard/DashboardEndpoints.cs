@@ -36,8 +36,12 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
             case DashboardPage.Host: return new ApiAnswer(200, await hosts.ShowAsync(visitor, context.RequestAborted));
             case DashboardPage.Group: return await hosts.ExplainAsync(route.Subject.Kind, name, context.RequestAborted);
             case DashboardPage.FailedItems: return await HostActions.ListFailedAsync(context, node, visitor, name);
-            case DashboardPage.RetryItem: return await HostActions.RetryAsync(context, node, visitor, name);
-            case DashboardPage.RunSchedule: return await HostActions.RunAsync(context, node, visitor, name);
+            case DashboardPage.ChangeJob: return await HostActions.ChangeJobAsync(context, node, visitor, name, route.Choice);
+            case DashboardPage.Schedule: return await hosts.ShowScheduleAsync(name, visitor, context.RequestAborted);
+            case DashboardPage.ChangeSchedule: return await HostActions.ChangeScheduleAsync(context, node, visitor, name, route.Choice);
+            case DashboardPage.Queue or DashboardPage.PauseQueue or DashboardPage.Jobs or DashboardPage.Job:
+            case DashboardPage.JobSchedules or DashboardPage.JobSchedule or DashboardPage.ChangeJobSchedule:
+                return await new JobEndpoints(context, node, visitor, route).RespondAsync();
         }
         var cluster = await node.LookAsync(context.RequestAborted);
         JsonObject? details = route.Page switch

@@ -7,14 +7,16 @@ namespace Gossip.Kubernetes.Dashboard;
 
 enum DashboardPage : byte
 {
-    Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, FailedItems, RetryItem, RunSchedule,
+    Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, FailedItems, ChangeJob, Schedule,
+    ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule,
 }
 
 /// <summary>
 /// A request that the dashboard serves itself. Authorization and dispatch both read it, so they cannot disagree about a path.
 /// </summary>
 /// <param name="Subject">The object, queue or schedule that the path names.</param>
-sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectName Subject = default)
+/// <param name="Choice">The action or the job state that the path ends with.</param>
+sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectName Subject = default, string Choice = "")
 {
     public const string Root = "/gossip/v1/dashboard/";
 
@@ -41,8 +43,22 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
         ("GET", ["workloads", var kind, var ns, var name]) when WorkloadKindOf(kind) is { } served =>
             OfObject(DashboardPage.Workload, served, ns, name),
         ("GET", ["queues", var name, "failed"]) => OfHost(DashboardPage.FailedItems, Visitor.OnHosts("get", "queues", "failed", name)),
-        ("POST", ["queues", var name, "retry"]) => OfHost(DashboardPage.RetryItem, Visitor.OnHosts("create", "queues", "retry", name)),
-        ("POST", ["schedules", var name, "run"]) => OfHost(DashboardPage.RunSchedule, Visitor.OnHosts("create", "schedules", "run", name)),
+        ("GET", ["queues", var name]) => OfHost(DashboardPage.Queue, Visitor.OnHosts("list", "queues", name: name)),
+        ("GET", ["queues", var name, "jobs", var state]) =>
+            OfHost(DashboardPage.Jobs, Visitor.OnHosts("get", "queues", state == "failed" ? "failed" : "jobs", name), state),
+        ("GET", ["queues", var name, "job"]) => OfHost(DashboardPage.Job, Visitor.OnHosts("get", "queues", "jobs", name)),
+        ("POST", ["queues", var name, ("retry" or "run" or "cancel" or "delete") and var action]) =>
+            OfAction(DashboardPage.ChangeJob, "queues", name, action),
+        ("POST", ["queues", var name, ("pause" or "resume") and var action]) => OfAction(DashboardPage.PauseQueue, "queues", name, action),
+        ("GET", ["schedules", var name]) => OfHost(DashboardPage.Schedule, Visitor.OnHosts("list", "schedules", name: name)),
+        ("POST", ["schedules", var name, ("run" or "pause" or "resume") and var action]) =>
+            OfAction(DashboardPage.ChangeSchedule, "schedules", name, action),
+        ("GET", ["job-schedules"]) => OfHost(DashboardPage.JobSchedules, Visitor.OnHosts("list", "jobschedules")),
+        // Their names are any text, which a path cannot carry.
+        ("GET", ["job-schedule"]) =>
+            OfHost(DashboardPage.JobSchedule, Visitor.OnHosts("get", "jobschedules", name: request.Query["name"].ToString())),
+        ("POST", ["job-schedule", ("run" or "pause" or "resume" or "delete") and var action]) =>
+            OfAction(DashboardPage.ChangeJobSchedule, "jobschedules", request.Query["name"].ToString(), action),
         _ => null,
     };
 
@@ -61,6 +77,9 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
     static DashboardRoute OfUsage(DashboardPage page, ServedKind kind, string ns, string name) =>
         new(page, new Permission("get", "metrics.k8s.io", kind.Plural, ns, name), kind.Name(ns, name));
 
-    static DashboardRoute OfHost(DashboardPage page, Permission permission) =>
-        new(page, permission, new ObjectName(permission.Resource, "", permission.Name));
+    static DashboardRoute OfAction(DashboardPage page, string resource, string name, string action) =>
+        OfHost(page, Visitor.OnHosts("create", resource, action, name), action);
+
+    static DashboardRoute OfHost(DashboardPage page, Permission permission, string choice = "") =>
+        new(page, permission, new ObjectName(permission.Resource, "", permission.Name), choice);
 }

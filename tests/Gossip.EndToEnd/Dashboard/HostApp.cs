@@ -33,6 +33,7 @@ sealed class HostApp : IAsyncDisposable
             gossip.AddSingleton("outbox", (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddShards("tenants", count: 8, (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddSchedule("report", "0 3 29 2 *", (_, _) => Task.FromResult(Reported.TrySetResult()));
+            gossip.AddQueue<string, string>("echo", (item, _, _) => Task.FromResult($"echo {item}"));
             gossip.AddQueue<string>(Queue, (item, _, _) => Seen.TryAdd(item, true)
                 ? throw new InvalidOperationException(markup)
                 : Task.FromResult(Mailed.TrySetResult(item)), queue => queue.MaxAttempts = 1);
@@ -44,6 +45,7 @@ sealed class HostApp : IAsyncDisposable
 
     public string Dashboard => $"{app.Urls.Single()}/ops/gossip/";
     public IGossipQueues Queues => app.Services.GetRequiredService<IGossipQueues>();
+    public IGossipJobs Jobs => app.Services.GetRequiredService<IGossipJobs>();
     public IGossipLocks Locks => app.Services.GetRequiredService<IGossipLocks>();
     public TaskCompletionSource Reported { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -133,10 +133,52 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.SeeAsync("td .error", Markup);
         await Tab.SeeAsync("td code", Markup);
         await Tab.ClickAsync("td button", "Retry");
-        await Tab.SeeAsync(".empty", "No failed items");
+        await Tab.SeeAsync(".empty", "No failed jobs");
         Assert.Equal("invoice 7", await host.Mailed.Task.WaitAsync(TimeSpan.FromMinutes(1)));
 
         await OpenAsync($"{host.Dashboard}#/nodes/{HostApp.Name}");
         await Tab.SeeAsync(".node-groups li", "This node owns 8 of 8 shards");
+    }
+
+    [Fact]
+    public async Task Jobs_and_their_schedules_are_found_and_changed_through_another_node()
+    {
+        var name = $"../%2F?a=b&c+#{Markup}";
+        await Cluster.Host.Jobs.ScheduleAsync(name, "0 3 29 2 *", "echo", Markup);
+        await OpenAsync("#/host");
+        await Tab.ClickAsync(".host-queues a", "echo");
+        await Tab.ClickAsync("button", "Pause");
+        await Tab.SeeAsync(".heading .badge", "Paused");
+
+        await Cluster.Host.Queues.EnqueueManyAsync("echo", Enumerable.Repeat("filler", 60));
+        await Cluster.Host.Queues.EnqueueAsync("echo", "unwanted", new EnqueueOptions { Id = name });
+        await Tab.SeeAsync("td a", name);
+        await Tab.ClickAsync(".pager a", "Next page");
+        await Tab.UntilAsync("document.querySelectorAll('tbody tr').length === 11");
+        await Tab.PressAsync("/");
+        await Tab.EnterAsync("a=b&c+");
+        await Tab.UntilAsync("document.querySelectorAll('tbody tr').length === 1");
+        await Tab.ClickAsync("td a", name);
+        await Tab.SeeAsync(".json", "unwanted");
+        await Tab.ClickAsync("button", "Cancel");
+        await Tab.ClickAsync("dialog button", "Cancel job");
+        await Tab.SeeAsync(".heading .badge", "Cancelled");
+        await Tab.ClickAsync(".crumbs a", "echo");
+        await Tab.ClickAsync("button", "Resume");
+        await Tab.SeeAsync(".chart:has(rect)", "60 in 5 min");
+
+        await OpenAsync("#/host");
+        await Tab.ClickAsync(".host-job-schedules a", name);
+        await Tab.SeeAsync("h1", name);
+        await Tab.ClickAsync("button", "Run now");
+        await Tab.ClickAsync(".runs a");
+        await Tab.SeeAsync(".json", "echo <");
+        await OpenAsync($"#/host/job-schedule?name={Uri.EscapeDataString(name)}");
+        await Tab.ClickAsync("button", "Delete");
+        await Tab.ClickAsync("dialog button", "Delete schedule");
+        await Tab.SeeAsync(".empty", "No job schedules");
+
+        await OpenAsync($"#/nodes/{HostApp.Name}");
+        await Tab.SeeAsync(".chart:has(polyline)", "Memory");
     }
 }

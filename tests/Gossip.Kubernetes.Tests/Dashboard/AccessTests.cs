@@ -49,7 +49,9 @@ public sealed class AccessTests : IAsyncLifetime
         string[] actions =
         [
             $"{Web}/scale", $"{Web}/restart", $"{Web}/undo", $"{Pod}/evict", "nodes/n1/cordon", "nodes/n1/uncordon", "queues/mail/retry",
-            "schedules/report/run",
+            "schedules/report/run", "schedules/report/pause", "schedules/report/resume", "queues/mail/run", "queues/mail/cancel",
+            "queues/mail/delete", "queues/mail/pause", "queues/mail/resume", "job-schedule/run", "job-schedule/pause",
+            "job-schedule/resume", "job-schedule/delete",
         ];
         foreach (var page in (Page[])[viewer, tenant])
         {
@@ -71,7 +73,13 @@ public sealed class AccessTests : IAsyncLifetime
     [Fact]
     public async Task Each_page_needs_the_right_to_its_object_and_shows_the_buttons_that_work()
     {
-        foreach (var path in (string[])[Web, Pod, $"{Pod}/log", "services/default/web", "nodes/n1", "queues/mail/failed"])
+        string[] pages =
+        [
+            Web, Pod, $"{Pod}/log", $"{Pod}/usage", "services/default/web", "nodes/n1", "nodes/n1/usage", "queues/mail/failed",
+            "queues/mail", "queues/mail/jobs/ready", "queues/mail/jobs/failed", "queues/mail/job?id=a", "schedules/report", "job-schedules",
+            "job-schedule?name=a",
+        ];
+        foreach (var path in pages)
             Assert.Equal((path, 403), (path, (await tenant.SendAsync("GET", path)).Code));
         Assert.Equal(403, (await viewer.SendAsync("GET", "nodes/n1")).Code);
         Assert.Equal(
@@ -123,6 +131,7 @@ public sealed class AccessTests : IAsyncLifetime
         await admin.PostAsync("nodes/n1/uncordon");
         Assert.Equal("false", (await admin.GetAsync("nodes/n1")).Of("cordoned"));
         await viewer.SendAsync("POST", "schedules/report/run", "{}");
+        await viewer.SendAsync("POST", "job-schedule/delete?name=a%2F%0Ab", "{}");
         await StopAsync();
 
         var lines = File.ReadLines(AuditPath).Select(line => JsonNode.Parse(line).Of("verb", "resource", "name", "code")).ToHashSet();
@@ -130,7 +139,7 @@ public sealed class AccessTests : IAsyncLifetime
             new HashSet<string>
             {
                 "patch deployments/scale web 200", "patch deployments web 200", "patch nodes n1 200", "get nodes n1 200",
-                "create pods/eviction web-abcdef01-0 201", "create schedules/run report 403",
+                "create pods/eviction web-abcdef01-0 201", "create schedules/run report 403", "create jobschedules/delete a/\nb 403",
             },
             lines);
     }
@@ -166,6 +175,12 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal(400, (await admin.SendAsync("POST", "workloads/Job/default/web/restart", "{}")).Code);
         Assert.Equal(400, (await admin.SendAsync("GET", "queues/mail/failed?after=x")).Code);
         Assert.Equal(400, (await admin.SendAsync("GET", "queues/Mail/failed")).Code);
+        string[] queries =
+        [
+            "queues/Mail", "queues/mail/job", "queues/mail/jobs/5", "queues/mail/jobs/ready?cursor=x", "job-schedule",
+            $"job-schedules?search={new string('x', 201)}",
+        ];
+        foreach (var path in queries) Assert.Equal((path, 400), (path, (await admin.SendAsync("GET", path)).Code));
         Assert.Empty(cluster.Asked);
     }
 

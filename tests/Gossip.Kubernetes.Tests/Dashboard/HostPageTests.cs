@@ -53,6 +53,13 @@ public sealed class HostPageTests
         page = await admin.UntilAsync("host", host => host["schedules"]![0]!["last"] is not null);
         Assert.Matches("^n2 true .*no printer", page["schedules"]![0]!["last"].Of("host", "manual", "error"));
         Assert.Equal(404, (await admin.SendAsync("POST", "schedules/unknown/run", "{}")).Code);
+
+        await admin.PostAsync("schedules/report/pause");
+        page = await viewer.UntilAsync("schedules/report", schedule => schedule.Of("paused") == "true");
+        Assert.Equal("n2 true", One(page, "runs", "host", "manual"));
+        await admin.PostAsync("schedules/report/resume");
+        await viewer.UntilAsync("schedules/report", schedule => schedule.Of("paused") == "false");
+        await admin.UntilAsync("nodes/n2/usage", usage => usage.Items("points").Any(point => (long)point["memory"]! > 0));
     }
 
     [Fact]

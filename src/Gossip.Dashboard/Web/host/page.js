@@ -1,15 +1,18 @@
 // What host apps coordinate through the cluster. Most of it is not in the stream, so the page polls.
 
 import { escapeKey, post } from '../cluster/api.js';
+import { JobSchedulesCard, useJobSchedules } from '../jobs/job-schedules.js';
+import { queueLink, stateBadge } from '../jobs/parts.js';
 import { ActionButton } from '../ui/actions.js';
 import { DataTable } from '../ui/data-table.js';
 import { FilterBar, NoMatch, useFilter } from '../ui/filter.js';
-import { capitalize, count, duration, number } from '../ui/format.js';
+import { capitalize, count, number, took } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { Card, Empty, Forbidden, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { href } from '../ui/route.js';
 import { Badge } from '../ui/status.js';
+import { HeldBack } from './held-back.js';
 import { Placement } from './placement.js';
 
 const POLL = 1_500;
@@ -32,8 +35,6 @@ const holders = {
 
 const singletons = { ...holders, Placement };
 
-const took = milliseconds => milliseconds < 1000 ? `${milliseconds} ms` : duration(milliseconds);
-
 function lastRun({ last }) {
   if (!last) return html`<span class="muted">Never</span>`;
   return html`
@@ -46,15 +47,15 @@ function lastRun({ last }) {
     </div>`;
 }
 
-const nextRun = ({ next, running, triggered, hosts }) => html`
+const nextRun = ({ next, running, triggered, hosts, paused }) => html`
   <div>
-    ${hosts.length ? time(next) : nobody('No host runs it')}
+    ${paused ? stateBadge('paused') : hosts.length ? time(next) : nobody('No host runs it')}
     ${running.map(run => html`<p><${Badge} tone="busy" text="Running on ${run.host}" /></p>`)}
     ${triggered > 0 && html`<p class="message">${count(triggered, 'run')} requested</p>`}
   </div>`;
 
 const schedules = (can, refresh) => ({
-  'Name': Name,
+  'Name': ({ name }) => html`<a href=${href(`host/schedules/${name}`)}>${name}</a>`,
   'Schedule': ({ spec }) => html`<code>${spec}</code>`,
   'Last run': lastRun,
   'Next run': nextRun,
@@ -66,12 +67,12 @@ const schedules = (can, refresh) => ({
 const counter = field => queue => queue[field] === null ? '?' : number(queue[field]) + (queue.partial ? '+' : '');
 
 const queues = can => ({
-  Name,
+  Name: ({ name, paused }) => html`<span>${queueLink(name)} ${paused && stateBadge('paused')}</span>`,
   Waiting: counter('waiting'),
   Delayed: counter('delayed'),
   Running: counter('running'),
   Failed: queue => !queue.failed ? counter('failed')(queue) : can.failed
-    ? html`<a class="badge bad" href=${href(`host/queues/${queue.name}`)}>${number(queue.failed)} failed</a>`
+    ? html`<a class="badge bad" href=${href(`host/queues/${queue.name}`, { state: 'failed' })}>${number(queue.failed)} failed</a>`
     : html`<${Badge} tone="bad" text="${number(queue.failed)} failed" />`,
   Owners: ({ owners }) => owners.length ? nodes(owners) : nobody('None'),
   Handlers: ({ handlers }) => handlers.length ? nodes(handlers) : nobody('None'),
@@ -93,6 +94,8 @@ const shards = {
 export function HostPage() {
   const { data: host, error, refresh } = useResource('host', POLL);
   const filter = useFilter();
+  const { data: added } = useJobSchedules();
+  const hasAdded = added?.items.length > 0 || !!added?.next;
   if (!host) return html`<${Missing} title="Host apps" error=${error} />`;
   const sections = Object.entries({
     schedules: schedules(host.can, refresh), queues: queues(host.can), singletons, locks: holders, shards,
@@ -101,6 +104,7 @@ export function HostPage() {
   return html`
     <${Heading} title="Host apps"><${FilterBar} namespaced=${false} /><//>
     <${Outdated} error=${error} />
+    <${HeldBack} />
     ${host.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
     <div class="stack">
       ${sections.filter(({ name }) => !unused.includes(name)).map(({ name, columns, rows }) => html`
@@ -108,7 +112,8 @@ export function HostPage() {
           ${rows ? html`<${DataTable} label=${name} rows=${rows} columns=${columns} pageKey=${name} />`
             : html`<${Forbidden} what=${name} />`}
         <//>`)}
-      ${unused.length === sections.length
+      ${hasAdded && html`<${JobSchedulesCard} items=${added.items} />`}
+      ${unused.length === sections.length && !hasAdded
         ? html`<${Card}>${filter.active ? html`<${NoMatch} />` : html`<${NothingYet} />`}<//>`
         : unused.length > 0 && !filter.active && html`<p class="muted">None at the moment: ${unused.join(', ')}.</p>`}
     </div>`;

@@ -9,6 +9,7 @@ import { html } from '../ui/html.js';
 import { CpuMeter, MemoryMeter } from '../ui/meter.js';
 import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, Notice, Outdated, tags } from '../ui/parts.js';
 import { Badge, isDown, nodeState } from '../ui/status.js';
+import { UsageCharts } from '../ui/usage.js';
 import { DemoButton } from './demo-button.js';
 import { askToDrain, DrainProgress } from './drain-view.js';
 import { drainChanged, drains } from './drain.js';
@@ -38,7 +39,8 @@ export function NodePage({ id: name }) {
       <div class="stack">
         ${progress && (node.cordoned || progress.state === 'failed') && html`<${DrainProgress} name=${name} progress=${progress} />`}
         ${!isDown(node) && html`
-          <div class="card totals"><${CpuMeter} node=${node} usage=${usage} /><${MemoryMeter} node=${node} usage=${usage} /></div>`}
+          <div class="card totals"><${CpuMeter} node=${node} usage=${usage} /><${MemoryMeter} node=${node} usage=${usage} /></div>
+          <${UsageCharts} path=${path} />`}
         <${Card} title="Pods" aside=${pods.length}>
           ${pods.length ? html`<${PodTable} rows=${pods} without=${['Node']} />`
             : node.pods ? html`<${Empty}>No pods run here.<//>` : html`<${Forbidden} what="all its pods" />`}

@@ -7,6 +7,7 @@ import { html, useRef } from '../ui/html.js';
 import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, nodeLink, Notice, Outdated, time, workloadLink } from '../ui/parts.js';
 import { href, route } from '../ui/route.js';
 import { Badge, PodBadge } from '../ui/status.js';
+import { UsageCharts } from '../ui/usage.js';
 import { evict } from './evict.js';
 import { Logs } from './logs.js';
 import { Terminal } from './terminal.js';
@@ -73,6 +74,8 @@ const Overview = ({ pod }) => html`
     <div class="stack">
       ${pod.node && pod.message && pod.state !== 'ready' && html`
         <${Notice} tone=${pod.state.startsWith('fail') ? 'bad' : 'warn'}>${capitalize(pod.message)}<//>`}
+      ${pod.node && !inHostApp(pod) && !['succeeded', 'failed'].includes(pod.state) && html`
+        <${UsageCharts} path="pods/${escapeKey(pod.key)}" />`}
       <${Why} pod=${pod} />
       <${Events} events=${pod.events} of=${pod.name} />
     </div>

@@ -1,5 +1,8 @@
-import { FailedItemsPage } from '../host/failed-items.js';
 import { HostPage } from '../host/page.js';
+import { JobScheduleList, JobSchedulePage } from '../jobs/job-schedules.js';
+import { JobPage } from '../jobs/job.js';
+import { QueuePage } from '../jobs/queue.js';
+import { SchedulePage } from '../jobs/schedule.js';
 import { NodePage } from '../node/page.js';
 import { PodPage } from '../pod/page.js';
 import { ServicePage } from '../service/page.js';
@@ -20,7 +23,11 @@ const pages = {
   'services': ServiceList,
   'services/*/*': ServicePage,
   'host': HostPage,
-  'host/queues/*': FailedItemsPage,
+  'host/queues/*': QueuePage,
+  'host/queues/*/job': JobPage,
+  'host/schedules/*': SchedulePage,
+  'host/job-schedules': JobScheduleList,
+  'host/job-schedule': JobSchedulePage,
 };
 
 /** The page for a route. It gets what the stars matched as `id`, and the part after them as `tab`. */

@@ -30,7 +30,8 @@ let current = null;
 
 /**
  * Asks before it runs an action. A failure is shown in the dialog, which stays open.
- * @param {?{title: string, body: any, verb: string, danger?: boolean, done?: string, run: (form: FormData) => any}} question
+ * @param {?{title: string, body: any, verb: string, dismiss?: string, danger?: boolean, done?: string,
+ *   run: (form: FormData) => any}} question
  */
 export function confirm(question) {
   current = question;
@@ -45,7 +46,7 @@ export function Confirmation() {
 }
 
 function Dialog({ question }) {
-  const { title, body, verb, danger, done, run } = question;
+  const { title, body, verb, dismiss = 'Cancel', danger, done, run } = question;
   const dialog = useRef();
   const [{ busy, error }, setProgress] = useState({});
   useLayoutEffect(() => {
@@ -71,7 +72,7 @@ function Dialog({ question }) {
         ${body}
         ${error && html`<${Notice} tone="bad">${error.message}<//>`}
         <footer>
-          <button type="button" onClick=${() => dialog.current.close()}>Cancel</button>
+          <button type="button" onClick=${() => dialog.current.close()}>${dismiss}</button>
           <button class=${danger ? 'danger' : 'primary'} aria-disabled=${busy}>${verb}</button>
         </footer>
       </form>

@@ -33,14 +33,14 @@ function namespaces(current) {
   return sortNames(new Set([current, ...cluster.podCounts.keys(), ...keys.map(namespaceOf)].filter(Boolean)));
 }
 
-export function FilterBar({ namespaced = true }) {
+export function FilterBar({ namespaced = true, label = 'Filter' }) {
   const { q = '', ns = '' } = route().query;
   return html`
     <div class="filter" role="search">
       <label class="search">
         <${Icon} name="search" />
-        <input id="filter" type="search" placeholder="Filter" aria-label="Filter" autocomplete="off" spellcheck=${false} value=${q}
-          onInput=${event => setQuery({ q: event.target.value, page: '' })} />
+        <input id="filter" type="search" placeholder=${label} aria-label=${label} autocomplete="off" spellcheck=${false} value=${q}
+          onInput=${event => setQuery({ q: event.target.value, page: '', cursor: '' })} />
         <kbd aria-hidden="true">/</kbd>
       </label>
       ${namespaced && html`
@@ -52,4 +52,6 @@ export function FilterBar({ namespaced = true }) {
 }
 
 export const NoMatch = () => html`
-  <${Empty} title="Nothing matches the filter"><button onClick=${() => setQuery({ q: '', ns: '' })}>Clear the filter</button><//>`;
+  <${Empty} title="Nothing matches the filter">
+    <button onClick=${() => setQuery({ q: '', ns: '', cursor: '' })}>Clear the filter</button>
+  <//>`;

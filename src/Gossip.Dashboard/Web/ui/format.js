@@ -28,6 +28,10 @@ export function duration(milliseconds) {
   return seconds < 48 * 3600 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} days`;
 }
 
+/** A duration that may be short. Clocks of two hosts can make one negative. */
+export const took = milliseconds => milliseconds < 1000 ? `${Math.max(0, Math.round(milliseconds))} ms`
+  : milliseconds < 10_000 ? `${Number((milliseconds / 1000).toFixed(1))} s` : duration(milliseconds);
+
 export const relative = (time, now) =>
   Math.abs(time - now) < 1000 ? 'now' : time > now ? `in ${duration(time - now)}` : `${duration(now - time)} ago`;
 

@@ -1,8 +1,6 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
 using Gossip.Core.Templates;
@@ -11,21 +9,23 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Node.Jobs;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
 
-/// <summary>Lists and retries a queue's dead letters, and triggers a schedule, by the requests that a host app's own calls make.</summary>
+/// <summary>Lists dead letters, and changes jobs and declared schedules, by the requests that a host app's own calls make.</summary>
 static class HostActions
 {
     const int MaxPayloadBytes = 4096;
 
     /// <summary>The library waits 30 s for a queue's owner to be replaced. A person would rather be told.</summary>
-    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public static async Task<ApiAnswer> ListFailedAsync(HttpContext context, ClusterAccess node, Visitor visitor, string queue)
     {
-        QueueCursor? next = ReadCursor(context.Request.Query["after"].ToString());
+        QueueCursor? next = JobPages.Parse(context.Request.Query["after"].ToString())
+            ?? throw ActionBody.Bad("after: must be the value of 'next' in the previous page");
         QueueItem[] items = [];
         while (items.Length == 0 && next is { } cursor)
         {
@@ -35,6 +35,7 @@ static class HostActions
         var seesPayloads = visitor.MayAct(Visitor.OnHosts("get", "queues", "payload", queue));
         var page = new JsonObject
         {
+            ["can"] = JobJson.AllowedOnQueue(visitor, queue),
             ["items"] = Json.Array(items.Select(item => new JsonObject
             {
                 ["id"] = item.Id,
@@ -44,24 +45,31 @@ static class HostActions
                 ["payloadBytes"] = item.Body.Length,
             }.With("payload", seesPayloads ? Codec.Cut(Encoding.UTF8.GetString(item.Body.Span), MaxPayloadBytes) : null))),
         };
-        if (next is var (remaining, current, after))
-            page["next"] = $"{after.Writer.Value:x}-{after.Seq:x}-{remaining.Bits:x}-{current.Bits:x}";
-        return new ApiAnswer(200, page);
+        return new ApiAnswer(200, page.With("next", JobPages.Format(next)));
     }
 
-    public static async Task<ApiAnswer> RetryAsync(HttpContext context, ClusterAccess node, Visitor visitor, string queue)
+    public static async Task<ApiAnswer> ChangeJobAsync(
+        HttpContext context, ClusterAccess node, Visitor visitor, string queue, string action)
     {
         ActionBody.RejectIfReadOnly(visitor);
         var id = (await ActionBody.ReadAsync(context.Request))["id"].AsText();
         if (Encoding.UTF8.GetByteCount(id) is 0 or > QueueLimits.IdBytes)
             throw ActionBody.Bad($"id: must be text of 1 to {QueueLimits.IdBytes} bytes");
-        var result = await CallAsync(node, queue, QueueCall.Of(QueueOperation.RetryDead, id), context.RequestAborted);
+        var (operation, state) = action switch
+        {
+            "run" => (QueueOperation.Retry, "delayed"),
+            "cancel" => (QueueOperation.Cancel, "unfinished"),
+            "delete" => (QueueOperation.DeleteDead, "failed"),
+            _ => (QueueOperation.RetryDead, "failed"),
+        };
+        var result = await CallAsync(node, queue, QueueCall.Of(operation, id), context.RequestAborted);
         return result.Status == QueueStatus.Done
             ? new ApiAnswer(200, [])
-            : Statuses.Missing($"queue {queue} has no failed item '{id}': it may have been retried or deleted");
+            : Statuses.Missing($"queue {queue} has no {state} job '{id}': its state may have changed");
     }
 
-    public static async Task<ApiAnswer> RunAsync(HttpContext context, ClusterAccess node, Visitor visitor, string schedule)
+    public static async Task<ApiAnswer> ChangeScheduleAsync(
+        HttpContext context, ClusterAccess node, Visitor visitor, string schedule, string action)
     {
         ActionBody.RejectIfReadOnly(visitor);
         CheckName(schedule);
@@ -69,8 +77,10 @@ static class HostActions
         var cluster = await node.LookAsync(context.RequestAborted);
         if (cluster.View.Voters?.WhyNoMajority(voter => cluster.Node(voter) is { Member.IsLive: true }) is { } why)
             return Statuses.Unavailable(why);
-        return await node.AskAsync(new TriggerSchedule(schedule), context.RequestAborted) switch
+        Request request = action == "run" ? new TriggerSchedule(schedule) : new SetSchedulePaused(schedule, action == "pause");
+        return await node.AskAsync(request, context.RequestAborted) switch
         {
+            ScheduleAccepted => new ApiAnswer(200, []),
             ScheduleTriggered triggered => new ApiAnswer(200, new JsonObject { ["at"] = triggered.Tick.At }),
             Refused { Because: RefusedBecause.NotFound } unknown => Statuses.Missing(unknown.Message),
             Refused { Because: RefusedBecause.TooLarge } full => Statuses.TooMany(full.Message),
@@ -82,16 +92,6 @@ static class HostActions
     {
         if (!NameGrammar.IsDnsLabel(name)) throw ActionBody.Bad("the name must be a DNS label (a-z, 0-9 and '-', at most 63)");
     }
-
-    static QueueCursor ReadCursor(string cursor) => cursor.Length == 0 ? QueueCursor.Start : Array.ConvertAll(cursor.Split('-'), Hex) switch
-    {
-        [{ } writer, { } number and < long.MaxValue] => QueueCursor.Start with { After = new Dot(new WriterId(writer), number) },
-        [{ } writer, { } number and < long.MaxValue, { } remaining, { } current and > 0] =>
-            new QueueCursor(new QueueSlots(remaining), new QueueSlots(current), new Dot(new WriterId(writer), number)),
-        _ => throw ActionBody.Bad("after: must be the value of 'next' in the previous page"),
-    };
-
-    static ulong? Hex(string text) => ulong.TryParse(text, NumberStyles.AllowHexSpecifier, null, out var number) ? number : null;
 
     static async Task<QueueResult> CallAsync(ClusterAccess node, string queue, QueueCall call, CancellationToken cancel)
     {

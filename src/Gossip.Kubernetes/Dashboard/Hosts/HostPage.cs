@@ -33,6 +33,7 @@ sealed class HostPage(ClusterAccess node)
     public async Task<JsonObject> ShowAsync(Visitor visitor, CancellationToken cancel)
     {
         var found = IsVisibleTo(visitor) ? await SurveyAsync(cancel) : HostsSurveyed.None;
+        var cluster = await node.LookAsync(cancel);
         var locks = (from report in found.Reports from held in report.Value.Locks select (Node: report.Key, Lock: held)).ToArray();
         JsonArray? IfSeen(string resource, IEnumerable<JsonObject> items) => Sees(resource, visitor) ? Json.Array(items) : null;
         return new JsonObject
@@ -43,7 +44,7 @@ sealed class HostPage(ClusterAccess node)
             ["locks"] = IfSeen("locks", LocksOf(locks, LockNames.Lock).Take(MaxLocks)),
             ["schedules"] = IfSeen("schedules", SchedulesOf(found)),
             ["shards"] = IfSeen("shards", Placed(GroupKind.Shards, found.Shards.Select(ShardsOf), found)),
-            ["queues"] = IfSeen("queues", Placed(GroupKind.Queue, QueuesOf(found), found)),
+            ["queues"] = IfSeen("queues", Placed(GroupKind.Queue, QueuesOf(found, cluster), found)),
             ["can"] = new JsonObject
             {
                 ["run"] = visitor.MayAct(Visitor.OnHosts("create", "schedules", "run")),
@@ -51,6 +52,17 @@ sealed class HostPage(ClusterAccess node)
                 ["failed"] = visitor.May(Visitor.OnHosts("get", "queues", "failed")),
             },
         };
+    }
+
+    public async Task<ApiAnswer> ShowScheduleAsync(string name, Visitor visitor, CancellationToken cancel)
+    {
+        var found = await SurveyAsync(cancel);
+        if (SchedulesOf(found).FirstOrDefault(row => (string?)row["name"] == name) is not { } schedule)
+            return Statuses.Missing($"no live host declares a schedule '{name}'");
+        schedule["runs"] = Json.Array((found.Schedules.GetValueOrDefault(name)?.RecentRuns ?? []).Select(Run));
+        schedule["warnings"] = Json.Texts(WarningsOf(found, locks: 0));
+        schedule["can"] = JobJson.Allowed(visitor, "schedules", name, "run", "pause", "resume");
+        return new ApiAnswer(200, schedule);
     }
 
     /// <param name="resource">singletons, shards or queues.</param>
@@ -158,6 +170,7 @@ sealed class HostPage(ClusterAccess node)
             {
                 ["name"] = name,
                 ["spec"] = Describe(state?.Spec ?? hosts.First().Schedule.Spec),
+                ["paused"] = state?.IsPaused ?? false,
                 ["triggered"] = state?.Triggers.Length ?? 0,
                 ["running"] = Json.Array((state?.Running ?? []).Select(Run)),
                 ["hosts"] = Json.Texts(hosts.Select(one => one.Node)),
@@ -197,7 +210,7 @@ sealed class HostPage(ClusterAccess node)
         ["unowned"] = OrdinalRanges.Of(Enumerable.Range(0, set.Layout.Count).Except(set.Hosts.SelectMany(host => host.Shards))).ToString(),
     };
 
-    static IEnumerable<JsonObject> QueuesOf(HostsSurveyed found)
+    static IEnumerable<JsonObject> QueuesOf(HostsSurveyed found, ClusterIndex cluster)
     {
         var named = from report in found.Reports from one in report.Value.Queues group (Node: report.Key, Queue: one) by one.Name;
         foreach (var parts in named.OrderBy(parts => parts.Key, StringComparer.Ordinal))
@@ -210,6 +223,7 @@ sealed class HostPage(ClusterAccess node)
             {
                 ["name"] = parts.Key,
                 ["owners"] = Json.Texts(owners.Select(owner => owner.Node).Union(chosen).Order(StringComparer.Ordinal)),
+                ["paused"] = cluster.Find(QueuePause.NameOf(parts.Key))?[QueuePause.Field] is { } paused && QueuePause.Read(paused),
                 ["partial"] = placed is not null && LacksCounts(placed, found),
                 ["waiting"] = Sum(queue => queue.Waiting),
                 ["delayed"] = Sum(queue => queue.Delayed),

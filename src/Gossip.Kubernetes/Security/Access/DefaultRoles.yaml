@@ -77,7 +77,8 @@ rules:
   resources: [images]
   verbs: [create, delete]
 - apiGroups: [gossip.dev]
-  resources: [queues/retry, schedules/run]
+  resources: [queues/retry, queues/run, queues/cancel, queues/delete, queues/pause, queues/resume, schedules/run, schedules/pause,
+    schedules/resume, jobschedules/run, jobschedules/pause, jobschedules/resume, jobschedules/delete]
   verbs: [create]
 - apiGroups: [gossip.dev]
   resources: [queues/payload]
@@ -117,10 +118,10 @@ rules:
   resources: [poddisruptionbudgets, poddisruptionbudgets/status]
   verbs: [get, list, watch]
 - apiGroups: [gossip.dev]
-  resources: [images, queues/failed]
+  resources: [images, jobschedules, queues/failed, queues/jobs]
   verbs: [get]
 - apiGroups: [gossip.dev]
-  resources: [locks, queues, schedules, shards, singletons]
+  resources: [jobschedules, locks, queues, schedules, shards, singletons]
   verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

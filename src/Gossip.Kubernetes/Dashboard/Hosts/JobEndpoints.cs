@@ -1,0 +1,107 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Dashboard.Rows;
+using Gossip.Node.Jobs;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.Kubernetes.Dashboard.Hosts;
+
+/// <summary>Responds to one authorized request about a queue, a job or a job schedule, through <see cref="IGossipJobs"/>.</summary>
+sealed class JobEndpoints(HttpContext context, ClusterAccess node, Visitor visitor, DashboardRoute route)
+{
+    readonly GossipJobs jobs = new(node.AskAsync, node.Clock);
+
+    string Name => route.Subject.Name;
+
+    JobQuery Query => new() { Search = context.Request.Query["search"], Cursor = context.Request.Query["cursor"] };
+
+    public async Task<ApiAnswer> RespondAsync()
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        timeout.CancelAfter(HostActions.Timeout);
+        try
+        {
+            return new ApiAnswer(200, await (route.Page switch
+            {
+                DashboardPage.Queue => ShowQueueAsync(timeout.Token),
+                DashboardPage.Jobs => ListJobsAsync(timeout.Token),
+                DashboardPage.Job => ShowJobAsync(timeout.Token),
+                DashboardPage.PauseQueue => SetPausedAsync(timeout.Token),
+                DashboardPage.JobSchedules => ListSchedulesAsync(timeout.Token),
+                DashboardPage.JobSchedule => ShowScheduleAsync(timeout.Token),
+                _ => ChangeScheduleAsync(timeout.Token),
+            }));
+        }
+        catch (ArgumentException invalid)
+        {
+            return Statuses.BadRequest(invalid.Message);
+        }
+        catch (QueueException failed)
+        {
+            return failed.Error == QueueError.Full ? Statuses.TooMany(failed.Message) : Statuses.Unavailable(failed.Message);
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            return Statuses.Unavailable($"the hosts that store it did not respond within {HostActions.Timeout.TotalSeconds} s: try again");
+        }
+    }
+
+    async Task<JsonObject> ShowQueueAsync(CancellationToken cancel) => JobJson.Queue(await jobs.GetQueueAsync(Name, cancel))
+        .With("now", node.Clock.GetUtcNow().ToUnixTimeMilliseconds()).With("can", JobJson.AllowedOnQueue(visitor, Name));
+
+    async Task<JsonObject> ListJobsAsync(CancellationToken cancel)
+    {
+        var states = Enum.GetValues<JobState>().ToDictionary(JobJson.NameOf);
+        if (!states.TryGetValue(route.Choice, out var state)) throw ActionBody.Bad($"the states are {string.Join(", ", states.Keys)}");
+        var page = JobJson.Page(await jobs.ListAsync(Name, state, Query, cancel), JobJson.Row);
+        // Someone who pastes an id does not know the job's state.
+        if (Query.Search is { Length: > 0 } id && visitor.May(Visitor.OnHosts("get", "queues", "jobs", Name))
+            && await jobs.FindAsync(Name, id, cancel) is { } exact)
+            page["exact"] = JobJson.Row(exact);
+        return page.With("can", JobJson.AllowedOnQueue(visitor, Name));
+    }
+
+    async Task<JsonObject> ShowJobAsync(CancellationToken cancel)
+    {
+        var id = context.Request.Query["id"].ToString();
+        var job = await jobs.FindAsync(Name, id, cancel)
+            ?? throw new RequestRejected(Statuses.Missing($"queue {Name} has no job '{id}': it may have finished too long ago"));
+        return JobJson.Details(job, visitor).With("can", JobJson.AllowedOnQueue(visitor, Name));
+    }
+
+    async Task<JsonObject> SetPausedAsync(CancellationToken cancel)
+    {
+        await AdmitActionAsync();
+        await (route.Choice == "pause" ? jobs.PauseQueueAsync(Name, cancel) : jobs.ResumeQueueAsync(Name, cancel));
+        return [];
+    }
+
+    async Task<JsonObject> ListSchedulesAsync(CancellationToken cancel) =>
+        JobJson.Page(await jobs.ListSchedulesAsync(Query, cancel), schedule => JobJson.Schedule(schedule, visitor));
+
+    async Task<JsonObject> ShowScheduleAsync(CancellationToken cancel) =>
+        JobJson.Schedule(await jobs.FindScheduleAsync(Name, cancel) ?? throw NoSchedule(), visitor)
+            .With("can", JobJson.Allowed(visitor, "jobschedules", Name, "run", "pause", "resume", "delete"));
+
+    async Task<JsonObject> ChangeScheduleAsync(CancellationToken cancel)
+    {
+        await AdmitActionAsync();
+        var exists = route.Choice switch
+        {
+            "pause" => await jobs.PauseScheduleAsync(Name, cancel),
+            "resume" => await jobs.ResumeScheduleAsync(Name, cancel),
+            "delete" => await jobs.RemoveScheduleAsync(Name, cancel),
+            _ => await jobs.TriggerScheduleAsync(Name, cancel) is not null,
+        };
+        return exists ? [] : throw NoSchedule();
+    }
+
+    Task<JsonObject> AdmitActionAsync()
+    {
+        ActionBody.RejectIfReadOnly(visitor);
+        return ActionBody.ReadAsync(context.Request);
+    }
+
+    RequestRejected NoSchedule() => new(Statuses.Missing($"there is no job schedule '{Name}': it may have been removed"));
+}
