@@ -1,3 +1,4 @@
+using Gossip.Core.Broadcasts;
 using Gossip.Core.Groups;
 using Gossip.Core.Leases;
 using Gossip.Core.Locks;
@@ -47,6 +48,7 @@ sealed class LibraryParts
             scheduler,
             auction, Queues, shards, State,
             new ReachabilityHealth(voters, swim),
+            new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),
         ];
     }

@@ -93,7 +93,7 @@ static partial class Examples
             .Where(found => found.Severity >= DiagnosticSeverity.Warning && found.Id is not ("CS1701" or "CS1702"));
     }
 
-    [GeneratedRegex(@"^(Gossip|Microsoft\.Extensions|xunit\.v3)\.")]
+    [GeneratedRegex(@"^(Gossip|DistributedLock|Microsoft\.EntityFrameworkCore|Microsoft\.Extensions|xunit\.v3)\.")]
     private static partial Regex UserAssembly();
 
     [GeneratedRegex(@"^\s*(using [A-Z][\w.]*;|var \w+ = |(await )?\w+(\.\w+)+(<\w+>)?\(.*\);)", RegexOptions.Multiline)]

@@ -24,6 +24,10 @@ public sealed class ContentsTests(Workshop workshop)
         Assert.Contains("Gossip.Registry", packed);
         Assert.Contains("Gossip.Dashboard", packed);
         Assert.Contains("Gossip.Runtimes.Oci", packed);
+        Assert.Contains("Gossip.DistributedLock", packed);
+        Assert.Contains("Gossip.EntityFrameworkCore", packed);
+        Assert.Contains("Gossip.ServiceDiscovery", packed);
+        Assert.Contains("Gossip.SignalR", packed);
         Assert.Contains("Gossip.Testing", packed);
         Assert.Contains("Gossip.Transports.Lidgren", packed);
         Assert.All(Packages(), package => Assert.All(Dependencies(package).Where(IsOurs), each => Assert.Contains(each, packed)));

@@ -17,6 +17,10 @@ sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
     /// <summary>The version of the view.</summary>
     public ulong Version => view.Version;
 
+    /// <summary>The number of a Service's named TCP port, or null.</summary>
+    public int? PortOf(string host, string portName) => NameTable.Completed($"_{portName}._tcp.{host.TrimEnd('.')}", @namespace)
+        .SelectMany(full => names.Find(full)?.Targets ?? []).Select(target => (int?)target.Port).FirstOrDefault();
+
     /// <summary>
     /// Who answers at a name: the ready pods of a service, at the port that its own leads to; or, where no service has the name, the ready
     /// copies of the workload that has, at that same port. None: nobody is ready. Null: it is no name of the cluster's.

@@ -46,6 +46,9 @@ enum NodeTimerKind : byte
 
     /// <summary>To send what has changed in durable state, and to repeat requests.</summary>
     StateDue,
+
+    /// <summary>To stop waiting for the receivers of broadcasts.</summary>
+    BroadcastDue,
 }
 
 /// <summary>

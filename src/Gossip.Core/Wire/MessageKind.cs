@@ -44,4 +44,7 @@ enum MessageKind : byte
 
     // Durable state
     StateRequest = 170, StateResponse = 171,
+
+    // Broadcasts of host apps
+    Broadcast = 180, BroadcastAck = 181,
 }

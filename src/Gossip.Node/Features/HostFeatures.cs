@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Node.Broadcasts;
 using Gossip.Node.Locks;
 using Gossip.Node.Queues;
 using Gossip.Node.Schedules;
@@ -26,6 +27,7 @@ sealed class HostFeatures
             new ScheduleFeature(context),
             new QueueFeature(context),
             new ShardFeature(context, locks, state),
+            new BroadcastFeature(context),
         ];
         context.Loop.Signalled = OnEvent;
     }

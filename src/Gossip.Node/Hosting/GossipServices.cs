@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Gossip;
 using Gossip.Node;
+using Gossip.Node.Broadcasts;
 using Gossip.Node.Cluster;
 using Gossip.Node.Configuration;
 using Gossip.Node.Locks;
@@ -27,6 +28,8 @@ public static class GossipServices
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<GossipOptions>, GossipOptionsCheck>());
         services.TryAddSingleton<GossipNode>();
         services.TryAddSingleton<IGossip, NodeGossip>();
+        services.TryAddSingleton<Subscriptions>();
+        services.TryAddSingleton<IGossipBroadcast, GossipBroadcast>();
         services.TryAddSingleton<IGossipShards, Gossip.Node.Shards.GossipShards>();
         services.TryAddSingleton<IGossipLocks, GossipLocks>();
         services.TryAddSingleton<IGossipSchedules, GossipSchedules>();

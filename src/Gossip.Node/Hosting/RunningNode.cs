@@ -148,6 +148,7 @@ sealed class RunningNode
 
     public NodeLoop Loop { get; }
     public HostFeatures Features { get; }
+    public System.Diagnostics.Metrics.Meter Meter => meter.Meter;
     public PodAccess Pods { get; }
     public IImageService? Images { get; }
     public Task Completion { get; private set; } = Task.CompletedTask;

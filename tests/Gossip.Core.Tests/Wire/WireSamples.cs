@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Reflection;
+using Gossip.Core.Broadcasts;
 using Gossip.Core.Disruption;
 using Gossip.Core.Groups;
 using Gossip.Core.Leases;
@@ -105,6 +106,8 @@ static class WireSamples
             Entries = [new StateEntry("offset", "1"u8.ToArray())],
         }),
         Of(new StateResponse(9, 7, StateVerdict.Done, new LogPoint(5, 3)) { Total = 2, Entries = [new StateEntry("a", "1"u8.ToArray())] }),
+        Of(new Broadcast(7, 9, true, "prices", "1"u8.ToArray())),
+        Of(new BroadcastAck(9)),
         Of(new VoteAsk(4, new Ballot(2, Node, 5), ["a", "b"])),
         Of(new VoteReply(4, new Ballot(2, Node, 5), true, new Ballot(3, Node, 6), new Ballot(1, Node, 4), ["a"], "is no voter")),
         Of(new GrantPull(new Uid(0x11, 1), 4)),

@@ -12,7 +12,7 @@ public class VisibleTypesTests
         "GossipOptions", "Keyring", "NodeTimings", "Taint", "TaintEffect", "GossipStartException", "GossipRefusedException",
         "IGossip", "GossipState", "ClusterMember", "MemberHealth", "WorkloadState", "CopyState", "GossipDiscoveryOptions",
         "IWorkload", "WorkloadContext", "WorkloadOptions", "RestartPolicy", "ContainerOptions",
-        "ISingleton", "SingletonContext", "IGossipLocks", "IGossipLock",
+        "ISingleton", "SingletonContext", "IGossipLocks", "IGossipLock", "IGossipBroadcast", "IGossipSubscription",
         "IGossipSchedules", "IScheduledJob", "ScheduleTick", "ScheduleOptions", "MissedTicks", "ScheduleStatus", "ScheduleRun",
         "IGossipShards", "IShard", "ShardContext", "ShardOptions",
         "CronDialect", "IWorkMiddleware", "WorkContext", "WorkKind", "PostponeJobException", "PermanentFailureException",

@@ -52,6 +52,10 @@ sealed class ReplicaPicker(GossipNode node)
         return found ?? (isDeclared ? [] : null);
     }
 
+    /// <inheritdoc cref="HostNames.PortOf"/>
+    public async ValueTask<int?> PortOfAsync(string host, string portName, CancellationToken cancel) =>
+        (await LookAsync(cancel).ConfigureAwait(false))?.Names.PortOf(host, portName);
+
     /// <summary>The next in turn, of those that have not just failed and whose host is not suspected, if there are any.</summary>
     public async ValueTask<Replica> PickAsync(string host, int port, Replica[] replicas, CancellationToken cancel)
     {

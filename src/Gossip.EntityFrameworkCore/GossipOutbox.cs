@@ -1,0 +1,106 @@
+using System.Text;
+using Gossip.Node;
+using Gossip.Node.Queues;
+using Microsoft.EntityFrameworkCore;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>Checks a job as its queue would, and writes it to the outbox.</summary>
+sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : IGossipOutbox
+{
+    readonly QueueJson json = new(node.Options.Queues.Json, node.Options.Legacy);
+
+    DateTimeOffset Now => (node.Current is null ? node.App.Time : node.ClusterTime).GetUtcNow();
+
+    public async Task<string> EnqueueAsync<TItem>(
+        DbContext context, string queue, TItem item, EnqueueOptions? options = null, CancellationToken cancel = default)
+    {
+        cancel.ThrowIfCancellationRequested();
+        var job = CreateJob(queue, item, options ?? new());
+        var commits = SourceOf(context).Commits;
+        commits.Watch(context);
+        if (TryTrack(context, job)) return job.JobId;
+        var insert = InsertStatement.Of(context, job);
+        await context.Database.ExecuteSqlRawAsync(insert.Sql, insert.Parameters, cancel).ConfigureAwait(false);
+        commits.OnWritten(context);
+        return job.JobId;
+    }
+
+    public string Enqueue<TItem>(DbContext context, string queue, TItem item, EnqueueOptions? options = null)
+    {
+        var job = CreateJob(queue, item, options ?? new());
+        var commits = SourceOf(context).Commits;
+        commits.Watch(context);
+        if (TryTrack(context, job)) return job.JobId;
+        var insert = InsertStatement.Of(context, job);
+        context.Database.ExecuteSqlRaw(insert.Sql, insert.Parameters);
+        commits.OnWritten(context);
+        return job.JobId;
+    }
+
+    /// <summary>
+    /// False within a transaction. There a tracked job would miss a commit without SaveChanges, and would survive a rollback.
+    /// </summary>
+    static bool TryTrack(DbContext context, OutboxJob job)
+    {
+        if (context.Database.CurrentTransaction is not null || CommitWatcher.AmbientOf(context) is not null)
+        {
+            if (job.Key is not null && HasUnsavedPredecessor(context, job))
+                throw new InvalidOperationException($"An earlier job with the key '{job.Key}' was enqueued before this transaction, and "
+                    + "is not saved yet. Call SaveChanges first, so that they keep their order.");
+            return false;
+        }
+        context.Add(job);
+        return true;
+    }
+
+    static bool HasUnsavedPredecessor(DbContext context, OutboxJob job)
+    {
+        // Otherwise each call would compare all of the app's entities.
+        var tracker = context.ChangeTracker;
+        var detectsChanges = tracker.AutoDetectChangesEnabled;
+        tracker.AutoDetectChangesEnabled = false;
+        try
+        {
+            return context.Set<OutboxJob>().Local.Any(other => other.Sequence == 0 && other.Queue == job.Queue && other.Key == job.Key);
+        }
+        finally
+        {
+            tracker.AutoDetectChangesEnabled = detectsChanges;
+        }
+    }
+
+    OutboxJob CreateJob<TItem>(string queue, TItem item, EnqueueOptions options)
+    {
+        if (options.After is { Count: > 0 })
+            throw new ArgumentException("The outbox does not support After. Give the jobs one Key to run them in order.", nameof(options));
+        GossipQueues.Check(queue, options);
+        var body = json.Write(item);
+        QueueArguments.CheckSize(queue, body.Length);
+        return new OutboxJob
+        {
+            Queue = queue,
+            JobId = options.Id ?? Guid.NewGuid().ToString("N"),
+            Json = Encoding.UTF8.GetString(body),
+            Key = options.Key,
+            Priority = options.Priority,
+            DueAt = options.Delay > TimeSpan.Zero ? Now + options.Delay : null,
+            Trace = QueueTracing.Capture(),
+        };
+    }
+
+    /// <summary>Rejects a context whose jobs no relay would read.</summary>
+    OutboxSource SourceOf(DbContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var type = context.GetType();
+        var source = sources.FirstOrDefault(one => one.ContextType == type)
+            ?? sources.FirstOrDefault(one => one.ContextType.IsAssignableFrom(type))
+            ?? throw new InvalidOperationException($"{type.Name} has no outbox. Call services.AddGossipOutbox<{type.Name}>().");
+        if (OutboxTable.LocationOf(context) is { } used && source.Location is { } relayed
+            && !relayed.Equals(used, StringComparison.OrdinalIgnoreCase))
+            throw new InvalidOperationException($"This {type.Name} writes to '{used}', but its outbox is read from '{relayed}'. "
+                + "Use the same connection string, or give each database a context type of its own.");
+        return source;
+    }
+}

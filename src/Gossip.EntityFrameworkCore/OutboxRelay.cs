@@ -1,0 +1,101 @@
+using System.Threading.Channels;
+using Gossip.Node;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>After each commit and poll, starts a task for each queue that has rows, so that no queue waits for another.</summary>
+sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scopes, GossipNode node, IGossip gossip) : BackgroundService
+{
+    readonly OutboxTable table = new(source, scopes);
+    readonly ILogger logger = node.App.LoggerOf("Gossip.Outbox");
+    readonly Channel<bool> wakeUps = Channel.CreateBounded<bool>(1);
+    readonly Lock gate = new();
+
+    /// <summary>The queues that have a task. True if rows may have arrived since its last read.</summary>
+    readonly Dictionary<string, bool> hasNewRows = [];
+
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await table.CheckAsync(cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stop)
+    {
+        // A node that has not found its cluster yet would not know the ids that others have relayed.
+        await gossip.JoinedAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!node.IsSynced || node.Current is not { } running) return; // The host is stopping.
+        var mover = new JobMover(table, node, running.Meter, logger);
+        using var poll = node.App.Time.CreateTimer(_ => Wake(), null, source.PollInterval, source.PollInterval);
+        source.Commits.Committed += Wake;
+        List<Task> tasks = [];
+        try
+        {
+            do
+            {
+                tasks.RemoveAll(task => task.IsCompleted);
+                foreach (var queue in await LogErrorAsync(table.QueuesAsync(stop), stop) ?? [])
+                    if (MarkNewRows(queue)) tasks.Add(RelayAsync(mover, queue, stop));
+            }
+            while (await wakeUps.Reader.ReadAsync(stop));
+        }
+        finally
+        {
+            source.Commits.Committed -= Wake;
+            await Task.WhenAll(tasks);
+        }
+    }
+
+    void Wake() => wakeUps.Writer.TryWrite(true);
+
+    async Task RelayAsync(JobMover mover, string queue, CancellationToken stop)
+    {
+        while (TakeNewRows(queue))
+        {
+            // Without the pause, each commit would retry a full queue.
+            if (!await LogErrorAsync(mover.MoveAsync(queue, stop), stop)) await Task.Delay(source.PollInterval, node.App.Time, stop);
+        }
+    }
+
+    /// <returns>True if the queue needs a task.</returns>
+    bool MarkNewRows(string queue)
+    {
+        lock (gate)
+        {
+            var isIdle = !hasNewRows.ContainsKey(queue);
+            hasNewRows[queue] = true;
+            return isIdle;
+        }
+    }
+
+    /// <returns>False if the queue's task must end.</returns>
+    bool TakeNewRows(string queue)
+    {
+        lock (gate)
+        {
+            hasNewRows.Remove(queue, out var hasAny);
+            if (hasAny) hasNewRows[queue] = false;
+            return hasAny;
+        }
+    }
+
+    async Task<T?> LogErrorAsync<T>(Task<T> work, CancellationToken stop)
+    {
+        try
+        {
+            return await work;
+        }
+        catch (Exception error)
+        {
+            stop.ThrowIfCancellationRequested();
+            LogFailed(source.ContextType.Name, error);
+            return default;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "cannot relay the outbox of {Context}, and will retry. Is the database up, and migrated?")]
+    partial void LogFailed(string context, Exception error);
+}

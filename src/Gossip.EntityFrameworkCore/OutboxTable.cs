@@ -1,0 +1,71 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>The relay's queries. They run one at a time, so the relay takes one connection from the app's pool.</summary>
+sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes)
+{
+    /// <summary>At most 32 MiB of JSON.</summary>
+    public const int BatchSize = 128;
+
+    static readonly string[] LocationKeys = ["Host", "Server", "Data Source", "DataSource", "Filename", "Search Path", "SearchPath"];
+
+    readonly SemaphoreSlim gate = new(1);
+
+    /// <summary>The server, database and table, without credentials. Null if the context has no connection string yet.</summary>
+    public static string? LocationOf(DbContext context)
+    {
+        var entity = context.Model.FindEntityType(typeof(OutboxJob)) ?? throw new InvalidOperationException(
+            $"{context.GetType().Name} has no outbox table. Call AddGossipOutbox() in its OnModelCreating, and add a migration.");
+        var connection = context.Database.GetDbConnection();
+        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
+        var server = LocationKeys.Where(settings.ContainsKey).Select(key => $"{settings[key]}");
+        return settings.Count == 0 ? null : string.Join('/', [.. server, connection.Database, entity.GetSchemaQualifiedTableName()]);
+    }
+
+    /// <summary>Throws if the app is set up wrongly. It does not connect.</summary>
+    public Task CheckAsync(CancellationToken cancel) => WithContextAsync(_ => Task.FromResult(true), cancel);
+
+    public Task<List<string>> QueuesAsync(CancellationToken cancel) =>
+        QueryAsync(jobs => jobs.Select(job => job.Queue).Distinct().ToListAsync(cancel), cancel);
+
+    /// <summary>Always reads from the start: a cursor would pass a row that commits late, and break its key's order.</summary>
+    /// <param name="skipped">These are left out, with all others of their keys.</param>
+    public Task<List<OutboxJob>> OldestAsync(string queue, IReadOnlyList<(long Sequence, string? Key)> skipped, CancellationToken cancel)
+    {
+        var sequences = skipped.Select(job => job.Sequence).ToList();
+        var keys = skipped.Select(job => job.Key).OfType<string>().ToList();
+        return QueryAsync(jobs => jobs
+            .Where(job => job.Queue == queue && !sequences.Contains(job.Sequence) && (job.Key == null || !keys.Contains(job.Key)))
+            .OrderBy(job => job.Sequence).Take(BatchSize).ToListAsync(cancel), cancel);
+    }
+
+    public Task DeleteAsync(List<long> sequences, CancellationToken cancel) =>
+        QueryAsync(jobs => jobs.Where(job => sequences.Contains(job.Sequence)).ExecuteDeleteAsync(cancel), cancel);
+
+    public Task SetErrorAsync(List<long> sequences, string error, CancellationToken cancel) => QueryAsync(jobs => jobs
+        .Where(job => sequences.Contains(job.Sequence)).ExecuteUpdateAsync(row => row.SetProperty(job => job.Error, error), cancel),
+        cancel);
+
+    Task<T> QueryAsync<T>(Func<IQueryable<OutboxJob>, Task<T>> query, CancellationToken cancel) =>
+        WithContextAsync(context => query(context.Set<OutboxJob>().IgnoreQueryFilters().AsNoTracking()), cancel);
+
+    async Task<T> WithContextAsync<T>(Func<DbContext, Task<T>> use, CancellationToken cancel)
+    {
+        await gate.WaitAsync(cancel);
+        try
+        {
+            await using var scope = scopes.CreateAsyncScope();
+            await using var created = source.FromFactory(scope.ServiceProvider);
+            var context = created ?? (DbContext)scope.ServiceProvider.GetRequiredService(source.ContextType);
+            source.Location = LocationOf(context);
+            return await use(context);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+}

@@ -1,0 +1,17 @@
+using Gossip.Adapters.Tests.Outbox;
+using Xunit.MicrosoftTestingPlatform;
+using Xunit.Runner.InProc.SystemConsole;
+
+namespace Gossip.Adapters.Tests;
+
+static class Program
+{
+    public static async Task<int> Main(string[] args)
+    {
+        if (args is [nameof(CrashingHost), var database, var directory, var step])
+            return await CrashingHost.RunAsync(database, directory, Enum.Parse<CrashAt>(step));
+        return args.Contains("--server")
+            ? await TestPlatformTestFramework.RunAsync(args, SelfRegisteredExtensions.AddSelfRegisteredExtensions)
+            : await ConsoleRunner.Run(args);
+    }
+}
