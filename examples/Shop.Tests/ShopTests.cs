@@ -9,11 +9,12 @@ namespace Shop.Tests;
 public class ShopTests
 {
     readonly Database database = new();
+    readonly FakeMail mail = new();
 
     Task<TestCluster> StartAsync() => TestCluster.StartAsync<Program>(hosts: 3, new()
     {
         Args = ["--Logging:LogLevel:Default=None"],
-        ConfigureServices = (_, services) => services.AddSingleton(database),
+        ConfigureServices = (_, services) => services.AddSingleton(database).AddSingleton<MailService>(mail),
     });
 
     static Task<HttpResponseMessage> OrderAsync(TestCluster cluster, TestHost host, string id, string product) =>
@@ -53,6 +54,33 @@ public class ShopTests
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
         var failed = await cluster.RunAsync(cluster.Hosts[2].CreateClient().GetFromJsonAsync<DeadLetter[]>("/orders/failed"));
         Assert.Equal(3, Assert.Single(failed!).Attempts);
+        var job = await cluster.RunAsync(cluster.Hosts[1].CreateClient().GetFromJsonAsync<JobInfo>("/orders/2"));
+        Assert.True(job is { State: JobState.Failed, Key: "acme", Attempts.Count: 3 });
+    }
+
+    [Fact]
+    public async Task A_new_price_reaches_the_cache_of_every_host()
+    {
+        await using var cluster = await StartAsync();
+
+        await cluster.RunAsync(cluster.Hosts[0].CreateClient().PutAsync("/prices/tea/500", null));
+
+        foreach (var host in cluster.Hosts) Assert.Equal("500", await cluster.RunAsync(host.CreateClient().GetStringAsync("/prices/tea")));
+    }
+
+    [Fact]
+    public async Task A_statement_outlasts_an_outage_of_the_mail_service_and_can_be_turned_off()
+    {
+        await using var cluster = await StartAsync(); // at 12:00
+        await cluster.RunAsync(cluster.Hosts[0].CreateClient().PutAsync("/statements/acme/13", null));
+
+        mail.IsDown = true;
+        await cluster.AdvanceAsync(TimeSpan.FromHours(3));
+        mail.IsDown = false;
+        await cluster.RunAsync(cluster.Hosts[1].CreateClient().DeleteAsync("/statements/acme"));
+        await cluster.AdvanceAsync(TimeSpan.FromDays(1));
+
+        Assert.Equal(["acme"], mail.Recipients);
     }
 
     [Fact]
@@ -93,5 +121,18 @@ public class ShopTests
         var owner = cluster[cluster.Hosts[0].Services.GetRequiredService<IGossipShards>().OwnerOf("tenants", "acme")!];
         await owner.StopAsync();
         Assert.Equal("1", await VisitAsync(cluster.Hosts.First(host => host != owner)));
+    }
+
+    sealed class FakeMail : MailService
+    {
+        public bool IsDown { get; set; }
+        public List<string> Recipients { get; } = [];
+
+        public override Task SendAsync(string account, string subject, CancellationToken cancel)
+        {
+            if (IsDown) throw new HttpRequestException("The mail service is down.");
+            Recipients.Add(account);
+            return Task.CompletedTask;
+        }
     }
 }

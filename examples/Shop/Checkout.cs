@@ -12,6 +12,7 @@ sealed class Checkout(IGossipLocks locks, Prices prices, Database database) : IQ
     public async Task<Receipt> HandleAsync(Order item, QueueContext context, CancellationToken stop)
     {
         var cents = prices.Of(item.Product) ?? throw new InvalidOperationException($"There is no product '{item.Product}'.");
+        // In a partition, both sides can run the same key. The lock has one holder even then.
         await using var held = await locks.AcquireAsync($"account/{item.Account}", stop);
         return database.Save(new Receipt(item.Id, cents), item.Account, held.FencingToken);
     }

@@ -10,10 +10,17 @@ public sealed class Database
     readonly Dictionary<string, Receipt> receipts = [];
     readonly HashSet<string> mailed = [];
     readonly List<Report> reports = [];
+    readonly Dictionary<string, int> prices = new() { ["tea"] = 450, ["pot"] = 2900 };
 
     public IReadOnlyList<Receipt> Receipts => Read(() => receipts.Values.ToArray());
     public IReadOnlyList<Receipt> Unmailed => Read(() => receipts.Values.Where(receipt => !mailed.Contains(receipt.OrderId)).ToArray());
     public IReadOnlyList<Report> Reports => Read(reports.ToArray);
+    public IReadOnlyDictionary<string, int> Prices => Read(() => prices.ToDictionary());
+
+    public void SetPrice(string product, int cents)
+    {
+        lock (gate) prices[product] = cents;
+    }
 
     /// <summary>Keeps the first receipt of an order, because a queue may run an item twice.</summary>
     public Receipt Save(Receipt receipt, string account, long fencingToken)

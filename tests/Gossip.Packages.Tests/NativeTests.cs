@@ -12,11 +12,14 @@ public sealed class NativeTests(Workshop workshop)
     {
         var app = await workshop.NewAppAsync("worker", "NativeApp", Readme.ConsoleProgram, "<PublishAot>true</PublishAot>");
         await Tour.AddToAsync(app);
+        await JobsTour.AddToAsync(app);
+        foreach (var package in JobsTour.Packages)
+            await workshop.DotnetAsync(app, "add", "package", package, "--version", workshop.Version, "--no-restore");
         await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-c", "Release", "-o", "out", "-warnaserror");
         Assert.Empty(Directory.EnumerateFiles(Path.Combine(app, "out"), "*.dll"));
 
         await using var host = new HostProcess(app, [$"GOSSIP_KEY={workshop.Key}"], Path.Combine(app, "out", "NativeApp"));
-        await host.PrintsAsync(FirstRun, ["mailer 0 of 3", "mailer 1 of 3", "mailer 2 of 3", .. Tour.Lines]);
+        await host.PrintsAsync(FirstRun, ["mailer 0 of 3", "mailer 1 of 3", "mailer 2 of 3", .. Tour.Lines, .. JobsTour.Lines]);
         await host.EndsAsync(Grace);
     }
 }
