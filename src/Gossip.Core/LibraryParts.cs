@@ -1,4 +1,5 @@
 using Gossip.Core.Broadcasts;
+using Gossip.Core.Crashes;
 using Gossip.Core.Groups;
 using Gossip.Core.Leases;
 using Gossip.Core.Locks;
@@ -21,6 +22,7 @@ namespace Gossip.Core;
 sealed class LibraryParts
 {
     readonly Scheduler scheduler;
+    readonly CrashGuard crashes;
     readonly LockPeers peers;
 
     public LibraryParts(
@@ -42,11 +44,12 @@ sealed class LibraryParts
         State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
         var hostLocks = new HostLocks(Locks) { OwnerChanged = State.OnLock };
         var placements = new GroupPlacements(swim, auction, shards, Queues, records);
+        crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
         All =
         [
             new LockVoter(voter, voters, swim, epochs, outbox, wasAlone), Locks, lookups, hostLocks,
             scheduler,
-            auction, Queues, shards, State,
+            auction, Queues, shards, State, crashes,
             new ReachabilityHealth(voters, swim),
             new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),
@@ -62,6 +65,9 @@ sealed class LibraryParts
 
     /// <summary>When a schedule of this host is next due, for drivers that skip time.</summary>
     public WallTime? NextTick => scheduler.WakeAt is { } at ? new WallTime(at) : null;
+
+    /// <summary>When work is next retried or reaches an age that counts, for drivers that skip time.</summary>
+    public WallTime? NextCrashCheck => crashes.WakeAt is { } at ? new WallTime(at) : null;
 
     /// <summary>When the next delayed item on this node becomes due, for drivers that skip time.</summary>
     public WallTime? NextQueueItem(WallTime now) => Queues.NextDue(now);

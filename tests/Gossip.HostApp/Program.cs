@@ -14,6 +14,11 @@ builder.Configuration.AddCommandLine(args);
 builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
 builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 {
+    if (builder.Configuration["Gossip:Name"] is ("crashing-shard" or "crashing-item") and var name)
+    {
+        CrashingWork.Declare(gossip, name);
+        return;
+    }
     if (builder.Configuration["Gossip:Name"] == "blocked") BlockedPool.Declare(gossip);
     // The token is checked only between increments, as a process that is paused in the middle of one would do.
     gossip.AddSingleton("counter", async (context, stop) =>
@@ -73,6 +78,10 @@ void ReadCommands()
         else if (command == "block") BlockedPool.Block();
         else if (command == "park") _ = ParkedItems.AddAsync(queues, number);
         else if (command == "count") _ = ParkedItems.CountAsync(queues, number);
+        else if (command == "dead") _ = CrashingWork.ListDeadAsync(queues);
+#if !RELEASED
+        else if (command == "pause") _ = PauseAsync(host.Services.GetRequiredService<IGossipSchedules>());
+#endif
         else if (command == "stop") host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         else _ = EnqueueAsync(queues, number);
     }
@@ -87,3 +96,12 @@ static async Task EnqueueAsync(IGossipQueues queues, int item)
     await enqueue.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     Console.WriteLine($"{(enqueue.IsCompletedSuccessfully ? "acknowledged" : "failed")} {item}");
 }
+
+#if !RELEASED
+static async Task PauseAsync(IGossipSchedules schedules)
+{
+    var pause = schedules.PauseAsync("tick");
+    await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    Console.Error.WriteLine(pause.Exception?.Message ?? "paused");
+}
+#endif

@@ -21,6 +21,7 @@ sealed class ChaosApp(NodeHost.Settings settings)
     public Task<int> RunAsync(CancellationToken shutdown)
     {
         var options = settings.Options;
+        options.CountCrashes = false; // The kills come so fast that they look like crashes of this work.
         options.AddSingleton(Singleton, (run, stop) => HoldAsync(ChaosEventKind.Lock, Singleton, run.FencingToken, stop));
         options.AddShards("shared", Shards, (shard, stop) => HoldAsync(ChaosEventKind.Shard, $"{shard.Index}", ChaosEvent.Now, stop));
         options.AddShards(

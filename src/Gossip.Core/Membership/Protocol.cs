@@ -40,6 +40,7 @@ static class Protocol
     public const ProtocolLevel UsageHistory = ProtocolLevel.V3;
     public const ProtocolLevel VoteCounts = ProtocolLevel.V3;
     public const ProtocolLevel VoterLeaving = ProtocolLevel.V3;
+    public const ProtocolLevel WorkRecords = ProtocolLevel.V3;
 
     /// <summary>The level follows from the release, because older nodes pass that on and would drop a new field.</summary>
     public static ProtocolLevel LevelOf(string release) =>

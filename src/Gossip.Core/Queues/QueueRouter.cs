@@ -45,6 +45,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         };
     }
 
+    public Isolation Isolation => host.Isolation;
+
     public ReadOnlySpan<MessageKind> Messages =>
     [
         MessageKind.QueueCalls, MessageKind.QueueResults, MessageKind.QueuePull, MessageKind.QueueGrant,

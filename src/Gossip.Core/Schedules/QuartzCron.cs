@@ -128,7 +128,8 @@ sealed class QuartzCron
     static string Times(string text, Field field) =>
         string.Join(',', Values(text, field).Select(value => text.AsSpan().ContainsAny("*-/") ? $"{value}-{value}" : $"{value}"));
 
-    static int[] Values(string text, Field field) => [.. text.Split(',').SelectMany(range => Range(range, field)).Distinct().Order()];
+    static int[] Values(string text, Field field) =>
+        [.. text.Split(',').SelectMany(range => Range(range, field)).Distinct().Order(Comparer<int>.Default)];
 
     static IEnumerable<int> Range(string text, Field field)
     {

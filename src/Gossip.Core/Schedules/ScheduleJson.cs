@@ -9,6 +9,9 @@ static class ScheduleJson
     /// <summary>The year 9000, within what a date holds.</summary>
     const long MaxTime = 221_845_392_000_000;
 
+    /// <summary>Escaped, as its Lease holds it. Earlier runs give way, so that 64 running ones still fit a register's 32 KiB.</summary>
+    const int MaxBytes = 24 << 10;
+
     public static string Write(this ScheduleState state)
     {
         var json = new JsonObject
@@ -24,7 +27,10 @@ static class ScheduleJson
         if (state.RewoundFrom != 0) json["rewoundFrom"] = state.RewoundFrom;
         if (state.IsPaused) json["paused"] = true;
         if (!state.EarlierRuns.IsEmpty) json["earlier"] = new JsonArray([.. state.EarlierRuns.Select(WriteEarlier)]);
-        return json.ToJsonString();
+        var text = json.ToJsonString();
+        return state.EarlierRuns.IsEmpty || JsonEncodedText.Encode(text).EncodedUtf8Bytes.Length <= MaxBytes
+            ? text
+            : Write(state with { EarlierRuns = state.EarlierRuns[..^1] });
     }
 
     /// <summary>Null if there is no text, or somebody has edited the Lease beyond repair. The schedule then starts afresh.</summary>

@@ -30,7 +30,7 @@ enum NodeTimerKind : byte
     /// <summary>To assign shards, and to send the report of this host's.</summary>
     ShardsDue,
     // Locks and schedules
-    LockDue, LockLookupDue, ScheduleDue,
+    LockDue, LockLookupDue, ScheduleDue, WorkDue,
     // Queues
     QueueDue,
     /// <summary>To measure the pods of a HorizontalPodAutoscaler.</summary>

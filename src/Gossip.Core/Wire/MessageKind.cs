@@ -26,6 +26,9 @@ enum MessageKind : byte
     // Locks and schedules
     LockRequest = 100, LockResponse = 101, LockRelease = 102, LockWait = 103, LockFreed = 104, TickStarted = 105,
 
+    // Crashing work
+    WorkRecords = 106,
+
     // Queues: 110 to 129
     QueueCalls = 110, QueueResults = 111, QueuePull = 112, QueueGrant = 113, QueuePush = 114, QueuePushAck = 115, QueueProbe = 116,
     QueueDrained = 117, QueueOffer = 118, QueueInventory = 119,

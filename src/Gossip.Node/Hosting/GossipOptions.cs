@@ -190,6 +190,12 @@ public sealed class GossipOptions
     /// </summary>
     public long Deployment { get; set; }
 
+    /// <summary>
+    /// Whether a singleton, shard, schedule or in-process workload is held back when hosts keep dying soon after they start it. True by
+    /// default. Turn it off where hosts are killed on purpose again and again. It does not apply to queue items.
+    /// </summary>
+    public bool CountCrashes { get; set; } = true;
+
     /// <summary>What stands for <see cref="DefaultPort"/> in tests, which share a machine.</summary>
     internal int UsualPort { get; set; } = DefaultPort;
 

@@ -78,7 +78,7 @@ sealed class RunningNode
                     $"migrated from format 1. The old files are in {copy}, unencrypted. Delete them when you no longer need to roll back"));
             var facts = new RuntimeFacts(
                 Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note) { Legacy = options.Legacy };
-            var runner = new WorkRunner(Name, app, meter) { Middleware = [.. options.Middleware] };
+            var runner = CreateRunner();
             if (workloads.All.Count > 0)
                 inProcess = new InProcessRuntime(
                     new WorkloadHost(workloads, Name, app, meter) { Runner = runner }, Address.ToIPAddress().ToString());
@@ -126,6 +126,12 @@ sealed class RunningNode
             throw;
         }
     }
+
+    WorkRunner CreateRunner() => new(Name, app, meter)
+    {
+        Middleware = [.. options.Middleware],
+        Crashes = options.CountCrashes ? new CrashGate(options.Deployment, (request, cancel) => Loop.AskAsync(request, cancel)) : null,
+    };
 
     ClusterLink Link() => new(
         Name, app.Time, (request, cancel) => Loop.AskAsync(request, cancel), (version, cancel) => Loop.ChangesSinceAsync(version, cancel),

@@ -83,6 +83,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         var run = new WorkRun(WorkKind.Workload, workload.Name, context.PodName, context.Restarts + 1, logger)
         {
             Index = context.Ordinal,
+            Part = workload.IsOnEveryHost ? host.Node : $"{context.Ordinal}",
             Timeout = workload.Options.Timeout,
             Code = (services, token) =>
             {

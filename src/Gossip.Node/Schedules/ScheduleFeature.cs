@@ -82,6 +82,8 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
         var (schedule, logger) = (context.Options.Schedules[name], context.App.LoggerOf($"Gossip.Schedule.{name}"));
         var (outcome, error) = await context.Runner.RunAsync(new WorkRun(WorkKind.Schedule, name, id, run.Attempt, logger)
         {
+            IsRecorded = run.Token != 0,
+            OverlappingTick = run.Token != 0 && schedule.Options.AllowOverlap ? run.Tick.At : 0,
             Timeout = schedule.Options.Timeout,
             Code = (services, token) =>
             {

@@ -60,6 +60,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
         context.Runner.RunAsync(new WorkRun(WorkKind.Shard, set.Name, id, ++attempts, logger)
         {
             Index = index,
+            Part = $"{index}",
             Timeout = set.Options.Timeout,
             Code = (services, token) =>
             {

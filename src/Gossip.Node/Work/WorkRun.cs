@@ -25,6 +25,15 @@ sealed record WorkRun(WorkKind Kind, string Name, string Id, int Attempt, ILogge
     /// <summary>Of a shard or a replica.</summary>
     public int Index { get; init; }
 
+    /// <summary>Names the shard or replica whose crashes count together, on whichever host it runs.</summary>
+    public string? Part { get; init; }
+
+    /// <summary>Whether it is a tick whose attempts the voters count.</summary>
+    public bool IsRecorded { get; init; }
+
+    /// <summary>When a recorded tick was due, if its schedule allows overlap.</summary>
+    public long OverlappingTick { get; init; }
+
     public ActivityContext Parent { get; init; }
 
     /// <summary>While it is true, an exception is an interruption even though the token is not cancelled yet.</summary>

@@ -6,16 +6,25 @@ namespace Gossip.Node.Work;
 
 /// <summary>
 /// The one place that runs the app's work: in a service scope, a logging scope and a span, through the middleware, and with a timeout.
-/// When a run starts, and what follows its end, is up to the caller.
+/// Where work runs, and what follows its end, is up to the caller.
 /// </summary>
 sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
 {
     public Func<WorkContext, Func<Task>, CancellationToken, Task>[] Middleware { get; init; } = [];
 
+    public CrashGate? Crashes { get; init; }
+
     /// <summary>Whatever the app's code throws is in the result.</summary>
     public async Task<WorkResult> RunAsync(WorkRun run, CancellationToken stop)
     {
         await app.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A queue counts the crashes of its items itself, in the items.
+        return await (Crashes is null || run.Kind == WorkKind.Queue ? StartAsync(run, stop) : Crashes.RunAsync(run, StartAsync, stop));
+    }
+
+    async Task<WorkResult> StartAsync(WorkRun run, CancellationToken stop)
+    {
         using var scope = run.Logger.BeginScope(run);
         using var span = StartSpan(run);
         var started = app.Time.GetTimestamp();

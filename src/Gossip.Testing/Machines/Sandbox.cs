@@ -55,7 +55,7 @@ sealed class Sandbox : ISandbox
     public IEnumerable<long> Appointments()
     {
         if (loop?.Stepped.Machine.Library is not { } library) yield break;
-        foreach (var due in new[] { library.NextTick, library.NextQueueItem(Clocks.Read(Time).Wall) })
+        foreach (var due in new[] { library.NextTick, library.NextCrashCheck, library.NextQueueItem(Clocks.Read(Time).Wall) })
             if (due is { } at && at.UnixMilliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
                 yield return DateTimeOffset.FromUnixTimeMilliseconds(at.UnixMilliseconds).UtcTicks;
     }

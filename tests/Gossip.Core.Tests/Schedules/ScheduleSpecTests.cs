@@ -71,6 +71,20 @@ public class ScheduleSpecTests
         Assert.Equal(stored, ScheduleJson.Read(stored)!.Write());
     }
 
+    [Fact]
+    public void The_largest_state_fits_a_register()
+    {
+        var now = At("2030-01-01T00:00:00Z");
+        var state = new ScheduleState("every 1000 ms", now, [], [.. Enumerable.Repeat(now, ScheduleState.MaxTriggers)]);
+        for (var tick = 0; tick < ScheduleState.MaxRunning + 20; tick++)
+        {
+            state = state.Start(new TickId(now + tick, IsTriggered: false), new string('h', 63), long.MaxValue, now);
+            if (tick < 20) state = state.End(state.Running[0] with { EndedAt = now, Error = new('<', 512) }, Every(1000, "RunAll"))!;
+        }
+
+        Assert.InRange(System.Text.Json.JsonEncodedText.Encode(state.Write()).EncodedUtf8Bytes.Length, 0, 30_000);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("{}")]

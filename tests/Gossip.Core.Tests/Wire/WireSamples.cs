@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Reflection;
 using Gossip.Core.Broadcasts;
+using Gossip.Core.Crashes;
 using Gossip.Core.Disruption;
 using Gossip.Core.Groups;
 using Gossip.Core.Leases;
@@ -144,6 +145,8 @@ static class WireSamples
         Of(new HostReport(7, true,
             [new("lock/a", true, 8, 9)], [new("report", "every 5 ms", 10)], [new("mail", true, false, 1, 2, 3, 4)])),
         Of(new TickStarted(21, 1_767_225_600_000)),
+        Of(new WorkRecords(7, true, [new("shard carts/3", 2, 1000, new(
+            new(new(11), 12), WorkState.Running, default, new(9, 3, 1, 4, 900, new(new(11), 12), 800, 21, 22)))])),
         Of(new QueueCalls("mail", [new QueueCall(9, QueueOperation.Enqueue, "order-7", Item.Key, 500, "00-ab", "1"u8.ToArray())
         {
             Slots = new(5),

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Gossip.Core.Crashes;
 using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
@@ -28,6 +29,13 @@ sealed class NodeGossip(GossipNode node) : IGossip
             if (node.IsSynced) return;
             await Task.Delay(LookAgain, node.App.Time, cancel).ConfigureAwait(false); // to stand alone shows in no view
         }
+    }
+
+    public async Task<bool> ReleaseWorkAsync(string name, CancellationToken cancel = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        await JoinedAsync(cancel).ConfigureAwait(false);
+        return await node.AskAsync(new ReleaseWork(name), cancel).ConfigureAwait(false) is WorkReleased { Count: > 0 };
     }
 
     public async Task<GossipState> LookAsync(CancellationToken cancel = default) =>

@@ -47,6 +47,7 @@ static class OptionsReader
         [nameof(GossipOptions.LeaveWithin)] = (options, section) =>
             TryReadTime(section.Value, out var time) ? Set(() => options.LeaveWithin = time) : NoTime(section.Value),
         [nameof(GossipOptions.CompactAt)] = Whole((options, number) => options.CompactAt = number),
+        [nameof(GossipOptions.CountCrashes)] = Switch((options, isOn) => options.CountCrashes = isOn),
         [nameof(GossipOptions.Deployment)] = Whole((options, number) => options.Deployment = number),
     };
 

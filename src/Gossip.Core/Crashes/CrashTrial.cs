@@ -1,0 +1,92 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Queues;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Crashes;
+
+/// <summary>
+/// Runs a few suspects, and at last one, while this host takes no queue items. Other long-running work goes on: the trial waits until
+/// that has outlived the crashed runs, and then a crash is not held against it.
+/// </summary>
+/// <param name="onIsolated">Called when the trial can start.</param>
+sealed class CrashTrial(Isolation isolation, Action<Turn> onIsolated)
+{
+    readonly HashSet<GuardedWork> suspects = [];
+    IsolationStep step;
+
+    /// <summary>Work that has run since this time is ruled out.</summary>
+    long provenSince;
+
+    bool isAlone;
+
+    public void OnClockStep(long by) => provenSince += by;
+
+    /// <summary>Ends a trial that is over, and starts the next. Returns when to look again.</summary>
+    /// <param name="ready">The suspects that wait for nothing but a trial.</param>
+    public long? Advance(List<GuardedWork> ready, IReadOnlyCollection<GuardedWork> all, long now, Turn turn)
+    {
+        // Giving up the isolation between trials lets suspect queue items have their turn.
+        if (suspects.RemoveWhere(work => work.Step == WorkStep.Waiting || !work.History.NeedsTrial) > 0 && suspects.Count == 0) End(turn);
+        var wakeAt = suspects.Count == 0 ? TryStart(ready, all, now, turn) : null;
+        isAlone = step == IsolationStep.Alone && all.Count(work => work.Step != WorkStep.Waiting && work.Since > provenSince) == 1;
+        return wakeAt;
+    }
+
+    /// <summary>The work's history if this process dies now.</summary>
+    /// <param name="blamed">The same, if there were no trial.</param>
+    public CrashHistory IfLost(GuardedWork work, CrashHistory blamed)
+    {
+        if (!suspects.Contains(work)) return suspects.Count > 0 && work.Since <= provenSince ? work.History : blamed;
+        return (suspects.Count == 1 ? blamed.WithStrike(isAlone) : blamed).Among(suspects.Count);
+    }
+
+    long? TryStart(List<GuardedWork> ready, IReadOnlyCollection<GuardedWork> all, long now, Turn turn)
+    {
+        if (ready.Count == 0)
+        {
+            End(turn);
+            return null;
+        }
+        var next = Choose(ready);
+        var probation = next.Max(work => work.History.Probation);
+        var lastStart = all.Max(work => work.Step == WorkStep.Waiting ? 0 : work.Since);
+
+        // Work that keeps restarting must not put off the trial for ever.
+        var startAt = Math.Max(
+            Math.Min(lastStart, next[0].Since + probation) + probation, all.Max(work => work.After(work.History.At, CrashHistory.BackOff)));
+        if (now < startAt)
+        {
+            End(turn);
+            return startAt;
+        }
+        if (step == IsolationStep.None)
+        {
+            step = IsolationStep.Requested;
+            isolation.Begin(this, Isolation.DefaultDrain, OnIsolation, turn);
+        }
+        if (step == IsolationStep.Requested) return null;
+        provenSince = now - probation;
+        suspects.UnionWith(next);
+        foreach (var work in next) work.Record(now);
+        return null;
+    }
+
+    /// <summary>The likeliest culprits go first: until they are found, the host keeps dying under the others anyway.</summary>
+    static GuardedWork[] Choose(List<GuardedWork> ready)
+    {
+        var ordered = ready.OrderBy(work => (work.History.IsSetAside, work.History.TrialSize, StableHash.Of(work.Key))).ToArray();
+        return [.. ordered.TakeWhile((work, index) => index == 0 || (index < ordered[0].History.TrialSize && !work.History.IsSetAside))];
+    }
+
+    void OnIsolation(IsolationStep reached, Turn turn)
+    {
+        step = reached;
+        onIsolated(turn);
+    }
+
+    void End(Turn turn)
+    {
+        if (step != IsolationStep.None) isolation.End(this, turn);
+        step = IsolationStep.None;
+    }
+}
