@@ -5,7 +5,7 @@ sealed class BenchOptions
 {
     static readonly (string Name, int Full, int Quick, int Max, string Meaning)[] Numbers =
     [
-        ("--seconds", 30, 2, 3_600, "How long each side of replicated-*, state, backlog and idle-shards is measured"),
+        ("--seconds", 30, 2, 3_600, "How long each side of a rate, or of idle-*, is measured"),
         ("--warm-up", 20, 1, 3_600, "The seconds before that"),
         ("--backlog", 1_000_000, 10_000, 5_000_000, "The items that wait in the large backlog"),
         ("--small-backlog", 10_000, 1_000, 5_000_000, "The items that wait in the small backlog"),

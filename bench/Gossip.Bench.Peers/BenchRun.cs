@@ -9,6 +9,9 @@ sealed class BenchRun(BenchOptions options) : IDisposable
 
     public BenchOptions Options => options;
 
+    /// <summary>Another build of this program for the hosts that start from now on, or null.</summary>
+    public string? Program { get; set; }
+
     /// <summary>The count for a real run, or the one for <c>--quick</c>.</summary>
     public int Count(int full, int quick) => options.IsQuick ? quick : full;
 
@@ -22,7 +25,7 @@ sealed class BenchRun(BenchOptions options) : IDisposable
 
     public HostProcess Start(string kind, params string[] args)
     {
-        var host = new HostProcess(kind, args);
+        var host = new HostProcess(kind, args, Program);
         OnDispose(host.Dispose);
         return host;
     }

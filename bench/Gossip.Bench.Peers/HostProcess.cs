@@ -9,10 +9,10 @@ sealed class HostProcess : IDisposable
 
     readonly string kind;
 
-    public HostProcess(string kind, string[] args)
+    public HostProcess(string kind, string[] args, string? program = null)
     {
         this.kind = kind;
-        Process = Process.Start(Command(kind, args))!;
+        Process = Process.Start(Command(kind, args, program))!;
     }
 
     /// <summary>The words that start this program again.</summary>
@@ -22,8 +22,11 @@ sealed class HostProcess : IDisposable
 
     public Process Process { get; }
 
-    public static ProcessStartInfo Command(string kind, string[] args) =>
-        new(Self[0], [.. Self[1..], "host", kind, .. args]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+    public static ProcessStartInfo Command(string kind, string[] args, string? program = null)
+    {
+        var words = program is null ? Self : [program];
+        return new(words[0], [.. words[1..], "host", kind, .. args]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+    }
 
     /// <summary>In a host: prints <c>ready</c>, then responds to each command with one line, until the input ends.</summary>
     public static async Task ServeAsync(Func<string[], Task<string>> respond)

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Gossip.Bench.Peers;
 using Gossip.Bench.Peers.Convergence;
 using Gossip.Bench.Peers.Idle;
+using Gossip.Bench.Peers.Jobs;
 using Gossip.Bench.Peers.Locks;
 using Gossip.Bench.Peers.Queues;
 using Gossip.Bench.Peers.Schedules;
@@ -13,7 +14,10 @@ Dictionary<string, Func<string[], Task>> hosts = new()
 {
     ["gossip-queue"] = GossipQueueHost.RunAsync,
     ["hangfire"] = HangfireHost.RunAsync,
-    [ReplicatedQueueBench.GossipHost] = ReplicatedQueueBench.RunGossipHostAsync,
+    [ReplicatedQueueBench.GossipHost] = given => ReplicatedQueueBench.RunGossipHostAsync(given, () => new()),
+    [JobsBench.KeyedHost] = JobsBench.RunKeyedHostAsync,
+    [JobsBench.Host] = JobsHost.RunAsync,
+    ["quartz"] = QuartzHost.RunAsync,
     ["rabbitmq"] = RabbitCluster.RunHostAsync,
     ["nats"] = NatsCluster.RunHostAsync,
     ["gossip-state"] = StateBench.RunGossipHostAsync,
@@ -37,6 +41,10 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["replicated-throughput"] = ReplicatedQueueBench.ThroughputAsync,
     ["replicated-latency"] = ReplicatedQueueBench.LatencyAsync,
     ["backlog"] = BacklogBench.RunAsync,
+    ["job-throughput"] = JobsBench.ThroughputAsync,
+    ["job-pages"] = JobsBench.PagesAsync,
+    ["idle-schedules"] = JobsBench.IdleSchedulesAsync,
+    ["schedule-burst"] = JobsBench.BurstAsync,
     ["state"] = StateBench.RunAsync,
     ["lock"] = LockBench.RunAsync,
     ["singleton"] = SingletonBench.RunAsync,

@@ -137,7 +137,7 @@ public sealed class QueueHandoverTests
         world.RunFor(2.Seconds());
         Assert.Equal(0, runs);
 
-        var item = node.Machine!.Library.Queues.StoreOf(Queue)!.Index.Unfinished.Min!.Item;
+        var item = node.Machine!.Library.Queues.StoreOf(Queue)!.Index.Unfinished.First().Item;
         node.Ask(new CallQueue(Queue, QueueCall.Of(QueueOperation.Watch, item.Id, item.Key)), _ => { });
         world.RunFor(2.Seconds());
 

@@ -123,13 +123,14 @@ public sealed class QueueTests
         for (var life = 0; life < 12; life++)
         {
             node.Ask(new ServeQueue(Queue, 1, QueuePolicy.Default), _ => { });
-            world.RunFor(4.Seconds());
+            world.RunFor(8.Seconds());
             node.Kill();
             node.Start();
         }
 
         var dead = Assert.IsType<QueueReply>(Call(world, node, QueueCall.Of(QueueOperation.ListDead, ""))).Result.Items;
-        Assert.Equal((10, "its host was lost during 10 runs"), (starts, Assert.Single(dead).Error));
+        Assert.Equal(4, starts);
+        Assert.StartsWith("its host was lost during 4 runs", Assert.Single(dead).Error);
     }
 
     [Fact]

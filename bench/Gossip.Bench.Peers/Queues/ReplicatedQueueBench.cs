@@ -19,14 +19,14 @@ static class ReplicatedQueueBench
             return Row.Percentile(samples, 50);
         });
 
-    public static async Task RunGossipHostAsync(string[] args)
+    public static async Task RunGossipHostAsync(string[] args, Func<EnqueueOptions> options)
     {
         using var load = new SteadyLoad(args);
         using var host = await GossipHosts.StartAsync(load.SystemArguments, gossip =>
             gossip.AddQueue<string>("bench", (item, _, _) => load.HandleAsync(item), queue =>
                 (queue.Concurrency, queue.MaxBacklog) = (QueueLoad.Workers, Math.Max(queue.MaxBacklog, 2 * load.Level))));
         var queues = host.Services.GetRequiredService<IGossipQueues>();
-        await load.ServeAsync(item => queues.EnqueueAsync("bench", item));
+        await load.ServeAsync(item => queues.EnqueueAsync("bench", item, options()));
     }
 
     static async Task<Row[]> CompareAsync(BenchRun run, string what, string unit, Func<SteadyCluster, Task<double>> measure)

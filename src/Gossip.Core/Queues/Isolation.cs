@@ -4,7 +4,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>Answered when the caller's suspect may start: no other one runs on this host, and its items have ended or had time to.</summary>
+/// <summary>Answered when a suspect may start: no other one runs on this host, and its items have ended or had time to.</summary>
 sealed record BeginIsolation(object Token) : DisklessRequest;
 
 /// <summary>Ends an isolation, or withdraws the request for it.</summary>

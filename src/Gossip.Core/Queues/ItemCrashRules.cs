@@ -21,6 +21,7 @@ static class ItemCrashRules
     /// <summary>The next version of a running item whose host is gone.</summary>
     public static QueueItem AfterLoss(QueueItem running, WallTime now)
     {
+        if (running.Details.IsRunnerStopping) return RunRecord.End(running, RunResult.Interrupted, now).To(ItemState.Waiting, now);
         var item = RunRecord.End(running, RunResult.HostLost, now) with { Interruptions = running.Interruptions + 1 };
         var weight = running.Details.Isolation switch { IsolationStep.Alone => 2, IsolationStep.Crowded => 1, _ => 0 };
         if (weight > 0) item = item with { Details = item.Details with { Suspicion = item.Details.Suspicion + weight } };

@@ -17,10 +17,10 @@ enum IsolationStep : byte
     Alone,
 }
 
-/// <summary>The fields of an item that release 0.2.0 does not know. An item with <see cref="None"/> is encoded as that release does.</summary>
+/// <summary>The fields of an item that release 0.2.0 does not know. With <see cref="None"/> it is encoded as that release does.</summary>
 sealed record JobDetails
 {
-    const int Fields = 14;
+    const int Fields = 15;
 
     public static JobDetails None { get; } = new();
 
@@ -56,6 +56,9 @@ sealed record JobDetails
 
     /// <summary>Tells a runner that has restarted from one that never got its grant.</summary>
     public ulong RunnerBoot { get; init; }
+
+    /// <summary>If the run ends without a report, a shutdown has abandoned it, which is no crash.</summary>
+    public bool IsRunnerStopping { get; init; }
 
     /// <summary>Counts changes within a run. They keep the item's version, by which the run's report finds it.</summary>
     public int Revision { get; init; }
@@ -104,6 +107,7 @@ sealed record JobDetails
         QueueCodec.WriteList(ref writer, After);
         QueueCodec.WriteList(ref writer, Runs);
         writer.Write(RunnerBoot);
+        writer.Write(IsRunnerStopping);
         writer.Write(Revision);
         writer.Write(Percent);
         writer.Write(Message);
@@ -126,6 +130,7 @@ sealed record JobDetails
             After = QueueCodec.ReadList<JobRef>(ref reader),
             Runs = QueueCodec.ReadList<RunRecord>(ref reader),
             RunnerBoot = reader.ReadUInt64(),
+            IsRunnerStopping = reader.ReadBoolean(),
             Revision = QueueCodec.ReadCount(ref reader),
             Percent = reader.ReadInt32(),
             Message = QueueCodec.ReadError(ref reader),

@@ -39,7 +39,7 @@ readonly record struct ActivitySample(long At, int Started, int Succeeded, int F
     }
 }
 
-/// <summary>A queue's last hour. Every home derives it from the items' histories, so it needs no messages and survives a failover.</summary>
+/// <summary>A queue's last hour. Every home derives it from the items' histories, so it survives a failover.</summary>
 sealed class QueueActivityLog
 {
     const long Interval = 10_000, Window = 3_600_000;

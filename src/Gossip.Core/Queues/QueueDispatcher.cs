@@ -14,6 +14,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     readonly QueueStore store = replica.Store;
     readonly List<WorkerSession> sessions = [];
     readonly ReadyItems ready = new(host, replica.Store);
+    readonly RunOutcomes outcomes = new(host);
     readonly StartPacer pacer = new();
     bool hasWaiting;
     int next;
@@ -119,14 +120,14 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     int ReadLimits()
     {
         var maxRunning = int.MaxValue;
-        QueuePolicy? slowest = null;
+        var slowest = QueuePolicy.Default;
         foreach (var session in sessions)
         {
             var policy = session.Policy;
             if (policy.MaxRunning > 0) maxRunning = Math.Min(maxRunning, policy.MaxRunning);
-            if (policy.Rate > 0 && !(policy.RatePeriod / (double)policy.Rate <= slowest?.RatePeriod / (double?)slowest?.Rate)) slowest = policy;
+            if (policy.StartInterval > slowest.StartInterval) slowest = policy;
         }
-        pacer.Limit(slowest?.Rate ?? 0, slowest?.RatePeriod ?? 0);
+        pacer.Limit(slowest.Rate, slowest.RatePeriod);
         return maxRunning;
     }
 
@@ -163,6 +164,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     void OnHeartbeat(WorkerSession session, QueueRun[] runs, Turn turn)
     {
         var now = turn.Wall;
+        var isStopping = host.Members.Find(session.Worker) is { Capacity.IsStopping: true };
         foreach (var run in runs)
         {
             if (store.Index.Find(run.Key)?.Item is not { } item) continue;
@@ -171,6 +173,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
                 session.Cancel(run);
                 ready.OnStopping(item, session.Worker);
             }
+            else if (isStopping && item.Runner == session.Worker && item.Details is { IsNone: false, IsRunnerStopping: false })
+                store.Merge(item.Revise(item.Details with { IsRunnerStopping = true }), now);
             else if (item.Details.Isolation > IsolationStep.Requested
                 && Math.Abs(now.UnixMilliseconds - item.Since.UnixMilliseconds) >= ItemCrashRules.WindowOf(item).TotalMilliseconds)
                 store.Merge(item.Revise(item.Details with { Isolation = IsolationStep.None }), now);
@@ -191,48 +195,16 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         if (report.Outcome == RunOutcome.Succeeded)
         {
             if (item.Runner != session.Worker && sessions.Exists(other => other.Worker == item.Runner)) ready.OnStopping(item, item.Runner);
-            store.Merge(RunRecord.End(item, RunResult.Succeeded, now).Finish(ItemState.Succeeded, now, Policy.Retention, report.Result), now);
+            store.Merge(outcomes.After(report, item, Policy, now), now);
         }
         else if (item.Runner != session.Worker || item.Version != report.Version) return;
         else if (report.Outcome == RunOutcome.Isolated)
         {
             var step = report.Value == (long)IsolationStep.Alone ? IsolationStep.Alone : IsolationStep.Crowded;
-            Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now) with { Isolation = step }, session, isLimited: false, now);
+            var details = RunRecord.Start(item, NameOf(session), session.Boot, now) with { Isolation = step };
+            Grant(item, details, session, isLimited: false, now);
         }
-        else store.Merge(After(report, item, now), now);
-    }
-
-    QueueItem After(in RunReport report, QueueItem item, WallTime now)
-    {
-        switch (report.Outcome)
-        {
-            case RunOutcome.Progress:
-                return item.Revise(item.Details with { Percent = (int)Math.Min(report.Value, 100), Message = report.Error });
-            case RunOutcome.Declined:
-                return Unstarted(item, now);
-            case RunOutcome.Released:
-                return RunRecord.End(item, RunResult.Interrupted, now).To(ItemState.Waiting, now);
-            case RunOutcome.Postponed:
-                return ItemCrashRules.Acquit(RunRecord.End(item, RunResult.Postponed, now))
-                    .To(ItemState.Waiting, now, QueueCodec.WaitFor(report.Value));
-            default:
-                item = ItemCrashRules.Acquit(RunRecord.End(item, RunResult.Failed, now, report.Error)) with { Error = report.Error };
-                return report.Outcome == RunOutcome.Failed
-                    ? AfterFailure(item, now)
-                    : item.To(ItemState.Dead, now) with { Failures = item.Failures + 1 };
-        }
-    }
-
-    QueueItem AfterFailure(QueueItem item, WallTime now)
-    {
-        var failed = item with { Failures = item.Failures + 1 };
-        if (failed.Failures < Policy.MaxAttempts)
-            return failed.To(ItemState.Waiting, now, Policy.DelayAfter(failed.Failures, host.Random.Unit()));
-
-        // The partition may be the cause. So the last attempt is repeated once it has healed, or this side may proceed.
-        return host.Members.Authority is { IsOutnumbered: true, MayProceed: false }
-            ? item.To(ItemState.Waiting, now, (long)host.PartitionGrace.TotalMilliseconds)
-            : failed.To(ItemState.Dead, now);
+        else store.Merge(outcomes.After(report, item, Policy, now), now);
     }
 
     void CheckWorkers(Turn turn)
@@ -252,7 +224,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
 
     void Withdraw(WorkerSession session, WallTime now)
     {
-        foreach (var unsent in session.Reserved) store.Merge(Unstarted(unsent, now), now);
+        foreach (var unsent in session.Reserved) store.Merge(RunOutcomes.Unstarted(unsent, now), now);
     }
 
     /// <param name="liveBoot">Of the worker's process, if it is there. What that process lacks, it never got.</param>
@@ -261,14 +233,12 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         foreach (var item in store.Index.Running.Select(entry => entry.Item).Where(isLost).ToArray())
         {
             var hasStarted = item.Details.Isolation != IsolationStep.Requested && (liveBoot == 0 || liveBoot != item.Details.RunnerBoot);
-            var taken = hasStarted ? ItemCrashRules.AfterLoss(item, turn.Wall) : Unstarted(item, turn.Wall);
+            var taken = hasStarted ? ItemCrashRules.AfterLoss(item, turn.Wall) : RunOutcomes.Unstarted(item, turn.Wall);
             store.Merge(taken, turn.Wall);
             if (taken.State == ItemState.Dead)
                 turn.Note(new NodeNote(NoteLevel.Warning, SetAside, queue, $"item {item.Id} is a dead letter: {taken.Error}"));
         }
     }
-
-    static QueueItem Unstarted(QueueItem item, WallTime now) => RunRecord.End(item, null, now).To(ItemState.Waiting, now);
 
     string NameOf(WorkerSession session) => host.Members.Find(session.Worker)?.Name ?? "";
 

@@ -31,7 +31,8 @@ static class QueueHealth
             problems.Add(new HealthProblem(Unavailable,
                 $"queue {stalled} has confirmed nothing for {MaxWait.TotalSeconds:0} s. "
                 + "Check the hosts' network and disks, or wait until a large backlog has moved"));
-        if (List(queues.Select(queue => queue.Replica.Store.SetAside is var (_, id) ? $"{queue.Name}/{id}" : null).OfType<string>()) is { } bad)
+        var setAside = queues.Select(queue => queue.Replica.Store.SetAside is var (_, id) ? $"{queue.Name}/{id}" : null);
+        if (List(setAside.OfType<string>()) is { } bad)
             problems.Add(new HealthProblem(QueueDispatcher.SetAside,
                 $"job {bad} is a dead letter, because hosts keep crashing while it runs. Fix its handler and retry it, or delete it"));
         if (queues.Select(queue => queue.Replica.Owner?.Ticker?.Problem).FirstOrDefault(why => why is not null) is { } failing)

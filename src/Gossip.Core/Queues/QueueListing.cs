@@ -53,7 +53,7 @@ static class QueueListing
         return result with { Items = [.. page], Key = next.Length == QueueLimits.BatchCount ? next[^1] : Dot.None };
     }
 
-    /// <summary>Its cost follows the page, not the queue: the keys of each stage are in memory, and ordered by the time of the enqueue.</summary>
+    /// <summary>Its cost follows the page, not the queue: the keys of each stage are in memory, and ordered by age.</summary>
     public static QueueResult Search(in QueueCall call, QueueStore store)
     {
         var result = QueueResult.Of(call.Ticket, QueueStatus.Done) with { Slots = call.Slots & store.Index.Owned };

@@ -18,6 +18,8 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
 
     public long RatePeriod { get; init; }
 
+    public double StartInterval => Rate == 0 ? 0 : (double)RatePeriod / Rate;
+
     public bool HasLimits => MaxRunning > 0 || Rate > 0;
 
     /// <summary>Doubles with each failure. The jitter adds up to a quarter, so that items that failed together spread out.</summary>

@@ -21,7 +21,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         typeof(ServeWaitingCallers), typeof(ItemsWritten), typeof(BeginIsolation), typeof(EndIsolation),
     ];
 
-    /// <summary>A queue greets its other homes when it is opened. If they forgot it at once, they would greet each other for ever.</summary>
+    /// <summary>Opening a queue pushes to its other homes. If each forgot it at once, they would push to each other for ever.</summary>
     static readonly TimeSpan KeepUnused = TimeSpan.FromSeconds(30);
 
     readonly QueueHost host;

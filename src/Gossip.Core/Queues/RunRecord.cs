@@ -29,6 +29,7 @@ readonly record struct RunRecord(int Number, string Node, long StartedAt, long W
         {
             Runs = [.. earlier.AsSpan(Math.Max(0, earlier.Length + 1 - QueueLimits.KeptRuns)), run],
             RunnerBoot = boot,
+            IsRunnerStopping = false,
             Percent = -1,
             Message = "",
         };

@@ -35,7 +35,7 @@ static class ScheduleQueue
             Details = item.Details with { Recurrence = recurrence, IsHeld = recurrence.IsPaused || recurrence.Next == 0 },
         };
 
-    /// <summary>Both sides of a partition can add a name. The later one counts, even if it has been removed, and the other is removed.</summary>
+    /// <summary>Both sides of a partition can add a name. The later one counts, even if removed, and the other is removed.</summary>
     /// <returns>Null if the name is unknown.</returns>
     public static QueueEntry? Latest(string name, QueueStore store, WallTime now)
     {

@@ -38,7 +38,8 @@ sealed class ScheduleTicker(QueueHost host, QueueStore store, OwnerCalls calls)
         if (turn.Monotonic >= checkAt)
         {
             checkAt = turn.Monotonic + QueueHost.Heartbeat;
-            foreach (var inherited in store.Index.Running.Where(entry => !enqueuing.Contains(entry.Item.Key)).ToArray()) Fire(inherited, turn);
+            foreach (var inherited in store.Index.Running.Where(entry => !enqueuing.Contains(entry.Item.Key)).ToArray())
+                Fire(inherited, turn);
         }
         for (var left = MaxOpenEnqueues; HasRoom && store.NextDue(turn) is { } due; left--)
         {

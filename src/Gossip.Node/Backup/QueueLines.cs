@@ -41,7 +41,8 @@ sealed record ItemLine(
     }
 
     public override bool IsValid() => IsJob(Queue, Id)
-        && this is { Payload.Length: <= QueueLimits.BodyBytes, Failures: >= 0, DueAt: >= 0, After: null or { Length: <= QueueLimits.MaxParents } }
+        && this is { Payload.Length: <= QueueLimits.BodyBytes, Failures: >= 0, DueAt: >= 0 }
+        && After is null or { Length: <= QueueLimits.MaxParents }
         && Fits(Error, QueueLimits.ErrorBytes) && Fits(Trace, QueueLimits.TraceBytes) && Fits(Key, QueueLimits.IdBytes)
         && Array.TrueForAll(After ?? [], job => job is { Slot: >= 0 and < QueueSlots.Total } && IsJob(job.Queue, job.Id));
 
@@ -78,7 +79,8 @@ sealed record JobScheduleLine(
 
     public override CallQueue ToCall(long now)
     {
-        var recurrence = new Recurrence(new CronTiming(Cron, Dialect, Zone), Missed, Queue, Key, Priority) { IsPaused = IsPaused, Next = Next };
+        var timing = new CronTiming(Cron, Dialect, Zone);
+        var recurrence = new Recurrence(timing, Missed, Queue, Key, Priority) { IsPaused = IsPaused, Next = Next };
         var call = QueueCall.Of(QueueOperation.Restore, Name) with { Body = Payload, Details = new JobDetails { Recurrence = recurrence } };
         return new CallQueue(ScheduleQueue.Name, call);
     }

@@ -108,5 +108,6 @@ public sealed record JobInfo
     internal IGossipJob? Job { get; init; }
 
     /// <summary>The job, to wait for it or to pass it to <see cref="EnqueueOptions.After"/>.</summary>
-    public IGossipJob AsJob() => Job ?? throw new InvalidOperationException($"only a {nameof(JobInfo)} from {nameof(IGossipJobs)} has a job");
+    public IGossipJob AsJob() =>
+        Job ?? throw new InvalidOperationException($"only a {nameof(JobInfo)} from {nameof(IGossipJobs)} has a job");
 }

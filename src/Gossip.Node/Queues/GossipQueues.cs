@@ -122,7 +122,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
             throw new ArgumentOutOfRangeException(nameof(options), options.Delay, "Delay must be at most 3,650 days");
         if (options.After.Count > QueueLimits.MaxParents)
             throw new ArgumentException(
-                $"After takes {QueueLimits.MaxParents} jobs. Enqueue a job after each part of them, and this one after those", nameof(options));
+                $"After takes {QueueLimits.MaxParents} jobs. Enqueue a job after each part of them, and this one after those",
+                nameof(options));
         if (!options.After.All(job => job is GossipJob))
             throw new ArgumentException("After takes only the jobs that an enqueue or JobInfo.AsJob has returned", nameof(options));
     }

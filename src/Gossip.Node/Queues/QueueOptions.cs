@@ -35,8 +35,8 @@ public sealed class QueueOptions : PlacementOptions
     public int MaxBacklog { get; set; } = QueuePolicy.Default.MaxBacklog;
 
     /// <summary>
-    /// How long the id, history and result of a finished item are kept, from 1 minute. Beyond 100,000 finished items or 64 MiB of results, the
-    /// oldest go earlier. Default: 1 hour.
+    /// How long the id, history and result of a finished item are kept, from 1 minute. Beyond 100,000 finished items or 64 MiB of
+    /// results, the oldest go earlier. Default: 1 hour.
     /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromMilliseconds(QueuePolicy.Default.Retention);
 

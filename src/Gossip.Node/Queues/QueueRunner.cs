@@ -108,7 +108,8 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
         else LogFailed(logger, queue, item.Id, attempt, handler.Options.MaxAttempts, error);
     }
 
-    async Task<byte[]> HandleAsync(QueueItem item, int attempt, ProgressReporter progress, IServiceProvider services, CancellationToken stop)
+    async Task<byte[]> HandleAsync(
+        QueueItem item, int attempt, ProgressReporter progress, IServiceProvider services, CancellationToken stop)
     {
         var given = new QueueContext
         {

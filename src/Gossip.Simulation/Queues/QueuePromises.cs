@@ -23,7 +23,8 @@ internal static class QueuePromises
         {
             var before = starts;
             starts = items.Sum(item => item.Starts);
-            return starts == before && AnyWaiting(item => item.EnqueuedAt + item.Delay < world.Elapsed);
+            return starts == before && AnyWaiting(item => item.EnqueuedAt + item.Delay < world.Elapsed
+                && item.Parent is null or { Successes: > 0, Outcomes.Count: > 0 });
         }
     }
 }

@@ -97,7 +97,7 @@ internal sealed class SimProducers(World world, List<SimItem> items, SimHandlers
                     && (world.Elapsed - parent.EnqueuedAt).TotalMilliseconds > SimHandlers.Policy.Retention),
             _ => item.Successes > 0 || item.MayBeCancelled,
         };
-        if (!isExplained) world.Violate("Q2", node, $"{item.Id} ends as {ended?.State}, which its runs do not explain");
+        if (!isExplained) world.Violate("Q2", node, $"{item.Id} ends as {ended?.State}, which its runs do not explain. {ended?.Error}");
     });
 
     void Cancel(SimNode node, SimItem item)

@@ -150,11 +150,19 @@ static class WireSamples
         Of(new QueueCalls("mail", [new QueueCall(9, QueueOperation.Enqueue, "order-7", Item.Key, 500, "00-ab", "1"u8.ToArray())
         {
             Slots = new(5),
+            Details = Details,
+            Stage = ItemStage.Blocked,
+            Limit = 50,
         }])),
-        Of(new QueueResults("mail", [new QueueResult(9, QueueStatus.Duplicate, Item.Key, 100, [Item]) { Slots = new(5) }])),
-        Of(new QueuePull("mail", 9, 2, 16, new QueuePolicy(5, 1000, 9000, 100, 60_000),
-            [new RunReport(Item.Key, 3, RunOutcome.Failed, "no", "2"u8.ToArray())], true, [new QueueRun(Item.Key, 3)])
+        Of(new QueueResults("mail", [new QueueResult(9, QueueStatus.Duplicate, Item.Key, 100, [Item with { Details = Details }])
         {
+            Slots = new(5),
+            Report = new QueueReport(true, [1, 2, 3, 4, 5, 6, 7], [new ActivitySample(10_000, 3, 2, 1, 40)]),
+        }])),
+        Of(new QueuePull("mail", 9, 2, 16, new QueuePolicy(5, 1000, 9000, 100, 60_000) { MaxRunning = 4, Rate = 6, RatePeriod = 1000 },
+            [new RunReport(Item.Key, 3, RunOutcome.Failed, "no", "2"u8.ToArray()) { Value = 5 }], true, [new QueueRun(Item.Key, 3)])
+        {
+            Boot = 7,
             Slots = new(5),
         }),
         Of(new QueueGrant("mail", 9, 3, [Item], [new QueueRun(Item.Key, 1)], [new QueueRun(Item.Key, 2)]) { HasWaiting = true }),
@@ -165,6 +173,30 @@ static class WireSamples
         Of(new QueueOffer("mail", 6, [new KeyRange(new Dot(new WriterId(7), 1), 3)]) { Slots = new(5) }),
         Of(new QueueInventory("mail", 9, 6, [new KeyRange(new Dot(new WriterId(7), 1), 2)])),
     ];
+
+    static JobDetails Details => new()
+    {
+        OrderKey = "customer",
+        Sequence = 12,
+        IsHeld = true,
+        Priority = -1,
+        EnqueuedAt = 900,
+        After = [new JobRef("bills", "bill-7", Item.Key, 5)],
+        Runs = [new RunRecord(1, "a", 910, 10, 920, RunResult.Failed, "no")],
+        RunnerBoot = 7,
+        Revision = 2,
+        Percent = 40,
+        Message = "copying",
+        Isolation = IsolationStep.Alone,
+        Suspicion = 1,
+        Recurrence = new(new CronTiming("0 0 9 ? * 2", CronSyntax.Quartz, "UTC"), MissedTickRule.Skip, "mail", "key", 3)
+        {
+            IsPaused = true,
+            EditedAt = 800,
+            Next = 2000,
+            Ticks = [new TickRecord(1000, new JobRef("mail", "tick", Item.Key, 6), ItemStage.Failed, "no")],
+        },
+    };
 
     static QueueItem Item => new(new Dot(new WriterId(0x11), 7), "order-7")
     {

@@ -109,7 +109,7 @@ public abstract class ItemStoreContract
         [.. Enumerable.Range(1, count).Select(number => Item((ulong)number, kind))];
 
     private protected static StoredItem Item(ulong number, BacklogKind kind = BacklogKind.Ready, long due = 0) => new(
-        "q", new ItemHeader(Key(number), kind, (byte)number, due, 1000), $"id-{number}", 0, 0,
+        "q", new ItemHeader(Key(number), kind, (byte)number, due, 1000, KeyHash: ~number, Sequence: (long)number), $"id-{number}", 0, 0,
         Encoding.UTF8.GetBytes($"secret {number}".PadRight(1000)));
 }
 

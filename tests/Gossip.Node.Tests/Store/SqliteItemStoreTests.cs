@@ -140,6 +140,26 @@ public sealed class SqliteItemStoreTests : ItemStoreContract, IDisposable
         Assert.Empty(store.List("q", BacklogKind.Ready));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Items_of_schema_one_are_kept_also_by_a_repair(bool needsRepair)
+    {
+        Put(Items(3));
+        directory.Dispose();
+        using (var database = new SqliteDatabase(Database))
+            database.Execute("""
+                drop index by_due; alter table items drop column key_hash; alter table items drop column sequence;
+                create index by_due on items(queue, kind, due, key, slot, bytes); pragma user_version = 1
+                """);
+        if (needsRepair) new ItemFiles(folder.FullName).MarkForRepair();
+
+        Open();
+
+        Assert.Equal(Items(3).Select(item => item.Header with { KeyHash = 0, Sequence = 0 }), store.List("q", BacklogKind.Ready));
+        Assert.Equal(Item(2).Record.ToArray(), store.Read("q", Key(2)).ToArray());
+    }
+
     [Fact]
     public void A_newer_schema_is_refused_and_left_as_it_is()
     {

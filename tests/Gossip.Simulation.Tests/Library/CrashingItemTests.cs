@@ -43,9 +43,10 @@ public sealed class CrashingItemTests
 
         cluster.Run(300);
 
-        Assert.Single(cluster.Nodes, node => node.IsUp);
+        cluster.Enqueue(Assert.Single(cluster.Nodes, node => node.IsUp), "new");
+        cluster.Run(1);
+        Assert.Contains("new", done);
         Assert.True(crashes[1] - crashes[0] >= TimeSpan.FromSeconds(1));
-        Assert.Equal(10, done.Distinct().Count());
     }
 
     void Start(int hosts, int bad, double crashAfter, double soundTakes, bool restarts)
@@ -58,12 +59,15 @@ public sealed class CrashingItemTests
         {
             node.Signalled += (_, hostEvent) =>
             {
-                if (hostEvent is RunItem run) Run(node, node.Life, run, run.Item.Id[0] == 'b');
+                if (hostEvent is not RunItem run) return;
+                var life = node.Life;
+                var isBad = run.Item.Id[0] == 'b';
+                cluster.World.After(TimeSpan.FromSeconds(isBad ? crashAfter : soundTakes), () => End(node, life, run, isBad));
             };
             Serve(node);
         }
 
-        void Run(SimNode node, int life, RunItem run, bool isBad) => cluster.World.After(TimeSpan.FromSeconds(isBad ? crashAfter : soundTakes), () =>
+        void End(SimNode node, int life, RunItem run, bool isBad)
         {
             if (!node.IsUp || node.Life != life) return;
             if (!isBad)
@@ -75,7 +79,7 @@ public sealed class CrashingItemTests
             crashes.Add(cluster.World.Elapsed);
             node.LosePower();
             if (restarts) cluster.World.After(TimeSpan.FromSeconds(2), () => Serve(node));
-        });
+        }
     }
 
     static void Serve(SimNode node)

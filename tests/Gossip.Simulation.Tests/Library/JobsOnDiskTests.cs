@@ -69,12 +69,13 @@ public sealed class JobsOnDiskTests
     void Fill(Func<int, JobDetails> details, string queue = HostCluster.Queue, QueueOperation operation = QueueOperation.Enqueue)
     {
         for (var id = 0; id < Items; id++)
-            cluster.Nodes[0].Ask(new CallQueue(queue, HostCluster.Item($"{id}", 0) with { Operation = operation, Details = details(id) }), _ => { });
+            cluster.Nodes[0].Ask(
+                new CallQueue(queue, HostCluster.Item($"{id}", 0) with { Operation = operation, Details = details(id) }), _ => { });
         cluster.Run(3);
+        Assert.All(cluster.Nodes, node => Assert.InRange(node.Machine!.Library.Queues.StoreOf(queue)!.Index.BacklogBytes, 0, Memory));
         foreach (var node in cluster.Nodes) node.LosePower();
         foreach (var node in cluster.Nodes) node.Start();
         cluster.Run(8);
-        Assert.All(cluster.Nodes, node => Assert.InRange(node.Machine!.Library.Queues.StoreOf(queue)!.Index.BacklogBytes, 0, Memory));
     }
 
     List<QueueItem> RunAll()

@@ -85,6 +85,26 @@ public sealed class JobHistoryTests : JobTest
     }
 
     [Fact]
+    public async Task Deploys_do_not_count_as_crashes_of_a_handler_that_ignores_its_token()
+    {
+        await StartAsync((_, context, _) => Work(context, 3600, CancellationToken.None));
+        await EnqueueAsync("stubborn");
+
+        for (var deploys = 1; deploys <= 4; deploys++)
+        {
+            await Cluster.AdvanceUntilAsync(() => Runs.Count == deploys);
+            var host = Cluster.Hosts.Single(one => one.Name == Runs.Last().Node);
+            await host.StopAsync();
+            await host.RestartAsync();
+        }
+        await AdvanceAsync(5);
+
+        Assert.Equal(
+            [.. Enumerable.Repeat(AttemptOutcome.Interrupted, 4), null],
+            (await FindAsync("stubborn")).Attempts.Select(attempt => attempt.Outcome));
+    }
+
+    [Fact]
     public async Task Retries_can_last_a_day()
     {
         await StartAsync((_, _, _) => throw new IOException("down"), queue => queue.RetryFor(TimeSpan.FromDays(1)));

@@ -20,7 +20,8 @@ public sealed class JobScheduleTests : JobTest
         await AdvanceDayAsync();
 
         var schedule = Assert.Single((await Cluster.RunAsync(Jobs.ListSchedulesAsync(new JobQuery { Search = "müller" }, Cancel))).Items);
-        Assert.Equal([JobState.Succeeded, JobState.Succeeded, JobState.Succeeded, JobState.Failed], schedule.RecentRuns.Select(run => run.State));
+        Assert.Equal(
+            [JobState.Succeeded, JobState.Succeeded, JobState.Succeeded, JobState.Failed], schedule.RecentRuns.Select(run => run.State));
         Assert.True(await Cluster.RunAsync(Jobs.RemoveScheduleAsync(Name, Cancel)));
         await AdvanceDayAsync();
 
@@ -140,7 +141,8 @@ public sealed class JobScheduleTests : JobTest
 
         await StartAsync(configure: queue => queue.LimitConcurrency(1));
         backup.Position = 0;
-        Assert.Equal(new BackupSummary(4, 1, 0), await Cluster.RunAsync(Cluster.Hosts[0].Get<IGossipBackup>().RestoreAsync(backup, Cancel)));
+        Assert.Equal(
+            new BackupSummary(4, 1, 0), await Cluster.RunAsync(Cluster.Hosts[0].Get<IGossipBackup>().RestoreAsync(backup, Cancel)));
         await AdvanceAsync(10);
         Assert.Empty(Runs);
         await Cluster.RunAsync(Jobs.ResumeQueueAsync("work", Cancel));

@@ -32,7 +32,8 @@ public abstract class JobTest : IAsyncDisposable
     protected static Task Work(QueueContext context, double seconds, CancellationToken stop) =>
         Task.Delay(TimeSpan.FromSeconds(seconds), context.Services.GetRequiredService<TimeProvider>(), stop);
 
-    protected async Task StartAsync(Func<string, QueueContext, CancellationToken, Task>? handle = null, Action<QueueOptions>? configure = null)
+    protected async Task StartAsync(
+        Func<string, QueueContext, CancellationToken, Task>? handle = null, Action<QueueOptions>? configure = null)
     {
         Cluster = await Clusters.StartAsync(gossip =>
         {
@@ -63,7 +64,8 @@ public abstract class JobTest : IAsyncDisposable
     protected Task<IReadOnlyList<IGossipJob>> EnqueueManyAsync(int count, Func<string, EnqueueOptions>? options = null) =>
         Cluster.RunAsync(Queues.EnqueueManyAsync("work", Enumerable.Range(0, count).Select(number => $"{number:D3}"), options, Cancel));
 
-    protected async Task<JobInfo> FindAsync(string id) => Assert.IsType<JobInfo>(await Cluster.RunAsync(Jobs.FindAsync("work", id, Cancel)));
+    protected async Task<JobInfo> FindAsync(string id) =>
+        Assert.IsType<JobInfo>(await Cluster.RunAsync(Jobs.FindAsync("work", id, Cancel)));
 
     protected Task AdvanceAsync(double seconds) => Cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds));
 

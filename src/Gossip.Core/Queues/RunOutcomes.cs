@@ -1,0 +1,44 @@
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>The next version of an item after a report of its run.</summary>
+sealed class RunOutcomes(QueueHost host)
+{
+    public static QueueItem Unstarted(QueueItem item, WallTime now) => RunRecord.End(item, null, now).To(ItemState.Waiting, now);
+
+    public QueueItem After(in RunReport report, QueueItem item, QueuePolicy policy, WallTime now)
+    {
+        switch (report.Outcome)
+        {
+            case RunOutcome.Succeeded:
+                return RunRecord.End(item, RunResult.Succeeded, now).Finish(ItemState.Succeeded, now, policy.Retention, report.Result);
+            case RunOutcome.Progress:
+                return item.Revise(item.Details with { Percent = (int)Math.Min(report.Value, 100), Message = report.Error });
+            case RunOutcome.Declined:
+                return Unstarted(item, now);
+            case RunOutcome.Released:
+                return RunRecord.End(item, RunResult.Interrupted, now).To(ItemState.Waiting, now);
+            case RunOutcome.Postponed:
+                return ItemCrashRules.Acquit(RunRecord.End(item, RunResult.Postponed, now))
+                    .To(ItemState.Waiting, now, QueueCodec.WaitFor(report.Value));
+            default:
+                item = ItemCrashRules.Acquit(RunRecord.End(item, RunResult.Failed, now, report.Error)) with { Error = report.Error };
+                return report.Outcome == RunOutcome.Failed
+                    ? AfterFailure(item, policy, now)
+                    : item.To(ItemState.Dead, now) with { Failures = item.Failures + 1 };
+        }
+    }
+
+    QueueItem AfterFailure(QueueItem item, QueuePolicy policy, WallTime now)
+    {
+        var failed = item with { Failures = item.Failures + 1 };
+        if (failed.Failures < policy.MaxAttempts)
+            return failed.To(ItemState.Waiting, now, policy.DelayAfter(failed.Failures, host.Random.Unit()));
+
+        // The partition may be the cause. So the last attempt is repeated once it has healed, or this side may proceed.
+        return host.Members.Authority is { IsOutnumbered: true, MayProceed: false }
+            ? item.To(ItemState.Waiting, now, (long)host.PartitionGrace.TotalMilliseconds)
+            : failed.To(ItemState.Dead, now);
+    }
+}
