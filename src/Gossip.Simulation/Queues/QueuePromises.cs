@@ -23,8 +23,11 @@ internal static class QueuePromises
         {
             var before = starts;
             starts = items.Sum(item => item.Starts);
-            return starts == before && AnyWaiting(item => item.EnqueuedAt + item.Delay < world.Elapsed
-                && item.Parent is null or { Successes: > 0, Outcomes.Count: > 0 });
+            return starts == before && AnyWaiting(item => item.EnqueuedAt + item.Delay < world.Elapsed && !IsBlocked(item));
         }
+
+        // A child can end without a start, and the first item of a key can wait minutes for a retry. Q2 checks that both end.
+        bool IsBlocked(SimItem item) => item.Parent is not null || (item.Details.KeyHash != 0
+            && items.Exists(other => other is { FailedRuns: > 0, Outcomes.Count: 0 } && other.SharesKeyWith(item)));
     }
 }

@@ -200,7 +200,9 @@ internal sealed class QueueScenario : IScenario
         foreach (var item in items)
         {
             var failures = Math.Min(item.Failures, SimHandlers.Policy.MaxAttempts);
-            if (item.Keys.Count > 1 || item.Successes > 1 || item.FailedRuns > failures)
+            // The id of an item that was cancelled with its parent is free again.
+            var isAcceptedTwice = item.Keys.Count > 1 && item is not { Starts: 0, Parent.IsCancelRequested: true };
+            if (isAcceptedTwice || item.Successes > 1 || item.FailedRuns > failures)
                 World.Violate("Q5", null,
                     $"{item.Id} was accepted {item.Keys.Count} times, and {item.Successes} runs succeeded and {item.FailedRuns} failed");
         }

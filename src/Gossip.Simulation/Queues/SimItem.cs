@@ -32,6 +32,8 @@ internal sealed class SimItem(string queue, int number)
     /// <summary>The last item with its user's key that was acknowledged before this one was enqueued.</summary>
     public SimItem? Predecessor { get; set; }
 
+    public bool SharesKeyWith(SimItem other) => other != this && other.Queue == Queue && other.Details.KeyHash == Details.KeyHash;
+
     public JobRef RefTo(Dot key) => new(Queue, Id, key, Details.SlotOf(Id));
 
     /// <summary>The keys that enqueues were acknowledged with.</summary>

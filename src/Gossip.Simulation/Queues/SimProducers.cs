@@ -93,7 +93,7 @@ internal sealed class SimProducers(World world, List<SimItem> items, SimHandlers
             ItemState.Succeeded => item.Successes > 0 && ended.Body.Span.SequenceEqual(item.Result),
             ItemState.Cancelled => item.MayBeCancelled,
             ItemState.Dead => item.FailedRuns >= SimHandlers.Policy.MaxAttempts || ended.Interruptions >= QueueLimits.MaxInterruptions
-                || (item is { Starts: 0, Parent: { } parent } && (parent.Successes > 0 || parent.IsCancelRequested)
+                || (ended.Failures == 0 && item.Parent is { } parent && (parent.Successes > 0 || parent.IsCancelRequested)
                     && (world.Elapsed - parent.EnqueuedAt).TotalMilliseconds > SimHandlers.Policy.Retention),
             _ => item.Successes > 0 || item.MayBeCancelled,
         };

@@ -21,6 +21,7 @@ public sealed class OfferedItemsTests
             PartitionGrace = TimeSpan.Zero,
             Auction = null!,
             SpecOf = _ => QueueSpec.Default,
+            IsPaused = _ => false,
         };
         store = new QueueStore("mail", host);
         offered = new OfferedItems(host, store);
