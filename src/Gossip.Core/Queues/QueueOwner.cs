@@ -259,7 +259,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
                     RunRecord.End(item, RunResult.Interrupted, now).Finish(ItemState.Cancelled, now, retention),
                 (QueueOperation.RetryDead or QueueOperation.Retry, ItemState.Dead) =>
                     ItemCrashRules.Acquit(item).To(ItemState.Waiting, now) with { Failures = 0 },
-                (QueueOperation.Retry, _) when item.Stage == ItemStage.Delayed => item.To(ItemState.Waiting, now),
+                (QueueOperation.Retry, _) when item.Stage == ItemStage.Delayed => ItemCrashRules.Acquit(item).To(ItemState.Waiting, now),
                 (QueueOperation.DeleteDead, ItemState.Dead) => item.Finish(ItemState.Deleted, now, retention),
                 _ => null,
             };
