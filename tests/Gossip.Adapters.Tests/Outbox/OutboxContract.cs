@@ -171,6 +171,7 @@ public abstract class OutboxContract(Nodes nodes) : Apps(nodes)
     }
 }
 
+[SystemTest]
 public sealed class SqliteOutboxTests(Servers servers) : OutboxContract(Nodes.InTestCluster)
 {
     protected override Task<string> NewDatabaseAsync() => Task.FromResult(servers.NewSqlite());
