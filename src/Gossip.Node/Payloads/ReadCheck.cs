@@ -63,6 +63,8 @@ sealed class ReadCheck(ReadOnlyMemory<byte> json)
             if (type?.IsAssignableTo(shape.Info.Type) == false) return $" was written as a {Members.NameOf(type)}. Read it as that type.";
             if (shape.Info.PolymorphismOptions is not null) shape = shape.Of(type!) ?? shape;
         }
+        if (shape.UnboundParameter is { } parameter)
+            return $" cannot be created: its constructor's parameter '{parameter}' needs a public property with that name and type.";
         HashSet<JsonPropertyInfo>? taken = null;
         bool? lacksMembers = null;
         foreach (var property in value.EnumerateObject())

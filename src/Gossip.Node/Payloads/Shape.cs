@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -23,6 +24,9 @@ sealed class Shape
         IsUntyped = info.Type == typeof(object) && info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
         IsAnonymous = Members.IsAnonymous(info.Type);
         KeepsUnknown = info.Properties.Any(member => member.IsExtensionData);
+        var bound = info.Properties.Select(member => member.AssociatedParameter?.Position);
+        if (info is { Kind: JsonTypeInfoKind.Object, CreateObject: null, ConstructorAttributeProvider: ConstructorInfo constructor })
+            UnboundParameter = constructor.GetParameters().FirstOrDefault(parameter => !bound.Contains(parameter.Position))?.Name;
         Hidden = new HiddenState(info, Stored);
         hasStack = new(() => ReachesStack([]));
         polymorphicBase = new(FindPolymorphicBase);
@@ -39,6 +43,9 @@ sealed class Shape
 
     /// <summary>It is <see cref="object"/>, which is read as a <see cref="JsonElement"/>.</summary>
     public bool IsUntyped { get; }
+
+    /// <summary>A constructor parameter that matches no member. The serializer's own error does not name it.</summary>
+    public string? UnboundParameter { get; }
 
     public bool IsAnonymous { get; }
     public bool KeepsUnknown { get; }

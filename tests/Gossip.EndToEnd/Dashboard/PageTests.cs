@@ -180,5 +180,8 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
 
         await OpenAsync($"#/nodes/{HostApp.Name}");
         await Tab.SeeAsync(".chart:has(polyline)", "Memory");
+        await OpenAsync($"{Cluster.Host.Dashboard}#/pods/default/talker");
+        await Tab.SeeAsync("h1", "talker");
+        await Tab.SeeAsync(".chart:has(polyline)", "CPU");
     }
 }

@@ -111,6 +111,7 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
         CannotRead<Payment>(new Card(42), "Payment.Amount");
         CannotRead<Box<Card[]>>(new { Content = new[] { new { Amount = 1, Tip = 2 } } }, "Box.Content[0].Tip");
         CannotRead<Ledger>(new { Entries = Enumerable.Range(1, 2) }, "Ledger.Entries");
+        CannotRead<Price>(new Price(42), "parameter 'cents'");
         CannotRead<Settings>(new JsonObject { ["Attempts"] = 0 }, "Settings.Attempts");
         CannotRead<Card>(new JsonObject { ["Amount"] = 1, ["_amount"] = 2 }, "Card._amount");
     }
@@ -129,6 +130,7 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
 
         Assert.Equal("A B (3)", arrived.Title);
         Assert.Null(arrived.Password);
+        Assert.Equal(new Login("ann", null), Send(new Login("ann", "secret")));
     }
 
     [Fact]

@@ -7,6 +7,7 @@ using System.Text.RegularExpressions;
 namespace Gossip.Node.Tests.Payloads;
 
 sealed record Invoice(int Total, string Fax);
+sealed record Login(string User, [property: JsonIgnore] string? Password);
 sealed record Box<T>(T Content);
 
 interface IPayment;
@@ -81,6 +82,11 @@ sealed class Order : Entity
 readonly struct Money(int cents)
 {
     public int Cents { get; } = cents;
+}
+
+sealed class Price(int cents)
+{
+    public int Amount { get; } = cents;
 }
 
 sealed class Counter
@@ -172,4 +178,5 @@ sealed class CardConverter : JsonConverter<Payment>
 [JsonSerializable(typeof(Search))]
 [JsonSerializable(typeof(Ledger))]
 [JsonSerializable(typeof(Letter))]
+[JsonSerializable(typeof(Login))]
 sealed partial class GeneratedJson : JsonSerializerContext;

@@ -23,7 +23,7 @@ const columns = {
   'Schedule': spec,
   'Queue': ({ queue }) => queueLink(queue),
   'Last run': ({ runs: [last] }) =>
-    last ? html`<span>${stateBadge(last.state)} ${time(last.at)}</span>` : html`<span class="muted">Never</span>`,
+    last ? html`<span>${stateBadge(last.state ?? 'enqueued')} ${time(last.at)}</span>` : html`<span class="muted">Never</span>`,
   'Next run': ({ paused, next }) => paused ? stateBadge('paused') : time(next),
   'Error': ({ error }) => errorText(error),
 };

@@ -26,7 +26,7 @@ export function JobPage({ id: queue }) {
   return html`
     <${Heading} title=${id} parent=${parent} context="Job" badges=${stateBadge(job.state)}>${jobActions(queue, job, job.can, refresh)}<//>
     <${Outdated} error=${error} />
-    ${job.error && ['failed', 'cancelled'].includes(job.state) && html`<${Notice} tone="bad">${job.error.split('\n')[0]}<//>`}
+    ${job.error && ['failed', 'cancelled'].includes(job.state) && html`<${Notice} tone="bad">${errorText(job.error)}<//>`}
     <div class="columns">
       <div class="stack">
         <${Card} title="Attempts" name="runs" aside=${job.attempts.length > 1 && 'Latest first'}>

@@ -65,7 +65,8 @@ function Jobs({ queue, state, onChange, basic }) {
     'Priority': job => job.priority || '',
     'Host': job => nodeLink(job.host),
     'Progress': job => state === 'running' && progressBar(job.progress),
-    'Error': job => state !== 'succeeded' && errorText(job.error),
+    'Error': job => basic ? errorText(job.error)
+      : state !== 'succeeded' && job.error && html`<p class="failure error brief" title=${job.error}>${job.error}</p>`,
     'Payload': job => job.payload && html`<details><summary>Show</summary><pre>${job.payload}</pre></details>`,
     'Failures': job => job.failures || '',
     'Enqueued': job => time(job.enqueuedAt),

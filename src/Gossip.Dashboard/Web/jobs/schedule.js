@@ -32,7 +32,7 @@ export function SchedulePage({ id: name }) {
       <${PauseButton} ...${schedule} send=${send} />
     <//>
     <${Outdated} error=${error} />
-    <${HeldBack} work="schedule/${name}" />
+    <${HeldBack} work="schedule ${name}" />
     ${schedule.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
     <div class="columns">
       <${Card} title="Recent runs" name="runs">

@@ -6,7 +6,7 @@ import { Card, Empty } from './parts.js';
 
 const POLL = 3_000;
 
-const cores = millicores => String(millicores / 1000);
+const cores = millicores => String(Number((millicores / 1000).toPrecision(3)));
 
 /** The recent CPU and memory of the node or pod at an API path. */
 export function UsageCharts({ path }) {
