@@ -12,7 +12,7 @@ import { html } from '../ui/html.js';
 import { Card, Empty, Forbidden, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { href } from '../ui/route.js';
 import { Badge } from '../ui/status.js';
-import { HeldBack } from './held-back.js';
+import { HeldBack, heldBackBadge } from './held-back.js';
 import { Placement } from './placement.js';
 
 const POLL = 1_500;
@@ -47,7 +47,7 @@ function lastRun({ last }) {
     </div>`;
 }
 
-const nextRun = ({ next, running, triggered, hosts, paused }) => html`
+const nextRun = ({ name, next, running, triggered, hosts, paused }) => heldBackBadge(`schedule ${name}`) || html`
   <div>
     ${paused ? stateBadge('paused') : hosts.length ? time(next) : nobody('No host runs it')}
     ${running.map(run => html`<p><${Badge} tone="busy" text="Running on ${run.host}" /></p>`)}

@@ -1,7 +1,7 @@
 // A schedule that hosts declare with AddSchedule.
 
 import { escapeKey, post } from '../cluster/api.js';
-import { HeldBack } from '../host/held-back.js';
+import { HeldBack, heldBackBadge } from '../host/held-back.js';
 import { ActionButton } from '../ui/actions.js';
 import { DataTable } from '../ui/data-table.js';
 import { capitalize, count, took } from '../ui/format.js';
@@ -10,15 +10,15 @@ import { html } from '../ui/html.js';
 import { Card, Empty, Facts, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { errorText, hostApps, PauseButton, POLL, stateBadge } from './parts.js';
 
-const columns = {
-  State: run => stateBadge(!run.endedAt ? 'running' : run.error ? 'failed' : 'succeeded'),
+const columns = name => ({
+  State: run => run.endedAt ? stateBadge(run.error ? 'failed' : 'succeeded') : heldBackBadge(`schedule ${name}`) || stateBadge('running'),
   Started: run => html`${time(run.startedAt)}${run.manual && html`<span class="tag">on request</span>`}`,
   Host: run => nodeLink(run.host),
   Waited: run => took(run.startedAt - run.at),
   Took: run => run.endedAt && took(run.endedAt - run.startedAt),
   Attempt: run => run.attempt > 1 && run.attempt,
   Error: run => errorText(run.error),
-};
+});
 
 export function SchedulePage({ id: name }) {
   const path = `schedules/${escapeKey(name)}`;
@@ -36,7 +36,7 @@ export function SchedulePage({ id: name }) {
     ${schedule.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
     <div class="columns">
       <${Card} title="Recent runs" name="runs">
-        ${runs.length ? html`<${DataTable} label="Runs" rows=${runs} keyOf=${run => `${run.at} ${run.attempt}`} columns=${columns} />`
+        ${runs.length ? html`<${DataTable} label="Runs" rows=${runs} keyOf=${run => `${run.at} ${run.attempt}`} columns=${columns(name)} />`
           : html`<${Empty}>It has not run yet.<//>`}
       <//>
       <${Card} title="Details">
