@@ -28,6 +28,13 @@ sealed class CrashTrial(Isolation isolation, Action<Turn> onIsolated)
         // Giving up the isolation between trials lets suspect queue items have their turn.
         if (suspects.RemoveWhere(work => work.Step == WorkStep.Waiting || !work.History.NeedsTrial) > 0 && suspects.Count == 0) End(turn);
         var wakeAt = suspects.Count == 0 ? TryStart(ready, all, now, turn) : null;
+        if (suspects.Count > 0)
+        {
+            // A tick is on trial until it ends, which may take hours, or a queue item that it waits for.
+            var isolatedUntil = suspects.Max(work => work.Since + work.History.Probation);
+            if (now < isolatedUntil) wakeAt = isolatedUntil;
+            else End(turn);
+        }
         isAlone = step == IsolationStep.Alone && all.Count(work => work.Step != WorkStep.Waiting && work.Since > provenSince) == 1;
         return wakeAt;
     }

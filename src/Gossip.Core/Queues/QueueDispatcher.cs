@@ -26,6 +26,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     /// <summary>In Unix milliseconds, while the rate limit holds an item back.</summary>
     public long? RateLimitedUntil { get; private set; }
 
+    public bool IsPaused { get; set; }
+
     public bool IsIdle => sessions.Count == 0;
 
     public long Needed
@@ -43,6 +45,11 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     {
         foreach (var session in sessions) session.HeardAt = turn.Monotonic;
         pacer.Resume(store.Activity.LastStart);
+        // A cancelled handler may still be stopping. Its host's first heartbeat tells.
+        foreach (var item in store.KeysIn(ItemStage.Cancelled).Keys.Select(key => store.Index.Find(key)!.Item))
+            if (item.Details.Runs is [.., { Result: RunResult.Interrupted } run] && run.EndedAt == item.Since.UnixMilliseconds
+                && IsLive(NodeId.Of(run.Node)))
+                ready.OnStopping(item, SessionOf(NodeId.Of(run.Node), turn).Worker);
     }
 
     /// <summary>The next owner must not take a grant that was never sent for a crash.</summary>
@@ -71,14 +78,14 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         ready.OnStopping(running, running.Runner);
     }
 
-    public void Assign(QueuePlacement placement, Turn turn)
+    public void Assign(bool hasOldHosts, Turn turn)
     {
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
         if (sessions.Count > 0) host.FlushAt(checkAt, turn);
         ready.Advance(turn);
         hasWaiting = false;
         RateLimitedUntil = null;
-        if (placement.IsPaused) return;
+        if (IsPaused) return;
         var maxRunning = ReadLimits();
         var now = turn.Wall;
         while (store.Index.Running.Count + ready.Stopping < maxRunning && ready.First(now) is { } item)
@@ -95,7 +102,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
                 return;
             }
             var isLimited = maxRunning < int.MaxValue;
-            if (placement.HasOldHosts) Grant(item, item.Details, session, isLimited, now);
+            if (hasOldHosts) Grant(item, item.Details, session, isLimited, now);
             else if (item.Interruptions > 0 && !MayRisk(item, session, now))
                 store.Merge(item.To(ItemState.Waiting, now, 500 + host.Random.Below(1500)), now);
             else if (ItemCrashRules.IsSuspect(item))
@@ -198,7 +205,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             store.Merge(outcomes.After(report, item, Policy, now), now);
         }
         else if (item.Runner != session.Worker || item.Version != report.Version) return;
-        else if (report.Outcome == RunOutcome.Isolated)
+        else if (report.Outcome == RunOutcome.Isolated && !IsPaused)
         {
             var step = report.Value == (long)IsolationStep.Alone ? IsolationStep.Alone : IsolationStep.Crowded;
             var details = RunRecord.Start(item, NameOf(session), session.Boot, now) with { Isolation = step };

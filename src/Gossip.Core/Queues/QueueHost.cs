@@ -58,6 +58,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public long HeldBytes => heldBytes();
 
+    /// <summary>Work that loads items from disk by itself slows down, so that enqueues still have room.</summary>
+    public bool IsShortOfMemory => HeldBytes > QueueLimits.HostBytes / 4;
+
     /// <summary>Until then the node may not know its peers yet, and would wrongly take one copy for enough.</summary>
     public bool HasSynced { get; set; }
 

@@ -43,7 +43,12 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
 
     public bool IsIdle => deferred.Count + responses.Count == 0 && watches.IsEmpty && dispatcher.IsIdle;
 
-    public void Place(QueuePlacement next, Turn turn) => Takeover.Place(placement = next, turn);
+    public void Place(QueuePlacement next, Turn turn)
+    {
+        if (lastKeys.Count > 0 && next.Shards.Length != placement.Shards.Length) lastKeys.Clear();
+        dispatcher.IsPaused = next.IsPaused;
+        Takeover.Place(placement = next, turn);
+    }
 
     public void Resign(WallTime now)
     {
@@ -68,7 +73,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         foreach (var (caller, result) in watches.End(item)) Respond(caller, result);
         Ticker?.OnChanged(item);
-        if (Takeover.IsDone) Dependencies.OnChanged(item);
+        Dependencies.OnChanged(item);
     }
 
     public void Decide(Turn turn)
@@ -78,11 +83,12 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             Takeover.Flush(replica.Tenure, turn);
             if (!Takeover.IsDone) return;
             dispatcher.Resume(turn);
-            Dependencies.Resume();
+            lastKeys.Clear(); // New keys must sort after those that another owner has given meanwhile.
             while (deferred.TryDequeue(out var message)) message(turn);
         }
+        Dependencies.Flush(turn);
         if (Ticker is { } ticker) ticker.Tick(turn);
-        else dispatcher.Assign(placement, turn);
+        else dispatcher.Assign(placement.HasOldHosts, turn);
         watches.Sweep(turn);
     }
 
@@ -255,6 +261,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             if (call.Key != Dot.None && call.Key != item.Key) continue;
             var next = (call.Operation, item.State) switch
             {
+                (QueueOperation.Cancel, < ItemState.Dead) when item.Details.Recurrence is not null => ScheduleEdits.Remove(item, now),
                 (QueueOperation.Cancel, ItemState.Waiting or ItemState.Running) =>
                     RunRecord.End(item, RunResult.Interrupted, now).Finish(ItemState.Cancelled, now, retention),
                 (QueueOperation.RetryDead or QueueOperation.Retry, ItemState.Dead) =>

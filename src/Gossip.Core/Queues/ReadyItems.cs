@@ -43,7 +43,7 @@ sealed class ReadyItems(QueueHost host, QueueStore store)
         if (turn.Now.IsWallUncertain) return;
         for (var left = MaxChangesPerFlush; store.NextDue(turn) is { } due; left--)
         {
-            if (left == 0 || (host.HeldBytes > QueueLimits.HostBytes / 4 && store.Index.Ready.Count >= MinReady))
+            if (left == 0 || (host.IsShortOfMemory && store.Index.Ready.Count >= MinReady))
             {
                 host.FlushAt(turn.Monotonic + TimeSpan.FromMilliseconds(10), turn);
                 return;

@@ -15,7 +15,7 @@ sealed class RunOutcomes(QueueHost host)
                 return RunRecord.End(item, RunResult.Succeeded, now).Finish(ItemState.Succeeded, now, policy.Retention, report.Result);
             case RunOutcome.Progress:
                 return item.Revise(item.Details with { Percent = (int)Math.Min(report.Value, 100), Message = report.Error });
-            case RunOutcome.Declined:
+            case RunOutcome.Declined or RunOutcome.Isolated:
                 return Unstarted(item, now);
             case RunOutcome.Released:
                 return RunRecord.End(item, RunResult.Interrupted, now).To(ItemState.Waiting, now);

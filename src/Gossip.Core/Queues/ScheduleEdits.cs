@@ -25,7 +25,9 @@ static class ScheduleEdits
             {
                 IsPaused = current.IsPaused,
                 Ticks = current.Ticks,
-                Next = given.Timing == current.Timing ? current.Next : FirstTick(given, now),
+                Next = given.Timing == current.Timing && current.Next > 0 && current.Next <= now.UnixMilliseconds
+                    ? current.Next
+                    : FirstTick(given, now),
             },
             (QueueOperation.PauseSchedule, _) => current with { IsPaused = true },
             (QueueOperation.ResumeSchedule, _) when current.IsPaused => current with { IsPaused = false, Next = FirstTick(current, now) },
@@ -35,6 +37,13 @@ static class ScheduleEdits
         item = item with { ChangedBy = call.Ticket, Body = call.Operation == QueueOperation.SetSchedule ? call.Body : item.Body };
         return ScheduleQueue.Arm(item, next with { EditedAt = Stamp(item, now) }, now);
     }
+
+    /// <summary>It counts as a change, so it also removes what another side of a partition has added earlier.</summary>
+    public static QueueItem Remove(QueueItem item, WallTime now) =>
+        item.Finish(ItemState.Cancelled, now, ScheduleQueue.Policy.Retention) with
+        {
+            Details = item.Details with { Recurrence = item.Details.Recurrence! with { EditedAt = Stamp(item, now) } },
+        };
 
     static long FirstTick(Recurrence recurrence, WallTime now)
     {

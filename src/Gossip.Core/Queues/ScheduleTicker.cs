@@ -62,7 +62,7 @@ sealed class ScheduleTicker(QueueHost host, QueueStore store, OwnerCalls calls)
     /// <summary>Adds a job that a user has triggered to the schedule's history.</summary>
     public void OnTriggered(QueueItem item, JobRef job, WallTime now) => Update(item, WithTick(item, now.UnixMilliseconds, job), now);
 
-    bool HasRoom => enqueuing.Count == 0 || (enqueuing.Count < MaxOpenEnqueues && host.HeldBytes < QueueLimits.HostBytes / 4);
+    bool HasRoom => enqueuing.Count == 0 || (enqueuing.Count < MaxOpenEnqueues && !host.IsShortOfMemory);
 
     void Fire(QueueEntry entry, Turn turn)
     {

@@ -4,48 +4,52 @@ using Gossip.Core.Ports;
 using Gossip.Core.Queues;
 using Gossip.Core.Requests;
 using Gossip.Node.Queues;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Node.Jobs;
 
-/// <summary>The calls on jobs and queues. Those on schedules are in the other part of this class.</summary>
-sealed partial class GossipJobs : IGossipJobs
+/// <summary><see cref="IGossipJobs"/> through one node.</summary>
+sealed class GossipJobs : IGossipJobs
 {
     static readonly JobQuery FirstPage = new();
     static readonly TimeSpan PausePollInterval = TimeSpan.FromMilliseconds(20);
 
     readonly GossipQueues? queues;
-    readonly ILogger logger = NullLogger.Instance;
-    readonly Func<CancellationToken, ValueTask<QueueCaller>> connect;
+    readonly QueueCaller caller;
+    readonly JobSchedules schedules;
     readonly TimeProvider time;
 
     public GossipJobs(GossipNode node)
     {
-        logger = node.App.LoggerOf("Gossip.Schedule");
         queues = new GossipQueues(node);
-        connect = async cancel => (await queues.FeatureAsync(cancel).ConfigureAwait(false)).Caller;
+        caller = new QueueCaller(async (request, cancel) =>
+        {
+            var running = (await queues.FeatureAsync(cancel).ConfigureAwait(false)).Caller;
+            return request is CallQueue { Call.IsWatch: true } watch // A stopping host must know that its app waits.
+                ? await running.CallAsync(watch, cancel).ConfigureAwait(false)
+                : await running.AskAsync(request, cancel).ConfigureAwait(false);
+        });
+        schedules = new JobSchedules(caller, node.App.LoggerOf("Gossip.Schedule"));
         time = node.App.Time;
     }
 
     /// <summary>For callers without the app's serializer, which cannot add schedules.</summary>
     internal GossipJobs(Func<Request, CancellationToken, Task<Reply>> ask, TimeProvider time)
     {
-        var caller = new QueueCaller(ask);
-        connect = _ => ValueTask.FromResult(caller);
+        caller = new QueueCaller(ask);
+        schedules = new JobSchedules(caller, NullLogger.Instance);
         this.time = time;
     }
 
     public async Task<JobInfo?> FindAsync(string queue, string id, CancellationToken cancel = default) =>
         await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false) is { Items: [var item] }
-            ? JobViews.Job(queue, item, await connect(cancel).ConfigureAwait(false))
+            ? JobViews.Job(queue, item, caller)
             : null;
 
     public async Task<JobPage<JobInfo>> ListAsync(string queue, JobState state, JobQuery? query = null, CancellationToken cancel = default)
     {
         QueueArguments.CheckQueue(queue);
         if (!Enum.IsDefined(state)) throw new ArgumentOutOfRangeException(nameof(state), state, $"it is no {nameof(JobState)}");
-        var caller = await connect(cancel).ConfigureAwait(false);
         return await JobPages.ReadAsync(
             caller, queue, (ItemStage)state, query ?? FirstPage, item => JobViews.Job(queue, item, caller), cancel).ConfigureAwait(false);
     }
@@ -60,11 +64,37 @@ sealed partial class GossipJobs : IGossipJobs
 
     public Task ResumeQueueAsync(string queue, CancellationToken cancel = default) => SetPausedAsync(queue, false, cancel);
 
+    public Task<JobSchedule> ScheduleAsync<TItem>(string name, string cron, string queue, TItem item, CancellationToken cancel = default) =>
+        ScheduleAsync(name, cron, queue, item, new JobScheduleOptions(), cancel);
+
+    public async Task<JobSchedule> ScheduleAsync<TItem>(
+        string name, string cron, string queue, TItem item, JobScheduleOptions options, CancellationToken cancel = default)
+    {
+        if (queues is null) throw new InvalidOperationException("only a host app can add a schedule");
+        var json = (await queues.FeatureAsync(cancel).ConfigureAwait(false)).Json.Write(item);
+        return await schedules.SetAsync(name, cron, queue, json, options, cancel).ConfigureAwait(false);
+    }
+
+    public Task<JobSchedule?> FindScheduleAsync(string name, CancellationToken cancel = default) => schedules.FindAsync(name, cancel);
+
+    public Task<JobPage<JobSchedule>> ListSchedulesAsync(JobQuery? query = null, CancellationToken cancel = default) =>
+        JobPages.ReadAsync(caller, ScheduleQueue.Name, null, query ?? FirstPage, JobViews.Schedule, cancel);
+
+    public Task<bool> PauseScheduleAsync(string name, CancellationToken cancel = default) =>
+        schedules.ChangeAsync(QueueOperation.PauseSchedule, name, cancel);
+
+    public Task<bool> ResumeScheduleAsync(string name, CancellationToken cancel = default) =>
+        schedules.ChangeAsync(QueueOperation.ResumeSchedule, name, cancel);
+
+    public Task<bool> RemoveScheduleAsync(string name, CancellationToken cancel = default) =>
+        schedules.ChangeAsync(QueueOperation.Cancel, name, cancel);
+
+    public Task<IGossipJob?> TriggerScheduleAsync(string name, CancellationToken cancel = default) => schedules.TriggerAsync(name, cancel);
+
     /// <summary>The setting travels by gossip, so the owners are asked until all follow it.</summary>
     async Task SetPausedAsync(string queue, bool isPaused, CancellationToken cancel)
     {
         await DescribeAsync(queue, cancel).ConfigureAwait(false); // Waits for the cluster, and fails if it has hosts that cannot pause.
-        var caller = await connect(cancel).ConfigureAwait(false);
         var name = QueuePause.NameOf(queue);
         ImmutableArray<ObjectField> fields = [QueuePause.ToField(isPaused)];
         for (var started = time.GetTimestamp(); time.GetElapsedTime(started) < QueueClient.Timeout;)
@@ -102,9 +132,6 @@ sealed partial class GossipJobs : IGossipJobs
         return CallAsync(new CallQueue(queue, QueueCall.Of(operation, id)), cancel);
     }
 
-    async Task<QueueResult> CallAsync(CallQueue request, CancellationToken cancel)
-    {
-        var caller = await connect(cancel).ConfigureAwait(false);
-        return (await caller.CallAsync(request, cancel).ConfigureAwait(false)).Result;
-    }
+    async Task<QueueResult> CallAsync(CallQueue request, CancellationToken cancel) =>
+        (await caller.CallAsync(request, cancel).ConfigureAwait(false)).Result;
 }

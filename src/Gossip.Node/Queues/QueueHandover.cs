@@ -54,7 +54,8 @@ sealed partial class QueueHandover(FeatureContext context)
         await context.Loop.AskAsync(new CountItemsLeft(), CancellationToken.None).ConfigureAwait(false) as ItemsLeft;
 
     [LoggerMessage(125, LogLevel.Error,
-        "{Count} unfinished queue items are lost: there is no other host to take them. Set DataFolder to keep them across a restart")]
+        "{Count} unfinished queue items are lost: there is no other host to take them. "
+        + "That includes schedules that were added at run time. Set DataFolder to keep them across a restart")]
     partial void LogDiscarded(int count);
 
     [LoggerMessage(126, LogLevel.Warning, "{Count} unfinished queue items are not handed over yet. Do not kill this process")]

@@ -53,6 +53,26 @@ public sealed class JobsOnDiskTests
         Assert.Equal(Items, HostCluster.StoreOf(cluster.Nodes[0])!.Backlog.Count);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_schedule_that_was_added_a_year_ahead_ticks_once_the_clocks_are_right(bool isSetAgain)
+    {
+        var often = new Recurrence(new CronTiming("*/10 * * * * *", default, "UTC"), default, HostCluster.Queue, "", 0);
+        var call = QueueCall.Of(QueueOperation.SetSchedule, "often") with { Details = new JobDetails { Recurrence = often } };
+        foreach (var node in cluster.Nodes) node.Clock.StepUntilRestart(TimeSpan.FromDays(365));
+        cluster.Run(30);
+        var added = Assert.IsType<QueueReply>(cluster.Ask(cluster.Nodes[0], new CallQueue(ScheduleQueue.Name, call))).Result.Items[0];
+        foreach (var node in cluster.Nodes) node.LosePower();
+        foreach (var node in cluster.Nodes) node.Start();
+        Assert.True(added.Details.Recurrence!.Next > cluster.Nodes[0].Now.Wall.UnixMilliseconds + 86_400_000);
+
+        if (isSetAgain) cluster.Ask(cluster.Nodes[0], new CallQueue(ScheduleQueue.Name, call));
+        cluster.Run(60);
+
+        Assert.InRange(HostCluster.StoreOf(cluster.Nodes[0])!.Backlog.Count, 5, 7);
+    }
+
     [Fact]
     public void Looking_at_a_queue_that_does_not_exist_leaves_its_homes_silent()
     {

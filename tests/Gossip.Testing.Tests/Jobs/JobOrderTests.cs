@@ -46,6 +46,24 @@ public sealed class JobOrderTests : JobTest
     }
 
     [Fact]
+    public async Task A_cancelled_handler_keeps_its_key_when_the_owner_changes()
+    {
+        await StartAsync((_, context, _) => Work(context, 100, CancellationToken.None));
+        var stubborn = await EnqueueAsync("stubborn", new EnqueueOptions { Key = "customer" });
+        await EnqueueAsync("next", new EnqueueOptions { Key = "customer" });
+        await Cluster.RunAsync(stubborn.CancelAsync(Cancel));
+
+        foreach (var other in Cluster.Hosts.Where(host => host.Name != Runs.First().Node).ToArray())
+        {
+            await Cluster.AddHostAsync();
+            await other.StopAsync();
+        }
+        await AdvanceAsync(110);
+
+        Assert.Equal((2, 1), (Runs.Count, MostAtOnce(Runs)));
+    }
+
+    [Fact]
     public async Task The_concurrency_limit_holds_for_the_cluster_through_a_deploy()
     {
         await StartAsync((_, context, stop) => Work(context, 1, stop), queue => queue.LimitConcurrency(4));
