@@ -9,6 +9,8 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>After each commit and poll, starts a task for each queue that has rows, so that no queue waits for another.</summary>
 sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scopes, GossipNode node, IGossip gossip) : BackgroundService
 {
+    static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(5);
+
     readonly OutboxTable table = new(source, scopes);
     readonly ILogger logger = node.App.LoggerOf("Gossip.Outbox");
     readonly Channel<bool> wakeUps = Channel.CreateBounded<bool>(1);
@@ -55,8 +57,11 @@ sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scope
     {
         while (TakeNewRows(queue))
         {
+            if (await LogErrorAsync(mover.MoveAsync(queue, stop), stop)) continue;
+
             // Without the pause, each commit would retry a full queue.
-            if (!await LogErrorAsync(mover.MoveAsync(queue, stop), stop)) await Task.Delay(source.PollInterval, node.App.Time, stop);
+            await Task.Delay(source.PollInterval < MaxRetryDelay ? source.PollInterval : MaxRetryDelay, node.App.Time, stop);
+            MarkNewRows(queue);
         }
     }
 

@@ -10,7 +10,8 @@ sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes)
     /// <summary>At most 32 MiB of JSON.</summary>
     public const int BatchSize = 128;
 
-    static readonly string[] LocationKeys = ["Host", "Server", "Data Source", "DataSource", "Filename", "Search Path", "SearchPath"];
+    static readonly string[] LocationKeys =
+        ["Host", "Port", "Server", "Data Source", "DataSource", "Filename", "Search Path", "SearchPath"];
 
     readonly SemaphoreSlim gate = new(1);
 

@@ -11,9 +11,7 @@ enum QueueOperation : byte
 
     /// <summary>Goes on while the item is a dead letter.</summary>
     WatchFinal,
-
-    /// <summary>A dead letter, or a delayed item.</summary>
-    Retry,
+    EndDelay,
     Find,
 
     /// <summary>Newest first, without payloads. The call's id is the text to search for.</summary>

@@ -16,7 +16,8 @@ sealed class OwnerCalls(QueueHost host)
             if (!open.Remove(call)) return;
             then(reply, turn);
             host.FlushSoon(turn);
-        }));
+        }
+        ));
         return call;
     }
 

@@ -264,9 +264,9 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
                 (QueueOperation.Cancel, < ItemState.Dead) when item.Details.Recurrence is not null => ScheduleEdits.Remove(item, now),
                 (QueueOperation.Cancel, ItemState.Waiting or ItemState.Running) =>
                     RunRecord.End(item, RunResult.Interrupted, now).Finish(ItemState.Cancelled, now, retention),
-                (QueueOperation.RetryDead or QueueOperation.Retry, ItemState.Dead) =>
+                (QueueOperation.RetryDead, ItemState.Dead) =>
                     ItemCrashRules.Acquit(item).To(ItemState.Waiting, now) with { Failures = 0 },
-                (QueueOperation.Retry, _) when item.Stage == ItemStage.Delayed => ItemCrashRules.Acquit(item).To(ItemState.Waiting, now),
+                (QueueOperation.EndDelay, _) when item.Stage == ItemStage.Delayed => ItemCrashRules.Acquit(item).To(ItemState.Waiting, now),
                 (QueueOperation.DeleteDead, ItemState.Dead) => item.Finish(ItemState.Deleted, now, retention),
                 _ => null,
             };

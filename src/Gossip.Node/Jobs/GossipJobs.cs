@@ -55,7 +55,8 @@ sealed class GossipJobs : IGossipJobs
     }
 
     public async Task<bool> RetryAsync(string queue, string id, CancellationToken cancel = default) =>
-        (await CallJobAsync(QueueOperation.Retry, queue, id, cancel).ConfigureAwait(false)).Status == QueueStatus.Done;
+        (await CallJobAsync(QueueOperation.RetryDead, queue, id, cancel).ConfigureAwait(false)).Status == QueueStatus.Done
+        || (await CallJobAsync(QueueOperation.EndDelay, queue, id, cancel).ConfigureAwait(false)).Status == QueueStatus.Done;
 
     public async Task<QueueSummary> GetQueueAsync(string queue, CancellationToken cancel = default) =>
         JobViews.Queue(await DescribeAsync(queue, cancel).ConfigureAwait(false));

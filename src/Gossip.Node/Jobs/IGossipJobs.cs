@@ -72,7 +72,7 @@ public sealed record JobQuery
     public string? Cursor { get; init; }
 
     /// <summary>
-    /// Text of up to 200 bytes that the id or name, the key or the last error must contain, in any case. One page searches about 50,000
+    /// Text whose first 200 bytes the id or name, the key or the last error must contain, in any case. One page searches about 50,000
     /// entries, so it can be empty although more follow.
     /// </summary>
     public string? Search { get; init; }

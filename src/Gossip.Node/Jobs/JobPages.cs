@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
+using Gossip.Core.Wire;
 using Gossip.Node.Queues;
 
 namespace Gossip.Node.Jobs;
@@ -16,8 +17,7 @@ static class JobPages
     {
         if (query.Limit is < 1 or > MaxLimit)
             throw new ArgumentOutOfRangeException(nameof(query), query.Limit, $"Limit must be from 1 to {MaxLimit}");
-        var search = query.Search ?? "";
-        if (search.Length > 0) QueueArguments.CheckText(search, nameof(query.Search));
+        var search = Codec.Cut(query.Search ?? "", QueueLimits.IdBytes);
         QueueCursor? next = Parse(query.Cursor ?? "")
             ?? throw new ArgumentException("Cursor must be the value of Next in the previous page", nameof(query));
         List<QueueItem> items = [];

@@ -19,7 +19,7 @@ sealed class ContractRepair(JsonSerializerOptions stock)
         {
             var ignored = (member.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition;
             if (member is { Set: null, AssociatedParameter: null } && ignored != JsonIgnoreCondition.WhenReading
-                && SetterOf(member) is { } setter && (member.CustomConverter is not null || CanCreate(member.PropertyType)))
+                && SetterOf(member, type) is { } setter && (member.CustomConverter is not null || CanCreate(member.PropertyType)))
             {
                 member.Set = setter;
                 // Populating would add the items to the initial ones.
@@ -39,33 +39,50 @@ sealed class ContractRepair(JsonSerializerOptions stock)
             && (type.CreateObject is null || !Members.IsAutoProperty(member) || IsSet(member.Get!(type.CreateObject())));
 
         bool IsSet(object? value) =>
-            value is not null && (value is not (0 or false) || Nullable.GetUnderlyingType(member.PropertyType) is not null);
+            value is not null && (!Members.IsDefault(value) || !member.PropertyType.IsValueType
+                || Nullable.GetUnderlyingType(member.PropertyType) is not null);
     }
 
     /// <summary>Null for a computed property.</summary>
-    static Action<object, object?>? SetterOf(JsonPropertyInfo member)
+    static Action<object, object?>? SetterOf(JsonPropertyInfo member, JsonTypeInfo ownerType)
     {
         var property = member.AttributeProvider as PropertyInfo;
         if (property?.SetMethod is { } setter)
             return (owner, value) => setter.Invoke(owner, BindingFlags.DoNotWrapExceptions, null, [value], null);
         var type = member.PropertyType;
         var field = property is null ? member.AttributeProvider as FieldInfo : Members.FieldOf(property);
+        // A collection that every new instance starts with, such as a static empty list.
+        var shared = new Lazy<object?[]>(() =>
+        [
+            ownerType.CreateObject is { } create ? Current(member, field, create()) : null,
+            .. Members.StaticValuesOf(member.DeclaringType),
+        ]);
         if (field is null)
         {
             var canFill = !type.IsArray && (type.IsAssignableTo(typeof(IList)) || type.IsAssignableTo(typeof(IDictionary)));
-            return canFill && Members.IsAutoProperty(member) ? (owner, value) => SetCollection(member, null, owner, value) : null;
+            return canFill && Members.IsAutoProperty(member) ? Set : null;
         }
         if (field.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Always) return null;
         var fits = field.FieldType.IsAssignableFrom(type);
         if (Members.IsCollection(type) && (fits || field.FieldType.IsAssignableTo(type) && !Members.IsStack(field.FieldType)))
-            return (owner, value) => SetCollection(member, field, owner, value);
+            return Set;
         return fits ? field.SetValue : null;
+
+        void Set(object owner, object? value) => SetCollection(member, field, owner, value, shared.Value);
     }
 
+    static IEnumerable? Current(JsonPropertyInfo member, FieldInfo? field, object owner) =>
+        (field is null ? member.Get!(owner) : field.GetValue(owner)) as IEnumerable;
+
     /// <summary>Filling keeps a collection's comparer and the views of it. One with content may be shared, so it is replaced.</summary>
-    static void SetCollection(JsonPropertyInfo member, FieldInfo? field, object owner, object? value)
+    static void SetCollection(JsonPropertyInfo member, FieldInfo? field, object owner, object? value, object?[] shared)
     {
-        var current = (field is null ? member.Get!(owner) : field.GetValue(owner)) as IEnumerable;
+        var current = Current(member, field, owner);
+        if (current is not null && Array.Exists(shared, other => ReferenceEquals(other, current)))
+        {
+            current = field is null ? null : Members.EmptyWithComparerOf(current);
+            field?.SetValue(owner, current);
+        }
         var canReplace = field is not null && (value is null || field.FieldType.IsInstanceOfType(value));
         if (current is not (null or ValueType) && value is IEnumerable items
             && (!canReplace || !current.Cast<object>().Any() || Members.HasStringComparer(current)) && Members.TryFill(current, items))

@@ -112,7 +112,8 @@ sealed class HiddenState
     bool Differs(FieldInfo field, object value, object copy) => (field.GetValue(value), field.GetValue(copy)) switch
     {
         // Its items are checked through the property, and a concurrent collection may list them in another order.
-        (ICollection sent, ICollection arrived) when storedNames.Contains(Members.Normalize(field.Name)) => sent.Count != arrived.Count,
+        (ICollection sent and not IList, ICollection arrived) when storedNames.Contains(Members.Normalize(field.Name)) =>
+            sent.Count != arrived.Count,
         (null, ICollection { Count: 0 }) => false,
         var (sent, arrived) => !AreSame(sent, arrived),
     };

@@ -61,6 +61,19 @@ static class Members
     public static bool HasStringComparer(object collection) =>
         collection.GetType().GetProperty("Comparer")?.GetValue(collection) is StringComparer;
 
+    /// <summary>Null unless the collection has a <see cref="StringComparer"/>, and a constructor that takes only that.</summary>
+    public static IEnumerable? EmptyWithComparerOf(object collection) =>
+        collection.GetType().GetProperty("Comparer") is { } property && property.GetValue(collection) is StringComparer comparer
+            ? collection.GetType().GetConstructor([property.PropertyType])?.Invoke([comparer]) as IEnumerable
+            : null;
+
+    public static IEnumerable<object?> StaticValuesOf(Type type) => WithBases(type)
+        .SelectMany(one => one.GetFields((Declared & ~BindingFlags.Instance) | BindingFlags.Static)).Select(field => field.GetValue(null));
+
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type has an instance already, and no constructor is called.")]
+    public static bool IsDefault(object value) =>
+        value is ValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType()));
+
     /// <summary>The name in the source code.</summary>
     public static string NameOf(FieldInfo field) => field.Name.StartsWith('<') ? field.Name[1..].Split('>')[0] : field.Name;
 

@@ -106,8 +106,12 @@ sealed class ReadCheck(ReadOnlyMemory<byte> json)
     static Type? TypeOf(JsonElement tag, JsonPolymorphismOptions known) =>
         known.DerivedTypes.FirstOrDefault(one => one.TypeDiscriminator?.ToString() == tag.ToString()).DerivedType;
 
-    static bool LacksMembers(JsonElement value, Shape shape) => shape.Stored.Select(member => Members.Normalize(member.Name))
+    static bool LacksMembers(JsonElement value, Shape shape) => shape.Stored
+        .Where(member => member.ShouldSerialize is not null || member.Options.DefaultIgnoreCondition == JsonIgnoreCondition.Never)
+        .Select(member => Members.Normalize(member.Name))
         .Except(value.EnumerateObject().Select(property => Members.Normalize(property.Name))).Any();
 
-    static bool IsEmpty(JsonElement value) => value.GetRawText() is "null" or "false" or "0" or "\"\"" or "[]" or "{}";
+    static bool IsEmpty(JsonElement value) => value.GetRawText() is "null" or "false" or "0" or "\"\"" or "[]" or "{}"
+        or "0.0" or "0.00" or "\"00:00:00\"" or "\"0001-01-01\"" or "\"0001-01-01T00:00:00\"" or "\"0001-01-01T00:00:00+00:00\""
+        or "\"00000000-0000-0000-0000-000000000000\"";
 }

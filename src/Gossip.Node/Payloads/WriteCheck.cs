@@ -36,7 +36,7 @@ sealed class WriteCheck(Func<object, Shape, object?> copy)
                 return $".{Members.NameOf(member)}{loss}";
         }
         var isDerivedCollection = shape.Info is { ElementType: not null, Type.IsClass: true } && type != shape.Info.Type;
-        return InItems(value, shape) ?? InHiddenState(value, isDerivedCollection ? shape.Of(type) ?? shape : shape);
+        return InItems(value, shape, isTyped) ?? InHiddenState(value, isDerivedCollection ? shape.Of(type) ?? shape : shape);
     }
 
     string? InDerived(object value, Shape shape)
@@ -55,12 +55,12 @@ sealed class WriteCheck(Func<object, Shape, object?> copy)
             + $"Add [JsonDerivedType(typeof({name}), \"{name}\")] to {declared}.";
     }
 
-    string? InItems(object value, Shape shape)
+    string? InItems(object value, Shape shape, bool isTyped)
     {
         if (shape.Element is not { } element) return null;
         var items = shape.Info.Kind == JsonTypeInfoKind.Dictionary ? (value as IDictionary)?.Values : value as IEnumerable;
         foreach (var (index, item) in (items?.Cast<object>() ?? []).Index())
-            if (FindLoss(item, element, isTyped: true) is { } loss) return $"[{index}]{loss}";
+            if (FindLoss(item, element, isTyped) is { } loss) return $"[{index}]{loss}";
         return null;
     }
 

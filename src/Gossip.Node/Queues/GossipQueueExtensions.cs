@@ -22,7 +22,7 @@ public static class GossipQueueExtensions
     {
         ArgumentNullException.ThrowIfNull(handle);
         return AddHandler(gossip, name, [typeof(TItem), typeof(TResult)], configure,
-            async (json, body, context, stop) => json.Write(await handle(json.Read<TItem>(body), context, stop)));
+            async (json, body, context, stop) => WriteResult(json, await handle(json.Read<TItem>(body), context, stop)));
     }
 
     /// <summary>Lets this host run the items of a queue. The same name again replaces the handler.</summary>
@@ -71,6 +71,19 @@ public static class GossipQueueExtensions
         ArgumentNullException.ThrowIfNull(json);
         gossip.Queues.Json = json;
         return gossip;
+    }
+
+    /// <summary>The handler has done its work, and another attempt would only repeat that.</summary>
+    static byte[] WriteResult<TResult>(QueueJson json, TResult result)
+    {
+        try
+        {
+            return json.Write(result);
+        }
+        catch (NotSupportedException error)
+        {
+            throw new PermanentFailureException($"the handler has returned, but its result cannot be stored: {error.Message}", error);
+        }
     }
 
     static GossipOptions AddHandler(GossipOptions gossip, string name, Type[] types, Action<QueueOptions>? configure, HandleItem handle)

@@ -99,7 +99,7 @@ public sealed class QueueOptions : PlacementOptions
     };
 
     /// <summary>Finished items are kept at least this long, because a new owner learns the last start from them.</summary>
-    TimeSpan StartInterval => rate is (> 0 and var starts, var per) ? per / starts : default;
+    TimeSpan StartInterval => rate is ( > 0 and var starts, var per) ? per / starts : default;
 
     internal IEnumerable<string> Errors()
     {

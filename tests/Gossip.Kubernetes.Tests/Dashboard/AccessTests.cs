@@ -178,7 +178,6 @@ public sealed class AccessTests : IAsyncLifetime
         string[] queries =
         [
             "queues/Mail", "queues/mail/job", "queues/mail/jobs/5", "queues/mail/jobs/ready?cursor=x", "job-schedule",
-            $"job-schedules?search={new string('x', 201)}",
         ];
         foreach (var path in queries) Assert.Equal((path, 400), (path, (await admin.SendAsync("GET", path)).Code));
         Assert.Empty(cluster.Asked);

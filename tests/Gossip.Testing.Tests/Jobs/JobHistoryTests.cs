@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace Gossip.Testing.Tests.Jobs;
 
 public sealed class JobHistoryTests : JobTest
@@ -102,6 +104,21 @@ public sealed class JobHistoryTests : JobTest
         Assert.Equal(
             [.. Enumerable.Repeat(AttemptOutcome.Interrupted, 4), null],
             (await FindAsync("stubborn")).Attempts.Select(attempt => attempt.Outcome));
+    }
+
+    [Fact]
+    public async Task A_handler_whose_result_cannot_be_stored_runs_once()
+    {
+        var runs = 0;
+        await using var cluster = await Clusters.StartAsync(
+            gossip => gossip.AddQueue<int, BigInteger>("sum", (_, _, _) => Task.FromResult(new BigInteger(++runs))),
+            hosts: 1);
+        var job = await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("sum", 1, Cancel));
+
+        var error = await Assert.ThrowsAsync<QueueException>(() => cluster.RunAsync(job.WaitAsync(Cancel)));
+
+        Assert.Contains("its result cannot be stored", error.Message);
+        Assert.Equal(1, runs);
     }
 
     [Fact]

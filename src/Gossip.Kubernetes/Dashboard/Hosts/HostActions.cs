@@ -57,7 +57,7 @@ static class HostActions
             throw ActionBody.Bad($"id: must be text of 1 to {QueueLimits.IdBytes} bytes");
         var (operation, state) = action switch
         {
-            "run" => (QueueOperation.Retry, "delayed"),
+            "run" => (QueueOperation.EndDelay, "delayed"),
             "cancel" => (QueueOperation.Cancel, "unfinished"),
             "delete" => (QueueOperation.DeleteDead, "failed"),
             _ => (QueueOperation.RetryDead, "failed"),

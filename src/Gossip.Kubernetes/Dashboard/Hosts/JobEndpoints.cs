@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Core.Queues;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
@@ -56,7 +58,8 @@ sealed class JobEndpoints(HttpContext context, ClusterAccess node, Visitor visit
         if (!states.TryGetValue(route.Choice, out var state)) throw ActionBody.Bad($"the states are {string.Join(", ", states.Keys)}");
         var page = JobJson.Page(await jobs.ListAsync(Name, state, Query, cancel), JobJson.Row);
         // Someone who pastes an id does not know the job's state.
-        if (Query.Search is { Length: > 0 } id && visitor.May(Visitor.OnHosts("get", "queues", "jobs", Name))
+        if (Query.Search is { Length: > 0 } id && Encoding.UTF8.GetByteCount(id) <= QueueLimits.IdBytes
+            && visitor.May(Visitor.OnHosts("get", "queues", "jobs", Name))
             && await jobs.FindAsync(Name, id, cancel) is { } exact)
             page["exact"] = JobJson.Row(exact);
         return page.With("can", JobJson.AllowedOnQueue(visitor, Name));
