@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
 
@@ -22,14 +21,15 @@ public sealed class LoopbackNetwork : IPodNetwork
 
     static readonly Ipv4Range Services = new(new Ipv4(0x7F60_0000), AddressPlan.Services.Bits); // 127.96.0.0/16
 
-    readonly Dictionary<(PortProtocol Protocol, IPEndPoint At), IServiceProxy> proxies = [];
-    readonly Action<NodeNote> note;
+    readonly ServiceProxies proxies;
     IPAddress self;
-    readonly Relay? relay;
-    readonly CancellationTokenSource end = new();
     NameServer? names;
 
-    LoopbackNetwork(RuntimeFacts facts) => (note, self, relay) = (facts.Note, IPAddress.Parse(facts.Address.Host), facts.Relay);
+    LoopbackNetwork(RuntimeFacts facts)
+    {
+        proxies = new ServiceProxies(facts.Note, facts.Relay);
+        self = IPAddress.Parse(facts.Address.Host);
+    }
 
     /// <summary>
     /// For <c>GossipOptions.Network</c>: services of this machine's own processes, without privileges. On Linux only; elsewhere the node
@@ -45,15 +45,9 @@ public sealed class LoopbackNetwork : IPodNetwork
         lock (proxies)
         {
             if (plan.Self is { } now) self = IPAddress.Parse(now.ToString());
-            var left = proxies.Keys.ToHashSet();
-            foreach (var balancer in plan.Balancers)
-                foreach (var at in PlacesOf(balancer, plan.Ranges))
-                {
-                    left.Remove((balancer.Protocol, at));
-                    if (Open(balancer, at) is { } proxy) proxy.Use(balancer);
-                }
-            foreach (var gone in left)
-                if (proxies.Remove(gone, out var proxy)) proxy.Dispose();
+            // A listener has one port.
+            var single = plan.Balancers.Where(balancer => !balancer.KeepsPort);
+            proxies.Serve(single.SelectMany(balancer => PlacesOf(balancer, plan.Ranges), (balancer, at) => (balancer, at)));
             if (names is not null || !plan.Names.IsEmpty) ServeNames(plan);
         }
         return Task.CompletedTask;
@@ -71,36 +65,22 @@ public sealed class LoopbackNetwork : IPodNetwork
         {
             return; // another node of this machine answers
         }
-        names.Use(new NameTable(
-            [.. plan.Names.Select(name => name.Address is { } address ? name with { Address = terms.SeenByPods(address) } : name)],
-            terms.Services));
+        var seen = plan.Names.Select(name => name with
+        {
+            Address = name.Address is { } address ? terms.SeenByPods(address) : null,
+            StableAddress = null,
+        });
+        names.Use(new NameTable([.. seen], terms.Services));
     }
 
     IEnumerable<IPEndPoint> PlacesOf(Balancer balancer, ClusterRanges ranges)
     {
         var terms = ((IPodNetwork)this).Terms.In(ranges);
-        if (balancer.To.IsEmpty || balancer.Protocol == PortProtocol.Sctp) yield break; // where nobody listens, callers are refused
         foreach (var (address, port) in balancer.At)
             if (address is null)
                 foreach (var own in new[] { IPAddress.Loopback, self }.Distinct()) yield return new IPEndPoint(own, port);
             else if (ranges.Services.Contains(address.Value))
                 yield return new IPEndPoint(IPAddress.Parse(terms.SeenByPods(address.Value).ToString()), port);
-    }
-
-    IServiceProxy? Open(Balancer balancer, IPEndPoint at)
-    {
-        if (proxies.TryGetValue((balancer.Protocol, at), out var open)) return open;
-        try
-        {
-            open = balancer.Protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay, end.Token);
-            proxies.Add((balancer.Protocol, at), open);
-            return open;
-        }
-        catch (SocketException taken)
-        {
-            note(new NodeNote(NoteLevel.Warning, "ServiceNotOpened", balancer.Name, $"{at}: {taken.Message}"));
-            return null;
-        }
     }
 
     /// <summary>It has no routes and no rules that could differ from the plan.</summary>
@@ -117,11 +97,9 @@ public sealed class LoopbackNetwork : IPodNetwork
     /// <summary>Ends every connection that goes through this node.</summary>
     public ValueTask DisposeAsync()
     {
-        end.Cancel();
         lock (proxies)
         {
-            foreach (var proxy in proxies.Values) proxy.Dispose();
-            proxies.Clear();
+            proxies.Dispose();
             names?.Dispose();
             names = null;
         }

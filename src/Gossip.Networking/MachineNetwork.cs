@@ -5,8 +5,10 @@ using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Networking.Machine;
 using Gossip.Networking.Names;
+using Gossip.Networking.Proxies;
 using Gossip.Networking.Rules;
 
 namespace Gossip.Networking;
@@ -39,6 +41,8 @@ public sealed class MachineNetwork : IPodNetwork
     readonly PodRoutes routes;
     readonly Forwarding forwarding;
     readonly FirewallWatch firewall;
+    readonly Hairpins hairpins;
+    readonly ServiceProxies loopback;
     readonly Ipv4 firstAddress;
     readonly NetworkTerms terms;
     readonly Action<NodeNote> note;
@@ -69,6 +73,8 @@ public sealed class MachineNetwork : IPodNetwork
         routes = new PodRoutes(ip, SystemTool.Find("bridge"), encrypted);
         forwarding = new Forwarding(ip, nft);
         firewall = new FirewallWatch(ip, links);
+        hairpins = new Hairpins(ip);
+        loopback = new ServiceProxies(note, relay: null);
         terms = new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) { IsolatesPods = true, TunnelKey = encrypted?.Key ?? "" };
         if (conntrack is null)
             note(new NodeNote(NoteLevel.Warning, "ConnectionsNotCut", "conntrack",
@@ -152,6 +158,7 @@ public sealed class MachineNetwork : IPodNetwork
         await stop.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);
         names?.Dispose();
+        loopback.Dispose();
         writer.Dispose();
     }
 
@@ -203,7 +210,13 @@ public sealed class MachineNetwork : IPodNetwork
             && await routes.ReplaceAsync(plan, self).ConfigureAwait(false) is { Length: > 0 } unrouted)
             return Tell("routes", unrouted);
         if (plan.HasPolicies && (isCheck || !applied.HasPolicies)) await MachineLinks.JudgeBridgesAsync().ConfigureAwait(false);
-        if (isFresh || plan.Names != applied.Names) names!.Use(new NameTable(plan.Names, plan.Ranges.Services));
+        if (isFresh || plan.Names != applied.Names || plan.DockerPeers != applied.DockerPeers)
+        {
+            var table = new NameTable(plan.Names, plan.Ranges.Services);
+            names!.Use(table, new DockerNames(table, plan.Names, plan.DockerPeers));
+        }
+        if (isCheck || plan.Running != applied.Running) await hairpins.EnableAsync(plan, isCheck).ConfigureAwait(false);
+        loopback.Serve(LoopbackPortsOf(plan));
         FindDnsServers(plan);
         if (await WriteAsync(RuleSet.Of(plan, rules, dnsServers), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
             return Tell("rules", refused);
@@ -219,6 +232,17 @@ public sealed class MachineNetwork : IPodNetwork
         if (isWorthALook) looks.Release();
         return Tell("links", unopened);
     }
+
+    /// <summary>
+    /// The kernel could forward these only with <c>route_localnet</c>, which would open the machine's loopback ports to its neighbours.
+    /// An API that is about to start must find its port free.
+    /// </summary>
+    static IEnumerable<(Balancer, IPEndPoint)> LoopbackPortsOf(NetworkPlan plan) =>
+        from balancer in plan.Balancers
+        where balancer.IsOnLoopback
+        from at in balancer.At
+        where at.Address is null && !(balancer.Protocol == PortProtocol.Tcp && plan.LocalApiPorts.Contains(at.Port))
+        select (balancer, new IPEndPoint(IPAddress.Loopback, at.Port));
 
     /// <summary>Looks at what others run on the machine: its resolver, routes and firewall. No plan waits for this.</summary>
     async Task WatchAsync()

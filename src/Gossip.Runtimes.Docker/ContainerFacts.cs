@@ -15,6 +15,9 @@ sealed record ContainerFacts(
     /// <summary>The engine confines it with SELinux, so it can only open files that are labelled for containers.</summary>
     public bool IsLabelled { get; init; }
 
+    /// <summary>Its first process, as the engine sees it; 0 if it does not run.</summary>
+    public int Pid { get; init; }
+
     const string DefaultStopSignal = "SIGTERM";
 
     /// <exception cref="EngineFault">The engine's answer says nothing of the container's state.</exception>
@@ -28,6 +31,7 @@ sealed record ContainerFacts(
             IpOf(found.NetworkSettings?.Networks), found.Config?.Tty ?? false, found.Image ?? "")
         {
             IsLabelled = !string.IsNullOrEmpty(found.MountLabel),
+            Pid = (int)state.Pid,
         };
     }
 

@@ -324,6 +324,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
             ? ip
             : throw new EngineFault(
                 HttpStatusCode.InternalServerError, "the engine gave the pod no address: does it have a default bridge network?");
+        await DockerResolver.RedirectAsync(pod.Launch, pause.Pid, ip, reports).ConfigureAwait(false);
     }
 
     async Task StartAsync(DockerPod pod, DockerContainer container, CancellationToken cancel)

@@ -105,6 +105,8 @@ static class Recipe
             {
                 NetworkMode = $"container:{pause}",
                 IpcMode = launch.Template.HostIpc ? "host" : $"container:{pause}",
+                // Docker gives a container the host name of the one whose network it joins, and Podman does not.
+                UTSMode = options.Name == RuntimeNames.Podman && !launch.Template.HostNetwork ? $"container:{pause}" : "",
                 PidMode = launch.Template.HostProcesses ? "host" : "",
                 Mounts = mounts,
                 Binds = binds,

@@ -36,6 +36,8 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
             var pod = await PrepareAsync(launch, folder).ConfigureAwait(false);
             try
             {
+                if (pod.Sandbox is { } sandbox)
+                    await DockerResolver.RedirectAsync(launch, sandbox.HolderPid, pod.Ip, context.Reports).ConfigureAwait(false);
                 pod.Volumes.Create(files);
                 pod.HostPorts = HostPorts.Open(
                     launch.Template, pod.Ip, launch.HostIp ?? context.Options.HostAddress, context.Options.PublishesEverywhere);

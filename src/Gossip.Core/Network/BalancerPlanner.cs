@@ -15,11 +15,13 @@ sealed class BalancerPlanner
 
     readonly Dictionary<string, NodeView> nodes;
     readonly NodeView? self;
+    readonly ClusterRanges ranges;
 
     public BalancerPlanner(ClusterView view)
     {
         nodes = view.Nodes.ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
         self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self);
+        ranges = RangesRecord.RangesOf(view);
     }
 
     /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
@@ -27,6 +29,13 @@ sealed class BalancerPlanner
     public IEnumerable<Balancer> BalancersOf(
         ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints, bool isAtNodes, Func<Frontend, PortProtocol, bool> isRejected)
     {
+        if (StableAddressOf(spec) is { } stable)
+            yield return new Balancer(
+                $"{name.Namespace}/{name.Name}", PortProtocol.Tcp, [new Frontend(stable, 0)], Healthiest(endpoints), KeepsClients: false,
+                ShowsCaller: true)
+            {
+                KeepsPort = true,
+            };
         foreach (var port in spec.Ports)
         {
             var called = string.Create(
@@ -35,12 +44,23 @@ sealed class BalancerPlanner
                 new(called + suffix, port.Protocol, [.. at], Backends(spec, port, endpoints, isLocal), spec.KeepsClients, showsCaller)
                 {
                     AffinitySeconds = spec.AffinitySeconds,
+                    IsOnLoopback = spec.IsPublished && port.Last == 0,
                 };
             if (spec is { HasAddress: true, Address: { } address })
                 yield return Make("", [new Frontend(address, port.Number)], spec.IsLocalInside, showsCaller: true);
 
             List<Frontend> balanced = [.. spec.ForeignBalancerIps.Select(ip => new Frontend(ip, port.Number))], outside = [];
             if (isAtNodes) balanced.Add(new Frontend(null, port.Number));
+            if (isAtNodes && port.Last > 0)
+            {
+                var rest = port.Numbers.Skip(1).Select(number => new Frontend(null, (ushort)number));
+                yield return Make(" and its range", rest, spec.IsLocalOutside, spec.IsLocalOutside) with
+                {
+                    KeepsPort = true,
+                    KeepsClients = false,
+                    Sources = spec.SourceRanges,
+                };
+            }
             if (spec.HasNodePorts && port.NodePort != 0) outside.Add(new Frontend(null, port.NodePort));
             // As in Kubernetes, source ranges guard the load balancer's addresses, and not the node port.
             if (spec.SourceRanges is null) outside.AddRange(balanced);
@@ -71,7 +91,26 @@ sealed class BalancerPlanner
             [.. spec.Ports.Select(port => new NamedPort(port.Name, port.Protocol, port.Number))], [.. hosts])
         {
             DnsAliases = spec.DnsAliases,
+            StableAddress = StableAddressOf(spec),
         };
+    }
+
+    /// <summary>A node of an earlier release stores the annotation unchecked, so it could name any address.</summary>
+    Ipv4? StableAddressOf(ServiceSpec spec) =>
+        spec.StableAddress is { } address && ServiceBook.IsForServices(address, ranges) ? address : null;
+
+    /// <summary>Docker connects to a container whatever its health. Preferring the healthy ones lets a rollout lose no request.</summary>
+    ImmutableArray<Backend> Healthiest(ServiceEndpoint[] endpoints)
+    {
+        var best = Prefer(Prefer(Prefer(endpoints, one => one.IsServing), one => !one.IsTerminating), IsReachable);
+        return
+        [
+            .. from one in best
+               let address = Ipv4.TryParse(one.Ip)
+               where address is not null
+               orderby address.Value
+               select new Backend(address.Value, 0) { Far = FarOf(one, address.Value) },
+        ];
     }
 
     ImmutableArray<Backend> Backends(ServiceSpec spec, ServicePort port, ServiceEndpoint[] endpoints, bool isLocal)
@@ -86,7 +125,11 @@ sealed class BalancerPlanner
             let address = Ipv4.TryParse(one.Ip)
             where address is not null
             orderby address.Value
-            select new Backend(address.Value, one.On(port)) { Far = FarOf(one, address.Value) };
+            select new Backend(address.Value, one.On(port))
+            {
+                Far = FarOf(one, address.Value),
+                SeesCaller = spec.IsPublished && one.Pod is not null && IsOnThisMachine(one),
+            };
         return [.. backends.Distinct()];
     }
 
@@ -95,6 +138,9 @@ sealed class BalancerPlanner
         Array.FindAll(endpoints, test) is [_, ..] preferred ? preferred : endpoints;
 
     bool IsHere(ServiceEndpoint one) => one.NodeName == self?.Member.Name;
+
+    bool IsOnThisMachine(ServiceEndpoint one) =>
+        self is not null && nodes.GetValueOrDefault(one.NodeName)?.Member.Address.Host == self.Member.Address.Host;
 
     bool IsUnsuspected(ServiceEndpoint one) =>
         one.Pod is null || nodes.GetValueOrDefault(one.NodeName)?.Member.State != MemberState.Suspect;

@@ -33,7 +33,8 @@ static class ExternalAddresses
             foreach (var port in spec.Ports)
             {
                 var atNodes = (new Frontend(null, port.Number), port.Protocol);
-                if (IsBalanced(service)) owners.TryAdd(atNodes, own);
+                if (IsBalanced(service))
+                    foreach (var number in port.Numbers) owners.TryAdd((new Frontend(null, (ushort)number), port.Protocol), own);
                 foreach (var address in spec.ExternalIps)
                 {
                     var at = new Frontend(address, port.Number);

@@ -32,8 +32,8 @@ sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
             {
                 if (answer.Addresses is not [var only] || !plan.Ranges.Services.Contains(only))
                     return [.. answer.Addresses.Select(address => new Backend(address, port))];
-                var at = new Frontend(only, port);
-                return plan.Balancers.FirstOrDefault(balancer => balancer.At.Contains(at))?.To ?? [];
+                return plan.Balancers.FirstOrDefault(one => one.At.Contains(new Frontend(only, one.IsForAllPorts ? default : port)))
+                    ?.TargetsOf(port) ?? [];
             }
         var copies = view.PodIndex.InNamespace(@namespace).Where(pod => pod.Owner.Name == host).ToArray();
         if (copies.Length == 0) return null;

@@ -27,7 +27,8 @@ static class LoadBalancers
         foreach (var service in services.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
             taken ??= ReservedBy(view.Nodes.Select(node => node.Member.Card));
-            (int Number, PortProtocol)[] ports = [.. ServiceSpec.Of(service).Ports.Select(port => (port.Number, port.Protocol))];
+            (int Number, PortProtocol)[] ports =
+                [.. ServiceSpec.Of(service).Ports.SelectMany(port => port.Numbers, (port, number) => (number, port.Protocol))];
             var lost = Array.Find(ports, port => taken.ContainsKey(port) || IsNodePort(port.Number));
             var owner = taken.GetValueOrDefault(lost, "the node ports");
             verdicts[service.Name] = lost.Number == 0 ? "" : string.Create(CultureInfo.InvariantCulture,

@@ -21,6 +21,9 @@ sealed record NameAnswer(ImmutableArray<Ipv4> Addresses, ImmutableArray<NameTarg
     /// <summary>The TXT record; empty for none.</summary>
     public string Text { get; init; } = "";
 
+    /// <summary>The first address must stay the first.</summary>
+    public bool IsOrdered { get; init; }
+
     /// <summary>A headless Service without ready endpoints, for which DNS returns NXDOMAIN.</summary>
     public bool IsUnready =>
         !ReferenceEquals(this, Nothing) && Addresses.Length + Targets.Length + Pointers.Length + Alias.Length + Text.Length == 0;
@@ -96,8 +99,11 @@ sealed class NameTable
             new([.. addresses.Distinct()], [.. ports.SelectMany((_, port) => Targets(hosts, port)).Distinct()]);
 
         var preferred = service.Hosts.All(host => host.IsAvoided) ? service.Hosts : service.Hosts.RemoveAll(host => host.IsAvoided);
-        names[called] = Answer(service.Address is { } own ? [own] : preferred.Select(host => host.Address), preferred);
-        if (service.Address is { } address) names[Turned(address)] = NameAnswer.Nothing with { Pointers = [called] };
+        var own = service.Address ?? service.StableAddress;
+        names[called] = Answer(own is null ? preferred.Select(host => host.Address) : [own.Value], preferred);
+        if (own is { } address) names[Turned(address)] = NameAnswer.Nothing with { Pointers = [called] };
+        // Docker Swarm's name for the replicas behind a service's address.
+        if (service.StableAddress is not null) names[$"tasks.{called}"] = Answer(preferred.Select(host => host.Address), preferred);
         foreach (var host in service.Hosts.GroupBy(host => host.Host, StringComparer.Ordinal))
             names[$"{host.Key}.{called}"] = Answer(host.Select(one => one.Address), host);
         for (var port = 0; port < ports.Length; port++)

@@ -17,6 +17,7 @@ sealed class NetworkPlanner
 {
     readonly PolicyPlanner policies = new();
     readonly GivenEndpoints given = new();
+    readonly DockerPodPlanner dockerPods = new();
     SortedChunks<Planned> planned = new((one, other) => one.Service.CompareTo(other.Service));
     ClusterView last = new(0, default, default, [], [], [], [], []);
     IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> written = new Dictionary<ObjectName, ImmutableArray<GivenEndpoint>>();
@@ -49,6 +50,8 @@ sealed class NetworkPlanner
                     .Where(run => nodes.GetValueOrDefault(run.Node) is { HasPods: true })
                     .Select(run => Ipv4.TryParse(run.Status.Ip)).OfType<Ipv4>().Distinct().OrderBy(address => address),
             ];
+        var isolated = policies.Plan(view);
+        dockerPods.Plan(view, ranges, isolated, havePodsMoved: nodesMoved || view.PodIndex.Placed != last.PodIndex.Placed);
         last = view;
         var balancers = ImmutableArray.CreateBuilder<Balancer>(planned.Count + 1);
         var names = ImmutableArray.CreateBuilder<ServiceName>(planned.Count);
@@ -61,6 +64,7 @@ sealed class NetworkPlanner
             balancers.AddRange(service.Balancers);
             names.Add(service.Name);
         }
+        balancers.AddRange(dockerPods.HostPortsBeside(balancers));
         var (routes, home, claimed) = RoutesOf(view, ranges.Pods);
         return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes, running)
         {
@@ -71,7 +75,9 @@ sealed class NetworkPlanner
             Self = Ipv4.TryParse(view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host),
             ApiPort = PodApiPort,
             HasPolicies = view.ObjectIndex.OfRole(KindRole.NetworkPolicy).Any(),
-            Isolated = policies.Plan(view),
+            Isolated = isolated,
+            DockerPeers = dockerPods.Peers,
+            LocalApiPorts = LocalApiPortsOf(view),
             HostPorts = Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? [] : policies.HostPorts,
             IngressCalls = policies.IngressCalls,
             RejectedAddresses =
@@ -81,9 +87,19 @@ sealed class NetworkPlanner
                     .Distinct().OrderBy(text => text, StringComparer.Ordinal),
             ],
         };
+    }
 
-        static (NodeId, MemberState, bool, NodeAddress, string?) WhereIs(NodeView node) =>
-            (node.Member.Id, node.Member.State, node.Member.IsReachable, node.Member.Address, node.Labels[BalancerPlanner.ZoneLabel]);
+    static (NodeId, MemberState, bool, NodeAddress, string?) WhereIs(NodeView node) =>
+        (node.Member.Id, node.Member.State, node.Member.IsReachable, node.Member.Address, node.Labels[BalancerPlanner.ZoneLabel]);
+
+    static ImmutableArray<int> LocalApiPortsOf(ClusterView view)
+    {
+        var here = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Card.Address.Host;
+        return
+        [
+            .. view.Nodes.Select(node => node.Member.Card).Where(card => card.Address.Host == here)
+                .Select(card => Uri.TryCreate(card.ApiUrl, UriKind.Absolute, out var api) ? api.Port : 0).Where(port => port > 0),
+        ];
     }
 
     /// <summary>The services whose plan may differ from the last one.</summary>

@@ -38,17 +38,20 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
         bool IsSuspected(EndpointView one) => nodes.GetValueOrDefault(one.NodeName)?.IsReachable == false;
         string Why(EndpointView one) => $"its node is {(nodes[one.NodeName].State == MemberState.Suspect ? "suspected" : "unreachable")}";
         var isAnySure = endpoints?.Ready.Any(one => !IsSuspected(one)) == true;
+        var isAnyServing = endpoints is not null && (!endpoints.Ready.IsEmpty || endpoints.Terminating.Any(one => one.IsServing));
+        var showsAll = spec.HasStableAddress ? !isAnyServing && endpoints?.NotReady.IsEmpty == true : spec.ShowsUnready;
         return new ServiceReport(
-            service.Name.Namespace, service.Name.Name, spec.Type.ToString(), spec.Address?.ToString() ?? (spec.IsHeadless ? "None" : ""),
+            service.Name.Namespace, service.Name.Name, spec.Type.ToString(),
+            (spec.Address ?? spec.StableAddress)?.ToString() ?? (spec.IsHeadless ? "None" : ""),
             [.. spec.Ports.Select(Text)],
             [
                 .. (endpoints?.Ready ?? []).Select(one => new EndpointReport(
                     one.PodName, one.NodeName, one.Ip, !IsSuspected(one) || !isAnySure,
                     !IsSuspected(one) ? "ready" : isAnySure ? $"{Why(one)}, and others are ready" : Why(one))),
                 .. (endpoints?.NotReady ?? []).Select(one => new EndpointReport(
-                    one.PodName, one.NodeName, one.Ip, spec.ShowsUnready, "not ready")),
+                    one.PodName, one.NodeName, one.Ip, spec.HasStableAddress ? !isAnyServing : spec.ShowsUnready, "not ready")),
                 .. (endpoints?.Terminating ?? []).Select(one => new EndpointReport(
-                    one.PodName, one.NodeName, one.Ip, spec.ShowsUnready || one.IsServing && endpoints!.Ready.IsEmpty, "terminating")),
+                    one.PodName, one.NodeName, one.Ip, showsAll || one.IsServing && endpoints!.Ready.IsEmpty, "terminating")),
                 .. given.Where(one => endpoints is null || !one.IsMirrored).Select(one => new EndpointReport(
                     "", one.NodeName, one.Address.ToString(), one.IsReady, one.IsReady ? "set manually" : "set manually, not ready")),
             ]);

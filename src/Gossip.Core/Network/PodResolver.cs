@@ -31,6 +31,13 @@ static class PodResolver
         return Text(servers, searches, options);
     }
 
+    /// <summary>Adds the names that stand for the pod's machine to its hosts file.</summary>
+    /// <param name="machine">An address at which the pod reaches its machine.</param>
+    public static PodTemplate WithHostGateway(PodTemplate template, string machine) =>
+        DockerNetwork.HostGatewayOf(template).ToImmutableArray() is [_, ..] names
+            ? template with { HostAliases = template.HostAliases.Add(new HostAlias(machine, names)) }
+            : template;
+
     /// <summary>Adds a pod's <c>dnsConfig</c> to the machine's file, for a pod that does not use the cluster's DNS.</summary>
     public static string Merge(string machine, PodDns dns)
     {

@@ -7,6 +7,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 
 namespace Gossip.Core.Network;
@@ -39,7 +40,7 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
         if (change.Counting is { } counting)
         {
             var spec = services[name] = ServiceSpec.Read(counting.Json);
-            addresses.Put(name, counting.CreatedAt, spec is { HasAddress: true, Address: { } address } ? [address] : [], Unsettled);
+            addresses.Put(name, counting.CreatedAt, AddressOf(spec) is { } address ? [address] : [], Unsettled);
             ports.Put(name, counting.CreatedAt, spec.HasNodePorts ? [.. NodePortsOf(spec)] : [], Unsettled);
             Unsettled.Add(name);
         }
@@ -63,7 +64,7 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
         var spec = ServiceSpec.Read(path => ObjectRules.Json(fields, path));
         if (Objection(name, spec) is { } objection) return objection;
         var before = held is null ? null : ServiceSpec.Read(held.Json);
-        var missing = Missing(name, spec, ObjectRules.Json(fields, ServiceSpec.PortsField), before);
+        var missing = Missing(name, spec, path => ObjectRules.Json(fields, path), before);
         if (missing.IsEmpty) return null;
         bool IsReplaced(ObjectField field) => missing.Any(added => string.Equals(added.Path, field.Path, StringComparison.Ordinal));
         completed = [.. fields.Where(field => !IsReplaced(field)), .. missing];
@@ -73,15 +74,19 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
     /// <summary>
     /// What a service still needs, as fields that replace its own: none when it has all that it asks for, and keeps it.
     /// </summary>
+    /// <param name="json">The value of one of its fields.</param>
     /// <param name="before">What it was, where it is being replaced.</param>
     public ImmutableArray<ObjectField> Missing(
-        ObjectName name, ServiceSpec spec, ReadOnlyMemory<byte> portsJson, ServiceSpec? before = null)
+        ObjectName name, ServiceSpec spec, Func<string, ReadOnlyMemory<byte>> json, ServiceSpec? before = null)
     {
         var missing = ImmutableArray.CreateBuilder<ObjectField>();
-        if (spec.HasAddress && !(spec.Address is { } has && MayKeep(has, name)) && AddressFor(name, before) is { } address)
-            missing.Add(new ObjectField(ServiceSpec.AddressField, Encoding.UTF8.GetBytes($"\"{address}\"")));
+        if ((spec.HasAddress || spec.HasStableAddress) && !(AddressOf(spec) is { } has && MayKeep(has, name))
+            && AddressFor(name, before) is { } address)
+            missing.Add(spec.HasAddress
+                ? new ObjectField(ServiceSpec.AddressField, Encoding.UTF8.GetBytes($"\"{address}\""))
+                : new ObjectField(Fields.Annotations, WithAssigned(json(Fields.Annotations), address)));
         if (spec.HasNodePorts && spec.Ports.Any(port => port.NodePort == 0 || !ports.IsFreeFor(port.NodePort, name))
-            && WithNodePorts(name, spec, portsJson, before) is { } completed)
+            && WithNodePorts(name, spec, json(ServiceSpec.PortsField), before) is { } completed)
             missing.Add(new ObjectField(ServiceSpec.PortsField, completed));
         return missing.DrainToImmutable();
     }
@@ -92,7 +97,7 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
         {
             if (!Ranges.Services.Contains(address))
                 return Invalid(ServiceSpec.AddressField, $"{address} is not in {Ranges.Services}, the range for services");
-            if (address == Ranges.Resolver || address == Ranges.Api || address == Ranges.Services.First)
+            if (!IsForServices(address, Ranges))
                 return Invalid(ServiceSpec.AddressField, $"{address} is reserved for the cluster");
             if (!addresses.IsFreeFor(address, name))
                 return Invalid(ServiceSpec.AddressField, $"{address} belongs to {addresses.HolderOf(address)}: leave the field out");
@@ -113,11 +118,31 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
     static IEnumerable<ushort> NodePortsOf(ServiceSpec spec) =>
         spec.Ports.Select(port => port.NodePort).Where(port => port != 0).Distinct();
 
-    bool MayKeep(Ipv4 address, ObjectName name) => Ranges.Services.Contains(address) && addresses.IsFreeFor(address, name);
+    /// <summary>It is in the range of Services, and not one of the cluster's own.</summary>
+    public static bool IsForServices(Ipv4 address, ClusterRanges ranges) =>
+        ranges.Services.Contains(address) && address != ranges.Resolver && address != ranges.Api && address != ranges.Services.First;
+
+    static Ipv4? AddressOf(ServiceSpec spec) => spec.HasAddress ? spec.Address : spec.StableAddress;
+
+    bool MayKeep(Ipv4 address, ObjectName name) => IsForServices(address, Ranges) && addresses.IsFreeFor(address, name);
+
+    static ReadOnlyMemory<byte> WithAssigned(ReadOnlyMemory<byte> annotations, Ipv4 address)
+    {
+        var others = JsonTexts.TryParse(annotations)!.Value.EnumerateObject().Where(one => !one.NameEquals(ServiceSpec.AssignedAnnotation));
+        var buffer = new ArrayBufferWriter<byte>(annotations.Length + 64);
+        using (var writer = new Utf8JsonWriter(buffer))
+        {
+            writer.WriteStartObject();
+            writer.WriteString(ServiceSpec.AssignedAnnotation, address.ToString());
+            foreach (var annotation in others) annotation.WriteTo(writer);
+            writer.WriteEndObject();
+        }
+        return buffer.WrittenMemory;
+    }
 
     Ipv4? AddressFor(ObjectName name, ServiceSpec? before)
     {
-        if (before?.Address is { } had && MayKeep(had, name)) return had;
+        if (before is not null && AddressOf(before) is { } had && MayKeep(had, name)) return had;
         var room = Ranges.Services.Size - Ranges.NamedServices - 1; // the last one is a broadcast address to some
         var first = (long)(StableHash.Of(name.ToString()) % (ulong)room);
         for (var i = 0L; i < room; i++)

@@ -35,7 +35,7 @@ sealed class ServiceKeeper(ServiceBook services, Catalog objects, IMemberList me
                 settled.Add(name);
                 continue;
             }
-            var missing = services.Missing(name, spec, held.Json(ServiceSpec.PortsField));
+            var missing = services.Missing(name, spec, held.Json);
             if (missing.IsEmpty) settled.Add(name);
             else if (IsOurs(name) && asked.Add(name))
                 writer.Edit(held.Uid, [.. missing.Select(field => (field.Path, field.Json))], turn, (_, _) => asked.Remove(name));

@@ -29,6 +29,12 @@ enum ServiceType : byte
 /// <param name="NodePort">On every node; 0 for none.</param>
 readonly record struct ServicePort(string Name, PortProtocol Protocol, ushort Number, string Target, ushort NodePort)
 {
+    /// <summary>The end of the range that starts here, whose ports keep their numbers; 0 if it is a single port.</summary>
+    public ushort Last { get; init; }
+
+    /// <summary>Its number, and the others of its range.</summary>
+    public IEnumerable<int> Numbers => Enumerable.Range(Number, Math.Max(Last - Number, 0) + 1);
+
     /// <summary>Which port a pod has for it; 0 when it has none of that name.</summary>
     public ushort On(PodTemplate pod)
     {
@@ -53,6 +59,14 @@ sealed record ServiceSpec(
     public const string AddressField = "spec.clusterIP", PortsField = "spec.ports", AliasesAnnotation = "gossip.dev/dns-aliases";
 
     public const string ClassField = "spec.loadBalancerClass";
+
+    /// <summary>
+    /// A headless Service with the first gets an address all the same, which the cluster records in the second. Nodes of release 0.2.0
+    /// know neither, and go on resolving the name to the pods.
+    /// </summary>
+    public const string StableAnnotation = "gossip.dev/stable-ip", AssignedAnnotation = "gossip.dev/assigned-ip";
+
+    public const string PublishedAnnotation = "gossip.dev/published", PortRangesAnnotation = "gossip.dev/port-ranges";
 
     const string SourceRangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges";
 
@@ -85,6 +99,15 @@ sealed record ServiceSpec(
     /// <summary>More names in its namespace, separated by commas. Unlike its own, they may have dots and underscores.</summary>
     public string DnsAliases { get; init; } = "";
 
+    /// <summary>It is headless, and wants a <see cref="StableAddress"/>.</summary>
+    public bool HasStableAddress { get; init; }
+
+    /// <summary>Leads to the pods on every port. Null if it has none yet, or wants none.</summary>
+    public Ipv4? StableAddress { get; init; }
+
+    /// <summary>Like a port that Docker publishes: it also answers on loopback, and pods of the called machine see the client.</summary>
+    public bool IsPublished { get; init; }
+
     /// <summary>It wants an address of its own.</summary>
     public bool HasAddress => Type != ServiceType.ExternalName && !IsHeadless;
 
@@ -100,6 +123,7 @@ sealed record ServiceSpec(
         var (annotations, distribution) = (JsonTexts.TryParse(json(Fields.Annotations)), Text(json("spec.trafficDistribution")));
         string Annotation(string key) => annotations is { } all ? JsonTexts.Text(all, key) ?? "" : "";
         var isForeign = Text(json(ClassField)).Length > 0 && Text(json("spec.type")) == "LoadBalancer";
+        var isStable = address == "None" && Annotation(StableAnnotation) == "true";
         return new ServiceSpec(
             Text(json("spec.type")) switch
             {
@@ -108,9 +132,12 @@ sealed record ServiceSpec(
                 "ExternalName" => ServiceType.ExternalName,
                 _ => ServiceType.ClusterIp,
             },
-            Ipv4.TryParse(address), address == "None", Text(json("spec.externalName")), ReadPorts(json(PortsField)),
-            ReadAddresses(json("spec.externalIPs")))
+            Ipv4.TryParse(address), address == "None", Text(json("spec.externalName")),
+            WithRanges(ReadPorts(json(PortsField)), Annotation(PortRangesAnnotation)), ReadAddresses(json("spec.externalIPs")))
         {
+            HasStableAddress = isStable,
+            StableAddress = isStable ? Ipv4.TryParse(Annotation(AssignedAnnotation)) : null,
+            IsPublished = Annotation(PublishedAnnotation) == "true",
             KeepsClients = Text(json("spec.sessionAffinity")) == "ClientIP",
             IsLocalOutside = Text(json("spec.externalTrafficPolicy")) == "Local",
             IsLocalInside = Text(json("spec.internalTrafficPolicy")) == "Local",
@@ -122,6 +149,25 @@ sealed record ServiceSpec(
             PrefersNode = distribution == "PreferSameNode",
             PrefersZone = distribution is "PreferSameNode" or "PreferSameZone" or "PreferClose",
         };
+    }
+
+    /// <summary><c>10000-20000/udp</c> extends the Service's UDP port 10000.</summary>
+    static ImmutableArray<ServicePort> WithRanges(ImmutableArray<ServicePort> ports, string annotation)
+    {
+        if (annotation.Length == 0) return ports;
+        var lasts = new Dictionary<(ushort, PortProtocol), ushort>();
+        foreach (var range in annotation.Split(',', StringSplitOptions.TrimEntries))
+            if (range.Split('-', '/') is [var from, var to, ("tcp" or "udp") and var protocol]
+                && ushort.TryParse(from, out var first) && ushort.TryParse(to, out var last) && first < last)
+                lasts[(first, protocol == "udp" ? PortProtocol.Udp : PortProtocol.Tcp)] = last;
+        // Overlapping ranges could otherwise multiply the work of every plan.
+        var left = 2 * (int)ushort.MaxValue;
+        return
+        [
+            .. ports.Select(port => lasts.TryGetValue((port.Number, port.Protocol), out var last) && (left -= last - port.Number) >= 0
+                ? port with { Last = last }
+                : port),
+        ];
     }
 
     static int ReadAffinity(ReadOnlyMemory<byte> json) =>

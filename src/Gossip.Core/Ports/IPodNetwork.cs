@@ -105,6 +105,12 @@ sealed record NetworkPlan(
 
     public ImmutableArray<IngressCalls> IngressCalls { get; init; } = [];
 
+    /// <summary>The pods that resolve names as in Docker, in order of address.</summary>
+    public ImmutableArray<DockerPeer> DockerPeers { get; init; } = [];
+
+    /// <summary>The TCP ports of the APIs of this machine's nodes, which no Service gets on loopback.</summary>
+    public ImmutableArray<int> LocalApiPorts { get; init; } = [];
+
     /// <summary>The <c>externalIPs</c> that Services do not get, for people, in order.</summary>
     public ImmutableArray<string> RejectedAddresses { get; init; } = [];
 
@@ -116,11 +122,18 @@ sealed record NetworkPlan(
         && Running.AsSpan().SequenceEqual(other.Running.AsSpan()) && Gossip.AsSpan().SequenceEqual(other.Gossip.AsSpan())
         && HostPorts.AsSpan().SequenceEqual(other.HostPorts.AsSpan()) && IngressCalls.AsSpan().SequenceEqual(other.IngressCalls.AsSpan())
         && RejectedAddresses.AsSpan().SequenceEqual(other.RejectedAddresses.AsSpan())
+        && DockerPeers.AsSpan().SequenceEqual(other.DockerPeers.AsSpan())
+        && LocalApiPorts.AsSpan().SequenceEqual(other.LocalApiPorts.AsSpan())
         && HasPolicies == other.HasPolicies && Isolated.AsSpan().SequenceEqual(other.Isolated.AsSpan());
 
     /// <inheritdoc/>
     public override int GetHashCode() => Balancers.Length;
 }
+
+/// <summary>A pod that resolves names as in Docker.</summary>
+/// <param name="Networks">The networks that it shares with other namespaces, separated by commas.</param>
+/// <param name="Servers">Who resolves outside names for it, separated by commas; empty for the machine's resolvers.</param>
+sealed record DockerPeer(Ipv4 Address, string Namespace, string Name, string Networks, string Servers);
 
 /// <summary>The pods of a node have their addresses in a range, and are reached by way of the node's machine.</summary>
 /// <param name="Key">The machine's public key, where both machines encrypt; else empty.</param>
@@ -128,7 +141,7 @@ readonly record struct PodRoute(Ipv4Range To, Ipv4 Via, string Key);
 
 /// <summary>Connections to any of these addresses go to one of these pods.</summary>
 /// <param name="Name">Its own in the plan: <c>default/frontend:80/tcp</c>.</param>
-/// <param name="At">Where callers find it; of port 0 there is none.</param>
+/// <param name="At">Where callers find it. Port 0 stands for every port and protocol.</param>
 /// <param name="To">In order of address. None: connections are refused.</param>
 /// <param name="KeepsClients">One client's connections go to the same pod, as long as that is among the backends.</param>
 /// <param name="ShowsCaller">The pod sees who calls; so it must be on this machine.</param>
@@ -143,11 +156,24 @@ sealed record Balancer(
     /// <summary>The callers that it accepts; null for all.</summary>
     public ImmutableArray<Ipv4Range>? Sources { get; init; }
 
+    /// <summary>Its ports on the machine's addresses are open on loopback too.</summary>
+    public bool IsOnLoopback { get; init; }
+
+    /// <summary>It forwards all that is sent to its address, whatever <see cref="Protocol"/> says.</summary>
+    public bool IsForAllPorts => At is [{ Port: 0 }];
+
+    /// <summary>Connections keep the port that they were sent to. This is for all ports, and for ranges.</summary>
+    public bool KeepsPort { get; init; }
+
+    /// <summary>Where a call to one of its ports may go.</summary>
+    public ImmutableArray<Backend> TargetsOf(ushort port) => KeepsPort ? [.. To.Select(pod => pod with { Port = port })] : To;
+
     /// <inheritdoc/>
     public bool Equals(Balancer? other) => ReferenceEquals(this, other) || other is not null && Name == other.Name
         && Protocol == other.Protocol && AffinitySeconds == other.AffinitySeconds
         && Sources.HasValue == other.Sources.HasValue && (Sources ?? []).AsSpan().SequenceEqual((other.Sources ?? []).AsSpan())
         && KeepsClients == other.KeepsClients && ShowsCaller == other.ShowsCaller
+        && IsOnLoopback == other.IsOnLoopback && KeepsPort == other.KeepsPort
         && At.AsSpan().SequenceEqual(other.At.AsSpan()) && To.AsSpan().SequenceEqual(other.To.AsSpan());
 
     /// <inheritdoc/>
@@ -162,6 +188,9 @@ readonly record struct Backend(Ipv4 Address, ushort Port)
 {
     /// <summary>Set when the address is one of another machine's loopback: then only the pod's node leads there.</summary>
     public FarPod? Far { get; init; }
+
+    /// <summary>It sees the caller even if the balancer's other pods do not, because its responses pass this machine anyway.</summary>
+    public bool SeesCaller { get; init; }
 }
 
 /// <summary>A pod that is reached through its node.</summary>
@@ -178,9 +207,13 @@ sealed record ServiceName(
     /// <summary>More names in its namespace, separated by commas.</summary>
     public string DnsAliases { get; init; } = "";
 
+    /// <summary>Of a headless one: its name leads here instead of to its hosts.</summary>
+    public Ipv4? StableAddress { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(ServiceName? other) => ReferenceEquals(this, other) || other is not null && Namespace == other.Namespace
         && Name == other.Name && Address == other.Address && Alias == other.Alias && DnsAliases == other.DnsAliases
+        && StableAddress == other.StableAddress
         && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan()) && Hosts.AsSpan().SequenceEqual(other.Hosts.AsSpan());
 
     /// <inheritdoc/>

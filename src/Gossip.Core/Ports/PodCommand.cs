@@ -71,6 +71,9 @@ public sealed record PodLaunch(
     /// <summary>Where its address is to be, as <c>100.64.6.0/23</c>; empty for the runtime's own choice.</summary>
     public string Range { get; init; } = "";
 
+    /// <summary>Where queries to Docker's resolver address are to go; null for nowhere. Not stored with a running pod.</summary>
+    internal Ipv4? DockerResolver { get; init; }
+
     /// <summary>The node's address, if it has changed since the runtime was created; else null.</summary>
     internal string? HostIp { get; init; }
 }

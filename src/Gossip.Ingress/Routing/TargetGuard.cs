@@ -79,9 +79,10 @@ sealed class TargetGuard
         if (pods.Value.Contains(at.Address.ToString())) return IsAdmittedByPods(at);
         var address = Ipv4.TryParse(at.Address.ToString());
         return plan.Value.Balancers
-            .Where(service => service.Protocol == PortProtocol.Tcp && service.At.Any(front => front.Port == at.Port
+            .Where(service => service.Protocol == PortProtocol.Tcp && service.At.Any(front => (front.Port == 0 || front.Port == at.Port)
                 && (front.Address is { } named ? named == address : IsOfAnyMachine(at.Address))))
-            .SelectMany(service => service.To).Select(to => new IPEndPoint(IPAddress.Parse(to.Address.ToString()), to.Port))
+            .SelectMany(service => service.TargetsOf((ushort)at.Port))
+            .Select(to => new IPEndPoint(IPAddress.Parse(to.Address.ToString()), to.Port))
             .Append(at).All(IsAdmittedByPods);
     }
 

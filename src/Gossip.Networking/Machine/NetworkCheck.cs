@@ -21,15 +21,16 @@ static class NetworkCheck
 
     public static async Task<ImmutableArray<NetworkFinding>> RunAsync(NetworkPlan plan, CancellationToken cancel)
     {
-        var pings = plan.Routes.Select(route => PingAsync("machine", route.Via, mayBeDenied: false, cancel)).Concat(
-            from route in plan.Routes
+        // Ping cannot tell a policy's rejection from a routing loop. The probe from a pod can, and takes the same route.
+        var pings = plan.Routes.Select(route => PingAsync("machine", route.Via, cancel)).Concat(
+            from route in plan.HasPolicies ? [] : plan.Routes
             let pod = plan.Running.Where(route.To.Contains).Cast<Ipv4?>().FirstOrDefault()
             where pod is not null
-            select PingAsync("pod", pod.Value, plan.HasPolicies, cancel));
+            select PingAsync("pod", pod.Value, cancel));
         return [.. await Task.WhenAll(pings).ConfigureAwait(false), .. await ResolveAsync(plan, cancel).ConfigureAwait(false)];
     }
 
-    static async Task<NetworkFinding> PingAsync(string what, Ipv4 address, bool mayBeDenied, CancellationToken cancel)
+    static async Task<NetworkFinding> PingAsync(string what, Ipv4 address, CancellationToken cancel)
     {
         using var ping = new Ping();
         var began = Stopwatch.GetTimestamp();
@@ -39,10 +40,7 @@ static class NetworkCheck
             var reply = await ping.SendPingAsync(
                 IPAddress.Parse(address.ToString()), TimeSpan.FromMilliseconds(PatienceMilliseconds), cancellationToken: cancel)
                 .ConfigureAwait(false);
-            // A pod that is isolated refuses, and so is reached.
-            problem = reply.Status is IPStatus.Success || (mayBeDenied && reply.Status is IPStatus.DestinationProhibited)
-                ? ""
-                : $"does not respond: {reply.Status}";
+            problem = reply.Status is IPStatus.Success ? "" : $"does not respond: {reply.Status}";
         }
         catch (PingException unsent)
         {
@@ -61,7 +59,9 @@ static class NetworkCheck
         {
             if (name.Alias.Length > 0 || wrong.Count == NamesTold) continue;
             tried++;
-            var wanted = name.Address is { } own ? [own.ToString()] : name.Hosts.Select(host => host.Address.ToString()).Order().ToArray();
+            var wanted = (name.Address ?? name.StableAddress) is { } own
+                ? [own.ToString()]
+                : name.Hosts.Select(host => host.Address.ToString()).Order().ToArray();
             var asked = Stopwatch.GetTimestamp();
             var full = DomainName.Parse($"{name.Name}.{name.Namespace}.svc.{AddressPlan.Domain}");
             var answer = await client.ResolveAsync(full, RecordType.A, token: cancel).ConfigureAwait(false);

@@ -8,8 +8,8 @@ using ARSoft.Tools.Net.Dns;
 namespace Gossip.Networking.Names;
 
 /// <summary>
-/// Questions by UDP. What was asked before, byte for byte, is answered from memory; only others are read by the library, which costs ten
-/// times as much. Pods ask for few names, and over and over.
+/// Questions by UDP. What a caller asked before, byte for byte, is answered from memory; only others are read by the library, which costs
+/// ten times as much. Pods ask for few names, and over and over.
 /// </summary>
 sealed class DatagramTransport(IPEndPoint at) : IServerTransport
 {
@@ -30,18 +30,18 @@ sealed class DatagramTransport(IPEndPoint at) : IServerTransport
     {
         const int AnswersMost = 4096; // 2 MB; anybody may ask anything
 
-        readonly ConcurrentDictionary<string, byte[]> answers = new(StringComparer.Ordinal);
+        readonly ConcurrentDictionary<(uint Caller, string Question), byte[]> answers = new();
         readonly long until = Environment.TickCount64 + (NameServer.Lifetime * 1000);
 
         public bool IsOver => Environment.TickCount64 > until;
 
-        public byte[]? Find(ReadOnlySpan<byte> question) => answers.GetValueOrDefault(KeyOf(question));
+        public byte[]? Find(uint caller, ReadOnlySpan<byte> question) => answers.GetValueOrDefault((caller, KeyOf(question)));
 
-        public void Keep(ReadOnlySpan<byte> question, ReadOnlySpan<byte> answer)
+        public void Keep(uint caller, ReadOnlySpan<byte> question, ReadOnlySpan<byte> answer)
         {
             // Several records come in another order each time.
             if (answer is [_, _, var flags, _, _, _, 0, <= 1, ..] && (flags & Authoritative) != 0 && answers.Count < AnswersMost)
-                answers[KeyOf(question)] = answer.ToArray();
+                answers[(caller, KeyOf(question))] = answer.ToArray();
         }
 
         static string KeyOf(ReadOnlySpan<byte> question) => Encoding.Latin1.GetString(question[Number..]);
@@ -78,7 +78,7 @@ sealed class DatagramTransport(IPEndPoint at) : IServerTransport
                 if (length <= Number) continue;
                 if (memory.IsOver) Forget();
                 var known = memory; // of the tables that count when the question came
-                if (known.Find(buffer.AsSpan(Header, length)) is not { } answer)
+                if (known.Find(AddressOf(from), buffer.AsSpan(Header, length)) is not { } answer)
                 {
                     BinaryPrimitives.WriteUInt16BigEndian(buffer, (ushort)length);
                     return new Question(this, buffer, length, (IPEndPoint)at.Create(from), known);
@@ -92,6 +92,9 @@ sealed class DatagramTransport(IPEndPoint at) : IServerTransport
             return null; // a caller that has left, or the end; the library asks again or stops
         }
     }
+
+    /// <summary>In a <c>sockaddr_in</c> it follows the family and the port.</summary>
+    static uint AddressOf(SocketAddress caller) => BinaryPrimitives.ReadUInt32BigEndian(caller.Buffer.Span[4..]);
 
     sealed class Question(DatagramTransport transport, byte[] buffer, int length, IPEndPoint caller, Memory known) : IServerConnection
     {
@@ -111,7 +114,7 @@ sealed class DatagramTransport(IPEndPoint at) : IServerTransport
         public async Task<bool> SendAsync(DnsRawPackage package, CancellationToken token = default)
         {
             var answer = package.ToArraySegment(false);
-            known.Keep(buffer.AsSpan(Header, length), answer);
+            known.Keep(AddressOf(caller.Serialize()), buffer.AsSpan(Header, length), answer);
             try
             {
                 return await transport.socket.SendToAsync(answer, SocketFlags.None, caller, token).ConfigureAwait(false) == answer.Count;

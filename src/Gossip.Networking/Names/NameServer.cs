@@ -24,11 +24,14 @@ sealed class NameServer : IDisposable
     readonly DatagramTransport datagrams;
     readonly TcpServerTransport streams;
     readonly Upstream others;
+    readonly IPEndPoint at;
     volatile NameTable names = new([]);
+    volatile DockerNames? dockerNames;
 
     /// <exception cref="SocketException">Somebody else answers there already, or the address is not this machine's.</exception>
     public NameServer(IPEndPoint at, Func<IReadOnlyList<IPEndPoint>> upstream)
     {
+        this.at = at;
         others = new Upstream(upstream, at);
         datagrams = new DatagramTransport(at);
         try
@@ -46,9 +49,10 @@ sealed class NameServer : IDisposable
     }
 
     /// <summary>Answers by these names from now on.</summary>
-    public void Use(NameTable table)
+    public void Use(NameTable table, DockerNames? byCaller = null)
     {
         names = table;
+        dockerNames = byCaller;
         datagrams.Forget();
     }
 
@@ -63,11 +67,13 @@ sealed class NameServer : IDisposable
             return;
         }
         var name = question.Name.ToString().TrimEnd('.');
-        if (names.IsOurs(name))
+        var caller = Ipv4.TryParse(asked.RemoteEndpoint.Address.ToString()) ?? default;
+        var forCaller = dockerNames?.Find(name, caller);
+        if (forCaller is not null || names.IsOurs(name))
         {
             response.IsAuthoritiveAnswer = true;
             response.IsRecursionAllowed = true;
-            await AnswerOwnAsync(question, response).ConfigureAwait(false);
+            await AnswerOwnAsync(question, forCaller, response).ConfigureAwait(false);
             return;
         }
         var options = new DnsQueryOptions
@@ -76,7 +82,7 @@ sealed class NameServer : IDisposable
             IsCheckingDisabled = query.IsCheckingDisabled,
             EDnsOptions = query.EDnsOptions,
         };
-        var answer = await others.QueryAsync(question, options).ConfigureAwait(false);
+        var answer = await UpstreamOf(caller).QueryAsync(question, options).ConfigureAwait(false);
         if (answer is null)
         {
             response.ReturnCode = ReturnCode.ServerFailure;
@@ -88,19 +94,25 @@ sealed class NameServer : IDisposable
         response.AuthorityRecords.AddRange(answer.AuthorityRecords);
     }
 
+    Upstream UpstreamOf(Ipv4 caller) => dockerNames?.ServersOf(caller) is [_, ..] own
+        ? new Upstream(() => [.. own.Select(address => new IPEndPoint(IPAddress.Parse(address), 53))], at)
+        : others;
+
     /// <summary>Follows an ExternalName to its target, which may be a name of the cluster, or another ExternalName.</summary>
-    async Task AnswerOwnAsync(DnsQuestion question, DnsMessage response)
+    /// <param name="forCaller">What the name means to this caller; null for the same as to all.</param>
+    async Task AnswerOwnAsync(DnsQuestion question, NameAnswer? forCaller, DnsMessage response)
     {
         var (table, name, type) = (names, question.Name, question.RecordType);
         for (var aliases = 0; aliases <= MaxAliases; aliases++)
         {
             var text = name.ToString().TrimEnd('.');
-            if (!table.IsOurs(text))
+            var known = aliases == 0 ? forCaller : null;
+            if (known is null && !table.IsOurs(text))
             {
                 response.AnswerRecords.AddRange(await AskOthersAsync(name, type).ConfigureAwait(false));
                 return;
             }
-            var known = table.Find(text);
+            known ??= table.Find(text);
             if (known is not { Alias.Length: > 0 } || !DomainName.TryParse(known.Alias, out var target))
             {
                 Answer(name, type, known, response);
@@ -119,7 +131,7 @@ sealed class NameServer : IDisposable
             ? []
             : [.. RecordsOf(name, known).Where(one => type == RecordType.Any || one.RecordType == type)];
         // Most clients take the first address.
-        Random.Shared.Shuffle(records);
+        if (known is not { IsOrdered: true }) Random.Shared.Shuffle(records);
         response.AnswerRecords.AddRange(records);
         if (type == RecordType.Srv && known is not null)
             response.AdditionalRecords.AddRange(known.Targets.DistinctBy(target => (target.Host, target.Address))

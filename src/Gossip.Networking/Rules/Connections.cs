@@ -30,8 +30,11 @@ sealed class Connections
             {
                 if (present?.To.Contains(backend) == true) continue;
                 draining.Add(backend.Address);
-                if (old.Protocol == PortProtocol.Udp && running.Contains(backend.Address))
-                    yield return ["-D", "-p", "udp", "--reply-src", backend.Address.ToString(), "--reply-port-src", Text(backend.Port)];
+                if (!HasDatagrams(old) || !running.Contains(backend.Address)) continue;
+                string[] which = old.IsForAllPorts ? ["--orig-dst", $"{old.At[0].Address}"]
+                    : old.KeepsPort ? ["--dst-nat"]
+                    : ["--reply-port-src", Text(backend.Port)];
+                yield return ["-D", "-p", "udp", "--reply-src", backend.Address.ToString(), .. which];
             }
         }
         Ipv4[] gone = [.. draining.Where(address => !running.Contains(address)).Order()];
@@ -41,8 +44,10 @@ sealed class Connections
         var known = before.Balancers.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
         foreach (var balancer in now.Balancers)
         {
-            if (balancer.Protocol != PortProtocol.Udp || balancer.To.IsEmpty) continue;
+            if (!HasDatagrams(balancer) || balancer.To.IsEmpty) continue;
             if (known.GetValueOrDefault(balancer.Name) is { To.IsEmpty: false }) continue;
+            if (balancer.IsForAllPorts) yield return ["-D", "-p", "udp", "--orig-dst", $"{balancer.At[0].Address}"];
+            if (balancer.KeepsPort) continue; // a range would take thousands of calls
             foreach (var (address, port) in balancer.At)
                 yield return
                 [
@@ -59,6 +64,8 @@ sealed class Connections
         while (head + tail < Math.Min(was.Length, next.Length) && was[^(tail + 1)] == next[^(tail + 1)]) tail++;
         return (before with { Balancers = was[head..^tail] }, now with { Balancers = next[head..^tail] });
     }
+
+    static bool HasDatagrams(Balancer balancer) => balancer.Protocol == PortProtocol.Udp || balancer.IsForAllPorts;
 
     static string Text(ushort port) => port.ToString(CultureInfo.InvariantCulture);
 }

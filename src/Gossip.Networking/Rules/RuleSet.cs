@@ -106,9 +106,11 @@ sealed class RuleSet
         var isServed = !balancer.To.IsEmpty;
         var texts = new Texts(
             ChainOf(ToService, balancer.Name), [.. RulesOf(balancer, protocol).Select(rule => Noted(rule, balancer.Name))], []);
-        foreach (var (address, port) in balancer.At)
+        // A range may cover the ports from which the machine itself calls, and a refusal would hit the responses too.
+        foreach (var (address, port) in isServed || balancer.IsForAllPorts || !balancer.KeepsPort ? balancer.At : [])
         {
-            var (set, key) = address is { } at
+            var (set, key) = balancer.IsForAllPorts ? (isServed ? "addresses" : "unservedaddresses", $"{address}")
+                : address is { } at
                 ? (isServed ? "services" : "unserved", string.Create(CultureInfo.InvariantCulture, $"{at} . {protocol} . {port}"))
                 : (isServed ? "ports" : "unservedports", string.Create(CultureInfo.InvariantCulture, $"{protocol} . {port}"));
             texts.Elements.Add((set, key, isServed ? texts.Chain : ""));
@@ -135,11 +137,22 @@ sealed class RuleSet
         if (balancer.To.IsEmpty) yield break;
         if (balancer.Sources is { } sources) yield return sources.IsEmpty ? "drop" : $"ip saddr != {{ {string.Join(", ", sources)} }} drop";
         var mark = balancer.ShowsCaller ? "" : FormattableString.Invariant($"meta mark set meta mark or 0x{Masqueraded:x} ");
-        var dnat = $"{mark}meta l4proto {protocol} dnat ip to";
+        var dnat = balancer.KeepsPort ? "dnat ip to" : $"meta l4proto {protocol} dnat ip to";
         if (balancer.KeepsClients)
-            foreach (var rule in Affinity.RulesOf(balancer, dnat)) yield return rule;
-        var pods = balancer.To.Select((pod, place) => FormattableString.Invariant($"{place} : {pod.Address} . {pod.Port}"));
-        yield return FormattableString.Invariant($"{dnat} numgen random mod {balancer.To.Length} map {{ {string.Join(", ", pods)} }}");
+            foreach (var rule in Affinity.RulesOf(balancer, mark + dnat)) yield return rule;
+        var near = balancer.ShowsCaller ? [] : balancer.To.RemoveAll(pod => !pod.SeesCaller);
+        var others = near.IsEmpty ? balancer.To : balancer.To.RemoveAll(pod => pod.SeesCaller);
+        var share = others.IsEmpty ? "" : FormattableString.Invariant($"numgen random mod {balancer.To.Length} < {near.Length} ");
+        if (!near.IsEmpty) yield return $"{share}{dnat} {OneOf(near, balancer.KeepsPort)}";
+        if (!others.IsEmpty) yield return $"{mark}{dnat} {OneOf(others, balancer.KeepsPort)}";
+    }
+
+    static string OneOf(ImmutableArray<Backend> pods, bool keepsPort)
+    {
+        var choices = pods.Select((pod, place) => keepsPort
+            ? FormattableString.Invariant($"{place} : {pod.Address}")
+            : FormattableString.Invariant($"{place} : {pod.Address} . {pod.Port}"));
+        return FormattableString.Invariant($"numgen random mod {pods.Length} map {{ {string.Join(", ", choices)} }}");
     }
 
     /// <summary>With a comment by which it is read back, and for whom it is: at most 128 characters, as nft has it.</summary>
@@ -198,6 +211,8 @@ sealed class RuleSet
         table ip gossip {
           map services { type ipv4_addr . inet_proto . inet_service : verdict; }
           map ports { type inet_proto . inet_service : verdict; }
+          map addresses { type ipv4_addr : verdict; }
+          set unservedaddresses { type ipv4_addr; }
           set unserved { type ipv4_addr . inet_proto . inet_service; }
           set unservedports { type inet_proto . inet_service; }
           set nodes { type ipv4_addr . inet_proto . inet_service; }
@@ -212,6 +227,7 @@ sealed class RuleSet
         {{Refusals(ranges)}}
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
+            ip daddr vmap @addresses
             ip daddr @dnsservers th dport 53 return
             ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport vmap @ports
           }
@@ -278,6 +294,7 @@ sealed class RuleSet
     static string Refusals(ClusterRanges ranges) => $$"""
           chain refuse {
             ip daddr . meta l4proto . th dport @unserved goto refused
+            ip daddr @unservedaddresses ct state new goto refused
             ip daddr @dnsservers th dport 53 return
             ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport @unservedports goto refused
           }

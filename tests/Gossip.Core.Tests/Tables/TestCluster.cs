@@ -108,6 +108,7 @@ sealed class TestMembers : IMemberList
     readonly SortedDictionary<NodeId, Member> all = [];
 
     public NodeId Self { get; set; } = NodeId.Of("n0");
+    public Dictionary<string, NodeAddress> Addresses { get; } = [];
     public Member? Find(NodeId node) => all.GetValueOrDefault(node);
     public ReadOnlySpan<Member> All => all.Values.ToArray();
     public ReadOnlySpan<Member> Live => all.Values.Where(member => member.IsLive).ToArray();
@@ -115,7 +116,8 @@ sealed class TestMembers : IMemberList
     public MemberChange Set(
         string name, MemberState state, Instant since, Labels? labels = null, Taint[]? taints = null, Incarnation incarnation = default)
     {
-        var card = new NodeCard(name, NodeAddress.None, labels ?? Labels.Of(("name", name)), [.. taints ?? []], Resources.Zero, [], "");
+        var address = Addresses.GetValueOrDefault(name, NodeAddress.None);
+        var card = new NodeCard(name, address, labels ?? Labels.Of(("name", name)), [.. taints ?? []], Resources.Zero, [], "");
         var before = Find(card.Id);
         all[card.Id] = new Member(labels is null && before is not null ? before.Card : card, incarnation, state, since, Capacity.Unknown);
         return new MemberChange(card.Id, before, all[card.Id]);

@@ -14,7 +14,7 @@ public class ComposeDiagnosticsTests
     [InlineData("user: postgres", "must be a number")]
     [InlineData("ports: ['80:99999']", "services.web.ports[0]: is not a port")]
     [InlineData("ports: ['localhost:80:80']", "where an IP address belongs")]
-    [InlineData("ports: ['1000-2000:1000-2000']", "more than 256 ports")]
+    [InlineData("ports: ['1000-2000:3000-4000']", "more than 256 ports")]
     [InlineData("volumes: ['./data:/d']", "add :ro to send a copy, or use a named volume")]
     [InlineData("volumes: ['./gone:/d:ro']", "does not exist")]
     [InlineData("volumes: ['/srv/data:/d']", "whichever node it ran on")]

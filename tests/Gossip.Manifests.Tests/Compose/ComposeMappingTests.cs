@@ -91,6 +91,7 @@ public class ComposeMappingTests
         var service = converted["Service", "my-db"];
         Assert.Equal(("'None'", "", "'app'"), (service.At("spec/clusterIP"), service.At("spec/ports"), service.At("metadata/namespace")));
         Assert.Equal("'my_db,box,db.local,sql'", service.At(Notes + "dns-aliases"));
+        Assert.Equal("'app-web-1'", converted["Service", "web"].At(Notes + "dns-aliases"));
     }
 
     [Fact]

@@ -35,12 +35,13 @@ public sealed class NameServerTests : IDisposable
     ];
 
     /// <summary>The address in an answer with one, which is its last four bytes; the answer's code when it has none.</summary>
-    async Task<string> AskAsync(string service, byte number = 7)
+    async Task<string> AskAsync(string service, byte number = 7, Socket? from = null)
     {
-        await caller.SendAsync(Question(service, number));
+        from ??= caller;
+        await from.SendAsync(Question(service, number));
         var answer = new byte[512];
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20)); // a bound for what hangs
-        var length = await caller.ReceiveAsync(answer, patience.Token);
+        var length = await from.ReceiveAsync(answer, patience.Token);
         Assert.Equal(number, answer[1]);
         return answer[7] == 1 ? new IPAddress(answer[(length - 4)..length]).ToString() : $"code {answer[3] & 15}";
     }
@@ -57,6 +58,20 @@ public sealed class NameServerTests : IDisposable
         Assert.Equal("10.96.5.3", await AskAsync("db"));
         Use();
         Assert.Equal("code 3", await AskAsync("web"));
+    }
+
+    [Fact]
+    public async Task What_one_caller_was_told_is_not_repeated_to_another()
+    {
+        var pod = Ipv4.TryParse("127.0.0.9")!.Value;
+        ServiceName web = new("default", "web", null, "", [], [new NamedHost("a", pod)]) { StableAddress = new Ipv4(0x0A60_0501) };
+        var table = new NameTable([web]);
+        server.Use(table, new DockerNames(table, [web], [new DockerPeer(pod, "default", "web-1", "", "")]));
+        using var own = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        own.Bind(IPEndPoint.Parse("127.0.0.9:0"));
+        own.Connect(at);
+        Assert.Equal("127.0.0.9", await AskAsync("web", from: own));
+        Assert.Equal("10.96.5.1", await AskAsync("web"));
     }
 
     [Fact]

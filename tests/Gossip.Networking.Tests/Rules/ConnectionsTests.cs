@@ -27,6 +27,18 @@ public class ConnectionsTests
         Assert.Equal("", Outdated(Plan(PortProtocol.Tcp, [First, Second], First, Second), Plan(PortProtocol.Tcp, [Second], First, Second)));
 
     [Fact]
+    public void Datagrams_to_an_address_for_all_ports_follow_its_pods()
+    {
+        static NetworkPlan Whole(params Ipv4[] behind)
+        {
+            var plan = Plan(PortProtocol.Tcp, behind, First, Second);
+            return plan with { Balancers = [plan.Balancers[0] with { At = [new Frontend(new Ipv4(0x0A60_0505), 0)], KeepsPort = true }] };
+        }
+        Assert.Equal("-D -p udp --orig-dst 10.96.5.5", Outdated(Whole(), Whole(First)));
+        Assert.Equal("-D -p udp --reply-src 100.64.0.2 --orig-dst 10.96.5.5", Outdated(Whole(First), Whole(Second)));
+    }
+
+    [Fact]
     public void Where_a_service_leads_still_is_not_gone_though_it_is_no_pod() =>
         Assert.Equal("", Outdated(Plan(PortProtocol.Tcp, [First]), Plan(PortProtocol.Tcp, [First, Second])));
 

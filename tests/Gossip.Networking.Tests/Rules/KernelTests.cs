@@ -49,6 +49,22 @@ public class KernelTests
     }
 
     [Fact]
+    public async Task Rules_for_all_ports_ranges_and_pods_that_see_their_caller_are_written_and_removed()
+    {
+        Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
+        var usual = RuleSetTests.Plan(3).Balancers[0];
+        var whole = usual with { At = [usual.At[0] with { Port = 0 }], KeepsPort = true };
+        var mixed = usual with { Name = "mixed", ShowsCaller = false, To = usual.To.SetItem(0, usual.To[0] with { SeesCaller = true }) };
+        var range = mixed with { Name = "range", At = [new(null, 7001), new(null, 7002)], KeepsPort = true };
+        var served = RuleSet.Of(new([whole, mixed, range], [], [], []));
+        var unserved = RuleSet.Of(new([whole with { To = [] }, range with { To = [] }], [], [], []));
+        var script = RuleSet.Fixed(served.Ranges) + served.Since(new RuleSet());
+        Assert.True(ReadRules.Match(await ListAsync(script), served));
+        Assert.True(ReadRules.Match(await ListAsync(script + unserved.Since(served)), unserved));
+        Assert.Equal(["unservedaddresses"], unserved.Elements.Keys);
+    }
+
+    [Fact]
     public Task Changes_go_to_one_process_and_none_is_lost_when_it_is_killed() => OnAMachineAsync(async (writer, has) =>
     {
         RuleSet[] steps = [.. Enumerable.Range(0, 4).Select(pods => RuleSet.Of(RuleSetTests.Plan(pods, 3 - pods)))];

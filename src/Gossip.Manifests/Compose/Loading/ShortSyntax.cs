@@ -58,10 +58,12 @@ sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
         if (Scalars.PortRange(parts[^1]) is not var (first, count) || published is not null && outer is null)
             return Fail(port, "is not a port: write \"8080:80\", \"127.0.0.1:8080:80\" or \"53:53/udp\", with numbers up to 65535");
         if (count > 1 && outer is { } range && range.Count != count) return Fail(port, "has ranges of different lengths: make them equal");
-        if (count > ComposeLimits.PortsPerService)
-            return Fail(port, $"has more than {ComposeLimits.PortsPerService} ports: use network_mode: host");
-        return Enumerable.Range(0, count).Select(i => budget.Spend(port.AsMap(
-            ("target", Scalars.Format(first + i)), ("host_ip", address),
+        // A long range stays one entry, whose target is the range.
+        var isWhole = count > ComposeLimits.ShortRange && outer?.First == first && address is null or "0.0.0.0";
+        if (!isWhole && count > ComposeLimits.PortsPerService)
+            return Fail(port, $"has more than {ComposeLimits.PortsPerService} ports: publish them under their own numbers, on all addresses");
+        return Enumerable.Range(0, isWhole ? 1 : count).Select(i => budget.Spend(port.AsMap(
+            ("target", isWhole ? parts[^1] : Scalars.Format(first + i)), ("host_ip", address),
             ("published", count > 1 && outer is { } from ? Scalars.Format(from.First + i) : published),
             ("protocol", halves is [_, { Length: > 0 } protocol] ? protocol.ToLowerInvariant() : null))));
     }

@@ -14,6 +14,13 @@ sealed class Networks(Target target)
     public static IEnumerable<(string, string?)> LabelsOf(Service service) => service["networks"].Fields.Keys
         .Select(key => (LabelOf(service.Project.Root["networks"][key]), (string?)"true"));
 
+    /// <summary>The networks on which the service's name resolves for other projects, and theirs for it.</summary>
+    public static IEnumerable<string> SharedOf(Service service) => service["networks"].Fields.Keys
+        .Where(key => IsShared(service.Project, key)).Select(key => Target.LabelOf(service.Project.Root["networks"][key]["name"].Text ?? ""));
+
+    /// <summary>A network with a name of its own is shared with the projects that use that name.</summary>
+    static bool IsShared(Project project, string key) => project.Root["networks"][key]["name"].Text != $"{project.Name}_{key}";
+
     static string LabelOf(Entry network) => $"network.gossip.dev/{Target.LabelOf(network["name"].Text ?? "")}";
 
     public bool IsInternal(Service service) => service["network_mode"].Text == "none"
@@ -25,14 +32,12 @@ sealed class Networks(Target target)
         {
             if (network["driver"].Text is not (null or "bridge" or "overlay"))
                 diagnostics.Error(network["driver"], "is not supported: remove it, or use network_mode: host for the machine's network");
-            if (network["external"].IsTrue)
-                diagnostics.Warn(network["external"], "joins the projects that name this network: call their services as SERVICE.PROJECT");
             var members = Map(("matchLabels", Map((LabelOf(network), "true"), ("app.kubernetes.io/part-of", target.Application.Name))));
             AddPolicy($"network-{Target.LabelOf(key)}", network, members, Map(("from", List(Peer(key)))));
         }
     }
 
-    /// <summary>Adds the headless Service, through which every port can be reached, and the service's own policy.</summary>
+    /// <summary>Adds the Service through which every port can be reached, and the service's own policy.</summary>
     public void AddName(Service service, IReadOnlyList<PodPort> ports)
     {
         var distinct = ports.DistinctBy(port => (port.Number, port.Protocol));
@@ -40,13 +45,15 @@ sealed class Networks(Target target)
             ("clusterIP", "None"), ("selector", TextMap(service.Labels)), ("publishNotReadyAddresses", true),
             ("ports", List(distinct.Select(port => port.ToServicePort(port.Number))))));
         if (string.Join(',', Aliases(service)) is { Length: > 0 } aliases) root.WithAnnotation(ServiceSpec.AliasesAnnotation, aliases);
+        if (!service.UsesHostNetwork && service.Deploy["endpoint_mode"].Text != "dnsrr")
+            root.WithAnnotation(ServiceSpec.StableAnnotation, "true");
         target.Add(root, service.Entry);
 
         var mode = service["network_mode"];
         if (mode.Text is not (null or "host" or "none" or "bridge" or "default"))
             diagnostics.Error(mode, "is not supported: each service is a pod of its own, so remove it and call the other by name");
-        var open = List(ports.Where(port => port.IsPublic).DistinctBy(port => (port.Number, port.Protocol))
-            .Select(port => Map(("port", port.Number), ("protocol", port.NamedProtocol))));
+        var open = List(ports.Where(port => port.IsPublic).DistinctBy(port => (port.Number, port.Last, port.Protocol))
+            .Select(port => Map(("port", port.Number), ("endPort", port.Last), ("protocol", port.NamedProtocol))));
         if (IsInternal(service))
             AddPolicy($"service-{service.Name}", service.Entry, service.Selector(), null, Egress(service));
         else if (open is not null || mode.Text is "bridge" or "default")
@@ -62,10 +69,9 @@ sealed class Networks(Target target)
         return List(Map(("to", List(service["networks"].Fields.Keys.Select(Peer).Append(dns)))))!;
     }
 
-    /// <summary>A network with a name of its own is shared with the projects that use that name.</summary>
     JsonObject? Peer(string key) => Map(
         ("podSelector", Map(("matchLabels", Map((LabelOf(declared[key]), "true"))))),
-        ("namespaceSelector", declared[key]["name"].Text == $"{target.Project.Name}_{key}" ? null : new JsonObject()));
+        ("namespaceSelector", IsShared(target.Project, key) ? new JsonObject() : null));
 
     /// <param name="egress">Null if calls to others are not restricted.</param>
     void AddPolicy(string name, Entry source, JsonObject? pods, JsonObject? ingress, JsonArray? egress = null)
@@ -86,7 +92,8 @@ sealed class Networks(Target target)
                     select link.AsText(parts[^1]);
         Entry[] names =
         [
-            service.Entry.AsText(service.Key), service["container_name"], service["hostname"],
+            service.Entry.AsText(service.Key), service["container_name"].Or(service.Entry.AsText($"{target.Project.Name}-{service.Key}-1")),
+            service["hostname"],
             .. service["networks"].Fields.Values.SelectMany(network => network["aliases"].Items), .. links,
         ];
         var others = target.Services.Where(other => other.Key != service.Key).Select(other => other.Name).ToHashSet(StringComparer.Ordinal);

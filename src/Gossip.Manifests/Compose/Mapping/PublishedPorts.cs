@@ -11,6 +11,9 @@ namespace Gossip.Formats.Compose.Mapping;
 /// <param name="IsPublic">It may be called from anywhere, whatever networks the service is on.</param>
 sealed record PodPort(int Number, string Protocol, bool IsPublic = false, int? HostPort = null, string? HostIp = null)
 {
+    /// <summary>The end of the range that starts here; null for a single port.</summary>
+    public int? Last { get; init; }
+
     public string? NamedProtocol => Protocol == "tcp" ? null : Protocol.ToUpperInvariant();
 
     public JsonObject? ToContainerPort() =>
@@ -26,11 +29,13 @@ sealed class PublishedPorts(Target target)
     /// <summary>No LoadBalancer gets these.</summary>
     static readonly int[] Reserved = [22, 4789, 7373, 51820];
 
-    readonly Dictionary<int, Service> owners = [];
+    readonly Dictionary<(int Port, string Protocol), Service> owners = [];
     readonly Diagnostics diagnostics = target.Diagnostics;
 
     /// <summary>The Service that a port is in.</summary>
     sealed record Front(string Suffix, string? Type, string? Address = null);
+
+    static readonly Front Balanced = new("published", "LoadBalancer"), NodePort = new("nodeport", "NodePort");
 
     /// <returns>The container's ports.</returns>
     public IReadOnlyList<PodPort> Publish(Service service, bool isInternal)
@@ -46,27 +51,73 @@ sealed class PublishedPorts(Target target)
         if (written.Count > ComposeLimits.PortsPerService)
             diagnostics.Error(service["ports"], $"has more than {ComposeLimits.PortsPerService} ports: use network_mode: host");
         List<(Front Front, JsonObject Port)> fronts = [];
-        List<PodPort> ports =
-            [.. written.Take(ComposeLimits.PortsPerService).Select(port => Open(port, service, fronts)).OfType<PodPort>()];
+        List<PodPort> ports = [];
+        foreach (var entry in written.Take(ComposeLimits.PortsPerService))
+            if (Scalars.PortRange(entry["target"].Text ?? "") is { First: > 0, Count: > 1 } range)
+                ports.AddRange(OpenRange(entry, range.First, range.First + range.Count - 1, service, fronts));
+            else if (Open(entry, service, fronts) is { } port) ports.Add(port);
         foreach (var front in fronts.GroupBy(each => each.Front, each => each.Port))
         {
             var spec = Map(
                 ("type", front.Key.Type), ("externalIPs", List(front.Key.Address)), ("selector", TextMap(service.Labels)),
                 ("ports", List(front.DistinctBy(port => port["name"]!.ToString()))));
-            target.Add(ObjectMeta.New("v1", "Service", $"{service.Name}-{front.Key.Suffix}").Set("spec", spec), service["ports"]);
+            var root = ObjectMeta.New("v1", "Service", $"{service.Name}-{front.Key.Suffix}").Set("spec", spec)
+                .WithAnnotation(ServiceSpec.PublishedAnnotation, "true");
+            var ranges = ports.Where(port => port.Last is not null).Select(port => $"{port.Number}-{port.Last}/{port.Protocol}");
+            if (front.Key == Balanced && ranges.Any()) root.WithAnnotation(ServiceSpec.PortRangesAnnotation, string.Join(',', ranges));
+            target.Add(root, service["ports"]);
         }
         var exposed = Exposed(service).ExceptBy(ports.Select(port => (port.Number, port.Protocol)), port => (port.Number, port.Protocol));
         return [.. ports.Distinct().Concat(exposed).Take(ComposeLimits.PortsPerService)];
+    }
+
+    /// <summary>Opens the parts of a long range between the ports that no LoadBalancer gets.</summary>
+    IEnumerable<PodPort> OpenRange(Entry entry, int first, int last, Service service, List<(Front, JsonObject)> fronts)
+    {
+        var protocol = entry["protocol"].Text!;
+        if (Scalars.PortRange(entry["published"].Text ?? "")?.First != first || entry["mode"].Text == "host"
+            || entry["host_ip"].Text is not (null or "0.0.0.0") || protocol == "sctp")
+        {
+            Fail(entry, "has a range as its target: write it as \"10000-20000:10000-20000/udp\"");
+            yield break;
+        }
+        var all = Enumerable.Range(first, last - first + 1).ToArray();
+        var free = Array.FindAll(all, port => !Reserved.Contains(port) && !LoadBalancers.IsNodePort(port));
+        if (!free.All(port => TryOwn(entry, port, service))) yield break;
+        // Node ports have no ranges, and are listed one by one.
+        var nodePorts = Array.FindAll(all, LoadBalancers.IsNodePort) is { Length: <= ComposeLimits.PortsPerService } few ? few : [];
+        foreach (var port in nodePorts.Select(number => new PodPort(number, protocol, IsPublic: true)))
+        {
+            fronts.Add((NodePort, port.ToServicePort(port.Number).Set("nodePort", port.Number)));
+            yield return port;
+        }
+        if (all.Except(free).Except(nodePorts).ToArray() is [var lowest, ..] left)
+            diagnostics.Warn(entry, $"leaves out {left.Length} of its ports, from {lowest}, which the nodes need: choose another range");
+        foreach (var part in free.Index().GroupBy(each => each.Item - each.Index, each => each.Item))
+        {
+            var port = new PodPort(part.First(), protocol, IsPublic: true) { Last = part.Count() > 1 ? part.Last() : null };
+            fronts.Add((Balanced, port.ToServicePort(port.Number)));
+            yield return port;
+        }
+    }
+
+    bool TryOwn(Entry entry, int port, Service service)
+    {
+        var key = (port, entry["protocol"].Text!);
+        if (owners.TryAdd(key, service) || owners[key].Key == service.Key) return true;
+        Fail(entry, $"publishes port {port}, and so does the service '{owners[key].Key}': change one");
+        return false;
     }
 
     PodPort? Open(Entry entry, Service service, List<(Front, JsonObject)> fronts)
     {
         var range = entry["published"].Text is { Length: > 0 } text ? Scalars.PortRange(text) : (0, 1);
         var address = IPAddress.Any;
-        if (entry["target"].Number is not (>= 1 and <= ushort.MaxValue) || range is null) return Fail(entry, "needs ports from 1 to 65535");
+        if (Scalars.PortRange(entry["target"].Text ?? "") is not { First: > 0 } inner || range is null)
+            return Fail(entry, "needs ports from 1 to 65535");
         if (entry["host_ip"].Text is { Length: > 0 } ip && !IPAddress.TryParse(ip, out address))
             return Fail(entry["host_ip"], $"has '{ip}' where an IP address belongs");
-        var (port, published) = (new PodPort((int)entry["target"].Number!, entry["protocol"].Text!, IsPublic: true), range.Value.First);
+        var (port, published) = (new PodPort(inner.First, entry["protocol"].Text!, IsPublic: true), range.Value.First);
         var isAnywhere = address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
         var isLocal = IPAddress.IsLoopback(address);
         if (entry["mode"].Text == "host" || isLocal || Reserved.Contains(published)
@@ -79,12 +130,11 @@ sealed class PublishedPorts(Target target)
             var hostPort = published == 0 ? port.Number : published;
             return port with { IsPublic = !isLocal, HostPort = hostPort, HostIp = isAnywhere ? null : $"{address}" };
         }
-        if (isAnywhere && published != 0 && !owners.TryAdd(published, service) && owners[published].Key != service.Key)
-            return Fail(entry, $"publishes port {published}, and so does the service '{owners[published].Key}': change one");
-        var isNodePort = (uint)(published - AddressPlan.FirstNodePort) < AddressPlan.NodePorts;
+        if (isAnywhere && published != 0 && !TryOwn(entry, published, service)) return null;
+        var isNodePort = LoadBalancers.IsNodePort(published);
         var front = !isAnywhere ? new Front($"at-{ObjectMeta.HashOf($"{address}")[..6]}", null, $"{address}")
-            : published == 0 || isNodePort ? new Front("nodeport", "NodePort")
-            : new Front("published", "LoadBalancer");
+            : published == 0 || isNodePort ? NodePort
+            : Balanced;
         fronts.Add((front, port.ToServicePort(published == 0 ? port.Number : published)
             .Set("nodePort", isAnywhere && isNodePort ? published : null).Set("appProtocol", entry["app_protocol"].Text)));
         return port;

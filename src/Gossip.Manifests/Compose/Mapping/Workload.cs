@@ -95,7 +95,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         [
             // Other nodes' rules and DNS must know the pod's address before its first connection.
             (AnnotationReader.StartDelay, service.UsesHostNetwork ? null : "1s"),
-            .. annotations, .. Dependencies(),
+            .. annotations, .. Dependencies(), .. new NameResolution(service, diagnostics).Annotations(),
             (AnnotationReader.Handover, mounts.HoldsData ? "stop-first" : null),
             (AnnotationReader.PidsLimit, pids is null ? null : Scalars.Format(pids > 0 ? pids.Value : AnnotationReader.PidsMax)),
             (AnnotationReader.FillVolumes, Joined(mounts.Filled)),

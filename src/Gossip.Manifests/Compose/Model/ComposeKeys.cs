@@ -132,16 +132,16 @@ static class ComposeKeys
 
     static ComposeKey[] Network() =>
     [
-        .. Yes("services", "See [ports](#ports)", ("ports", Sections), ("ports.target", Count), ("ports.published", Text),
+        .. Yes("services", "See [ports](#ports)", ("ports", Sections), ("ports.target", Text), ("ports.published", Text),
             ("ports.host_ip", Text), ("ports.protocol=tcp|udp|sctp", Text), ("ports.mode=ingress|host", Text),
             ("ports.app_protocol", Text), ("expose", Texts)),
         .. Warn("services", "a port is named by its protocol and number", ("ports.name", Text)),
         .. Yes("services", "See [names and networks](#names-and-networks)", ("networks", Named), ("networks.aliases", Texts),
-            ("container_name", Text), ("hostname", Text), ("links", Texts)),
+            ("container_name", Text), ("hostname", Text), ("domainname", Text), ("links", Texts),
+            ("deploy.endpoint_mode=vip|dnsrr", Text)),
         .. Yes("services", "`host`, `none` or `bridge`", ("network_mode", Text)),
-        .. Yes("services", "The pod's hosts file and resolver", ("extra_hosts", Texts), ("dns_search", Texts), ("dns_opt", Texts)),
-        .. Warn("services", "the cluster resolves names, and forwards others to the node's resolvers", ("dns", Texts),
-            ("domainname", Text)),
+        .. Yes("services", "The pod's hosts file and resolver", ("extra_hosts", Texts), ("dns", Texts), ("dns_search", Texts),
+            ("dns_opt", Texts)),
         .. Warn("services", "call a service of another project as SERVICE.PROJECT", ("external_links", Texts)),
         .. Warn("services", "a pod has one interface, with an address from its node, so call services by name", ("mac_address", Text),
             ("networks.ipv4_address", Text), ("networks.ipv6_address", Text), ("networks.link_local_ips", Texts),
@@ -199,7 +199,6 @@ static class ComposeKeys
             ("restart_policy.window", Duration)),
         .. Warn("services.deploy", "an update fails after ten minutes without progress, and rolls back at the same pace",
             ("update_config.monitor", Duration), ("update_config.max_failure_ratio", Number), ("rollback_config", Opaque)),
-        .. Warn("services.deploy", "a name always resolves to the pods' addresses", ("endpoint_mode", Text)),
     ];
 
     static IEnumerable<ComposeKey> Yes(string parent, string note, params (string, Shape)[] keys) =>

@@ -13,6 +13,9 @@ static class ComposeLimits
 {
     public const int Services = 256, Files = 128, PortsPerService = 256;
 
+    /// <summary>A longer range of published ports counts as one port.</summary>
+    public const int ShortRange = 32;
+
     /// <summary>Of <c>extends</c>, of variables in defaults, and of directories in a bind mount.</summary>
     public const int Depth = 32;
 

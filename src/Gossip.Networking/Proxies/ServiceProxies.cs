@@ -1,0 +1,54 @@
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+
+namespace Gossip.Networking.Proxies;
+
+/// <summary>The ports at which the node itself listens for Services. One owner calls it.</summary>
+/// <param name="relay">Leads to pods that are on another machine's loopback.</param>
+sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
+{
+    readonly Dictionary<(PortProtocol Protocol, IPEndPoint At), IServiceProxy> proxies = [];
+    readonly CancellationTokenSource end = new();
+    HashSet<(PortProtocol, IPEndPoint)> failed = [];
+
+    public int Count => proxies.Count;
+
+    /// <summary>Listens at these places and no others. A port that another program has is reported once, and tried again.</summary>
+    public void Serve(IEnumerable<(Balancer Balancer, IPEndPoint At)> places)
+    {
+        var left = proxies.Keys.ToHashSet();
+        var reported = failed;
+        failed = [];
+        // Where nobody listens, callers are refused.
+        foreach (var (balancer, at) in places.Where(place => !place.Balancer.To.IsEmpty && place.Balancer.Protocol != PortProtocol.Sctp))
+        {
+            var key = (balancer.Protocol, at);
+            left.Remove(key);
+            try
+            {
+                if (!proxies.TryGetValue(key, out var proxy)) proxies[key] = proxy = Open(balancer.Protocol, at);
+                proxy.Use(balancer);
+            }
+            catch (SocketException taken)
+            {
+                if (failed.Add(key) && !reported.Contains(key))
+                    note(new NodeNote(NoteLevel.Warning, "ServiceNotOpened", balancer.Name, $"{at}: {taken.Message}"));
+            }
+        }
+        foreach (var gone in left)
+            if (proxies.Remove(gone, out var proxy)) proxy.Dispose();
+    }
+
+    IServiceProxy Open(PortProtocol protocol, IPEndPoint at) =>
+        protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay, end.Token);
+
+    /// <summary>Also ends the open connections.</summary>
+    public void Dispose()
+    {
+        end.Cancel();
+        Serve([]);
+    }
+}
