@@ -77,7 +77,8 @@ public class PublishedPortTests
     {
         Assert.Equal(["192.0.2.53", "192.0.2.53"], Plan.DockerPeers.Select(peer => peer.Servers));
         cluster.Create(
-            new ObjectName("NetworkPolicy", "default", "closed"), Field("spec.podSelector", "{}"), Field("spec.policyTypes", """["Egress"]"""));
+            new ObjectName("NetworkPolicy", "default", "closed"), Field("spec.podSelector", "{}"),
+            Field("spec.policyTypes", """["Egress"]"""));
         Assert.Equal("", Plan.DockerPeers[0].Servers);
     }
 }

@@ -32,7 +32,8 @@ public sealed class ComposeNetworkTests
         await using var docker = new DockerEngine(link.Machines[1].Enter);
         await using var podman = new PodmanEngine(link.Machines[2].Enter) { IsCurrent = true };
         await Task.WhenAll(docker.StartAsync(), podman.StartAsync());
-        string[][] runtimes = [["--docker", "none"], ["--docker", $"{docker.Endpoint}"], ["--docker", "none", "--podman", $"{podman.Endpoint}"]];
+        string[][] runtimes =
+            [["--docker", "none"], ["--docker", $"{docker.Endpoint}"], ["--docker", "none", "--podman", $"{podman.Endpoint}"]];
         await using var cluster = await MachineCluster.StartAsync(link, node => runtimes[node]);
         var (image, file) = (Path.Combine(cluster.Folder, "box.tar"), Path.Combine(cluster.Folder, "compose.yaml"));
         await BoxImage.WriteAsync(image, "gossip.internal/box:1");

@@ -61,7 +61,7 @@ sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
         // A long range stays one entry, whose target is the range.
         var isWhole = count > ComposeLimits.ShortRange && outer?.First == first && address is null or "0.0.0.0";
         if (!isWhole && count > ComposeLimits.PortsPerService)
-            return Fail(port, $"has more than {ComposeLimits.PortsPerService} ports: publish them under their own numbers, on all addresses");
+            return Fail(port, $"has more than {ComposeLimits.PortsPerService} ports: give them the same numbers outside, and no address");
         return Enumerable.Range(0, isWhole ? 1 : count).Select(i => budget.Spend(port.AsMap(
             ("target", isWhole ? parts[^1] : Scalars.Format(first + i)), ("host_ip", address),
             ("published", count > 1 && outer is { } from ? Scalars.Format(from.First + i) : published),

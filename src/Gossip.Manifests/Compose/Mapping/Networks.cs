@@ -16,7 +16,8 @@ sealed class Networks(Target target)
 
     /// <summary>The networks on which the service's name resolves for other projects, and theirs for it.</summary>
     public static IEnumerable<string> SharedOf(Service service) => service["networks"].Fields.Keys
-        .Where(key => IsShared(service.Project, key)).Select(key => Target.LabelOf(service.Project.Root["networks"][key]["name"].Text ?? ""));
+        .Where(key => IsShared(service.Project, key))
+        .Select(key => Target.LabelOf(service.Project.Root["networks"][key]["name"].Text ?? ""));
 
     /// <summary>A network with a name of its own is shared with the projects that use that name.</summary>
     static bool IsShared(Project project, string key) => project.Root["networks"][key]["name"].Text != $"{project.Name}_{key}";
