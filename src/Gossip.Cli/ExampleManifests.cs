@@ -1,4 +1,5 @@
 using Gossip.Cli.Client;
+using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli;
@@ -6,11 +7,12 @@ namespace Gossip.Cli;
 /// <summary>The manifests of <c>examples/manifests</c>, carried inside the program so that the demo needs no checkout.</summary>
 static class ExampleManifests
 {
-    public static ManifestPlan Plan(string file)
+    public static CheckedFiles Read(string file)
     {
         using var stream = typeof(ExampleManifests).Assembly.GetManifestResourceStream($"examples/{file}")
             ?? throw new CliFailure($"this build does not include examples/manifests/{file}");
         using var reader = new StreamReader(stream);
-        return ManifestPlan.Of(ManifestReader.Read(file, reader.ReadToEnd()), ManifestValidator.DefaultNamespace);
+        var conversion = Conversion.Of(ManifestReader.Read(file, reader.ReadToEnd()));
+        return new CheckedFiles(conversion, ManifestValidator.DefaultNamespace).ThrowIfInvalid();
     }
 }

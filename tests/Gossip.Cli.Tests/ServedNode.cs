@@ -38,7 +38,7 @@ sealed class ServedNode : IAsyncDisposable
         configure?.Invoke(options);
         var node = new GossipNode(Options.Create(options));
         await node.StartAsync(default);
-        var api = new KubernetesApi(node.AskAsync, changes: node.ChangesSinceAsync)
+        var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync)
         {
             Modules = [new RegistryApi(() => node, TimeProvider.System)],
         };

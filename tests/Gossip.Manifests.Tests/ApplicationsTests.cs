@@ -85,7 +85,7 @@ public sealed class ApplicationsTests : IAsyncLifetime
         Assert.Equal(expected, Lines(await RunAsync(1, apps => apps.PlanAsync(changed))));
         Assert.Contains("settings", await NamesAsync());
         Assert.Equal(expected, Lines(await RunAsync(1, apps => apps.ApplyAsync(changed))));
-        Assert.Equal(["data", "gossip.kubernetes.shop", "migrate", "web"], await NamesAsync());
+        Assert.Equal(["data", "gossip.kubernetes.shop", "gossip.previous.kubernetes.shop", "migrate", "web"], await NamesAsync());
 
         await RunAsync(2, apps => apps.DeleteAsync(changed, volumes: true));
         Assert.Empty(await NamesAsync());

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Formats;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Kubernetes.Plans;
 
 namespace Gossip.Formats.Tests;
 
@@ -11,11 +10,10 @@ sealed class Converted
 {
     Converted(Conversion conversion)
     {
-        var set = new ManifestSet([.. conversion.Objects], [.. conversion.Diagnostics.Errors], [.. conversion.Diagnostics.Warnings]);
-        var plan = Planner.Plan(set, view: null);
+        var set = ManifestValidator.Check(conversion.ToSet());
         Conversion = conversion;
-        Errors = [.. plan.Faults.Select(fault => fault.ToString())];
-        Warnings = [.. plan.Warnings.Select(warning => warning.ToString())];
+        Errors = [.. set.Faults.Select(fault => fault.ToString())];
+        Warnings = [.. set.Warnings.Select(warning => warning.ToString())];
     }
 
     public Conversion Conversion { get; }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
@@ -8,13 +9,16 @@ using Gossip.Kubernetes.Kinds;
 namespace Gossip.Cli.Client;
 
 /// <summary>The cluster's objects, through a node's API and with the user's rights.</summary>
-sealed class ApiObjectStore(NodeClient node) : IObjectStore
+/// <param name="collections">The paths of objects whose kinds only the cluster knows.</param>
+sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, string>? collections = null) : IObjectStore
 {
     public TimeProvider Time => TimeProvider.System;
 
+    public JsonObject Normalize(JsonObject document) => ServedKinds.Of(document)?.AsSpelled(document) ?? document;
+
     public async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {
-        if (ServedKinds.Of(name.Kind) is null) return null;
+        if (ServedKinds.Of(name.Kind) is null && collections?.ContainsKey(name) != true) return null;
         var (code, body) = await node.TryAsync(HttpMethod.Get, PathOf(name), null, Expected(name), cancel);
         return code switch
         {
@@ -41,31 +45,50 @@ sealed class ApiObjectStore(NodeClient node) : IObjectStore
     public Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         TryAsync(HttpMethod.Post, CollectionOf(name, document.TextOrNone("apiVersion")), document, [HttpStatusCode.Conflict], cancel);
 
-    /// <summary>A version that the user wrote is a precondition, so its conflict is an error. Only our own is retried.</summary>
     public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) => TryAsync(
         HttpMethod.Put, PathOf(name, document.TextOrNone("apiVersion")), document,
-        document.Annotation(ObjectMeta.Generate).Length > 0
-            ? [HttpStatusCode.NotFound, HttpStatusCode.Conflict]
-            : [HttpStatusCode.NotFound],
-        cancel);
+        [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancel);
+
+    /// <summary>Other rejections, as by a quota, may be lifted by an earlier object of the same apply.</summary>
+    public async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    {
+        try
+        {
+            await node.PutAsync($"{PathOf(name, document.TextOrNone("apiVersion"))}?dryRun=All", document, cancel);
+            return null;
+        }
+        catch (CliFailure rejected) when (rejected.Status is not null)
+        {
+            return rejected.Status == HttpStatusCode.UnprocessableEntity ? rejected.Message : null;
+        }
+    }
 
     public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>
         TryAsync(HttpMethod.Delete, PathOf(name), null, [HttpStatusCode.NotFound], cancel);
 
-    public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel)
+    public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) => Readiness.Read(
+        await node.FindAsync($"gossip/v1/ready/{name.Namespace}/{name.Kind}/{name.Name}", cancel)
+        ?? throw new CliFailure($"the node at {node.Server} is too old to report readiness: upgrade it, or choose another with --server"));
+
+    public async Task<string> LogAsync(string @namespace, string pod, string container, LogQuery query, CancellationToken cancel)
     {
-        var state = await node.FindAsync($"gossip/v1/ready/{name.Namespace}/{name.Kind}/{name.Name}", cancel)
-            ?? throw new CliFailure(
-                $"the node at {node.Server} is too old to report readiness: upgrade it, or choose another with --server");
-        return new Readiness(
-            Enum.TryParse<ReadyState>(state.Text("state"), out var known) ? known : ReadyState.Waiting, state.Text("message"));
+        var path = $"{PathOf(new("Pod", @namespace, pod))}/log?container={Uri.EscapeDataString(container)}&tailLines={query.Tail}";
+        try
+        {
+            using var reader = new StreamReader(await node.StreamAsync(query.Previous ? $"{path}&previous=true" : path, cancel));
+            return await reader.ReadToEndAsync(cancel);
+        }
+        catch (Exception unread) when (unread is CliFailure or IOException or HttpRequestException)
+        {
+            return "";
+        }
     }
 
     async Task<bool> TryAsync(HttpMethod method, string path, JsonNode? body, HttpStatusCode[] expected, CancellationToken cancel) =>
         (await node.TryAsync(method, path, body, expected, cancel)).Body is not null;
 
-    static string CollectionOf(ObjectName name, string apiVersion) =>
-        (ServedKinds.Find(apiVersion, name.Kind) ?? ServedKinds.Of(name.Kind)!).CollectionPath(Uri.EscapeDataString(name.Namespace));
+    string CollectionOf(ObjectName name, string apiVersion) => collections?.GetValueOrDefault(name)
+        ?? (ServedKinds.Find(apiVersion, name.Kind) ?? ServedKinds.Of(name.Kind)!).CollectionPath(Uri.EscapeDataString(name.Namespace));
 
-    static string PathOf(ObjectName name, string apiVersion = "") => $"{CollectionOf(name, apiVersion)}/{Uri.EscapeDataString(name.Name)}";
+    string PathOf(ObjectName name, string apiVersion = "") => $"{CollectionOf(name, apiVersion)}/{Uri.EscapeDataString(name.Name)}";
 }

@@ -14,8 +14,7 @@ static class ChangePrinter
         List<ObjectChange> done = [];
         try
         {
-            var applier = new Applier(store, name => Output.Note($"waiting until the old {name} is deleted"));
-            await applier.PerformAsync(plan, change =>
+            await new Applier(store, Output.Note).PerformAsync(plan, change =>
             {
                 done.Add(change);
                 if (!json) Output.Line(change.ToString());

@@ -11,61 +11,60 @@ namespace Gossip.Cli.Client;
 sealed class CheckedFiles(Conversion conversion, string defaultNamespace)
 {
     /// <summary>What the files alone tell. Only here do errors have a file and a line.</summary>
-    public ApplyPlan Offline { get; } = Planner.Plan(
-        new ManifestSet([.. conversion.Objects], [.. conversion.Diagnostics.Errors], [.. conversion.Diagnostics.Warnings]),
-        view: null, defaultNamespace);
+    public ManifestSet Offline { get; } = ManifestValidator.Check(conversion.ToSet(), defaultNamespace);
+
+    public static CliFailure Invalid(IEnumerable<string> faults) => new("the manifests are invalid, so nothing was changed:", 2, faults);
+
+    public static CliFailure Conflicts(IEnumerable<ManifestFault> faults) =>
+        new("the objects conflict with the cluster, so nothing was changed:", 1, faults.Select(fault => fault.ToString()));
 
     /// <exception cref="CliFailure">With every error, a line each.</exception>
-    public CheckedFiles ThrowIfInvalid() =>
-        Offline.IsSound ? this : throw ManifestPlan.Refusal(Offline.Faults.Select(fault => fault.ToString()));
+    public CheckedFiles ThrowIfInvalid() => Offline.IsSound ? this : throw Invalid(Offline.Faults.Select(fault => fault.ToString()));
 
     public void PrintWarnings()
     {
         foreach (var warning in Offline.Warnings) Output.Note($"warning: {warning}");
     }
 
-    /// <exception cref="CliFailure">An object belongs to someone else.</exception>
+    /// <exception cref="CliFailure">An object belongs to someone else, lacks its namespace, or cannot be changed in this way.</exception>
     public async Task<ChangePlan> PlanChangesAsync(IObjectStore store, CancellationToken cancel)
     {
-        var changes = await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, cancel);
-        return conversion.Diagnostics.Errors is { Count: > 0 } errors
-            ? throw new CliFailure("some names are taken, so nothing was changed:", 1, errors.Select(error => error.ToString()))
-            : changes;
+        var changes = await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, restartsEnded: true, cancel);
+        return conversion.Diagnostics.Errors is { Count: > 0 } errors ? throw Conflicts(errors) : changes;
     }
 
-    /// <summary>The plan as a node sees it, with the steps that follow from the inventories.</summary>
+    /// <summary>The report of the plan without a cluster.</summary>
+    public JsonObject ReportOffline() => PlanReport.Of(conversion.ToSet(), view: null, defaultNamespace);
+
+    /// <summary>The report of the plan. The node adds which fields change, and what would become of the pods.</summary>
     /// <param name="place">Whether the node also says where the pods would run.</param>
-    public async Task<JsonObject> AskForPlanAsync(NodeClient node, bool place, CancellationToken cancel)
+    public async Task<JsonObject> ReportAsync(NodeClient node, bool place, CancellationToken cancel)
     {
-        var changes = conversion.Applications.Any(each => each.IsTracked) ? await PlanChangesAsync(new ApiObjectStore(node), cancel) : null;
-        // The node would reject a changed Job, because it does not know that the old one is deleted first.
-        var documents = changes?.Writes.Where(write => write.Action != ObjectAction.Recreated)
-                .Select(write => ObjectUpdate.Decide(write.Wanted!, write.Present).Document)
-            ?? conversion.Objects.Select(manifest => manifest.Root.DeepClone());
-        var plan = (await node.PostAsync($"gossip/v1/plan?{(place ? "place=true&" : "")}namespace={Uri.EscapeDataString(defaultNamespace)}",
-            new JsonObject { ["apiVersion"] = "v1", ["kind"] = "List", ["items"] = new JsonArray([.. documents]) }, cancel)).Fields();
-        if (changes is null) return plan;
-        plan["warnings"] = Offline.ToJson()["warnings"]!.DeepClone();
-        var more = changes.Writes.Where(write => write.Action == ObjectAction.Recreated).Concat(changes.Removals)
-            .Select(change => new ObjectChange(change.Name, change.Action));
-        foreach (var change in more.Concat(changes.Components))
-            plan.Items("steps").Add((JsonNode)new JsonObject
-            {
-                ["action"] = change.Action switch
-                {
-                    ObjectAction.Created => "create",
-                    ObjectAction.Replaced => "replace",
-                    ObjectAction.Unchanged => "unchanged",
-                    ObjectAction.Recreated => "recreate",
-                    ObjectAction.Deleted => "delete",
-                    _ => "keep",
-                },
-                ["kind"] = change.Kind,
-                ["namespace"] = change.Namespace,
-                ["name"] = change.Name,
-                ["changes"] = new JsonArray(),
-                ["outlook"] = new JsonArray(),
-            });
-        return plan;
+        // Without inventories the node's plan is the whole plan, and needs no right to read the objects.
+        if (!conversion.Applications.Any(each => each.IsTracked))
+            return await AskNodeAsync(node, conversion.Objects.Select(manifest => manifest.Root.DeepClone()), place, cancel);
+        var store = new ApiObjectStore(node);
+        var plan = await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, restartsEnded: true, cancel);
+        // The node reports the other errors itself.
+        if (conversion.Diagnostics.Errors.Any(error => error.Reason == FaultReason.Duplicate))
+            throw Conflicts(conversion.Diagnostics.Errors);
+        // A node of release 0.2.0 would reject a changed Job, because it does not know that the old one is deleted first.
+        var documents = plan.Writes.Where(write => write.Action != ObjectAction.Recreated)
+            .Select(write => ObjectUpdate.Decide(write, store.Normalize).Document);
+        var report = await AskNodeAsync(node, documents, place, cancel);
+        var details = report.Items("steps")
+            .ToLookup(step => (step.TextOrNone("kind"), step.TextOrNone("namespace"), step.TextOrNone("name")));
+        report["warnings"] = PlanReport.Lines(Offline.Warnings);
+        report["steps"] = new JsonArray([.. plan.Changes.Select(change =>
+        {
+            var detail = details[(change.Kind, change.Namespace, change.Name)].ToArray();
+            var fields = change.Action == ObjectAction.Replaced ? detail.SelectMany(step => step.Texts("changes")) : [];
+            return PlanReport.Step(change, fields, detail.SelectMany(step => step.Texts("outlook")));
+        })]);
+        return report;
     }
+
+    async Task<JsonObject> AskNodeAsync(NodeClient node, IEnumerable<JsonNode> documents, bool place, CancellationToken cancel) =>
+        (await node.PostAsync($"gossip/v1/plan?{(place ? "place=true&" : "")}namespace={Uri.EscapeDataString(defaultNamespace)}",
+            new JsonObject { ["apiVersion"] = "v1", ["kind"] = "List", ["items"] = new JsonArray([.. documents]) }, cancel)).Fields();
 }

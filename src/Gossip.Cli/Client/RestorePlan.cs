@@ -1,7 +1,11 @@
+using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Formats.Applying;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Node;
 
 namespace Gossip.Cli.Client;
 
@@ -23,6 +27,14 @@ sealed class RestorePlan
         public string Collection => $"{Root}/{(Namespace.Length > 0 ? $"namespaces/{Uri.EscapeDataString(Namespace)}/" : "")}{Plural}";
         public string Key => $"{Namespace}/{Item.Name}";
         public string Path => $"{Collection}/{Uri.EscapeDataString(Item.Name)}";
+
+        /// <summary>With its group, because a custom kind may be named like another.</summary>
+        public ObjectName Name => new($"{Item.Kind}.{Item.ApiVersion}", Namespace, Item.Name);
+
+        /// <summary>As the dry run found it.</summary>
+        public JsonObject? Present { get; set; }
+
+        public PlannedChange Change => PlannedChange.Verbatim(Name, Item.Document, Present);
     }
 
     readonly NodeClient node;
@@ -56,17 +68,21 @@ sealed class RestorePlan
     /// <exception cref="CliFailure">A write failed. The message says how far the restore got.</exception>
     public async Task PerformAsync(Action<string> report, CancellationToken cancel)
     {
-        foreach (var (done, step) in steps.Index())
-            try
-            {
-                report($"{step.Item} {await Applying.WriteAsync(node, step.Collection, step.Item.Name, step.Item.Document, cancel)}");
-            }
-            catch (CliFailure failed)
-            {
-                throw new CliFailure(
-                    $"restored {done} of {Count} objects, then {step.Item} failed: {failed.Message}", 1,
-                    "It is safe to run the restore again.");
-            }
+        var plan = new ChangePlan();
+        plan.Writes.AddRange(steps.Select(step => step.Change));
+        var applier = new Applier(new ApiObjectStore(node, steps.ToDictionary(step => step.Name, step => step.Collection)));
+        var done = 0;
+        try
+        {
+            await applier.PerformAsync(
+                plan, change => report($"{steps[done++].Item} {change.Action.ToString().ToLowerInvariant()}"), cancel);
+        }
+        catch (Exception failed) when (failed is CliFailure or GossipRefusedException)
+        {
+            throw new CliFailure(
+                $"restored {done} of {Count} objects, then {steps[done].Item} failed: {failed.Message}", 1,
+                "It is safe to run the restore again.");
+        }
     }
 
     async Task AddAsync(BackupItem item, CancellationToken cancel)
@@ -134,16 +150,18 @@ sealed class RestorePlan
             if (!paths.Contains(itsNamespace)) Reject(item, $"its namespace {step.Namespace} is neither in the backup nor in the cluster");
             return;
         }
+        step.Present = await node.FindAsync(step.Path, cancel) as JsonObject;
         if (definedHere.Exists(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind)) return;
         try
         {
-            if (await node.FindAsync(step.Path, cancel) is null)
-                await node.PostAsync($"{step.Collection}?dryRun=All", item.Document, cancel);
-            else await node.PutAsync($"{step.Path}?dryRun=All", item.Document, cancel);
+            var document = ObjectUpdate.Decide(step.Change, NormalForms.Of).Document;
+            if (step.Present is null) await node.PostAsync($"{step.Collection}?dryRun=All", document, cancel);
+            else await node.PutAsync($"{step.Path}?dryRun=All", document, cancel);
         }
         catch (CliFailure rejected)
         {
-            Reject(item, rejected.Message);
+            // A conflict only says that somebody wrote the object after it was read.
+            if (rejected.Status != HttpStatusCode.Conflict || step.Present is null) Reject(item, rejected.Message);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Gossip.Cli.Display;
 using Gossip.Core.Primitives;
 using Gossip.Formats;
@@ -9,12 +10,17 @@ namespace Gossip.Cli.Client;
 /// <summary>Waits for workloads. A terminal gets a live table, anything else a line on standard error for each change.</summary>
 static class WaitPrinter
 {
+    public static Option<bool> WaitOption() => new("--wait") { Description = "Wait until every workload is ready, or say why one is not" };
+
+    public static Option<string> TimeoutOption() =>
+        new("--timeout") { Description = "How long --wait waits, such as 90s or 10m", DefaultValueFactory = _ => "5m" };
+
     /// <exception cref="CliFailure">Says what is not ready, and why.</exception>
     public static async Task WaitAsync(
         IObjectStore store, IReadOnlyList<Application> applications, TimeSpan timeout, bool json, CancellationToken cancel)
     {
         var known = new SortedDictionary<ObjectName, Readiness>();
-        var open = json || !Screen.IsLive
+        var outcome = json || !Screen.IsLive
             ? await ReadinessWait.RunAsync(store, applications, timeout, (name, now) => Output.Note($"{name}: {now.Message}"), cancel)
             : await new LiveDisplay(Screen.Console, Table(known).Draw()).StartAsync(live =>
                 ReadinessWait.RunAsync(store, applications, timeout, (name, now) =>
@@ -22,13 +28,9 @@ static class WaitPrinter
                     known[name] = now;
                     live.UpdateTarget(Table(known).Draw());
                 }, cancel));
-        if (open.Count == 0) return;
-        var outcome = open.Any(each => each.Readiness.State == ReadyState.Failed)
-            ? "the application has failed"
-            : $"not ready after {timeout.TotalSeconds:0} s";
-        throw new CliFailure(
-            $"{outcome}. 'gossip why POD' and 'gossip logs POD' say more:", 1,
-            open.Select(each => $"{each.Name}: {each.Readiness.Message}"));
+        if (outcome.Lines.Count == 0) return;
+        var summary = outcome.HasFailed ? "the application has failed" : $"not ready after {timeout.TotalSeconds:0} s";
+        throw new CliFailure($"{summary}. 'gossip why POD' and 'gossip logs POD' say more:", 1, outcome.Lines);
     }
 
     /// <summary>Without waiting, a published port that is taken would go unnoticed.</summary>

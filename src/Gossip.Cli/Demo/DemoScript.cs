@@ -3,6 +3,7 @@ using System.Globalization;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Templates;
+using Gossip.Formats.Applying;
 
 namespace Gossip.Cli.Demo;
 
@@ -225,10 +226,11 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         return pods;
     }
 
-    /// <summary>Again when the node was too busy to answer: what it created all the same is replaced then.</summary>
+    /// <summary>Again when the node was too busy to answer: what it created all the same is left as it is then.</summary>
     Task ApplyAsync(string manifest) => UntilAsync(async () =>
     {
-        await Applying.PerformAsync(node, ExampleManifests.Plan(manifest), _ => { }, cancel);
+        var store = new ApiObjectStore(node);
+        await new Applier(store).PerformAsync(await ExampleManifests.Read(manifest).PlanChangesAsync(store, cancel), _ => { }, cancel);
         return true;
     });
 

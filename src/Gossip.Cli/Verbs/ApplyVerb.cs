@@ -14,11 +14,7 @@ static class ApplyVerb
     {
         var files = new ManifestOptions();
         var dry = new Option<bool>("--dry-run") { Description = "Print the plan and change nothing; needs no running node" };
-        var wait = new Option<bool>("--wait") { Description = "Wait until every workload is ready, or say why one is not" };
-        var timeout = new Option<string>("--timeout")
-        {
-            Description = "How long --wait waits, such as 90s or 10m", DefaultValueFactory = _ => "5m",
-        };
+        var (wait, timeout) = (WaitPrinter.WaitOption(), WaitPrinter.TimeoutOption());
         var command = files.AddTo(new Command("apply", """
             Run manifests, Compose files, systemd units or Score files.
 
@@ -57,12 +53,12 @@ static class ApplyVerb
     /// <summary>The plan as a node sees it; without one, what the manifests alone tell.</summary>
     static async Task<int> PrintAsync(CheckedFiles input, NodeClient node, bool serverNamed, bool json, CancellationToken cancel)
     {
-        var plan = input.Offline.ToJson();
+        var plan = input.ReportOffline();
         if (input.Offline.IsSound)
         {
             try
             {
-                plan = await input.AskForPlanAsync(node, place: false, cancel);
+                plan = await input.ReportAsync(node, place: false, cancel);
             }
             catch (CliFailure unreachable) when (!serverNamed && unreachable.Details.Count == 0)
             {
@@ -72,7 +68,7 @@ static class ApplyVerb
         var faults = plan.Items("faults");
         if (json) Output.Json(plan.ToJsonString(ResponseJson.Default.Options));
         else if (faults.Count == 0) Print(plan);
-        else throw ManifestPlan.Refusal(faults.Select(Line));
+        else throw CheckedFiles.Invalid(faults.Select(Line));
         return faults.Count == 0 ? 0 : 2;
     }
 

@@ -38,9 +38,9 @@ static class PlanVerb
             var isLive = !wantsJson && Screen.IsLive;
             if (!wantsJson) input.PrintWarnings();
             var plan = isLive
-                ? await new Status(Screen.Console).StartAsync("planning", _ => input.AskForPlanAsync(node, place: true, cancel))
-                : await input.AskForPlanAsync(node, place: true, cancel);
-            if (plan.Items("faults") is { Count: > 0 } faults) throw ManifestPlan.Refusal(faults.Select(ApplyVerb.Line));
+                ? await new Status(Screen.Console).StartAsync("planning", _ => input.ReportAsync(node, place: true, cancel))
+                : await input.ReportAsync(node, place: true, cancel);
+            if (plan.Items("faults") is { Count: > 0 } faults) throw CheckedFiles.Invalid(faults.Select(ApplyVerb.Line));
             if (wantsJson) Output.Json(plan.ToJsonString(ResponseJson.Default.Options));
             else if (isLive) Screen.Draw(PlanPage.Table(plan).Draw());
             else foreach (var line in PlanPage.Lines(plan)) Output.Line(line);

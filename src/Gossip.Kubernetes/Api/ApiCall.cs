@@ -1,4 +1,5 @@
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
 using Microsoft.AspNetCore.Http;
 
@@ -12,6 +13,9 @@ sealed record ApiCall(HttpContext Context, ResourcePath Path, ClusterAccess Clus
 
     public HttpRequest Request => Context.Request;
     public IQueryCollection Query => Context.Request.Query;
+
+    public WriteRequest Write =>
+        new(Path, FieldManager.Of(Request, Path.Subresource), Query["dryRun"].ToString(), Query["fieldValidation"].ToString());
 
     /// <summary>The connection is gone, or the server stops.</summary>
     public CancellationToken Gone => Context.RequestAborted;

@@ -94,19 +94,4 @@ static class GossipDocuments
             ["lines"] = new JsonArray([.. report.ToText().Split('\n').Select(line => (JsonNode)line)]),
         };
     }
-
-    /// <summary>
-    /// <c>POST /gossip/v1/plan</c>: what an apply of the body (an object, or a List of them) would do here, doing nothing.
-    /// </summary>
-    /// <param name="place">Also where every pod would go, under <c>placement</c>; null while there are faults.</param>
-    public static JsonObject Plan(ClusterView view, ReadOnlySpan<byte> body, string defaultNamespace, bool place, CancellationToken cancel)
-    {
-        var plan = Planner.Plan(ManifestReader.Read("request body", body), view, defaultNamespace);
-        var json = plan.ToJson();
-        if (place)
-            json["placement"] = plan.IsSound
-                ? ShownPlacement.Of(Placing.Of(view, [.. plan.Steps.Select(step => new Intent(step.Name, step.Fields))], cancel))
-                : null;
-        return json;
-    }
 }

@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Plans;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Api;
@@ -48,7 +49,7 @@ sealed class GossipEndpoints(ClusterAccess node)
     {
         var name = new ObjectName(context.Routed("kind"), context.Routed("namespace"), context.Routed("name"));
         var readiness = Readiness.AppliesTo(name.Kind) ? Readiness.Of(name, cluster.View) : new(ReadyState.Ready, "has no pods");
-        return new JsonObject { ["state"] = readiness.State.ToString(), ["message"] = readiness.Message };
+        return readiness.ToJson();
     }
 
     async Task<ApiAnswer> PlanAsync(HttpRequest request, CancellationToken gone)
@@ -60,7 +61,8 @@ sealed class GossipEndpoints(ClusterAccess node)
         await planning.WaitAsync(gone);
         try
         {
-            return new ApiAnswer(200, GossipDocuments.Plan(view, body.Span, @namespace, request.Query["place"].ToString() == "true", gone));
+            var set = ManifestReader.Read("request body", body.Span);
+            return new ApiAnswer(200, PlanReport.Of(set, view, @namespace, request.Query["place"].ToString() == "true", gone));
         }
         finally
         {

@@ -22,7 +22,7 @@ static class NamespaceFinalize
         var (kind, name) = (call.Path.Kind, call.Path.Name);
         var (body, refused) = await Body.ReadAsync(call.Request);
         if (refused is not null) return refused;
-        (var submission, refused) = await Submission.ReadAsync(body, call);
+        (var submission, refused) = await Submission.ReadAsync(body, call.Write, call.Cluster, call.Gone);
         if (submission is null) return refused;
         if (await call.Cluster.FindAsync(kind, "", name, call.Gone) is not { } found) return Statuses.NotFound(kind, name);
         var shown = found.Shown.Parse();

@@ -22,8 +22,8 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
             foreach (var collection in (string[])[root + "/{plural}", root + "/namespaces/{namespace}/{plural}"])
             {
                 routes.Get(collection + "/{name?}", By(Reads.AnswerAsync));
-                routes.Map(collection, By(async call => await Writer.AnswerAsync(call)), "POST");
-                routes.Map(collection + "/{name}", By(async call => await Writer.AnswerAsync(call)), "PUT");
+                routes.Map(collection, By(WriteAsync), "POST");
+                routes.Map(collection + "/{name}", By(WriteAsync), "PUT");
                 routes.Map(collection + "/{name}", By(async call => await Patcher.PatchAsync(call)), "PATCH");
                 routes.Map(collection + "/{name?}", By(Deleter.AnswerAsync), "DELETE");
                 routes.Map(collection + "/{name}/{subresource}", By(SubresourceAsync));
@@ -35,6 +35,16 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
             (context.Request.RouteValues["plural"], context.Request.RouteValues["subresource"]) = ("nodes", ProxySubresource.Name);
             return By(SubresourceAsync)(context);
         });
+    }
+
+    /// <summary>POST and PUT.</summary>
+    public static async Task<ApiAnswer?> WriteAsync(ApiCall call)
+    {
+        var path = call.Path;
+        if (path.Kind.Namespaced && path.Namespace.Length == 0)
+            return Statuses.NotAllowed($"POST to /namespaces/NAMESPACE/{path.Kind.Plural}");
+        var (body, refused) = await Body.ReadAsync(call.Request);
+        return refused ?? await new Writer(call.Cluster).WriteAsync(call.Write, body, call.Gone);
     }
 
     Func<HttpContext, Task<ApiAnswer?>> By(Func<ApiCall, Task<ApiAnswer?>> answer) => async context =>

@@ -28,7 +28,7 @@ static class Rewriter
                 return Statuses.Conflict(kind, path.Name);
             // That of a node or a pod is not its object's own; the writer compares that with the view that was read.
             (wanted["metadata"] as JsonObject)?.Remove("resourceVersion");
-            (var submission, refused) = await Submission.ReadAsync(JsonBytes.Of(wanted), call, shown);
+            (var submission, refused) = await Submission.ReadAsync(JsonBytes.Of(wanted), call.Write, call.Cluster, call.Gone, shown);
             if (submission is null) return refused!;
             var answer = await new Writer(call.Cluster).ReplaceAsync(submission, call.Gone, found);
             if (answer.Code != 409 || tries == TriesMost) return answer;

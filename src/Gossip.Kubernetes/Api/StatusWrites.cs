@@ -25,7 +25,7 @@ static class StatusWrites
 
     static async Task<ApiAnswer?> AnswerAsync(ApiCall call) => call.Request.Method switch
     {
-        "PUT" => await Writer.AnswerAsync(call),
+        "PUT" => await ObjectEndpoints.WriteAsync(call),
         "PATCH" => await Patcher.PatchAsync(call),
         _ => await Reads.AnswerAsync(call),
     };

@@ -40,35 +40,35 @@ sealed record Submission(
     /// <param name="creates">It is a new object, although the path names it.</param>
     /// <exception cref="RequestRejected">By a webhook.</exception>
     public static async Task<(Submission? Submission, ApiAnswer? Refused)> ReadAsync(
-        ReadOnlyMemory<byte> body, ApiCall call, JsonObject? madeOf = null, bool creates = false)
+        ReadOnlyMemory<byte> body, WriteRequest write, ClusterAccess node, CancellationToken ct,
+        JsonObject? madeOf = null, bool creates = false)
     {
-        var (path, kind) = (call.Path, call.Path.Kind);
-        if (call.Query["dryRun"].ToString() is not ("" or "All"))
-            return (null, Statuses.InvalidOptions("CreateOptions", "dryRun", $"is '{call.Query["dryRun"]}': must be All"));
+        var (path, kind) = (write.Path, write.Path.Kind);
+        if (write.DryRun is not ("" or "All"))
+            return (null, Statuses.InvalidOptions("CreateOptions", "dryRun", $"is '{write.DryRun}': must be All"));
         var (set, refused) = Parse(body.Span, path);
         if (set is null) return (null, refused);
-        (var warnings, refused) = Unknown(set, call.Query["fieldValidation"].ToString(), madeOf);
+        (var warnings, refused) = Unknown(set, write.FieldValidation, madeOf);
         if (set.Faults.Any(fault => fault.Rule == TypesRule)) refused = Statuses.Invalid(kind, set.Manifests[0].Name, set.Faults);
         if (refused is not null) return (null, refused);
 
-        var (isUpdate, dryRun) = (path.Name.Length > 0 && !creates, call.Query["dryRun"] == "All");
+        var (isUpdate, dryRun) = (path.Name.Length > 0 && !creates, write.DryRun == "All");
         var request = new AdmissionRequest(
-            await call.Cluster.LookAsync(call.Gone), isUpdate ? Operation.Update : Operation.Create, kind,
+            await node.LookAsync(ct), isUpdate ? Operation.Update : Operation.Create, kind,
             kind.Name(path.Namespace, set.Manifests[0].Name), path.Subresource) { DryRun = dryRun };
-        var isIntercepted = call.Cluster.Admission.Intercepts(request);
+        var isIntercepted = node.Admission.Intercepts(request);
         if (isUpdate && (isIntercepted || kind.Schema is not null && !set.Faults.IsEmpty))
         {
-            madeOf ??= (await call.Cluster.FindAsync(kind, path.Namespace, path.Name, call.Gone))?.Shown.Parse();
+            madeOf ??= (await node.FindAsync(kind, path.Namespace, path.Name, ct))?.Shown.Parse();
             if (madeOf is null) return (null, Statuses.NotFound(kind, path.Name));
         }
-        if (isIntercepted && await WriteAdmission.MutateAsync(request, set.Manifests[0].Root, madeOf, call) is { } mutated)
+        if (isIntercepted && await WriteAdmission.MutateAsync(request, set.Manifests[0].Root, madeOf, node, ct) is { } mutated)
             (set, refused) = Parse(JsonBytes.Of(mutated), path);
         if (set is null) return (null, refused);
         var manifest = set.Manifests[0];
         if (CustomSchemaRule.Ratchet(set.Faults, kind, manifest.Root, madeOf) is { Count: > 0 } faults)
             return (null, Statuses.Invalid(kind, manifest.Name, faults));
-        var manager = FieldManager.Of(call.Request, path.Subresource);
-        return (new Submission(kind, kind.Name(path.Namespace, manifest.Name), manifest, warnings, manager, dryRun), null);
+        return (new Submission(kind, kind.Name(path.Namespace, manifest.Name), manifest, warnings, write.Manager, dryRun), null);
     }
 
     /// <summary>The same write of another document, which webhooks made of this one.</summary>

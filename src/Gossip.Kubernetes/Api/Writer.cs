@@ -19,23 +19,20 @@ using ObjectField = Gossip.Core.Kinds.ObjectField;
 
 namespace Gossip.Kubernetes.Api;
 
-/// <summary>Performs POST and PUT: checks first, writes, and shows what then is.</summary>
+/// <summary>The write service: validates, admits and stores an object, for the API server and for host apps alike.</summary>
 sealed class Writer(ClusterAccess node)
 {
     /// <summary>A register's copy takes one write to the log.</summary>
     static readonly TimeSpan CopyWithin = TimeSpan.FromSeconds(2);
 
-    public static async Task<ApiAnswer> AnswerAsync(ApiCall call)
+    /// <summary>Creates an object, or replaces the one that the request names.</summary>
+    /// <exception cref="RequestRejected">By a webhook.</exception>
+    /// <exception cref="NodeAway">The node does not respond.</exception>
+    public async Task<ApiAnswer> WriteAsync(WriteRequest request, ReadOnlyMemory<byte> body, CancellationToken ct)
     {
-        var path = call.Path;
-        if (path.Kind.Namespaced && path.Namespace.Length == 0)
-            return Statuses.NotAllowed($"POST to /namespaces/NAMESPACE/{path.Kind.Plural}");
-        var (body, refused) = await Body.ReadAsync(call.Request);
-        if (refused is not null) return refused;
-        (var submission, refused) = await Submission.ReadAsync(body, call);
+        var (submission, refused) = await Submission.ReadAsync(body, request, node, ct);
         if (submission is null) return refused!;
-        var writer = new Writer(call.Cluster);
-        return await (path.Name.Length == 0 ? writer.CreateAsync(submission, call.Gone) : writer.ReplaceAsync(submission, call.Gone));
+        return await (request.Path.Name.Length == 0 ? CreateAsync(submission, ct) : ReplaceAsync(submission, ct));
     }
 
     public async Task<ApiAnswer> CreateAsync(Submission submission, CancellationToken ct)

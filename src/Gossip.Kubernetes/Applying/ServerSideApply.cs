@@ -31,7 +31,7 @@ static class ServerSideApply
             });
             if (answer.Code != 404 || path.Subresource.Length > 0) return answer;
             var (made, _) = Ownership.Apply(null, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
-            var (submission, refused) = await Submission.ReadAsync(JsonBytes.Of(made), call, creates: true);
+            var (submission, refused) = await Submission.ReadAsync(JsonBytes.Of(made), call.Write, call.Cluster, call.Gone, creates: true);
             if (submission is null) return refused!;
             answer = await new Writer(call.Cluster).CreateAsync(submission, call.Gone);
             if (answer.Body["reason"].AsText() != "AlreadyExists" || tries == Rewriter.TriesMost)

@@ -61,8 +61,6 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
         ? cluster.ObjectsOf(kind).Select(one => CustomKind.StoredVersionOf(one).Split('/')[^1]).Distinct().Order(StringComparer.Ordinal)
         : [];
 
-    public override bool IsAppliedFirst => true;
-
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new DefinitionRule()];
 
     public override IReadOnlyList<Column> Columns { get; } = [Column.OfName, Column.At("Created At", "metadata.creationTimestamp")];

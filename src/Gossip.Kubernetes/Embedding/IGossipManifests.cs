@@ -6,7 +6,7 @@ namespace Gossip;
 public interface IGossipManifests
 {
     /// <summary>
-    /// Creates or updates the objects, like <c>kubectl apply --server-side --force-conflicts</c>. Every host may apply the same text.
+    /// Creates or updates the objects, like <c>gossip apply</c>. Every host may apply the same text.
     /// It waits until this host has joined, and returns when the objects are on its disk.
     /// </summary>
     /// <param name="manifest">YAML or JSON, with any number of documents. Objects without a namespace go into <c>default</c>.</param>

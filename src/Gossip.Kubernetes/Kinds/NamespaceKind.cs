@@ -41,8 +41,6 @@ sealed class NamespaceKind : ServedKind
     public override bool TakesSettings => true;
 
     /// <summary>What is in it can only be written once it is there.</summary>
-    public override bool IsAppliedFirst => true;
-
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,

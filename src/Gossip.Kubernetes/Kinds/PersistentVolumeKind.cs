@@ -21,8 +21,6 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new SpecPresentRule(), new PersistentVolumeRule()];
 
     /// <summary>A claim that comes first may get a folder of its node instead.</summary>
-    public override bool IsAppliedFirst => true;
-
     public override StatusRole StatusIs => StatusRole.Computed;
 
     public override IReadOnlyList<Column> Columns { get; } =

@@ -103,6 +103,14 @@ abstract class ServedKind
     /// <summary>A copy of the document as it would be shown: in that spelling, with its defaults.</summary>
     public JsonObject AsShown(JsonObject root) => Defaults.FillIn(Denormalize((JsonObject)Normalize(root).DeepClone()), Model);
 
+    /// <summary>A copy in that spelling, without adding defaults.</summary>
+    public JsonObject AsSpelled(JsonObject root)
+    {
+        var spelled = Denormalize((JsonObject)Normalize(root).DeepClone());
+        Spelling.RewriteAll(spelled, Model);
+        return spelled;
+    }
+
     /// <summary>Rewrites a stored document in place, for a version whose fields have other names than the stored ones.</summary>
     protected virtual JsonObject Denormalize(JsonObject stored) => stored;
 
@@ -139,9 +147,6 @@ abstract class ServedKind
 
     /// <summary>Who says what its status is.</summary>
     public virtual StatusRole StatusIs => StatusRole.Computed;
-
-    /// <summary>Others may need it before they can be: it is applied first.</summary>
-    public virtual bool IsAppliedFirst => false;
 
     // How it is shown.
 

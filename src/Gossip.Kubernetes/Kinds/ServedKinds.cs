@@ -1,4 +1,6 @@
+using System.Text.Json.Nodes;
 using Gossip.Kubernetes.CustomKinds;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Kinds;
 
@@ -57,6 +59,8 @@ static class ServedKinds
 
     /// <summary>By kind alone, whatever the version: for hints, and for what the tables hold.</summary>
     public static ServedKind? Of(string kind) => All.FirstOrDefault(known => known.Kind == kind);
+
+    public static ServedKind? Of(JsonObject document) => Find(document["apiVersion"].AsText(), document["kind"].AsText());
 
     public static ServedKind? OfPlural(string group, string version, string plural) =>
         All.FirstOrDefault(known => known.Group == group && known.Version == version && known.Plural == plural);

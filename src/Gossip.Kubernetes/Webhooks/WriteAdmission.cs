@@ -12,12 +12,13 @@ static class WriteAdmission
 {
     /// <summary>Null if no webhook changed the document.</summary>
     /// <param name="old">Null for a create.</param>
-    public static async Task<JsonObject?> MutateAsync(AdmissionRequest request, JsonObject root, JsonObject? old, ApiCall call)
+    public static async Task<JsonObject?> MutateAsync(
+        AdmissionRequest request, JsonObject root, JsonObject? old, ClusterAccess node, CancellationToken ct)
     {
         var shown = request.Kind.AsShown(root);
         if (old is not null) KeepServerFields(shown, old, request);
         request = WithObjects(request, shown, old);
-        var mutated = (await call.Cluster.Admission.MutateAsync(request, call.Gone))!;
+        var mutated = (await node.Admission.MutateAsync(request, ct))!;
         if (mutated == request.Object) return null;
         if (request.Kind is PodKind) Defaults.KeepAccountUnnamed(mutated["spec"], root["spec"]);
         if (!IsScale(request)) return mutated;

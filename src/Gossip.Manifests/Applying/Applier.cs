@@ -8,8 +8,8 @@ namespace Gossip.Formats.Applying;
 /// <summary>
 /// Performs a <see cref="ChangePlan"/>. Several callers may perform the same one at once, and an interrupted one can be repeated.
 /// </summary>
-/// <param name="waiting">Hears of each object whose predecessor takes a while to be deleted.</param>
-sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
+/// <param name="note">Hears of long waits, and of a previous version that could not be saved.</param>
+sealed class Applier(IObjectStore store, Action<string>? note = null)
 {
     const int QuietAttempts = 5;
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
@@ -30,11 +30,13 @@ sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
     public async Task PerformAsync(ChangePlan plan, Action<ObjectChange> report, CancellationToken cancel)
     {
         foreach (var write in plan.Writes.Where(IsNamespace)) report(await WriteAsync(write, cancel));
+        if (!plan.IsRollback) await SaveVersionsAsync(plan, cancel);
         // An object is listed before it is created and until it is deleted, so an interruption leaves none behind.
         List<(Inventory Stored, Inventory? After)> pending = [];
         foreach (var (before, after) in plan.Inventories)
         {
             var both = after is null ? before : after with { Objects = [.. after.Objects.Union(before?.Objects ?? [])] };
+            if (before is not null && both!.Revision != before.Revision) both = both with { Revision = before.Revision, IsPending = true };
             if (both is null) continue;
             await StoreAsync(before, both, cancel);
             pending.Add((both, after));
@@ -46,12 +48,37 @@ sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
         foreach (var old in first) await AwaitDeletionAsync(old.Name, cancel);
         foreach (var write in plan.Writes.Where(write => !IsNamespace(write))) report(await WriteAsync(write, cancel));
         await RemoveAsync(plan.Removals.Except(first), report, cancel);
+        // An interrupted rollback can be repeated only while the version that it restores is still saved.
+        if (plan.IsRollback) await SaveVersionsAsync(plan, cancel);
         foreach (var (stored, after) in pending)
         {
+            if (after is null && (stored.Revision > 0 || stored.IsPending))
+                await TryAsync(PreviousVersion.DeleteAsync(store, stored, cancel), $"the previous version of {stored.Name} remains");
             if (after is null) await store.DeleteAsync(stored.StoredAs, cancel);
             else await StoreAsync(stored, after, cancel);
         }
         foreach (var component in plan.Components) report(component);
+    }
+
+    async Task SaveVersionsAsync(ChangePlan plan, CancellationToken cancel)
+    {
+        foreach (var version in plan.ReplacedVersions)
+            await TryAsync(
+                version.SaveAsync(store, secret => WriteAsync(secret, cancel), cancel),
+                $"the previous version of {version.Inventory.Name} was not saved, so it cannot be rolled back");
+    }
+
+    /// <summary>An apply must not fail because its user may not write Secrets, or has no quota left for one.</summary>
+    async Task TryAsync(Task optional, string consequence)
+    {
+        try
+        {
+            await optional;
+        }
+        catch (Exception failed) when (failed is not OperationCanceledException)
+        {
+            note?.Invoke($"warning: {consequence}: {failed.Message}");
+        }
     }
 
     static bool IsNamespace(PlannedChange write) => write.Name.Kind == "Namespace";
@@ -79,7 +106,7 @@ sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
         {
             if (store.Time.GetElapsedTime(started) > MaxWait)
                 throw new GossipRefusedException($"{name} is still being deleted: apply again when it is gone");
-            if (attempt == QuietAttempts) waiting?.Invoke(name);
+            if (attempt == QuietAttempts) note?.Invoke($"waiting until the old {name} is deleted");
             await Task.Delay(RetryDelay, store.Time, cancel);
         }
     }
@@ -87,34 +114,55 @@ sealed class Applier(IObjectStore store, Action<ObjectName>? waiting = null)
     async Task StoreAsync(Inventory? stored, Inventory wanted, CancellationToken cancel)
     {
         var (present, document) = (stored?.ToConfigMap(), wanted.ToConfigMap());
-        if (!JsonNode.DeepEquals(present, document)) await WriteAsync(new(wanted.StoredAs, default, document, present), cancel);
+        if (!JsonNode.DeepEquals(present, document))
+            await WriteAsync(PlannedChange.Verbatim(wanted.StoredAs, document, present), cancel);
     }
 
     async Task<ObjectChange> WriteAsync(PlannedChange change, CancellationToken cancel)
     {
-        var (name, present, started) = (change.Name, change.Present, store.Time.GetTimestamp());
-        var wasDeleted = false;
+        var (name, started) = (change.Name, store.Time.GetTimestamp());
+        JsonObject? predecessor = null;
         while (true)
         {
-            if (ObjectUpdate.IsDeleting(present))
+            if (ObjectUpdate.IsDeleting(change.Present))
             {
                 await AwaitDeletionAsync(name, cancel);
-                (present, started) = (await store.FindAsync(name, cancel), store.Time.GetTimestamp());
+                change = change with { Present = await store.FindAsync(name, cancel) };
+                started = store.Time.GetTimestamp();
             }
-            var (action, document) = ObjectUpdate.Decide(change.Wanted!, present);
-            if (action == ObjectAction.Recreated) wasDeleted |= await store.DeleteAsync(name, cancel);
-            else if (await TryAsync(name, action, document, cancel)) return new(name, wasDeleted ? ObjectAction.Recreated : action);
+            var (action, document) = ObjectUpdate.Decide(change, store.Normalize, predecessor);
+            if (action == ObjectAction.Recreated)
+            {
+                if (await store.DeleteAsync(name, cancel)) predecessor = change.Present;
+            }
+            else if (await TryWriteAsync(name, action, document, cancel))
+            {
+                if (await RestartEndedAsync(change, cancel) && action == ObjectAction.Unchanged) action = ObjectAction.Restarted;
+                return new(name, predecessor is null ? action : ObjectAction.Recreated);
+            }
+            else if (action == ObjectAction.Replaced && ObjectUpdate.HasPrecondition(change.Wanted!))
+                throw new GossipRefusedException(
+                    $"{name} has been modified since it was read: remove resourceVersion and uid from the file, or read it again");
             if (store.Time.GetElapsedTime(started) > MaxWait)
                 throw new GossipRefusedException($"{name} keeps being changed by someone else: apply again");
             await Task.Delay(RetryDelay, store.Time, cancel);
-            present = await store.FindAsync(name, cancel);
+            change = change with { Present = await store.FindAsync(name, cancel) };
         }
     }
 
-    Task<bool> TryAsync(ObjectName name, ObjectAction action, JsonObject document, CancellationToken cancel) => action switch
+    Task<bool> TryWriteAsync(ObjectName name, ObjectAction action, JsonObject document, CancellationToken cancel) => action switch
     {
         ObjectAction.Created => store.CreateAsync(name, document, cancel),
         ObjectAction.Replaced => store.ReplaceAsync(name, document, cancel),
         _ => Task.FromResult(true),
     };
+
+    async Task<bool> RestartEndedAsync(PlannedChange change, CancellationToken cancel)
+    {
+        if (change.EndedPods.Count == 0) return false;
+        // If the write has changed the template, the rollout replaces them.
+        var ended = (await store.ReadinessAsync(change.Name, cancel)).EndedPods.Intersect(change.EndedPods).ToArray();
+        foreach (var pod in ended) await store.DeleteAsync(new("Pod", change.Name.Namespace, pod), cancel);
+        return ended.Length > 0;
+    }
 }

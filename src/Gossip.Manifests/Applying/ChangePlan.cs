@@ -1,22 +1,24 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Formats.Score;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Applying;
 
-/// <param name="Wanted">Null for an object that the files no longer have.</param>
-/// <param name="Present">Null if the cluster has none.</param>
-sealed record PlannedChange(ObjectName Name, ObjectAction Action, JsonObject? Wanted, JsonObject? Present);
-
-/// <summary>Everything that applying or deleting applications does. It is decided before the first write.</summary>
+/// <summary>
+/// Everything that an apply, a deletion, a rollback or a restore does. It is decided before the first write, and
+/// <see cref="Applier"/> performs it.
+/// </summary>
 sealed class ChangePlan
 {
-    readonly IObjectStore store;
-    readonly Dictionary<ObjectName, Inventory> before = [];
-    readonly bool trustsInventories;
+    /// <summary>They exist without an object.</summary>
+    static readonly string[] InitialNamespaces = [ObjectMeta.DefaultNamespace, "kube-node-lease", "kube-public", "kube-system"];
 
-    ChangePlan(IObjectStore store, bool trustsInventories) => (this.store, this.trustsInventories) = (store, trustsInventories);
+    readonly Dictionary<ObjectName, Inventory> before = [];
+    bool trustsInventories;
+
+    public bool IsRollback { get; private init; }
 
     /// <summary>In the order in which they are written.</summary>
     public List<PlannedChange> Writes { get; } = [];
@@ -26,6 +28,13 @@ sealed class ChangePlan
 
     /// <summary>Each application's inventory as it is stored now, and as it will be. Null for none.</summary>
     public List<(Inventory? Before, Inventory? After)> Inventories { get; } = [];
+
+    /// <summary>The versions that this plan replaces, for a later rollback.</summary>
+    public List<PreviousVersion> ReplacedVersions { get; } = [];
+
+    /// <summary>What happens to each object.</summary>
+    public IEnumerable<ObjectChange> Changes =>
+        Writes.Concat(Removals).Select(change => new ObjectChange(change.Name, change.Action)).Concat(Components);
 
     /// <summary>A published component has no objects: its inventory is all there is to report.</summary>
     public IEnumerable<ObjectChange> Components =>
@@ -40,82 +49,160 @@ sealed class ChangePlan
                 JsonNode.DeepEquals(stored.ToConfigMap(), after.ToConfigMap()) ? ObjectAction.Unchanged : ObjectAction.Replaced,
         });
 
-    /// <summary>An object that is not the application's own is an error in <paramref name="diagnostics"/>.</summary>
-    public static async Task<ChangePlan> OfApplyAsync(
-        IObjectStore store, IReadOnlyList<Application> applications, Diagnostics diagnostics, CancellationToken cancel)
+    /// <summary>What the cluster does not allow, such as a name that is taken, is an error in <paramref name="diagnostics"/>.</summary>
+    /// <param name="restartsEnded">Whether Compose services that have ended start again, as with <c>docker compose up</c>.</param>
+    public static Task<ChangePlan> OfApplyAsync(
+        IObjectStore store, IReadOnlyList<Application> applications, Diagnostics diagnostics, bool restartsEnded,
+        CancellationToken cancel) =>
+        new ChangePlan().PlanApplyAsync(store, applications, diagnostics, restartsEnded, cancel);
+
+    /// <summary>Like an apply, but what <see cref="PreviousVersion"/> does not cover stays as it is.</summary>
+    public static Task<ChangePlan> OfRollbackAsync(
+        IObjectStore store, Application previous, Diagnostics diagnostics, CancellationToken cancel) =>
+        new ChangePlan { IsRollback = true }.PlanApplyAsync(store, [previous], diagnostics, restartsEnded: false, cancel);
+
+    /// <summary>Only the writes of an apply, for a caller that has the objects at hand.</summary>
+    /// <param name="find">Returns an object, or null. Null to plan without a cluster.</param>
+    public static ChangePlan OfWrites(IReadOnlyList<Application> applications, Func<ObjectName, JsonObject?>? find, Diagnostics diagnostics)
     {
-        var plan = await ReadInventoriesAsync(store, applications, cancel);
+        var plan = new ChangePlan();
+        plan.PlanWrites(applications, find, NormalForms.Of, others: [], diagnostics, restartsEnded: false);
+        return plan;
+    }
+
+    async Task<ChangePlan> PlanApplyAsync(
+        IObjectStore store, IReadOnlyList<Application> applications, Diagnostics diagnostics, bool restartsEnded, CancellationToken cancel)
+    {
+        await ReadInventoriesAsync(store, applications, cancel);
         var tracked = applications.Where(application => application.IsTracked).Select(Inventory.Of).ToArray();
-        Inventory[] others = [.. plan.before.Values.ExceptBy(tracked.Select(own => own.StoredAs), other => other.StoredAs)];
-        Inventory[] dropped = [.. others.Where(other => applications.Any(application => plan.WasInFileOf(application, other)))];
+        Inventory[] others = [.. before.Values.ExceptBy(tracked.Select(own => own.StoredAs), other => other.StoredAs)];
+        Inventory[] dropped = [.. others.Where(other => applications.Any(application => WasInFileOf(application, other)))];
         others = [.. others.Except(dropped)];
+        var names = applications.SelectMany(application => application.Objects.Select(application.NameOf)).ToArray();
+        var namespaces = names.Select(name => name.Namespace).Union(tracked.Select(own => own.Namespace)).Except([""]).Select(NamespaceOf);
+        var present = new Dictionary<ObjectName, JsonObject?>();
+        foreach (var name in names.Union(namespaces)) present[name] = await store.FindAsync(name, cancel);
+        var manifests = PlanWrites(applications, name => present[name], store.Normalize, others, diagnostics, restartsEnded);
+        for (var i = 0; i < Writes.Count; i++) Writes[i] = await CheckAsync(store, Writes[i], manifests, diagnostics, cancel);
+        var written = Writes.Select(write => write.Name).ToHashSet();
+        foreach (var after in tracked)
+        {
+            var stored = before.GetValueOrDefault(after.StoredAs);
+            var removals = await PlanRemovalsAsync(store, after, (stored?.Objects ?? []).Except(written), others, volumes: false, cancel);
+            // Data that is kept stays listed, so that deleting the application with its volumes finds it.
+            var kept = removals.Where(each => HoldsData(each.Present!) || IsLeftByRollback(each.Name));
+            var revision = stored is null ? 0 : PlanRevision(stored, after);
+            Inventories.Add((stored, after with { Objects = [.. after.Objects, .. kept.Select(each => each.Name)], Revision = revision }));
+        }
+        foreach (var gone in dropped)
+        {
+            await PlanRemovalsAsync(store, gone, gone.Objects.Except(written), others, volumes: false, cancel);
+            Inventories.Add((gone, null));
+        }
+        return this;
+    }
+
+    /// <returns>The manifest of each write, for its position.</returns>
+    Dictionary<ObjectName, Manifest> PlanWrites(
+        IReadOnlyList<Application> applications, Func<ObjectName, JsonObject?>? find, Func<JsonObject, JsonObject> normalize,
+        Inventory[] others, Diagnostics diagnostics, bool restartsEnded)
+    {
         var objects = applications.SelectMany(application => application.Objects, (application, manifest) => (application, manifest))
             .DistinctBy(each => each.application.NameOf(each.manifest))
             .OrderBy(each => IsNeededFirst(each.manifest.Kind) ? 0 : 1).ToArray();
-        var listed = objects.Where(each => each.manifest.Kind == "Namespace").Select(each => each.manifest.Name);
-        foreach (var @namespace in tracked.Select(own => own.Namespace).Except([ObjectMeta.DefaultNamespace, .. listed]))
+        HashSet<string> namespaces =
+            ["", .. InitialNamespaces, .. objects.Where(each => each.manifest.Kind == "Namespace").Select(each => each.manifest.Name)];
+        foreach (var name in applications.Where(each => each.IsTracked).Select(each => NamespaceOf(each.Namespace)))
         {
-            var name = new ObjectName("Namespace", "", @namespace);
-            if (await store.FindAsync(name, cancel) is var found && (found is null || ObjectUpdate.IsDeleting(found)))
-                plan.Writes.Add(new(name, ObjectAction.Created, ObjectMeta.New("v1", "Namespace", @namespace), found));
+            if (!namespaces.Add(name.Name) || find is null) continue;
+            if (find(name) is var found && (found is null || ObjectUpdate.IsDeleting(found)))
+                Writes.Add(new(name, ObjectAction.Created, ObjectMeta.New("v1", name.Kind, name.Name), found));
         }
         foreach (var (application, manifest) in objects)
         {
             var name = application.NameOf(manifest);
-            var present = await store.FindAsync(name, cancel);
+            var present = find?.Invoke(name);
+            if (find is not null && !namespaces.Contains(name.Namespace) && find(NamespaceOf(name.Namespace)) is null)
+                diagnostics.Error(manifest.Fault("metadata.namespace", FaultReason.Invalid,
+                    $"namespace '{name.Namespace}' does not exist: create it first, or put it into the same input"));
             if (WhyTaken(application, manifest, present, others) is { } taken)
-                diagnostics.Error(manifest.Source, manifest.Where(manifest.Root), "", $"{name} {taken}");
-            plan.Writes.Add(new(name, ObjectUpdate.Decide(manifest.Root, present).Action, manifest.Root, present));
+                diagnostics.Error(new(manifest.Source, 0, manifest.Where(manifest.Root), "", "", FaultReason.Duplicate, $"{name} {taken}"));
+            var change = new PlannedChange(name, default, manifest.Root, present)
+            {
+                RunsAgain = restartsEnded && application.Format == FileFormats.Compose,
+            };
+            Writes.Add(change with { Action = ObjectUpdate.Decide(change, normalize).Action });
         }
-        var written = plan.Writes.Select(write => write.Name).ToHashSet();
-        foreach (var after in tracked)
-        {
-            var stored = plan.before.GetValueOrDefault(after.StoredAs);
-            var removals = await plan.PlanRemovalsAsync(after, (stored?.Objects ?? []).Except(written), others, volumes: false, cancel);
-            // Data that is kept stays listed, so that deleting the application with its volumes finds it.
-            var data = removals.Where(removal => removal.Action == ObjectAction.Kept && HoldsData(removal.Present!));
-            plan.Inventories.Add((stored, after with { Objects = [.. after.Objects, .. data.Select(removal => removal.Name)] }));
-        }
-        foreach (var gone in dropped)
-        {
-            await plan.PlanRemovalsAsync(gone, gone.Objects.Except(written), others, volumes: false, cancel);
-            plan.Inventories.Add((gone, null));
-        }
-        return plan;
+        return objects.ToDictionary(each => each.application.NameOf(each.manifest), each => each.manifest);
     }
+
+    /// <summary>Asks the cluster whether the object may be replaced, and which of its pods have ended.</summary>
+    static async Task<PlannedChange> CheckAsync(
+        IObjectStore store, PlannedChange write, Dictionary<ObjectName, Manifest> manifests, Diagnostics diagnostics,
+        CancellationToken cancel)
+    {
+        if (write.Action == ObjectAction.Replaced
+            && await store.CheckReplaceAsync(write.Name, ObjectUpdate.Decide(write, store.Normalize).Document, cancel) is { } problem)
+            diagnostics.Error(manifests[write.Name].Fault("", FaultReason.Forbidden, problem));
+        var remains = write.Present.Below("spec", "template", "metadata", "annotations", RestartAnnotations.RemainKey).AsText() == "true";
+        if (!write.RunsAgain || !remains || (await store.ReadinessAsync(write.Name, cancel)).EndedPods is not [_, ..] ended) return write;
+        return write with { EndedPods = ended, Action = write.Action == ObjectAction.Unchanged ? ObjectAction.Restarted : write.Action };
+    }
+
+    /// <summary>Only a change in the files makes a new revision. Repairing or restarting an object does not.</summary>
+    long PlanRevision(Inventory stored, Inventory after)
+    {
+        var listed = stored.Objects.ToHashSet();
+        var names = listed.Union(after.Objects).Where(PreviousVersion.Covers).ToHashSet();
+        var changes = Writes.Concat(Removals).Where(change => names.Contains(change.Name)).ToArray();
+        if (!stored.IsPending && !changes.Any(IsNew)) return stored.Revision;
+        var objects = changes.Where(change => listed.Contains(change.Name) && !ObjectUpdate.IsDeleting(change.Present))
+            .Select(change => change.Present).OfType<JsonObject>()
+            .Where(present => present.Label(ObjectMeta.InventoryNamespace) == stored.Namespace);
+        ReplacedVersions.Add(PreviousVersion.Of(stored, objects));
+        return stored.Revision + 1;
+
+        bool IsNew(PlannedChange change) => change.Wanted is null
+            ? change.Action == ObjectAction.Deleted
+            : !listed.Contains(change.Name) || change.Present is { } present
+                && present.Annotation(ObjectMeta.Checksum) != change.Wanted.Annotation(ObjectMeta.Checksum);
+    }
+
+    bool IsLeftByRollback(ObjectName name) => IsRollback && !PreviousVersion.Covers(name);
+
+    static ObjectName NamespaceOf(string name) => new("Namespace", "", name);
 
     /// <param name="volumes">Whether claims, namespaces and generated passwords are deleted too.</param>
     public static async Task<ChangePlan> OfDeleteAsync(
         IObjectStore store, IReadOnlyList<Application> applications, bool volumes, CancellationToken cancel)
     {
-        var plan = await ReadInventoriesAsync(store, applications, cancel);
+        var plan = new ChangePlan();
+        await plan.ReadInventoriesAsync(store, applications, cancel);
         Inventory[] deleted = [.. applications.Select(Inventory.Of)];
         Inventory[] others = [.. plan.before.Values.ExceptBy(deleted.Select(own => own.StoredAs), other => other.StoredAs)];
         foreach (var own in deleted.Reverse())
         {
             var stored = plan.before.GetValueOrDefault(own.StoredAs);
             var names = own.Objects.Union(stored?.Objects ?? []).Reverse().OrderBy(name => IsNeededFirst(name.Kind) ? 1 : 0);
-            await plan.PlanRemovalsAsync(own, names, others, volumes, cancel);
+            await plan.PlanRemovalsAsync(store, own, names, others, volumes, cancel);
             plan.Inventories.Add((stored, null));
         }
         return plan;
     }
 
-    static async Task<ChangePlan> ReadInventoriesAsync(
-        IObjectStore store, IReadOnlyList<Application> applications, CancellationToken cancel)
+    async Task ReadInventoriesAsync(IObjectStore store, IReadOnlyList<Application> applications, CancellationToken cancel)
     {
-        var plan = new ChangePlan(store, applications.Any(application => application.TrustsInventory));
+        trustsInventories = applications.Any(application => application.TrustsInventory);
         foreach (var group in applications.Where(application => application.IsTracked).GroupBy(application => application.Namespace))
         {
-            foreach (var inventory in await store.InventoriesAsync(group.Key, cancel)) plan.before[inventory.StoredAs] = inventory;
+            foreach (var inventory in await store.InventoriesAsync(group.Key, cancel)) before[inventory.StoredAs] = inventory;
             // A list is one node's copy. Reading by name also finds what another node has just written.
             foreach (var name in group.Select(application => Inventory.Of(application).StoredAs))
             {
-                if (await store.FindAsync(name, cancel) is { } found && Inventory.Read(found) is { } own) plan.before[name] = own;
-                else plan.before.Remove(name);
+                if (await store.FindAsync(name, cancel) is { } found && Inventory.Read(found) is { } own) before[name] = own;
+                else before.Remove(name);
             }
         }
-        return plan;
     }
 
     /// <summary>
@@ -127,14 +214,14 @@ sealed class ChangePlan
         && shared.StartsWith($"{file}\n", StringComparison.Ordinal) && other.Record.GetValueOrDefault(Inventory.FileKey) == shared;
 
     async Task<List<PlannedChange>> PlanRemovalsAsync(
-        Inventory owner, IEnumerable<ObjectName> names, Inventory[] others, bool volumes, CancellationToken cancel)
+        IObjectStore store, Inventory owner, IEnumerable<ObjectName> names, Inventory[] others, bool volumes, CancellationToken cancel)
     {
         List<PlannedChange> planned = [];
         foreach (var name in names.Except(Removals.Select(removal => removal.Name)).ToArray())
         {
             if (await store.FindAsync(name, cancel) is not { } present || ObjectUpdate.IsDeleting(present)) continue;
             if (owner.Name.Length > 0 && !IsOwn(owner, name, present)) continue;
-            var stays = !volumes && HoldsData(present) || others.Any(other => other.Objects.Contains(name));
+            var stays = !volumes && HoldsData(present) || IsLeftByRollback(name) || others.Any(other => other.Objects.Contains(name));
             planned.Add(new(name, stays ? ObjectAction.Kept : ObjectAction.Deleted, null, present));
         }
         Removals.AddRange(planned);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Formats.Applying;
@@ -7,6 +8,9 @@ namespace Gossip.Formats.Applying;
 interface IObjectStore
 {
     TimeProvider Time { get; }
+
+    /// <summary>The document in the spelling in which <see cref="FindAsync"/> would return it. The argument is not changed.</summary>
+    JsonObject Normalize(JsonObject document);
 
     /// <summary>Null if there is none.</summary>
     Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel);
@@ -19,8 +23,14 @@ interface IObjectStore
     /// <returns>False if the object is gone, or no longer has the document's <c>resourceVersion</c>.</returns>
     Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel);
 
+    /// <summary>Why the object cannot be replaced by this document, as for an immutable field. Null if it can. Changes nothing.</summary>
+    Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel);
+
     /// <returns>False if there was none.</returns>
     Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel);
 
     Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel);
+
+    /// <summary>Empty if the log cannot be read.</summary>
+    Task<string> LogAsync(string @namespace, string pod, string container, LogQuery query, CancellationToken cancel);
 }

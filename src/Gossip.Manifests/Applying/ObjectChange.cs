@@ -22,6 +22,9 @@ public enum ObjectAction
 
     /// <summary>It is no longer wanted, but stays because it holds data or another application uses it.</summary>
     Kept,
+
+    /// <summary>It is unchanged, and its containers that had ended are started again.</summary>
+    Restarted,
 }
 
 /// <summary>An object, and what happens to it.</summary>

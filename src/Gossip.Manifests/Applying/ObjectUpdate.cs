@@ -18,22 +18,49 @@ static class ObjectUpdate
     public static bool IsDeleting(JsonObject? present) => present.Below("metadata", "deletionTimestamp") is not null
         && (present.Below("metadata", "finalizers") is not JsonArray { Count: > 0 } || present!.Annotation(ObjectMeta.Checksum).Length > 0);
 
-    /// <param name="present">Null if there is none.</param>
+    /// <summary>Whether the file asks for a version of the object, so that a conflict is an error and not a reason to retry.</summary>
+    public static bool HasPrecondition(JsonObject wanted) =>
+        wanted.Below("metadata", "resourceVersion").AsText().Length > 0 || wanted.Below("metadata", "uid").AsText().Length > 0;
+
+    /// <param name="normalize">As <see cref="IObjectStore.Normalize"/>.</param>
+    /// <param name="predecessor">The Job or Pod that was deleted to be created again.</param>
     /// <returns>The action, and the document to write for it.</returns>
-    public static (ObjectAction Action, JsonObject Document) Decide(JsonObject wanted, JsonObject? present)
+    public static (ObjectAction Action, JsonObject Document) Decide(
+        PlannedChange change, Func<JsonObject, JsonObject> normalize, JsonObject? predecessor = null)
     {
-        if (IsDeleting(present)) present = null;
-        var document = WithGeneratedKeys(wanted, present);
-        if (present is null) return (ObjectAction.Created, document);
-        var checksum = wanted.Annotation(ObjectMeta.Checksum);
-        if (checksum.Length == 0) return (ObjectAction.Replaced, document);
-        var isSame = present.Annotation(ObjectMeta.Checksum) == checksum;
-        if (wanted["kind"].AsText() is "Job" or "Pod") return (isSame ? ObjectAction.Unchanged : ObjectAction.Recreated, document);
+        var (wanted, present) = (change.Wanted!, IsDeleting(change.Present) ? null : change.Present);
+        var document = change.IsVerbatim ? (JsonObject)wanted.DeepClone() : WithGeneratedKeys(wanted, present);
+        var action = present is null ? ObjectAction.Created
+            : change.IsVerbatim ? ObjectAction.Replaced
+            : Compare(change, normalize(document));
+        if (!change.IsVerbatim)
+            AppliedKeys.Record(document, wanted.Annotation(ObjectMeta.Checksum).Length > 0 ? "" : ObjectMeta.HashOf(wanted));
+        if ((present ?? predecessor) is { } merged) AppliedKeys.KeepAdded(document, merged);
+        if (present is null) return (action, document);
         // A file without a replica count leaves it to kubectl scale or an autoscaler.
-        if (document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas)
+        if (!change.IsVerbatim && document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas)
             spec["replicas"] ??= replicas.DeepClone();
-        return (isSame && Contains(present, NormalForms.Of(document)) ? ObjectAction.Unchanged : ObjectAction.Replaced, document);
+        // What others write between our read and our write must not be overwritten.
+        if (present.Below("metadata", "resourceVersion") is { } version && document["metadata"] is JsonObject metadata)
+            metadata["resourceVersion"] ??= version.DeepClone();
+        return (action, document);
     }
+
+    /// <summary>The hash tells whether something left the file, and the object whether somebody changed what the file sets.</summary>
+    static ObjectAction Compare(PlannedChange change, JsonObject normal)
+    {
+        var (wanted, present) = (change.Wanted!, change.Present!);
+        var checksum = wanted.Annotation(ObjectMeta.Checksum);
+        var isSame = checksum.Length > 0
+            ? present.Annotation(ObjectMeta.Checksum) == checksum
+            : AppliedKeys.HashOf(present) == ObjectMeta.HashOf(wanted) && present.Below("metadata", "deletionTimestamp") is null;
+        if (checksum.Length > 0 && change.Name.Kind is ("Job" or "Pod"))
+            return isSame && !(change.RunsAgain && HasEnded(present)) ? ObjectAction.Unchanged : ObjectAction.Recreated;
+        return isSame && Contains(present, normal) ? ObjectAction.Unchanged : ObjectAction.Replaced;
+    }
+
+    public static bool HasEnded(JsonObject job) => job.Below("status", "conditions") is JsonArray conditions
+        && conditions.Any(each => each.Below("type").AsText() is "Complete" or "Failed" && each.Below("status").AsText() == "True");
 
     /// <summary>A copy in which each generated key has the value that it has in the cluster, or else a new one.</summary>
     static JsonObject WithGeneratedKeys(JsonObject wanted, JsonObject? present)
@@ -46,8 +73,6 @@ static class ObjectUpdate
         foreach (var key in keys)
             data[key] = present.Below("data", key)?.DeepClone()
                 ?? Convert.ToBase64String(Encoding.ASCII.GetBytes(RandomNumberGenerator.GetString(PasswordCharacters, PasswordLength)));
-        // Two callers that both add a key must not overwrite each other.
-        if (present.Below("metadata", "resourceVersion") is { } version) document["metadata"]!["resourceVersion"] = version.DeepClone();
         return document;
     }
 

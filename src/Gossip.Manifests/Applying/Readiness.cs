@@ -7,6 +7,7 @@ using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Applying;
 
@@ -23,6 +24,41 @@ enum ReadyState : byte
 /// <param name="Message">How far it is, and what holds it up.</param>
 sealed record Readiness(ReadyState State, string Message)
 {
+    /// <summary>Null if it is ready, or no container of the new version has been started.</summary>
+    public PodTrouble? Trouble { get; init; }
+
+    /// <summary>The pods of the new version that remain after their containers have ended.</summary>
+    public IReadOnlyList<string> EndedPods { get; init; } = [];
+
+    public JsonObject ToJson() => new()
+    {
+        ["state"] = State.ToString(),
+        ["message"] = Message,
+        ["endedPods"] = new JsonArray([.. EndedPods.Select(pod => (JsonNode)pod)]),
+        ["trouble"] = Trouble is null ? null : new JsonObject
+        {
+            ["kind"] = Trouble.Kind.ToString(),
+            ["pod"] = Trouble.Pod,
+            ["container"] = Trouble.Container,
+            ["starts"] = Trouble.Starts,
+            ["graceSeconds"] = Trouble.GraceSeconds,
+        },
+    };
+
+    /// <summary>A node of release 0.2.0 sends only the state and the message.</summary>
+    public static Readiness Read(JsonNode json)
+    {
+        var trouble = json.Below("trouble");
+        return new(Enum.TryParse<ReadyState>(json.Below("state").AsText(), out var state) ? state : default, json.Below("message").AsText())
+        {
+            EndedPods = [.. (json.Below("endedPods") as JsonArray ?? []).Select(pod => pod.AsText())],
+            Trouble = Enum.TryParse<TroubleKind>(trouble.Below("kind").AsText(), out var kind)
+                ? new(kind, trouble.Below("pod").AsText(), trouble.Below("container").AsText(),
+                    (int)(trouble.Below("starts").AsInteger() ?? 0), trouble.Below("graceSeconds").AsInteger() ?? 0)
+                : null,
+        };
+    }
+
     /// <summary>Other objects are ready as soon as they are written.</summary>
     public static bool AppliesTo(string kind) =>
         kind is "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet" or "ReplicationController" or "Job" or "Pod" or "Service";
@@ -31,7 +67,9 @@ sealed record Readiness(ReadyState State, string Message)
     {
         if (view.ObjectIndex.Find(name) is not { Deleting: false } held) return new(ReadyState.Waiting, "does not exist");
         PodView[] pods = [.. view.PodIndex.OfOwner(held.Uid).Where(pod => !pod.Deleting)];
-        return name.Kind switch
+        var template = held[Fields.Template] is { } json ? PodTemplateReader.TryRead(json, out _)?.Hash : null;
+        var current = name.Kind is "Job" or "Pod" || !RollsOutFully(held) ? pods : Array.FindAll(pods, pod => pod.Id.Template == template);
+        var readiness = name.Kind switch
         {
             "Service" => LoadBalancers.Judge(view).GetValueOrDefault(name) is { Length: > 0 } taken
                 ? new(ReadyState.Failed, taken)
@@ -43,7 +81,12 @@ sealed record Readiness(ReadyState State, string Message)
                 [{ Ready: true } or { Phase: PodPhase.Succeeded }, ..] => new(ReadyState.Ready, "ready"),
                 _ => new(ReadyState.Waiting, $"not ready{Cause(pods, view)}"),
             },
-            _ => OfReplicas(held, pods, view),
+            _ => OfReplicas(held, pods, current, template, view),
+        };
+        return readiness with
+        {
+            Trouble = readiness.State == ReadyState.Ready ? null : PodTrouble.Of(current),
+            EndedPods = [.. current.Where(HasEnded).Select(pod => pod.Name)],
         };
     }
 
@@ -55,10 +98,8 @@ sealed record Readiness(ReadyState State, string Message)
         _ => new(ReadyState.Waiting, $"not completed{Cause(pods, view)}"),
     };
 
-    static Readiness OfReplicas(ObjectView held, PodView[] pods, ClusterView view)
+    static Readiness OfReplicas(ObjectView held, PodView[] pods, PodView[] current, ulong? template, ClusterView view)
     {
-        var template = held[Fields.Template] is { } json ? PodTemplateReader.TryRead(json, out _)?.Hash : null;
-        PodView[] current = RollsOutFully(held) ? [.. pods.Where(pod => pod.Id.Template == template)] : pods;
         var isDaemon = held.Name.Kind == "DaemonSet";
         var wanted = isDaemon ? pods.DistinctBy(pod => pod.Id.Key).Count() : WorkloadSpec.ReadReplicas(held[Fields.Replicas] ?? default);
         var ready = current.Count(pod => pod.Ready);
@@ -67,7 +108,7 @@ sealed record Readiness(ReadyState State, string Message)
         if (held.Rollout is { Failed: not 0 } rollout && rollout.Failed == template && ready < wanted)
             return new(ReadyState.Failed, $"{count}; the rollout failed: {rollout.Failure}");
         // A pod that remains after its container has ended will never be ready.
-        PodView[] ended = [.. current.Where(pod => RestartAnnotations.Remains(pod.Template.Annotations) && ExitCode(pod) is not null)];
+        PodView[] ended = [.. current.Where(HasEnded)];
         if (ended.FirstOrDefault(pod => ExitCode(pod) is not (0 or Units.UnitRunner.Skipped)) is { } failed)
             return new(ReadyState.Failed, $"ended with exit code {ExitCode(failed)}; {WhyNotReady(failed, view)}");
         if (ended.Length > 0) (ready, count) = (ready + ended.Length, $"{count}, {ended.Length} ended");
@@ -75,6 +116,8 @@ sealed record Readiness(ReadyState State, string Message)
         if (pods.Length > current.Length) return new(ReadyState.Waiting, $"{count}; old pods are still running");
         return new(ReadyState.Ready, count);
     }
+
+    static bool HasEnded(PodView pod) => RestartAnnotations.Remains(pod.Template.Annotations) && ExitCode(pod) is not null;
 
     static int? ExitCode(PodView pod) =>
         pod.Standing is { Status.Containers: [.., { Stage: ContainerStage.Terminated } last] } ? last.ExitCode : null;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Manifests;
@@ -18,7 +19,13 @@ sealed record Inventory(
     /// <summary>In the record of a workload that shares its file with others: the file's name, then all their names, a line each.</summary>
     public const string FileKey = "shared-file";
 
-    const string ObjectsKey = "objects", RecordPrefix = "record.";
+    const string ObjectsKey = "objects", RevisionKey = "revision", PendingKey = "pending", RecordPrefix = "record.";
+
+    /// <summary>How many applies have changed the application.</summary>
+    public long Revision { get; init; }
+
+    /// <summary>An apply that changes it has begun and not finished.</summary>
+    public bool IsPending { get; init; }
 
     public ObjectName StoredAs => new("ConfigMap", Namespace, $"gossip.{Format}.{Name}");
 
@@ -37,7 +44,12 @@ sealed record Inventory(
                       select new ObjectName(parts[0], parts.Length == 3 ? parts[1] : "", parts[^1]);
         var record = configMap["data"].AsTexts().Where(entry => entry.Key.StartsWith(RecordPrefix, StringComparison.Ordinal))
             .ToDictionary(entry => entry.Key[RecordPrefix.Length..], entry => entry.Value, StringComparer.Ordinal);
-        return new Inventory(format, name, configMap.Below("metadata", "namespace").AsText(), [.. objects], record);
+        var revision = configMap.Below("data", RevisionKey).AsText();
+        return new Inventory(format, name, configMap.Below("metadata", "namespace").AsText(), [.. objects], record)
+        {
+            Revision = long.TryParse(revision, CultureInfo.InvariantCulture, out var count) ? count : 0,
+            IsPending = configMap.Below("data", PendingKey) is not null,
+        };
     }
 
     public JsonObject ToConfigMap()
@@ -45,6 +57,8 @@ sealed record Inventory(
         var root = ObjectMeta.New("v1", "ConfigMap", StoredAs.Name).WithLabel(Label, Format);
         root["metadata"]!["namespace"] = Namespace;
         var data = root["data"] = new JsonObject { [ObjectsKey] = string.Join('\n', Objects.Distinct().Order()) };
+        if (Revision > 0) data[RevisionKey] = Revision.ToString(CultureInfo.InvariantCulture);
+        if (IsPending) data[PendingKey] = "true";
         foreach (var (key, value) in Record.OrderBy(entry => entry.Key, StringComparer.Ordinal)) data[RecordPrefix + key] = value;
         return root;
     }

@@ -12,6 +12,7 @@ public static class GossipApplicationServices
     /// <summary>Adds <see cref="IGossipApplications"/> for the node that <c>AddGossip</c> adds.</summary>
     public static IServiceCollection AddGossipApplications(this IServiceCollection services)
     {
+        services.TryAddSingleton<NodeObjectStore>();
         services.TryAddSingleton<IGossipApplications, NodeApplications>();
         return services;
     }

@@ -1,5 +1,4 @@
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
@@ -9,41 +8,32 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Formats.Hosting;
 
-sealed partial class NodeApplications(GossipNode node) : IGossipApplications
+sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : IGossipApplications
 {
-    readonly NodeObjectStore store = new(node);
     readonly ILogger logger = node.App.Logger;
 
-    public async Task<ApplyResult> ApplyAsync(ApplicationFiles files, CancellationToken cancel = default)
-    {
-        var (plan, warnings) = await PlanChangesAsync(files, cancel);
-        foreach (var warning in warnings) LogWarning(warning);
-        return new ApplyResult(await PerformAsync(plan, cancel), warnings);
-    }
+    public async Task<ApplyResult> ApplyAsync(ApplicationFiles files, CancellationToken cancel = default) =>
+        await ApplyAsync(await ReadAsync(files, cancel), cancel);
 
     public async Task<ApplyResult> PlanAsync(ApplicationFiles files, CancellationToken cancel = default)
     {
-        var (plan, warnings) = await PlanChangesAsync(files, cancel);
-        var changes = plan.Writes.Concat(plan.Removals).Select(change => new ObjectChange(change.Name, change.Action));
-        return new ApplyResult([.. changes, .. plan.Components], warnings);
+        var conversion = await ReadAsync(files, cancel);
+        return new ApplyResult([.. (await PlanChangesAsync(conversion, cancel)).Changes], WarningsOf(conversion));
     }
 
-    public async Task<ApplyResult> DeleteAsync(ApplicationFiles files, bool volumes = false, CancellationToken cancel = default)
-    {
-        var applications = (await ReadAsync(files, cancel)).Applications;
-        return new ApplyResult(await PerformAsync(await ChangePlan.OfDeleteAsync(store, applications, volumes, cancel), cancel), []);
-    }
+    public async Task<ApplyResult> DeleteAsync(ApplicationFiles files, bool volumes = false, CancellationToken cancel = default) =>
+        await DeleteAsync(await ReadAsync(files, cancel), volumes, cancel);
 
     public async Task WaitAsync(
         ApplicationFiles files, TimeSpan timeout, IProgress<string>? progress = null, CancellationToken cancel = default)
     {
         var applications = (await ReadAsync(files, cancel)).Applications;
         var limit = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout;
-        var open = await ReadinessWait.RunAsync(
+        var outcome = await ReadinessWait.RunAsync(
             store, applications, limit, (name, now) => progress?.Report($"{name}: {now.Message}"), cancel);
-        if (open.Count == 0) return;
-        var lines = string.Join('\n', open.Select(each => $"{each.Name}: {each.Readiness.Message}"));
-        throw open.Any(each => each.Readiness.State == ReadyState.Failed)
+        if (outcome.Lines.Count == 0) return;
+        var lines = string.Join('\n', outcome.Lines);
+        throw outcome.HasFailed
             ? new GossipRefusedException($"The application has failed:\n{lines}")
             : new TimeoutException($"The application is not ready after {timeout.TotalSeconds:0} s:\n{lines}");
     }
@@ -51,26 +41,48 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
     public async Task<string> ConvertAsync(ApplicationFiles files, CancellationToken cancel = default) =>
         (await ReadAsync(files, cancel)).ToYaml();
 
-    async Task<(ChangePlan Plan, string[] Warnings)> PlanChangesAsync(ApplicationFiles files, CancellationToken cancel)
+    /// <param name="conversion">Has passed <see cref="Validate"/>.</param>
+    public async Task<ApplyResult> ApplyAsync(Conversion conversion, CancellationToken cancel)
     {
-        var conversion = await ReadAsync(files, cancel);
+        var plan = await PlanChangesAsync(conversion, cancel);
+        var warnings = WarningsOf(conversion);
+        foreach (var warning in warnings) LogWarning(warning);
+        return new ApplyResult(await PerformAsync(plan, cancel), warnings);
+    }
+
+    /// <param name="conversion">Has passed <see cref="Validate"/>.</param>
+    public async Task<ApplyResult> DeleteAsync(Conversion conversion, bool volumes, CancellationToken cancel) =>
+        new(await PerformAsync(await ChangePlan.OfDeleteAsync(store, conversion.Applications, volumes, cancel), cancel), []);
+
+    /// <exception cref="GossipRefusedException">With every error.</exception>
+    public Conversion Validate(Conversion conversion, string defaultNamespace)
+    {
+        var set = store.Validate(conversion.ToSet(), defaultNamespace);
+        foreach (var fault in set.Faults) conversion.Diagnostics.Error(fault);
+        foreach (var warning in set.Warnings) conversion.Diagnostics.Warn(warning);
+        ThrowIfInvalid(conversion.Diagnostics);
+        return conversion;
+    }
+
+    async Task<ChangePlan> PlanChangesAsync(Conversion conversion, CancellationToken cancel)
+    {
         foreach (var application in conversion.Applications.Where(application => application.HasUserContent))
         {
             var @namespace = await store.FindAsync(new("Namespace", "", application.Namespace), cancel);
             foreach (var manifest in application.Objects)
                 if (UserPods.Check(manifest.Root, @namespace) is { } problem)
-                    conversion.Diagnostics.Error(
-                        manifest.Source, manifest.Where(manifest.Root), $"{manifest.Kind} {manifest.Name}", problem);
+                    conversion.Diagnostics.Error(manifest.Fault("", FaultReason.Invalid, problem));
         }
-        var plan = await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, cancel);
+        // Every host applies at every start. That must not run a finished migration again, or restart what has stopped.
+        var plan = await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, restartsEnded: false, cancel);
         ThrowIfInvalid(conversion.Diagnostics);
-        return (plan, [.. conversion.Diagnostics.Warnings.Select(warning => warning.ToString())]);
+        return plan;
     }
 
     async Task<List<ObjectChange>> PerformAsync(ChangePlan plan, CancellationToken cancel)
     {
         List<ObjectChange> changes = [];
-        await new Applier(store).PerformAsync(plan, changes.Add, cancel);
+        await new Applier(store, LogWarning).PerformAsync(plan, changes.Add, cancel);
         return changes;
     }
 
@@ -82,18 +94,12 @@ sealed partial class NodeApplications(GossipNode node) : IGossipApplications
         var conversion = Conversion.Of(
             input, files.Options, await new Applier(store).ReadAppliedAsync(files.Options.Namespace, cancel),
             trustsNamespace: node.Options.Legacy.HasFlag(LegacyBehaviors.UncheckedComponents));
-        var (distinct, seen) = (conversion.Objects.ToHashSet<Manifest>(ReferenceEqualityComparer.Instance), new HashSet<ObjectName>());
-        foreach (var application in conversion.Applications)
-            foreach (var manifest in application.Objects.Where(distinct.Contains))
-            {
-                var name = application.NameOf(manifest);
-                if ((seen.Add(name) ? NodeObjectStore.Check(name, manifest.Root) : "is defined twice: rename or remove one") is { } problem)
-                    conversion.Diagnostics.Error(
-                        manifest.Source, manifest.Where(manifest.Root), $"{name.Kind} {name.Name}".Trim(), problem);
-            }
-        ThrowIfInvalid(conversion.Diagnostics);
-        return conversion;
+        // A file that is applied at every start cannot mean the version that it was once exported with.
+        foreach (var manifest in conversion.Objects) manifest.Metadata?.RemoveWhere((field, _) => field is "resourceVersion" or "uid");
+        return Validate(conversion, files.Options.Namespace ?? ObjectMeta.DefaultNamespace);
     }
+
+    static string[] WarningsOf(Conversion conversion) => [.. conversion.Diagnostics.Warnings.Select(warning => warning.ToString())];
 
     static void ThrowIfInvalid(Diagnostics diagnostics)
     {

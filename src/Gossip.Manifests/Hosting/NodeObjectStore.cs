@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
@@ -7,13 +8,17 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Formats.Applying;
+using Gossip.Formats.Score;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node;
 
 namespace Gossip.Formats.Hosting;
 
-/// <summary>The cluster's objects, through the node in this process.</summary>
-sealed class NodeObjectStore(GossipNode node) : IObjectStore
+/// <summary>
+/// The cluster's objects, through the node in this process and with its checks. The package Gossip.Kubernetes overrides the writes, to
+/// add the API server's checks and kinds, which need ASP.NET.
+/// </summary>
+class NodeObjectStore(GossipNode node) : IObjectStore
 {
     /// <summary>The kinds that need nothing from the API server before they are stored, with their API versions.</summary>
     static readonly Dictionary<string, string> Versions = new(StringComparer.Ordinal)
@@ -37,23 +42,37 @@ sealed class NodeObjectStore(GossipNode node) : IObjectStore
     };
 
     /// <summary>Hosts that start together apply before their voters are elected.</summary>
-    static readonly TimeSpan VotersWait = TimeSpan.FromSeconds(30), RetryDelay = TimeSpan.FromMilliseconds(500);
+    protected static readonly TimeSpan VotersWait = TimeSpan.FromSeconds(30), RetryDelay = TimeSpan.FromMilliseconds(500);
 
     public TimeProvider Time => node.App.Time;
 
+    /// <summary>The set with the errors and warnings of its documents.</summary>
+    public virtual ManifestSet Validate(ManifestSet set, string defaultNamespace)
+    {
+        var (application, seen) = (new Application(FileFormats.Kubernetes, "", defaultNamespace), new HashSet<ObjectName>());
+        var faults = from manifest in set.Manifests
+                     let name = application.NameOf(manifest)
+                     let problem = seen.Add(name) ? Check(name, manifest.Root) : "is defined twice: rename or remove one"
+                     where problem is not null
+                     select manifest.Fault("", FaultReason.Invalid, problem) with { Document = 0 };
+        return set with { Faults = [.. set.Faults, .. faults] };
+    }
+
+    public virtual JsonObject Normalize(JsonObject document) => NormalForms.Of(document);
+
     /// <summary>Why a node would reject the object; null if it would not.</summary>
-    public static string? Check(ObjectName name, JsonObject document)
+    static string? Check(ObjectName name, JsonObject document)
     {
         if (!Versions.TryGetValue(name.Kind, out var version))
-            return $"the kind '{name.Kind}' is not supported here: apply it with IGossipManifests, "
+            return $"the kind '{name.Kind}' is not supported here: add the package Gossip.Kubernetes and call AddGossipManifests, "
                 + $"or use one of {string.Join(", ", Versions.Keys)}";
         if (document["apiVersion"].AsText() != version) return $"apiVersion: must be {version}";
         if ((name.Kind == "Service" ? Names.ServiceName(name.Name) : Names.Subdomain(name.Name)) is { } problem)
             return $"metadata.name: {problem}";
-        return ObjectRules.Check(name, FieldsOf(document))?.Message;
+        return ObjectRules.Check(name, FieldsOf(document))?.Message ?? CommonErrors.In(document).FirstOrDefault();
     }
 
-    public async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
+    public virtual async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {
         await node.AskAsync(new RefreshObject(name), cancel);
         if ((await node.LookAsync(cancel)).ObjectIndex.Find(name) is not { } held) return null;
@@ -71,27 +90,52 @@ sealed class NodeObjectStore(GossipNode node) : IObjectStore
             .Select(held => Inventory.Read(DocumentFields.ToJson(held.Name, held.ApiVersion, held.Fields))).OfType<Inventory>(),
     ];
 
-    public async Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    public virtual async Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel)
     {
-        if (name.Namespace is not ("" or ObjectMeta.DefaultNamespace)
-            && await FindAsync(new("Namespace", "", name.Namespace), cancel) is null)
-            throw new GossipRefusedException($"{name} was rejected: its namespace does not exist. Add the Namespace to the files.");
+        await EnforcePodSecurityAsync(name, document, cancel);
         return await AskAsync(name, new CreateObject(name, document["apiVersion"].AsText(), FieldsOf(document)), cancel);
     }
 
-    public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    public virtual async Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
     {
-        // A version that was copied from another node's API means nothing here.
-        var version = document.Annotation(ObjectMeta.Generate).Length > 0
-            && ulong.TryParse(document.Below("metadata", "resourceVersion").AsText(), CultureInfo.InvariantCulture, out var read)
-                ? read : 0;
-        return AskAsync(name, new ReplaceObject(name, version, FieldsOf(document)), cancel);
+        await EnforcePodSecurityAsync(name, document, cancel);
+        var text = document.Below("metadata", "resourceVersion").AsText();
+        var version = ulong.TryParse(text, CultureInfo.InvariantCulture, out var read) ? read : 0;
+        return await AskAsync(name, new ReplaceObject(name, version, FieldsOf(document)), cancel);
     }
 
-    public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) => AskAsync(name, new DeleteObject(name, null), cancel);
+    public virtual async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+        await node.AskAsync(new CheckWrite(name, FieldsOf(document)), cancel) is Refused { Because: RefusedBecause.Invalid } invalid
+            ? invalid.Message
+            : CommonErrors.InChange(await FindAsync(name, cancel), Normalize(document));
+
+    public virtual Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>
+        AskAsync(name, new DeleteObject(name, null), cancel);
+
+    public async Task<string> LogAsync(string @namespace, string pod, string container, LogQuery query, CancellationToken cancel)
+    {
+        using var log = new MemoryStream();
+        try
+        {
+            await node.Pods.ReadLogsAsync(@namespace, pod, container, query, log, cancel);
+        }
+        catch (PodAccessException)
+        {
+            // The pod or its node is gone. What has arrived is still of use.
+        }
+        return Encoding.UTF8.GetString(log.ToArray());
+    }
 
     public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) =>
         Readiness.Of(name, await node.LookAsync(cancel));
+
+    async Task EnforcePodSecurityAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    {
+        if (PodTemplates.Of(document) is null) return;
+        var @namespace = await FindAsync(new("Namespace", "", name.Namespace), cancel);
+        if (UserPods.Violations(document, @namespace, SecurityLevel.Privileged) is { Length: > 0 } violations)
+            throw new GossipRefusedException($"{name} was rejected: it violates its namespace's Pod Security level: {violations}");
+    }
 
     static ImmutableArray<ObjectField> FieldsOf(JsonObject document) => DocumentFields.Of(NormalForms.Of(document));
 

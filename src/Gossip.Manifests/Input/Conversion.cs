@@ -24,6 +24,19 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
         }
     }
 
+    /// <summary>The objects with what is wrong so far, for validation.</summary>
+    public ManifestSet ToSet() => new([.. Objects], [.. Diagnostics.Errors], [.. Diagnostics.Warnings]);
+
+    /// <summary>Kubernetes manifests without a name.</summary>
+    public static Conversion Of(ManifestSet set, string @namespace = ObjectMeta.DefaultNamespace)
+    {
+        var conversion = new Conversion([new Application(FileFormats.Kubernetes, "", @namespace)], new Diagnostics());
+        conversion.Applications[0].Objects.AddRange(set.Manifests);
+        foreach (var fault in set.Faults) conversion.Diagnostics.Error(fault);
+        foreach (var warning in set.Warnings) conversion.Diagnostics.Warn(warning);
+        return conversion;
+    }
+
     /// <param name="applied">As <see cref="ConvertContext.Applied"/>.</param>
     /// <param name="trustsNamespace">As <see cref="ConvertContext.TrustsNamespace"/>.</param>
     public static Conversion Of(

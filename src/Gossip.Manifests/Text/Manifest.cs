@@ -45,6 +45,10 @@ sealed record Manifest(string Source, int Document, JsonObject Root, IReadOnlyDi
     /// <summary>What its template was read as; null when it has none, or was not checked.</summary>
     internal ParsedTemplate? Template { get; init; }
 
+    /// <summary>An error in one of its fields, such as <c>spec.selector</c>, or with an empty field in the whole document.</summary>
+    public ManifestFault Fault(string field, FaultReason reason, string message) =>
+        new(Source, Document, Where(Root.Below(field.Split('.')) ?? Root), $"{Kind} {Name}".Trim(), field, reason, message);
+
     /// <summary>The place of a node, or of the nearest one above that has a place.</summary>
     public Position Where(JsonNode? node)
     {
@@ -63,6 +67,9 @@ sealed record ManifestSet(
 {
     /// <summary>No document.</summary>
     public static readonly ManifestSet Empty = new([], [], []);
+
+    /// <summary>Whether it may be applied.</summary>
+    public bool IsSound => Faults.IsEmpty;
 
     /// <summary>These, and then those of another.</summary>
     public ManifestSet With(ManifestSet other) =>

@@ -123,6 +123,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            from option in (string[])["--name", "--bind", "--port", "--api", "--data", "--key-file", "--json"]
            select (verb, option, "InstallTests"),
         .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
+        .. ((string[])["--namespace", "--wait", "--timeout", "--server", "--json"]).Select(each => ("rollback", each, "RollbackVerbTests")),
         ("restore", "--dry-run", "RestoreVerbTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),

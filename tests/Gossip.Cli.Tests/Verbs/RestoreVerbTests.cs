@@ -6,6 +6,9 @@ namespace Gossip.Cli.Tests.Verbs;
 /// <summary>A restore writes everything or, if the file has a problem, nothing. The backup is one that b0fb3bb wrote.</summary>
 public sealed class RestoreVerbTests : IDisposable
 {
+    /// <summary>Creating the backup's NetworkPolicy warns, because this node has no pod network.</summary>
+    const string OnlyPolicyWarning = @"\A(gossip: warning: policies are not enforced.*\n)?\z";
+
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-restore-");
     readonly JsonNode backup = JsonNode.Parse(File.ReadAllText(DataFixture.Original("format-3/backup.json")))!;
 
@@ -30,7 +33,8 @@ public sealed class RestoreVerbTests : IDisposable
         foreach (var _ in Enumerable.Range(0, 2))
         {
             var run = await RestoreAsync(node, $"{backup}");
-            Assert.Equal(("", count), (run.Error, run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length));
+            Assert.Matches(OnlyPolicyWarning, run.Error);
+            Assert.Equal((0, count), (run.ExitCode, run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length));
         }
         var secret = await node.GetAsync("api/v1/namespaces/shop/secrets/password");
         Assert.Equal("Y29ycmVjdCBob3JzZQ==", (string?)secret["data"]!["password"]);
@@ -40,7 +44,7 @@ public sealed class RestoreVerbTests : IDisposable
         await node.RunAsync("backup", "--to", again, "--key-file", KeyFile);
         var written = JsonNode.Parse(File.ReadAllText(again))!;
         Assert.Equal((1, count), ((int)written["formatVersion"]!, written["items"]!.AsArray().Count));
-        Assert.Equal("", (await RestoreAsync(node, $"{written}")).Error);
+        Assert.Matches(OnlyPolicyWarning, (await RestoreAsync(node, $"{written}")).Error);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Plans;
 using Gossip.Kubernetes.Tests.Fakes;
@@ -102,11 +103,11 @@ public class ConfigApiTests
         var cluster = new FakeCluster();
         await using var served = await ServedCluster.StartAsync(cluster);
         await served.PostAsync(Secrets, Secret("""  "stringData":{"a":"1"},"immutable":true """));
-        ApplyPlan PlanOf(string value) => Planner.Plan(ManifestReader.Read("s.yaml", System.Text.Encoding.UTF8.GetBytes(
+        JsonObject PlanOf(string value) => PlanReport.Of(ManifestReader.Read("s.yaml", System.Text.Encoding.UTF8.GetBytes(
             $"apiVersion: v1\nkind: Secret\nmetadata: {{name: s}}\nimmutable: true\nstringData: {{a: \"{value}\"}}\n")), cluster.View());
-        Assert.Equal(PlanAction.Unchanged, Assert.Single(PlanOf("1").Steps).Action);
-        var fault = Assert.Single(PlanOf("2").Faults);
-        Assert.Equal(("data", FaultReason.Forbidden), (fault.Field, fault.Reason));
+        Assert.Equal("unchanged", Assert.Single(PlanOf("1")["steps"]!.AsArray()).Below("action").AsText());
+        var fault = Assert.Single(PlanOf("2")["faults"]!.AsArray());
+        Assert.Equal(("data", "Forbidden"), (fault.Below("field").AsText(), fault.Below("reason").AsText()));
     }
 
     [SystemTest]

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Core.Requests;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Plans;
@@ -19,14 +20,26 @@ public class PlannerTests
             spec: {containers: [{name: c, image: nginx, resources: {requests: {cpu: 100m, memory: 100Mi}}}]}
         """;
 
-    static ApplyPlan Plan(string text, FakeCluster? cluster = null) =>
-        Planner.Plan(ManifestReader.Read("x.yaml", text), cluster?.View());
+    sealed record Step(string Action, string Name, string[] Changes, string[] Outlook);
+
+    sealed record Report(JsonObject Json)
+    {
+        public Step[] Steps => [.. Json["steps"]!.AsArray().Select(step => new Step(
+            $"{step!["action"]}", $"{step["kind"]}/{step["namespace"]}/{step["name"]}", Texts(step["changes"]), Texts(step["outlook"])))];
+
+        public string[] Faults => [.. Json["faults"]!.AsArray().Select(fault => $"{fault!["message"]}")];
+
+        static string[] Texts(JsonNode? list) => [.. list!.AsArray().Select(item => item.AsText())];
+    }
+
+    static Report Plan(string text, FakeCluster? cluster = null) =>
+        new(PlanReport.Of(ManifestReader.Read("x.yaml", text), cluster?.View()));
 
     [Fact]
     public void Without_a_node_it_still_says_what_would_be_made()
     {
         var step = Assert.Single(Plan(Web).Steps);
-        Assert.Equal((PlanAction.Create, "Deployment/default/web"), (step.Action, step.Name.ToString()));
+        Assert.Equal(("create", "Deployment/default/web"), (step.Action, step.Name));
         Assert.Equal(["3 pods x (100m cpu, 100Mi)", "needs runtime 'containers' (no node was asked)"], step.Outlook);
     }
 
@@ -62,28 +75,29 @@ public class PlannerTests
     public async Task What_is_there_already_is_unchanged_and_what_differs_is_replaced_by_field()
     {
         var cluster = new FakeCluster();
-        foreach (var step in Plan(Web, cluster).Steps)
-            await cluster.AskAsync(new CreateObject(step.Name, step.ApiVersion, step.Fields), default);
-        Assert.Equal(PlanAction.Unchanged, Assert.Single(Plan(Web, cluster).Steps).Action);
+        var first = Web.Replace("replicas: 3", "minReadySeconds: 3");
+        var fields = ManifestMapper.ToFields(ManifestReader.Read("x.yaml", first).Manifests[0].Root);
+        await cluster.AskAsync(new CreateObject(new("Deployment", "default", "web"), "apps/v1", fields), default);
+        Assert.Equal("unchanged", Assert.Single(Plan(first, cluster).Steps).Action);
         var changed = Assert.Single(Plan(Web.Replace("replicas: 3", "paused: true", StringComparison.Ordinal), cluster).Steps);
-        Assert.Equal(PlanAction.Replace, changed.Action);
-        Assert.Equal(["spec.paused", "spec.replicas"], changed.Changes);
+        Assert.Equal("replace", changed.Action);
+        Assert.Equal(["spec.paused", "spec.minReadySeconds"], changed.Changes);
     }
 
     [Fact]
     public void A_namespace_of_the_same_input_comes_first_and_one_of_nowhere_is_a_fault()
     {
         var inOther = Web.Replace("name: web", "name: web, namespace: shop", StringComparison.Ordinal);
-        Assert.Contains("'shop' does not exist", Assert.Single(Plan(inOther, new FakeCluster()).Faults).Message, StringComparison.Ordinal);
+        Assert.Contains("'shop' does not exist", Assert.Single(Plan(inOther, new FakeCluster()).Faults), StringComparison.Ordinal);
         var both = Plan($"{inOther}\n---\napiVersion: v1\nkind: Namespace\nmetadata: {{name: shop}}\n", new FakeCluster());
-        Assert.True(both.IsSound);
-        Assert.Equal(["create Namespace/shop", "create Deployment/shop/web"], both.Steps.Select(step => step.ToString()));
+        Assert.Empty(both.Faults);
+        Assert.Equal(["create Namespace//shop", "create Deployment/shop/web"], both.Steps.Select(step => $"{step.Action} {step.Name}"));
     }
 
     [Fact]
     public void The_whole_plan_can_be_read_by_machines()
     {
-        var json = Plan(Web.Replace("replicas: 3", "replicas: -3", StringComparison.Ordinal)).ToJson();
+        var json = Plan(Web.Replace("replicas: 3", "replicas: -3", StringComparison.Ordinal)).Json;
         Assert.Equal("spec.replicas", (string?)json["faults"]![0]!["field"]);
         Assert.Equal("create", (string?)json["steps"]![0]!["action"]);
     }
@@ -96,8 +110,8 @@ public class PlannerTests
         var cluster = new FakeCluster().WithNode("n1", "process");
         foreach (var file in Corpus.Files)
         {
-            var plan = Planner.Plan(ManifestReader.Read(file, File.ReadAllBytes(file)), cluster.View());
-            Assert.True(plan.IsSound, string.Join('\n', plan.Faults));
+            var plan = new Report(PlanReport.Of(ManifestReader.Read(file, File.ReadAllBytes(file)), cluster.View()));
+            Assert.True(plan.Faults is [], string.Join('\n', plan.Faults));
             Assert.All(plan.Steps, step => Assert.NotEmpty(step.Outlook));
         }
     }

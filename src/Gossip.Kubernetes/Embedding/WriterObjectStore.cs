@@ -1,0 +1,85 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Formats.Hosting;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Applying;
+using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Node;
+
+namespace Gossip.Kubernetes.Embedding;
+
+/// <summary>The cluster's objects, through the API server's write service, so that they get the same checks as from kubectl.</summary>
+sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
+{
+    static readonly FieldManager Manager = new("gossip-app", Applies: false, "");
+
+    readonly Lazy<ClusterAccess> cluster = new(() => new ClusterAccess(node.AskAsync, node.ClusterTime, null, node.ChangesSinceAsync));
+
+    public override ManifestSet Validate(ManifestSet set, string defaultNamespace)
+    {
+        foreach (var manifest in set.Manifests) FormerVersions.Upgrade(manifest.Root);
+        return ManifestValidator.Check(set, defaultNamespace);
+    }
+
+    public override JsonObject Normalize(JsonObject document) => ServedKinds.Of(document)?.AsSpelled(document) ?? document;
+
+    public override async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
+    {
+        if (ServedKinds.Of(name.Kind) is not { } kind) return null;
+        var answer = await CallAsync(name, [404], async () =>
+            await cluster.Value.FindAsync(kind, name.Namespace, name.Name, cancel) is { } found
+                ? new ApiAnswer(200, found.Shown.Parse())
+                : Statuses.NotFound(kind, name.Name), cancel);
+        return answer.Code == 200 ? answer.Body : null;
+    }
+
+    public override async Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+        (await CallAsync(name, [409], () => WriteAsync(name with { Name = "" }, document, "", cancel), cancel)).Code < 300;
+
+    public override async Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+        (await CallAsync(name, [404, 409], () => WriteAsync(name, document, "", cancel), cancel)).Code < 300;
+
+    public override async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+        await CallAsync(name, [403, 404, 409, 422], () => WriteAsync(name, document, "All", cancel), cancel) is { Code: 422 } invalid
+            ? invalid.Body["message"].AsText()
+            : null;
+
+    public override async Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel)
+    {
+        var path = new ResourcePath(ServedKinds.Of(name.Kind)!, name.Namespace, name.Name, "");
+        var options = new DeleteOptions(Grace: null, Uid: "", Version: "", DryRun: false, Orphans: false);
+        return (await CallAsync(name, [404], () => new Deleter(cluster.Value).DeleteAsync(path, options, cancel), cancel)).Code < 300;
+    }
+
+    Task<ApiAnswer> WriteAsync(ObjectName name, JsonObject document, string dryRun, CancellationToken cancel)
+    {
+        var path = new ResourcePath(ServedKinds.Of(document)!, name.Namespace, name.Name, "");
+        return new Writer(cluster.Value).WriteAsync(new WriteRequest(path, Manager, dryRun), JsonBytes.Plain(document), cancel);
+    }
+
+    /// <param name="expected">The status codes that are results. Other errors are thrown.</param>
+    async Task<ApiAnswer> CallAsync(ObjectName name, int[] expected, Func<Task<ApiAnswer>> call, CancellationToken cancel)
+    {
+        for (var started = Time.GetTimestamp(); ; await Task.Delay(RetryDelay, Time, cancel))
+        {
+            ApiAnswer answer;
+            try
+            {
+                answer = await call();
+            }
+            catch (NodeAway away)
+            {
+                answer = Statuses.Unavailable(away.Message);
+            }
+            catch (RequestRejected rejected)
+            {
+                answer = rejected.Answer;
+            }
+            if (answer.Code < 300 || expected.Contains(answer.Code)) return answer;
+            if (answer.Code != 503 || Time.GetElapsedTime(started) > VotersWait)
+                throw new GossipRefusedException($"{name} was rejected: {answer.Body["message"].AsText()}");
+        }
+    }
+}

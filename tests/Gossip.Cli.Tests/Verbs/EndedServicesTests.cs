@@ -1,0 +1,132 @@
+using Gossip.Formats.Hosting;
+using Gossip.Node;
+
+namespace Gossip.Cli.Tests.Verbs;
+
+/// <summary>What <c>apply</c> and its wait make of containers that end, crash or are unhealthy.</summary>
+public sealed class EndedServicesTests : IAsyncLifetime
+{
+    const string Services = """
+        services:
+          web:
+            image: web
+            healthcheck: { test: [CMD, check], interval: 1s }
+            depends_on: { done-job: { condition: service_completed_successfully } }
+          done-job: { image: migrate }
+        """;
+
+    /// <summary>Its container is not restarted, and its pod remains.</summary>
+    const string Remaining = """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: { name: done }
+        spec:
+          selector: { matchLabels: { app: done } }
+          template:
+            metadata: { labels: { app: done }, annotations: { gossip.dev/remain: "true" } }
+            spec: { containers: [{ name: done, image: task, restartPolicy: Never }] }
+        """;
+
+    readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-ended-");
+    readonly ScriptedContainers containers = new();
+    ServedNode node = null!;
+
+    public async ValueTask InitializeAsync() => node = await ServedNode.StartAsync(configure: options =>
+    {
+        options.Runtimes.Add(_ => containers);
+        options.Timings = options.Timings with { RestartBackoffLeast = TimeSpan.FromSeconds(1) };
+    });
+
+    public async ValueTask DisposeAsync()
+    {
+        await node.DisposeAsync();
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_second_apply_runs_a_finished_Compose_job_again_and_leaves_what_runs()
+    {
+        await ApplyAsync(Services, "--wait");
+        Assert.Contains("recreate  Job shop/done-job", (await ApplyAsync(Services, "--dry-run")).Output);
+
+        var second = await ApplyAsync(Services, "--wait");
+
+        Assert.Equal(0, second.ExitCode);
+        Assert.Contains("Deployment/shop/web unchanged", second.Output);
+        Assert.Equal((2, 1), (containers.Starts["done-job"], containers.Starts["web"]));
+        Assert.Contains("has no previous version", (await node.RunAsync("rollback", "shop")).Error);
+    }
+
+    [Theory, InlineData("compose", ObjectAction.Restarted, 2), InlineData("unit", ObjectAction.Unchanged, 1)]
+    public async Task A_second_apply_starts_a_container_that_has_ended_only_for_Compose(string format, ObjectAction action, int starts)
+    {
+        var files = Formats.Input.InputFiles.Read(["a.yaml"], new Formats.MemoryFiles().Add("a.yaml", Remaining));
+        var application = new Formats.Application(format, "shop", "default");
+        application.Objects.AddRange(Formats.Input.Conversion.Of(files, new ApplicationOptions { Name = "shop" }, []).Objects);
+        var store = new Cli.Client.ApiObjectStore(node.Client);
+        List<ObjectChange> done = [];
+
+        foreach (var _ in Enumerable.Range(0, 2))
+        {
+            var plan = await Formats.Applying.ChangePlan.OfApplyAsync(store, [application], new(), restartsEnded: true, default);
+            await new Formats.Applying.Applier(store).PerformAsync(plan, done.Add, default);
+            Assert.Equal(plan.Changes.Single(), done[^1]);
+            await ServedNode.UntilAsync(async () =>
+                (await store.ReadinessAsync(new("Deployment", "default", "done"), default)).EndedPods.Count > 0);
+        }
+
+        Assert.Equal((action, starts), (done[1].Action, containers.Starts["done"]));
+    }
+
+    [Fact]
+    public async Task A_host_app_that_applies_at_every_start_runs_nothing_again()
+    {
+        var applications = new NodeApplications(node.Node, new NodeObjectStore(node.Node));
+        var files = ApplicationFiles.FromText("shop/compose.yaml", Services);
+        await applications.ApplyAsync(files);
+        await applications.WaitAsync(files, TimeSpan.FromMinutes(1));
+
+        var second = await applications.ApplyAsync(files);
+
+        Assert.All(second.Changes, change => Assert.Equal(ObjectAction.Unchanged, change.Action));
+    }
+
+    [Theory]
+    [InlineData("fails", "restart: always, healthcheck: { test: [CMD, check] }", "keeps crashing")]
+    [InlineData("fails", "deploy: { mode: replicated-job }", "failed")]
+    [InlineData("sick", "healthcheck: { test: [CMD, check], interval: 1s, retries: 2 }", "is unhealthy")]
+    [InlineData(
+        "sick", "healthcheck: { test: [CMD, check], interval: 1s, start_period: 2s }, annotations: { gossip.dev/start-period: 2s }",
+        "is unhealthy")]
+    public async Task A_failure_ends_the_wait_with_the_last_log_lines(string service, string keys, string cause)
+    {
+        var run = await ApplyAsync($"services:\n  {service}: {{ image: app, {keys} }}", "--wait");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Matches($"the application has failed.*\n.*/shop/{service}: {cause}.*\n  last log lines of {service} in ", run.Error);
+        Assert.EndsWith(string.Concat(Enumerable.Range(31, 20).Select(number => $"    {service} says {number}\n")), run.Error);
+    }
+
+    [Fact]
+    public async Task A_timeout_shows_the_last_log_lines_too()
+    {
+        const string Slow = "services:\n  sick: { image: app, healthcheck: { test: [CMD, check], interval: 1h } }";
+        var applications = new NodeApplications(node.Node, new NodeObjectStore(node.Node));
+        await ApplyAsync(Slow);
+        await ServedNode.UntilAsync(async () => (await node.Node.LookAsync()).Pods is [{ Phase: Core.Tables.PodPhase.Running }]);
+
+        var run = await ApplyAsync(Slow, "--wait", "--timeout", "1s");
+        var late = await Assert.ThrowsAsync<TimeoutException>(
+            () => applications.WaitAsync(ApplicationFiles.FromText("shop/compose.yaml", Slow), TimeSpan.Zero));
+
+        Assert.Matches("(?s)not ready after 1 s.*sick says 50", run.Error);
+        Assert.EndsWith("sick says 50", late.Message);
+    }
+
+    async Task<VerbRun> ApplyAsync(string compose, params string[] flags)
+    {
+        var file = Path.Combine(folder.FullName, "compose.yaml");
+        await File.WriteAllTextAsync(file, compose);
+        return await node.RunAsync(["apply", "-f", file, "--name", "shop", .. flags]);
+    }
+}
