@@ -71,6 +71,9 @@ static class NodeHost
         /// <summary>What <c>gossip kubeconfig</c> is given to find the same key; empty when it finds it by itself.</summary>
         public string KeyArguments { get; init; } = "";
 
+        /// <summary>The options that it was started with, for messages. A key is replaced by the word KEY.</summary>
+        public IReadOnlyList<string> Arguments { get; init; } = [];
+
         /// <summary>Where pods with a network of their own reach an API that is on loopback; null for nowhere.</summary>
         public IPAddress? ApiForPods { get; init; }
 
@@ -123,7 +126,7 @@ static class NodeHost
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);
-        await using var started = await StartAsync(options, logs);
+        await using var started = await StartAsync(settings, options, logs);
         node = started;
         await using var follower = new ApiFollower(api, server, started);
         await using var sites = settings is { Ingress: null, IngressTls: null } ? null : await AnswerAsync(settings, started);
@@ -230,7 +233,7 @@ static class NodeHost
         return $"{server.Url.Scheme}://{new IPEndPoint(told, server.Url.Port)}";
     }
 
-    static async Task<GossipNode> StartAsync(GossipOptions options, ILoggerFactory logs)
+    static async Task<GossipNode> StartAsync(Settings settings, GossipOptions options, ILoggerFactory logs)
     {
         var node = new GossipNode(Options.Create(options), logs);
         try
@@ -248,17 +251,25 @@ static class NodeHost
         }
         catch (GossipStartException refused) when (refused.Option == nameof(GossipOptions.AcceptLoss))
         {
-            throw new CliFailure($"the node cannot start: {refused.Message}", DamagedAndAlone,
-            [
-                "gossip doctor --data DIR          show what is damaged",
-                "gossip run --join HOST:PORT ...   recover the missing data from another node",
-                "gossip run --accept-loss ...      continue with the data that is left",
-            ]);
+            throw new CliFailure($"the node cannot start: {refused.Message}", DamagedAndAlone, Remedies(settings));
         }
         catch (GossipStartException refused)
         {
             throw new CliFailure(WordsOf(refused));
         }
+    }
+
+    /// <summary>Whole commands, because the user of an installed node has never typed its options.</summary>
+    static string[] Remedies(Settings settings)
+    {
+        var options = string.Join(' ', settings.Arguments.Select(ShellWord.Quote));
+        var key = settings.KeyFile is { } file ? $" --key-file {ShellWord.Quote(file)}" : "";
+        return
+        [
+            $"To see what is damaged: gossip doctor --data {ShellWord.Quote(settings.Options.DataFolder!)}{key}",
+            $"To recover the missing data from another node: gossip run --join HOST:PORT {options}",
+            $"To continue with the data that is left: gossip run --accept-loss {options}",
+        ];
     }
 
     /// <summary>What is wrong, and which option of the command line mends it.</summary>

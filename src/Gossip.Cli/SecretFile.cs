@@ -20,7 +20,8 @@ static class SecretFile
         {
             if (!OperatingSystem.IsWindows() && File.GetUnixFileMode(file) is var mode && (mode & Others) != 0)
                 throw new CliFailure(
-                    $"{source}: other users can open it (mode {Convert.ToString((int)mode, 8)}), and {because}. Run: chmod 600 {file}", 2);
+                    $"{source}: other users can open it (mode {Convert.ToString((int)mode, 8)}), and {because}. "
+                    + $"Run: chmod 600 {Display.ShellWord.Quote(file)}", 2);
             using var stream = File.OpenRead(file);
             return Read(stream, source);
         }

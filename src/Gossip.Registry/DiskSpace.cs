@@ -27,6 +27,7 @@ sealed class DiskSpace(Func<string, (long Free, long Total)> measure)
         // Not 507: Docker retries a 5xx, and does not show its message.
         return RegistryError.Denied(
             $"the node's disk has {free >> 20} MiB free, and a push must leave {reserve >> 20} MiB: "
-            + "free some space, remove images with 'gossip image remove', or push to another node", StatusCodes.Status413PayloadTooLarge);
+            + "free some space, remove images with 'gossip image remove IMAGE', or push to another node",
+            StatusCodes.Status413PayloadTooLarge);
     }
 }

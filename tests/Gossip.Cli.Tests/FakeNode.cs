@@ -1,8 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Gossip.Kubernetes.Security;
+using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Cli.Tests;
@@ -11,11 +15,18 @@ namespace Gossip.Cli.Tests;
 /// <param name="Path">With the query.</param>
 sealed record Asked(string Method, string Path, string Body)
 {
+    /// <summary>From the client's certificate.</summary>
+    public string? User { get; init; }
+
     public override string ToString() => $"{Method} {Path} {Body}";
 }
 
 /// <summary>What it answers.</summary>
-sealed record Answer(string Json, int Code = 200);
+sealed record Answer(string Json, int Code = 200)
+{
+    /// <summary>The connection is closed in place of a response.</summary>
+    public static readonly Answer None = new("", 0);
+}
 
 /// <summary>A node's HTTP API as a test wants it: answers by a function, and remembers what it was asked.</summary>
 sealed class FakeNode : IAsyncDisposable
@@ -25,29 +36,44 @@ sealed class FakeNode : IAsyncDisposable
 
     FakeNode(WebApplication app) => this.app = app;
 
-    public string Url => app.Urls.Single();
+    public string Url { get; private set; } = "";
     public IReadOnlyList<Asked> Asked => [.. asked];
 
     public void Forget() => asked.Clear();
 
-    public static async Task<FakeNode> StartAsync(Func<Asked, Answer> answer)
+    /// <param name="key">Of the cluster whose certificate it shows; null for plain HTTP.</param>
+    public static async Task<FakeNode> StartAsync(Func<Asked, Answer> answer, Keyring? key = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
+        {
+            if (key is null) return;
+            var certificates = new ServerCertificates(new ApiSecurity(() => key), [], TimeProvider.System);
+            listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.For(IPAddress.Loopback)) });
+        }));
         var node = new FakeNode(builder.Build());
         node.app.Run(async context =>
         {
             using var reader = new StreamReader(context.Request.Body);
             var path = context.Request.Path + context.Request.QueryString;
-            var question = new Asked(context.Request.Method, path, await reader.ReadToEndAsync());
+            var question = new Asked(context.Request.Method, path, await reader.ReadToEndAsync())
+            {
+                User = context.Connection.ClientCertificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false),
+            };
             node.asked.Enqueue(question);
             var told = answer(question);
+            if (told == Answer.None)
+            {
+                context.Abort();
+                return;
+            }
             context.Response.StatusCode = told.Code;
             context.Response.ContentType = "application/json";
             await context.Response.WriteAsync(told.Json);
         });
         await node.app.StartAsync();
+        node.Url = node.app.Urls.Single();
         return node;
     }
 

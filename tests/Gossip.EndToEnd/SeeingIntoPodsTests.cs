@@ -82,7 +82,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
     public async Task What_cannot_be_had_says_what_to_do()
     {
         Assert.Equal("gossip: pod pair has 2 containers: choose one with -c: a, b\n", (await RunAsync("logs", "pair")).Error);
-        Assert.Equal("gossip: pods \"nobody\" not found\n", (await RunAsync("exec", "nobody", "--", "true")).Error);
+        Assert.StartsWith("gossip: pods \"nobody\" not found,", (await RunAsync("exec", "nobody", "--", "true")).Error);
         Assert.Contains("no previous instance", (await RunAsync("logs", "talker", "--previous")).Error, StringComparison.Ordinal);
         Assert.NotEqual(0, (await RunAsync("exec", "talker", "--", "no-such-program")).ExitCode);
     }

@@ -11,13 +11,36 @@ sealed record ApiCredentials(X509Certificate2Collection Roots, X509Certificate2?
 {
     static readonly TimeSpan ConnectionLife = TimeSpan.FromMinutes(5);
 
-    /// <summary>For a server with TLS: as the user's kubeconfig says, else by the cluster's key, if this user has it.</summary>
+    /// <summary>
+    /// For a server with TLS: those of its context in the user's kubeconfig. For another node, the first of the user's logins and keys
+    /// whose CA vouches for it.
+    /// </summary>
     public static ApiCredentials Find(Uri server)
     {
         if (server.Scheme != Uri.UriSchemeHttps) return new ApiCredentials([]);
-        if (Kubeconfig.Find(server) is { } known) return new ApiCredentials(known.Roots, known.Certificate, known.AccessToken);
-        return ClusterKey.FindKnown() is { } key ? Of(key.Keyring) : new ApiCredentials([]);
+        if (Kubeconfig.Find(server) is { } known) return Of(known);
+        var candidates = Candidates().DistinctBy(candidate => candidate.Roots[0].GetPublicKeyString()).ToList();
+        var chosen = candidates.Count == 1 ? candidates[0]
+            : candidates.Find(candidate => new ApiCredentials(candidate.Roots).Check(server) != LoginState.Rejected);
+        return (chosen ?? candidates.FirstOrDefault())?.Read() ?? new ApiCredentials([]);
     }
+
+    /// <param name="Read">Called only for the chosen one, because a credential plugin may prompt.</param>
+    sealed record Candidate(X509Certificate2Collection Roots, Func<ApiCredentials> Read);
+
+    /// <summary>The current context comes before a stored key, so that choosing a node does not make its user an administrator.</summary>
+    static IEnumerable<Candidate> Candidates()
+    {
+        var logins = Kubeconfig.Logins().Where(login => login.IsOfGossip)
+            .ToLookup(login => login.IsCurrent, login => new Candidate(login.Roots, () => Of(login.Read())));
+        return [.. OfKey(ClusterKey.OfEnvironment()), .. logins[true], .. OfKey(ClusterKey.FindKnown()), .. logins[false]];
+
+        static Candidate[] OfKey(ClusterKey? key) => key is not null && Of(key.Keyring) is var admin ? [new(admin.Roots, () => admin)] : [];
+    }
+
+    public static ApiCredentials Of(KubeconfigAccess access) => new(access.Roots, access.Certificate, access.AccessToken);
+
+    public LoginState Check(Uri server) => LoginCheck.Of(server, CreateHandler(), Header);
 
     /// <summary>An administrator's, for an hour: whoever has the key may say that it is one.</summary>
     public static ApiCredentials Of(Keyring key)

@@ -14,7 +14,30 @@ sealed class DashboardLink(Uri server, Func<ApiCredentials> findCredentials)
     NodeLink? link;
     DateTimeOffset renewAt;
 
-    public NodeLink Current()
+    static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
+
+    volatile Failover? failover;
+
+    /// <summary>
+    /// Moves to another node whenever the current one is lost. The page then reconnects by itself. Its actions are never repeated.
+    /// </summary>
+    /// <param name="first">The node to begin with.</param>
+    public async Task FollowClusterAsync(Uri first, ApiCredentials credentials, CancellationToken stop)
+    {
+        if ((failover = Failover.For(server, credentials, first)) is null) return;
+        for (; ; await Task.Delay(CheckInterval, stop)) await failover.CheckAsync(SendAsync, stop);
+
+        Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
+        {
+            var current = Current();
+            request.Headers.Authorization = current.Authorization;
+            return current.Invoker.SendAsync(request, cancel);
+        }
+    }
+
+    public NodeLink Current() => failover is null ? Renewed() : Renewed() with { Server = failover.Current };
+
+    NodeLink Renewed()
     {
         lock (gate)
         {

@@ -35,14 +35,26 @@ static class Kubeconfig
 
     /// <summary>How kubectl talks to a server: in the current context if that is of it, else in the first that is.</summary>
     /// <exception cref="CliFailure">A kubeconfig, or the credentials that it names, cannot be read.</exception>
-    public static KubeconfigAccess? Find(Uri server)
+    public static KubeconfigAccess? Find(Uri server) =>
+        Logins().Where(login => IsSame(login.Server, server)).OrderByDescending(login => login.IsCurrent).FirstOrDefault()?.Read();
+
+    /// <summary>The contexts of all the user's kubeconfig files.</summary>
+    public static IEnumerable<KubeconfigLogin> Logins() => Load().SelectMany(file => LoginsOf(file.Config, file.Path));
+
+    public static IEnumerable<KubeconfigLogin> LoginsOf(JsonObject config, string file)
     {
-        var known = from file in Load()
-                    from name in (file.Config["contexts"] as JsonArray ?? []).Select(context => context.Below("name").AsText())
-                    where Uri.TryCreate(ServerOf(file.Config, name), UriKind.Absolute, out var one) && IsSame(one, server)
-                    orderby name == Current(file.Config) descending
-                    select (file.Path, Cluster: PartOf(file.Config, name, "cluster"), User: PartOf(file.Config, name, "user"));
-        return known.FirstOrDefault() is ({ } path, var cluster, var user) ? KubeconfigAccess.Read(path, cluster, user) : null;
+        foreach (var entry in config["contexts"] as JsonArray ?? [])
+        {
+            var name = entry.Below("name").AsText();
+            if (!Uri.TryCreate(ServerOf(config, name), UriKind.Absolute, out var server)) continue;
+            yield return new KubeconfigLogin(
+                file, name, name == Current(config), server, entry.Below("context", "cluster").AsText(),
+                entry.Below("context", "user").AsText())
+            {
+                Cluster = PartOf(config, name, "cluster"),
+                User = PartOf(config, name, "user"),
+            };
+        }
     }
 
     /// <summary>An entry each for a cluster, a user and the two together, which is the current one.</summary>
@@ -73,14 +85,26 @@ static class Kubeconfig
         };
     }
 
-    /// <summary>Puts the entries into a file, in place of those of the same names; all else in it stays.</summary>
-    /// <exception cref="CliFailure">It is no kubeconfig, or cannot be written.</exception>
-    public static void Merge(JsonObject added, string file) => Change(file, all =>
+    /// <summary>Puts the entries into a kubeconfig, in place of those of the same names; all else in it stays.</summary>
+    public static void Put(JsonObject added, JsonObject all)
     {
         foreach (var list in Lists)
             all[list] = new JsonArray([.. Others(all, list, added[list]![0]!["name"].AsText()), added[list]![0]!.DeepClone()]);
         all["current-context"] = added["current-context"]!.DeepClone();
-    });
+    }
+
+    /// <summary>Points the clusters of one server at another, and changes nothing else.</summary>
+    /// <exception cref="CliFailure">The file is not a kubeconfig, or cannot be written.</exception>
+    public static void Move(Uri from, Uri to, string file)
+    {
+        if (!File.Exists(file)) return;
+        Change(file, all =>
+        {
+            foreach (var cluster in (all["clusters"] as JsonArray ?? []).Select(entry => entry.Below("cluster")))
+                if (Uri.TryCreate(cluster.Below("server").AsText(), UriKind.Absolute, out var named) && IsSame(named, from))
+                    cluster!["server"] = to.GetLeftPart(UriPartial.Path).TrimEnd('/');
+        });
+    }
 
     /// <summary>Removes a context with its cluster and user, unless it has been pointed at another server.</summary>
     /// <exception cref="CliFailure">The file is not a kubeconfig, or cannot be written.</exception>
@@ -101,13 +125,14 @@ static class Kubeconfig
         });
     }
 
-    static JsonNode? Entry(JsonObject all, string list, string name) =>
+    public static JsonNode? Entry(JsonObject all, string list, string name) =>
         (all[list] as JsonArray)?.FirstOrDefault(one => one.Below("name").AsText() == name);
 
     static IEnumerable<JsonNode> Others(JsonObject all, string list, string name) =>
         (all[list] as JsonArray ?? []).OfType<JsonNode>().Where(one => one["name"].AsText() != name).Select(one => one.DeepClone());
 
-    static void Change(string file, Action<JsonObject> change)
+    /// <exception cref="CliFailure">The file is not a kubeconfig, or cannot be written.</exception>
+    public static void Change(string file, Action<JsonObject> change)
     {
         try
         {

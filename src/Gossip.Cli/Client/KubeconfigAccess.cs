@@ -15,6 +15,10 @@ sealed record KubeconfigAccess(X509Certificate2Collection Roots, X509Certificate
 {
     static readonly TimeSpan PluginTimeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>Whether these are the CAs of a Gossip cluster, which sign for nobody else.</summary>
+    public static bool AreOfGossip(X509Certificate2Collection roots) =>
+        roots.Count > 0 && roots.All(root => root.Subject.StartsWith("CN=gossip ", StringComparison.Ordinal));
+
     /// <param name="file">The kubeconfig. Relative paths start at its directory.</param>
     /// <exception cref="CliFailure">A certificate cannot be read, or the credential plugin failed.</exception>
     public static KubeconfigAccess Read(string file, JsonNode? cluster, JsonNode? user)
@@ -40,7 +44,7 @@ sealed record KubeconfigAccess(X509Certificate2Collection Roots, X509Certificate
             or ArgumentException or JsonException or Win32Exception or InvalidOperationException)
         {
             throw new CliFailure($"{file}: cannot read the credentials: {error.Message.TrimEnd('.')}. "
-                + "Fix the entry, or replace it with 'gossip kubeconfig --merge'");
+                + "Fix the entry, or ask an administrator for a new kubeconfig");
         }
     }
 

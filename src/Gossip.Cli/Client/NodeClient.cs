@@ -17,15 +17,24 @@ sealed class NodeClient : IDisposable
     /// <summary>Of an answer that is read whole, in bytes: far more than 100,000 pods take.</summary>
     const int AnswerMax = 1 << 29;
 
+    /// <summary>For one request, so that one that crashes its node does not go round the cluster.</summary>
+    const int MaxMoves = 2;
+
+    /// <summary>How long a node may be silent before a client that can move checks it.</summary>
+    static readonly TimeSpan CheckAfter = TimeSpan.FromSeconds(3);
+
     readonly HttpClient http;
     readonly SocketsHttpHandler handler;
     readonly string server;
+    readonly Failover? failover;
+    bool isChecked;
 
     /// <param name="credentials">Null for those that this user has for the server.</param>
     /// <param name="connect">Another way than this machine's network.</param>
+    /// <param name="mayMove">Whether another node of the cluster may take this one's place.</param>
     public NodeClient(
         string server, TimeSpan? timeout = null, ApiCredentials? credentials = null,
-        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect = null)
+        Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect = null, bool mayMove = false)
     {
         this.server = server;
         var address = ReadServer(server);
@@ -40,11 +49,13 @@ sealed class NodeClient : IDisposable
             BaseAddress = address, Timeout = timeout ?? TimeSpan.FromSeconds(10), MaxResponseContentBufferSize = AnswerMax,
         };
         http.DefaultRequestHeaders.Authorization = credentials.Header;
+        if (mayMove) failover = Failover.For(address, credentials);
     }
 
-    public string Server => server;
+    /// <summary>The node that it talks to now.</summary>
+    public string Server => Address == http.BaseAddress ? server : Failover.NameOf(Address);
 
-    public Uri Address => http.BaseAddress!;
+    public Uri Address => failover?.Current ?? http.BaseAddress!;
 
     public ApiCredentials Credentials { get; }
 
@@ -163,13 +174,14 @@ sealed class NodeClient : IDisposable
     /// <summary>Opens a console in a pod.</summary>
     public async Task<WebSocket> ConnectAsync(string path, CancellationToken cancel)
     {
+        await ChooseNodeAsync(cancel);
         var socket = new ClientWebSocket();
         socket.Options.AddSubProtocol("v5.channel.k8s.io");
         if (http.DefaultRequestHeaders.Authorization is { } shown) socket.Options.SetRequestHeader("Authorization", shown.ToString());
         try
         {
-            var scheme = http.BaseAddress!.Scheme == "https" ? "wss" : "ws";
-            var at = new UriBuilder(new Uri(http.BaseAddress, path)) { Scheme = scheme }.Uri;
+            var scheme = Address.Scheme == "https" ? "wss" : "ws";
+            var at = new UriBuilder(new Uri(Address, path)) { Scheme = scheme }.Uri;
             await socket.ConnectAsync(at, new HttpMessageInvoker(handler, disposeHandler: false), cancel);
             return socket;
         }
@@ -178,7 +190,7 @@ sealed class NodeClient : IDisposable
             socket.Dispose();
             // Why, only the body says, and of that a socket that did not open shows nothing: ask once more without one.
             await PostAsync(path, new JsonObject(), cancel);
-            throw new CliFailure($"the node at {server} did not open a session in the container");
+            throw new CliFailure($"the node at {Server} did not open a session in the container");
         }
     }
 
@@ -191,28 +203,77 @@ sealed class NodeClient : IDisposable
         return await SendAsync(request, cancel, until);
     }
 
-    /// <summary>Any request. A response with an error code is returned like any other.</summary>
+    /// <summary>
+    /// Any request. A response with an error code is returned like any other. If the node is lost, a read goes to another one, and a
+    /// write only if it cannot have arrived.
+    /// </summary>
     public async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request, CancellationToken cancel, HttpCompletionOption until = HttpCompletionOption.ResponseContentRead)
     {
-        try
+        await ChooseNodeAsync(cancel);
+        var isRead = request.Method == HttpMethod.Get || request.Method == HttpMethod.Head;
+        for (var moves = 0; ; moves++)
         {
-            return await http.SendAsync(request, until, cancel);
+            var at = Address;
+            try
+            {
+                return await SendToAsync(at, request, isRead, until, cancel);
+            }
+            catch (Exception error) when (error is HttpRequestException or OperationCanceledException && !cancel.IsCancellationRequested)
+            {
+                var mayBeDone = !isRead && error is not HttpRequestException
+                {
+                    HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
+                        or HttpRequestError.SecureConnectionError or HttpRequestError.ProxyTunnelError,
+                };
+                if (failover is not null && !mayBeDone && Address == at) await failover.CheckAsync(http.SendAsync, cancel);
+                if (mayBeDone || Address == at || moves == MaxMoves) throw Explain(error, at, mayBeDone);
+            }
         }
-        catch (HttpRequestException failed) when (failed.InnerException is AuthenticationException)
+    }
+
+    /// <summary>Before the first request, so that a write starts at a node that has just responded.</summary>
+    async Task ChooseNodeAsync(CancellationToken cancel)
+    {
+        if (failover is null || isChecked) return;
+        if (await failover.CheckAsync(http.SendAsync, cancel) is { } error) throw Explain(error, Address, mayBeDone: false);
+        isChecked = true;
+    }
+
+    async Task<HttpResponseMessage> SendToAsync(
+        Uri at, HttpRequestMessage original, bool isRead, HttpCompletionOption until, CancellationToken cancel)
+    {
+        // A message can be sent only once.
+        var request = new HttpRequestMessage(original.Method, new Uri(at, original.RequestUri!)) { Content = original.Content };
+        foreach (var (name, values) in original.Headers) request.Headers.TryAddWithoutValidation(name, values);
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var sending = http.SendAsync(request, until, abandon.Token);
+        // A machine that loses power closes no connection, and some commands have no timeout.
+        while (isRead && failover is not null && await Task.WhenAny(sending, Task.Delay(CheckAfter, CancellationToken.None)) != sending)
         {
-            throw new CliFailure($"the certificate of {server} is not from a cluster that you know. "
-                + "Add the cluster with 'gossip kubeconfig --merge'");
+            await failover.CheckAsync(http.SendAsync, cancel);
+            if (Address != at) await abandon.CancelAsync();
         }
-        catch (HttpRequestException failed)
-        {
-            throw new CliFailure($"cannot reach a node at {server} ({failed.HttpRequestError}). "
-                + "Start one with 'gossip init' or 'gossip run', or choose another with --server");
-        }
-        catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new CliFailure($"the node at {server} did not respond within {http.Timeout.TotalSeconds:0} s; try another with --server");
-        }
+        return await sending;
+    }
+
+    CliFailure Explain(Exception error, Uri at, bool mayBeDone)
+    {
+        var name = at == http.BaseAddress ? server : Failover.NameOf(at);
+        if (error.InnerException is AuthenticationException)
+            return new CliFailure($"the certificate of {name} is not from a cluster that you know, or not for this name", 1,
+                "Use the node's IP address, or give the node the name with --api-name.",
+                "For a new cluster or key, ask an administrator for a kubeconfig. With the cluster's key, make one:",
+                $"gossip kubeconfig --merge --key-file FILE --server {name}");
+        if (mayBeDone)
+            return new CliFailure($"the node at {name} did not respond to a change, which may or may not have been made. "
+                + "Check that before you run the command again");
+        return error is HttpRequestException failed
+            ? new CliFailure($"cannot reach a node at {name} ({failed.HttpRequestError}). "
+                + (at.IsLoopback || IPAddress.TryParse(at.IdnHost, out var ip) && MachineFacts.HasAddress(ip)
+                    ? "Start one with 'gossip init' or 'gossip run', or choose another with --server"
+                    : "Check that it runs, or choose another with --server"))
+            : new CliFailure($"the node at {name} did not respond in time; try another with --server");
     }
 
     public static async Task<JsonNode> ReadAsync(HttpResponseMessage response, CancellationToken cancel)

@@ -28,7 +28,7 @@ sealed class ImagePusher : IDisposable
         if (!response.Headers.Contains("Docker-Distribution-API-Version"))
             throw new CliFailure($"the node at {node.Server} has no registry: upgrade it, or choose another with --server");
         if (response.StatusCode == HttpStatusCode.Unauthorized)
-            throw new CliFailure($"the node at {node.Server} rejects your credentials: renew them with 'gossip kubeconfig --merge'");
+            throw new CliFailure($"the node at {node.Server} rejects your credentials: ask an administrator for a new kubeconfig");
         await NodeClient.ReadAsync(response, cancel);
     }
 

@@ -18,22 +18,30 @@ static class AdminKubeconfig
 
     /// <summary>A failure is a warning: the node works without it.</summary>
     /// <returns>The files that were written.</returns>
-    public static Task<List<string>> WriteAsync(InstalledNode node, Keyring key) => ChangeAsync(node, "--merge", key, file =>
-        Kubeconfig.Merge(
-            Kubeconfig.Create(node.Cluster, node.ApiUrl, key, Kubeconfig.Admin, [Caller.Masters], DateTimeOffset.UtcNow, Lifetime), file));
+    public static Task<List<string>> WriteAsync(InstalledNode node, Keyring key) => ChangeAsync(
+        SudoUser, ["--merge", .. Options(node)], key, file => KubeconfigMerge.Run(
+            Kubeconfig.Create(node.Cluster, node.ApiUrl, key, Kubeconfig.Admin, [Caller.Masters], DateTimeOffset.UtcNow, Lifetime), file,
+            isKeyGuessed: false));
 
     public static Task RemoveAsync(InstalledNode node) =>
-        ChangeAsync(node, "--remove", null, file => Kubeconfig.Remove(node.Cluster, node.ApiUrl, file));
+        ChangeAsync(SudoUser, ["--remove", .. Options(node)], null, file => Kubeconfig.Remove(node.Cluster, node.ApiUrl, file));
 
-    static async Task<List<string>> ChangeAsync(InstalledNode node, string action, Keyring? key, Action<string> change)
+    /// <summary>Points the entries of those who installed the node at its new API. Their logins and current contexts stay.</summary>
+    public static Task MoveAsync(InstalledNode before, Uri api) => before.ApiUrl == api ? Task.CompletedTask : ChangeAsync(
+        before.SudoUser, ["--moved-from", $"{before.ApiUrl}", "--server", $"{api}"], null, file => Kubeconfig.Move(before.ApiUrl, api, file));
+
+    static string[] Options(InstalledNode node) => [$"--cluster={node.Cluster}", "--server", node.ApiUrl.ToString()];
+
+    /// <param name="options">Of the <c>gossip kubeconfig</c> that makes the change.</param>
+    static async Task<List<string>> ChangeAsync(string? sudoUser, string[] options, Keyring? key, Action<string> change)
     {
         var files = new List<string>();
-        foreach (var user in SudoUser is { } caller ? ["root", caller] : (string?[])[null])
+        foreach (var user in sudoUser is { } caller ? ["root", caller] : (string?[])[null])
         {
             try
             {
                 if (user is null) change(Kubeconfig.Files[0]);
-                else await ChangeAsUserAsync(user, node, action, key);
+                else await ChangeAsUserAsync(user, options, key);
                 files.Add(user is null || user != "root" && Kubeconfig.IsNamed ? Kubeconfig.Files[0] : $"~{user}/.kube/config");
             }
             catch (CliFailure failure)
@@ -46,9 +54,9 @@ static class AdminKubeconfig
     }
 
     /// <summary>In a process of that user, so that the file is theirs, and root follows no link in their home directory.</summary>
-    static Task ChangeAsUserAsync(string user, InstalledNode node, string action, Keyring? key)
+    static Task ChangeAsUserAsync(string user, string[] options, Keyring? key)
     {
-        var start = SelfProcess.With("kubeconfig", action, $"--cluster={node.Cluster}", "--server", node.ApiUrl.ToString());
+        var start = SelfProcess.With(["kubeconfig", .. options]);
         (start.UserName, start.WorkingDirectory) = (user, "/");
         start.Environment.Remove("HOME"); // the user database has the right one, whatever sudo kept
         if (user == "root") start.Environment.Remove("KUBECONFIG");

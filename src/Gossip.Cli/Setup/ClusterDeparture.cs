@@ -77,7 +77,10 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         return VoterHandover.Plan(Voters, others, name) ?? throw new CliFailure(
             $"without {name} the voters would have no majority, and Leases and singletons would stop. "
             + $"Voters that are down: {string.Join(", ", Voters.Except(others.Append(name)))}. "
-            + "Start them, or remove them with 'gossip voters remove NODE'");
+            + (2 * Voters.Intersect(others.Append(name)).Count() > Voters.Length
+                ? "Start them, or remove them with 'gossip voters remove NODE'"
+                // Removing a voter takes a majority.
+                : $"Start them. If they are gone for good, run 'gossip voters found {others.FirstOrDefault(name)}'"));
     }
 
     async Task DrainAsync(CancellationToken cancel)

@@ -25,6 +25,12 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
     /// <summary>It was the last node when it left, so <c>gossip init</c> can start the cluster again.</summary>
     public bool WasLast { get; init; }
 
+    /// <summary>The network device whose main address the node uses. Null for any other address, which it never trades.</summary>
+    public string? Device { get; init; }
+
+    /// <summary>The user who installed it through sudo, and has a kubeconfig for it beside root's.</summary>
+    public string? SudoUser { get; init; }
+
     [JsonIgnore]
     public string Name => Flags["--name"]!;
 
@@ -58,6 +64,19 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
     /// <summary>With the API's address, whose default is not that of <c>gossip run</c>.</summary>
     [JsonIgnore]
     public RunFlags AllFlags => Flags.With("--api", Api);
+
+    /// <summary>
+    /// If the machine has lost the node's address, the node with the new address of the same device. Never that of another device, which
+    /// could be on a public network.
+    /// </summary>
+    /// <param name="all">The machine's addresses.</param>
+    public InstalledNode AtCurrentAddress(List<LocalAddress> all)
+    {
+        var own = Bind.Address;
+        var main = LocalAddress.Rank(all).Where(one => one.Address.AddressFamily == own.AddressFamily).DistinctBy(one => one.Device).ToList();
+        if (all.Exists(one => one.Address.Equals(own))) return this with { Device = main.Find(one => one.Address.Equals(own))?.Device };
+        return main.Find(one => one.Device == Device) is { } next ? this with { Flags = Flags.Moved(own, next.Address) } : this;
+    }
 
     /// <summary>The arguments after <c>gossip run</c>.</summary>
     public string[] Words(NodePaths paths) => AllFlags.With("--key-file", paths.KeyFile).Words;

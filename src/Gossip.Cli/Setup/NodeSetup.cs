@@ -40,6 +40,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
             var outcome = plan.IsNew ? "Nothing was installed" : "The node's settings are unchanged";
             throw new CliFailure($"{error.Message.TrimEnd('.')}. {outcome}.", 1, [.. (error as CliFailure)?.Details ?? [], .. log]);
         }
+        if (!plan.IsNew) await AdminKubeconfig.MoveAsync(plan.Before!, node.ApiUrl);
         var address = members.First(member => member.Self).Address;
         return new SetupReport(
             node.Name, plan.IsNew ? "created" : IsUpdate ? "updated" : "unchanged", address, node.ApiUrl.GetLeftPart(UriPartial.Authority),
@@ -52,12 +53,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
     {
         var port = $":{GossipOptions.DefaultPort}";
         var seed = address.EndsWith(port, StringComparison.Ordinal) && address[0] != '[' ? address[..^port.Length] : address;
-        return $"gossip join {Quote(seed)}{(cluster == "gossip" ? "" : $" --cluster={Quote(cluster)}")}";
+        return $"gossip join {ShellWord.Quote(seed)}{(cluster == "gossip" ? "" : $" --cluster={ShellWord.Quote(cluster)}")}";
     }
-
-    static string Quote(string word) => word.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or ':' or '-' or '_')
-        ? word
-        : $"'{word.Replace("'", "'\\''")}'";
 
     async Task StartAsync(NodeClient client, CancellationToken cancel)
     {

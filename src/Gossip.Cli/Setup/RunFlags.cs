@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using System.Text.Json.Serialization;
 using Gossip.Node.Transport;
 
@@ -11,6 +12,8 @@ sealed record RunFlags(IReadOnlyDictionary<string, string[]> Values)
     public static readonly RunFlags None = new(new Dictionary<string, string[]>());
 
     static readonly string[] Paths = ["--data", "--key-file", "--token-file", "--audit-log", "--registry-ca"];
+
+    static readonly string[] Addresses = ["--bind", "--advertise", "--api", "--ingress", "--ingress-tls"];
 
     /// <summary>The option's value, or null if it is not set.</summary>
     public string? this[string option] => Values.GetValueOrDefault(option)?.LastOrDefault();
@@ -41,6 +44,12 @@ sealed record RunFlags(IReadOnlyDictionary<string, string[]> Values)
     public RunFlags With(RunFlags overrides) => overrides.Values.Aggregate(this, (flags, flag) => flags.With(flag.Key, flag.Value));
 
     public RunFlags WithDefault(string option, Func<string> value) => Has(option) ? this : With(option, value());
+
+    /// <summary>With another address in each option that names this one. Ports stay.</summary>
+    public RunFlags Moved(IPAddress from, IPAddress to) => Addresses.Aggregate(this, (flags, option) =>
+        IPEndPoint.TryParse(this[option] ?? "", out var named) && named.Address.Equals(from)
+            ? flags.With(option, named.Port == 0 ? $"{to}" : $"{new IPEndPoint(to, named.Port)}")
+            : flags);
 
     public RunFlags Only(params string[] options) => new(Values.Where(flag => options.Contains(flag.Key)).ToDictionary());
 

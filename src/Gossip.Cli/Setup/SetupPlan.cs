@@ -23,7 +23,7 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         var before = InstalledNode.Load(paths);
         var joins = given.Has("--join");
         CheckState(before, given, joins);
-        var kept = before is null ? RunFlags.None : before.HasLeft ? before.Flags.Only(Fixed) : before.Flags;
+        var kept = before is null ? RunFlags.None : before.HasLeft ? before.Flags.Only(Fixed) : FlagsToKeep(before, given);
         var flags = kept.With(given.Without("--key-file")).WithDefault("--data", () => paths.DefaultData);
         // An installed node never falls back to plain pods. One that 0.1.0 installed keeps its flags, and with them its pods.
         if (flags["--process-isolation"] is null ? before is null or { HasLeft: true } : given["--process-isolation"] == "auto")
@@ -44,11 +44,28 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         flags = flags.WithDefault("--bind", () => (seed?.Source ?? PickAddress()).ToString());
         flags = flags.With("--name", await PickNameAsync(flags, before is { HasLeft: false } ? null : seed, cancel));
         var service = before is { HasLeft: false } ? before.Service : NodeService.Detect();
-        var plan = new SetupPlan(new InstalledNode(flags, service, before?.OwnsData ?? isEmpty), key, before, seed);
+        var node = new InstalledNode(flags, service, before?.OwnsData ?? isEmpty) { SudoUser = AdminKubeconfig.SudoUser ?? before?.SudoUser };
+        var plan = new SetupPlan(node.AtCurrentAddress(LocalAddress.All()), key, before, seed);
         if (plan.IsNew) CheckPorts(plan.Node);
         if (seed is not null && !IPAddress.IsLoopback(seed.Source) && IPAddress.IsLoopback(plan.Node.Bind.Address))
             throw new CliFailure($"--bind {flags["--bind"]} is loopback, which the seed cannot reach. Use --bind {seed.Source}", 2);
         return plan;
+    }
+
+    /// <summary>Those of the installed node, with a new address wherever they name the old one.</summary>
+    static RunFlags FlagsToKeep(InstalledNode before, RunFlags given)
+    {
+        if (given["--bind"] is { } bind)
+            return IPAddress.TryParse(bind, out var chosen) && !MachineFacts.HasAddress(before.Bind.Address)
+                && !IsAny(before.Bind.Address) && !IsAny(chosen)
+                ? before.Flags.Moved(before.Bind.Address, chosen)
+                : before.Flags;
+        var node = before.AtCurrentAddress(LocalAddress.All());
+        if (IsAny(node.Bind.Address) || MachineFacts.HasAddress(node.Bind.Address)) return node.Flags;
+        throw new CliFailure($"this machine no longer has the node's address {node.Bind.Address}. Restore it, or run this again with "
+            + $"--bind {(AddressPicker.Candidates() is [var best, ..] ? best.Address : "ADDRESS")}");
+
+        static bool IsAny(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
     }
 
     /// <summary>Checks options as <c>gossip run</c> would.</summary>
@@ -71,9 +88,11 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         if (before is null) return;
         if (!joins && before is { HasLeft: true, WasLast: false })
             throw new CliFailure($"{before.Data} holds data from the cluster that this machine left. "
-                + "Return to it with 'gossip join', or delete the data, including any volumes, with 'gossip leave --delete-data'");
-        if (!joins && !before.HasLeft && before.Flags["--join"] is { } seed)
-            throw new CliFailure($"this machine is already in a cluster. To start its node or change options, run 'gossip join {seed}'. "
+                + "Return to it with 'gossip join SEED', or delete the data, including any volumes, with 'gossip leave --delete-data'");
+        if (!joins && !before.HasLeft && before.Flags.Values.GetValueOrDefault("--join") is { } seeds)
+            // With the same seeds, none of them has to be up.
+            throw new CliFailure("this machine is already in a cluster. To start its node or change options, "
+                + $"run 'gossip join {string.Join(' ', seeds.Select(ShellWord.Quote))}'. "
                 + "To create a new cluster, run 'gossip leave' first");
         foreach (var option in Fixed)
             if (given[option] is { } value && (option == "--cluster" ? before.Cluster : before.Flags[option]) is var old && value != old)

@@ -32,7 +32,7 @@ static class ApplyVerb
         command.SetAction(async (parsed, cancel) =>
         {
             var (limit, json) = (DrainVerb.ReadTimeout(parsed.GetValue(timeout)!), parsed.GetValue(files.Json));
-            using var node = new NodeClient(parsed.GetValue(files.Server)!);
+            using var node = files.Server.Connect(parsed);
             var conversion = await files.ReadAsync(parsed, node, needsCluster: !parsed.GetValue(dry), cancel, builds =>
                 parsed.GetValue(dry)
                     ? BuildRunner.FindEarlierAsync(node, builds, cancel)

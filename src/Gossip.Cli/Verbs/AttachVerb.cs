@@ -27,8 +27,9 @@ static class AttachVerb
         command.SetAction(async (parsed, cancel) =>
         {
             var console = ConsoleSession.For(parsed.GetValue(stdin), parsed.GetValue(tty));
-            using var node = new NodeClient(parsed.GetValue(server)!);
-            return await console.RunAsync(node, PodOptions.Path(parsed.GetValue(ns)!, parsed.GetValue(pod)!, "attach",
+            using var node = server.Connect(parsed);
+            var target = await PodOptions.FindAsync(node, parsed, parsed.GetValue(pod)!, ns, cancel);
+            return await console.RunAsync(node, PodOptions.Path(target.Namespace, await target.OnePodAsync(node, cancel), "attach",
                 [("container", parsed.GetValue(container)), .. console.Query]), cancel);
         });
         return command;

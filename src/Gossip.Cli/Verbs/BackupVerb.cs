@@ -34,7 +34,7 @@ static class BackupVerb
             """) { to, keyFile, plain, objectsOnly, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var path = parsed.GetValue(to)!;
             if (File.Exists(path)) throw NewFile.Taken("--to", path); // before the work; the write looks again
             var key = parsed.GetValue(plain) ? null : ClusterKey.ReadOrFindKnown(parsed.GetValue(keyFile));

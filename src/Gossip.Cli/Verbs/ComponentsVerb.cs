@@ -29,7 +29,7 @@ static class ComponentsVerb
         command.SetAction(async (parsed, cancel) =>
         {
             if (parsed.GetValue(json) && parsed.GetValue(yaml)) throw new CliFailure("choose either --json or --yaml", 2);
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var isServerNamed = parsed.GetResult(server) is { Implicit: false }
                 || Environment.GetEnvironmentVariable(ServerOption.Variable) is not null;
             var (all, wanted) = (await ReadAsync(node, parsed.GetValue(ns), needsCluster: isServerNamed, cancel), parsed.GetValue(name));

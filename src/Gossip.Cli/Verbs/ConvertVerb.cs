@@ -25,7 +25,7 @@ static class ConvertVerb
             """));
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(files.Server)!);
+            using var node = files.Server.Connect(parsed);
             var conversion = await files.ReadAsync(
                 parsed, node, needsCluster: false, cancel, builds => BuildRunner.FindEarlierAsync(node, builds, cancel));
             new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid().PrintWarnings();

@@ -9,7 +9,7 @@ static class CpVerb
 {
     public static Command Create()
     {
-        var source = new Argument<string>("POD:PATH") { Description = "A file or directory in a container" };
+        var source = new Argument<string>("POD:PATH") { Description = "A file or directory in a pod, or in one replica of a service" };
         var target = new Argument<string>("DIRECTORY") { Description = "The target directory, created if missing" };
         var ns = PodOptions.Namespace();
         var container = PodOptions.Container();
@@ -28,8 +28,10 @@ static class CpVerb
         {
             if (parsed.GetValue(source)!.Split(':', 2) is not [{ Length: > 0 } pod, { Length: > 0 } path])
                 throw new CliFailure($"'{parsed.GetValue(source)}' is not POD:PATH", 2);
-            using var node = new NodeClient(parsed.GetValue(server)!);
-            var from = $"gossip/v1/pods/{Uri.EscapeDataString(parsed.GetValue(ns)!)}/{Uri.EscapeDataString(pod)}/copy";
+            using var node = server.Connect(parsed);
+            var found = await PodOptions.FindAsync(node, parsed, pod, ns, cancel);
+            var name = await found.OnePodAsync(node, cancel);
+            var from = $"gossip/v1/pods/{Uri.EscapeDataString(found.Namespace)}/{Uri.EscapeDataString(name)}/copy";
             var query = PodOptions.Query(("path", path), ("container", parsed.GetValue(container)));
             await using var tar = await node.StreamAsync($"{from}?{query}", cancel);
             var copied = await Unpacking.UnpackAsync(tar, parsed.GetValue(target)!, Output.Note, cancel);

@@ -26,7 +26,7 @@ static class DeleteVerb
             """), volumes);
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(files.Server)!);
+            using var node = files.Server.Connect(parsed);
             var conversion = await files.ReadAsync(parsed, node, needsCluster: true, cancel);
             new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid();
             // Keys without an effect do not matter now, but options without one do.

@@ -23,7 +23,7 @@ static class DnsVerb
             """) { name, ns, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var path = $"gossip/v1/names/{Uri.EscapeDataString(parsed.GetValue(ns)!)}/{Uri.EscapeDataString(parsed.GetValue(name)!)}";
             var found = (await node.GetAsync(path, cancel)).As(ResponseJson.Default.NameInfo);
             if (parsed.GetValue(json)) Output.Json(found, ResponseJson.Default.NameInfo);

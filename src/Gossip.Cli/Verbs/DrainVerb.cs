@@ -35,7 +35,7 @@ static class DrainVerb
             var name = parsed.GetValue(node)!;
             var most = ReadTimeout(parsed.GetValue(timeout)!);
             // An eviction is answered when the pod is gone.
-            using var client = new NodeClient(parsed.GetValue(server)!, Timeout.InfiniteTimeSpan);
+            using var client = server.Connect(parsed, Timeout.InfiniteTimeSpan);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             if (most > TimeSpan.Zero) patience.CancelAfter(most);
             var (drain, groups) = (new NodeDrain(client, name), new GroupDrain(client, name));

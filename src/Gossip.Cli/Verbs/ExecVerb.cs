@@ -18,7 +18,8 @@ static class ExecVerb
         var command = new Command("exec", """
             Run a command in a container.
 
-            Exits with the command's exit code.
+            For a service, it runs in one replica, a ready one if there is any. Exits with the
+            command's exit code.
 
             Examples:
               gossip exec redis -- redis-cli ping
@@ -28,8 +29,9 @@ static class ExecVerb
         command.SetAction(async (parsed, cancel) =>
         {
             var console = ConsoleSession.For(parsed.GetValue(stdin), parsed.GetValue(tty));
-            using var node = new NodeClient(parsed.GetValue(server)!);
-            return await console.RunAsync(node, PodOptions.Path(parsed.GetValue(ns)!, parsed.GetValue(pod)!, "exec",
+            using var node = server.Connect(parsed);
+            var target = await PodOptions.FindAsync(node, parsed, parsed.GetValue(pod)!, ns, cancel);
+            return await console.RunAsync(node, PodOptions.Path(target.Namespace, await target.OnePodAsync(node, cancel), "exec",
                 [
                     .. parsed.GetValue(words)!.Select(word => ("command", (string?)word)),
                 ("container", parsed.GetValue(container)),

@@ -25,7 +25,7 @@ static class ImageLoginVerb
             """) { print };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             await ImagePusher.CheckRegistryAsync(node, cancel);
             var (url, login) = (new Uri(node.Server), await node.GetAsync("v2/_gossip/login", cancel));
             var password = login.TextOrNone("token") is { Length: > 0 } issued ? issued : node.Credentials.Token;

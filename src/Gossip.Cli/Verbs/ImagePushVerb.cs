@@ -36,7 +36,7 @@ static class ImagePushVerb
         {
             var (from, asJson) = (parsed.GetValue(source)!, parsed.GetValue(json));
             var named = parsed.GetValue(name) is { } text ? PushedName.Parse(text) : null;
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             using var pusher = await ImagePusher.ConnectAsync(node, cancel);
             using var archive = await OpenAsync(from, cancel);
             var pushed = new JsonArray();

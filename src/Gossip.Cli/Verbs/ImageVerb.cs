@@ -37,11 +37,11 @@ static class ImageVerb
 
         async Task<int> ListAsync(ParseResult parsed, CancellationToken cancel)
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             await ImagePusher.CheckRegistryAsync(node, cancel);
             var images = await ImagesAsync(node, cancel);
             if (parsed.GetValue(json)) Output.Json(images.ToJsonString(ResponseJson.Default.Options));
-            else if (images.Count == 0) Output.Note("no images: push one with 'gossip image push'");
+            else if (images.Count == 0) Output.Note("no images: push one with 'gossip image push IMAGE'");
             else Screen.Draw(Table(images).Draw());
             return 0;
         }
@@ -67,7 +67,7 @@ static class ImageVerb
             """) { names, force };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             await ImagePusher.CheckRegistryAsync(node, cancel);
             var (removed, query, failed) = (new JsonArray(), parsed.GetValue(force) ? "?force=true" : "", false);
             foreach (var text in parsed.GetValue(names)!)

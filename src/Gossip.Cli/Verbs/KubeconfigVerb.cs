@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
@@ -28,6 +29,8 @@ static class KubeconfigVerb
         var life = Text("How long the certificate is valid, such as 8h or 720h", "8760h", "--for");
         var context = new Option<string?>("--context") { Description = "The name of the context; default: the cluster label" };
         var merge = new Option<bool>("--merge") { Description = "Merge it into your kubeconfig file and make it the current context" };
+        // For an installed node, which runs this as each of its users when its address has changed.
+        var movedFrom = new Option<string?>("--moved-from") { Hidden = true };
         var remove = new Option<bool>("--remove") { Description = "Remove the context from your kubeconfig file, if it names --server" };
         var command = new Command("kubeconfig", """
             Create a kubeconfig with a client certificate.
@@ -36,18 +39,25 @@ static class KubeconfigVerb
             Rotating the key revokes all certificates. On a machine that ran 'gossip init'
             or 'gossip join', the key and the server default to those of its node.
 
+            --merge renews your login, or adds one. Another login of the same name that may
+            still work is kept as NAME-old.
+
             Examples:
               gossip kubeconfig --key-file cluster.key --merge
               gossip kubeconfig --user ann --group dev --for 8h > ann.yaml
-            """) { keyFile, cluster, server, user, group, life, context, merge, remove };
+            """) { keyFile, cluster, server, user, group, life, context, merge, remove, movedFrom };
         command.SetAction(parsed =>
         {
-            var (name, groups) = (parsed.GetValue(user)!, parsed.GetValue(group) ?? []);
-            if (name.Length is 0 or > 64) throw new CliFailure($"--user '{name}': a name has 1 to 64 characters", 2);
-            if (groups.FirstOrDefault(one => one.Length is 0 or > 64) is { } odd)
-                throw new CliFailure($"--group '{odd}': a name has 1 to 64 characters", 2);
-            if (groups.Length == 0 && name == Kubeconfig.Admin) groups = [Caller.Masters];
-            var node = parsed.GetValue(keyFile) is null ? Installed(IsGiven(cluster) ? parsed.GetValue(cluster) : null) : null;
+            if (parsed.GetValue(movedFrom) is { } old)
+            {
+                Kubeconfig.Move(ReadServer(old), ReadServer(parsed.GetValue(server)!), Kubeconfig.Files[0]);
+                return;
+            }
+            var name = parsed.GetValue(user)!;
+            var groups = GroupsOf(name, parsed.GetValue(group) ?? []);
+            var node = parsed.GetValue(keyFile) is not { } named || named == NodePaths.Current.KeyFile
+                ? Installed(IsGiven(cluster) ? parsed.GetValue(cluster) : null)
+                : null;
             var url = node is null || IsGiven(server) ? ReadServer(parsed.GetValue(server)!) : node.ApiUrl;
             if (url.IsLoopback && url.Port != node?.ApiUrl.Port) node = null; // a node of 'gossip run' beside the installed one
             var label = node?.Cluster ?? parsed.GetValue(cluster)!;
@@ -60,18 +70,34 @@ static class KubeconfigVerb
             var key = ClusterKey.Find(null, node is null ? parsed.GetValue(keyFile) : NodePaths.Current.KeyFile, IPAddress.Loopback, label);
             var config = Kubeconfig.Create(
                 parsed.GetValue(context) ?? label, url, key.Keyring, name, groups, DateTimeOffset.UtcNow, ReadLife(parsed.GetValue(life)!));
-            if (!parsed.GetValue(merge))
-            {
-                foreach (var line in YamlText.Of(config).TrimEnd().Split('\n')) Output.Line(line.TrimEnd('\r'));
-                return;
-            }
-            var file = Kubeconfig.Files[0];
-            Kubeconfig.Merge(config, file);
-            Output.Note($"{file}: the current context is {(string?)config["current-context"]}, user {name}");
+            var isKeyGuessed = node is null && parsed.GetValue(keyFile) is null && key.File is not null;
+            if (parsed.GetValue(merge)) Merge(config, name, isKeyGuessed, isServerGuessed: node is null && !IsGiven(server));
+            else foreach (var line in YamlText.Of(config).TrimEnd().Split('\n')) Output.Line(line.TrimEnd('\r'));
 
             bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
         });
         return command;
+    }
+
+    static void Merge(JsonObject config, string user, bool isKeyGuessed, bool isServerGuessed)
+    {
+        var file = Kubeconfig.Files[0];
+        var added = Kubeconfig.LoginsOf(config, file).Single();
+        if (isServerGuessed && Kubeconfig.Logins().FirstOrDefault(old => old.Name == added.Name && old.HasAuthorityOf(added)) is { } known)
+            added.Cluster!["server"] = Failover.NameOf(known.Server);
+        if (isKeyGuessed && !isServerGuessed && ApiCredentials.Of(added.Read()).Check(added.Server) == LoginState.Rejected)
+            throw new CliFailure($"the kubeconfig was not changed: the node at {Failover.NameOf(added.Server)} does not use your local key. "
+                + $"Pass the cluster's key with --key-file or ${ClusterKey.Variable}, or ask an administrator for a kubeconfig");
+        KubeconfigMerge.Run(config, file, isKeyGuessed);
+        Output.Note($"{file}: the current context is {added.Name}, user {user}");
+    }
+
+    static string[] GroupsOf(string user, string[] groups)
+    {
+        if (user.Length is 0 or > 64) throw new CliFailure($"--user '{user}': a name has 1 to 64 characters", 2);
+        if (groups.FirstOrDefault(one => one.Length is 0 or > 64) is { } odd)
+            throw new CliFailure($"--group '{odd}': a name has 1 to 64 characters", 2);
+        return groups.Length == 0 && user == Kubeconfig.Admin ? [Caller.Masters] : groups;
     }
 
     /// <summary>The installed node, unless the environment or the label names another cluster.</summary>

@@ -59,7 +59,8 @@ static class LeaveVerb
             throw new CliFailure("the node on this machine was installed by root: run 'sudo gossip leave'");
         if (BootService.Installed is { } service)
             throw new CliFailure($"{service} was not installed by 'gossip init' or 'gossip join'. Stop that service and remove the file, "
-                + "run 'gossip join' with the node's --name, --data and --key-file, then run 'gossip leave' again");
+                + "run 'gossip join SEED' (on the only node, 'gossip init') with the node's --name, --data and --key-file, "
+                + "then run 'gossip leave' again");
         return new LeaveReport(null, null, null, []);
     }
 
@@ -74,7 +75,7 @@ static class LeaveVerb
         if (report.KeptData is not null)
         {
             Output.Line($"Kept the key and {report.KeptData}, because {report.KeptBecause}.");
-            Output.Line("'gossip join' (on the last node, 'gossip init') uses them again. 'gossip leave --delete-data' deletes them.");
+            Output.Line("'gossip join SEED' (on the last node, 'gossip init') uses them again. 'gossip leave --delete-data' deletes them.");
         }
         if (report.Voters.Count == 0) return;
         Output.Line($"Voters: {string.Join(", ", report.Voters)}."

@@ -21,7 +21,7 @@ static class MembersVerb
             """) { server, json };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var members = await node.MembersAsync(cancel);
             if (parsed.GetValue(json)) Output.Json(members, ResponseJson.Default.IReadOnlyListMemberInfo);
             else Screen.Draw(Table(members).Draw());

@@ -26,7 +26,7 @@ static class NetVerb
         command.Subcommands.Add(CheckNetwork(server, json));
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var network = (await node.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
             if (parsed.GetValue(json)) Output.Json(network, ResponseJson.Default.NetworkInfo);
             else
@@ -52,7 +52,7 @@ static class NetVerb
             """);
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var check = (await node.GetAsync("gossip/v1/network/check", cancel)).As(ResponseJson.Default.CheckInfo);
             if (parsed.GetValue(json)) Output.Json(check, ResponseJson.Default.CheckInfo);
             else

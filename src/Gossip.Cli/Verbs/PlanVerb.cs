@@ -30,7 +30,7 @@ static class PlanVerb
             """));
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(files.Server)!, Patience);
+            using var node = files.Server.Connect(parsed, Patience);
             var conversion = await files.ReadAsync(
                 parsed, node, needsCluster: true, cancel, builds => BuildRunner.FindEarlierAsync(node, builds, cancel));
             var input = new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid();

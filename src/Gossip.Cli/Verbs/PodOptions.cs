@@ -1,11 +1,18 @@
 using System.CommandLine;
+using Gossip.Cli.Client;
+using Gossip.Cli.Services;
 
 namespace Gossip.Cli.Verbs;
 
 /// <summary>Which pod, and which of its containers, a verb is about.</summary>
 static class PodOptions
 {
-    public static Argument<string> Pod() => new("POD") { Description = "The pod's name" };
+    public static Argument<string> Pod() => new("POD") { Description = "A pod or a service, such as web or deployment/web" };
+
+    public static Task<PodTarget> FindAsync(
+        NodeClient node, ParseResult parsed, string name, Option<string> ns, CancellationToken cancel) =>
+        PodTarget.FindAsync(node, name, parsed.GetResult(ns) is { Implicit: false } ? parsed.GetValue(ns) : null, cancel);
+
     public static Option<string> Namespace() =>
         new("--namespace", "-n") { Description = "The namespace", DefaultValueFactory = _ => "default" };
 

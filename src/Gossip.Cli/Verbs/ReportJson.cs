@@ -4,6 +4,7 @@ using Gossip.Cli.Chaos;
 using Gossip.Cli.Client;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Doctor;
+using Gossip.Cli.Services;
 using Gossip.Cli.Setup;
 using Gossip.Formats.Score;
 
@@ -30,6 +31,7 @@ sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory);
 [JsonSerializable(typeof(DrainReport))]
 [JsonSerializable(typeof(LeaveReport))]
 [JsonSerializable(typeof(PodUse[]))]
+[JsonSerializable(typeof(ServiceStatus[]))]
 [JsonSerializable(typeof(SetupReport))]
 [JsonSerializable(typeof(SimSummary))]
 [JsonSerializable(typeof(string[]))]

@@ -35,8 +35,8 @@ static class RestoreVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var backup = BackupFile.Open(parsed.GetValue(from)!, ClusterKey.ReadOrFindKnown(parsed.GetValue(keyFile)));
-            using var node = new NodeClient(parsed.GetValue(server)!);
-            using var patient = new NodeClient(node.Server, Timeout.InfiniteTimeSpan, node.Credentials);
+            using var node = server.Connect(parsed);
+            using var patient = server.Connect(parsed, Timeout.InfiniteTimeSpan);
             var (isDry, asJson) = (parsed.GetValue(dryRun), parsed.GetValue(json));
             var hostApps = backup.HasHostApps && !parsed.GetValue(objectsOnly)
                 ? new HostAppRestore(backup, patient, parsed.GetValue(state), isQuiet: asJson)

@@ -33,7 +33,7 @@ static class RollbackVerb
         command.SetAction(async (parsed, cancel) =>
         {
             var (limit, asJson) = (DrainVerb.ReadTimeout(parsed.GetValue(timeout)!), parsed.GetValue(json));
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var store = new ApiObjectStore(node);
             var current = await FindAsync(store, parsed.GetValue(name)!, parsed.GetValue(ns), cancel);
             var previous = (await PreviousVersion.FindAsync(store, current, cancel))?.ToApplication() ?? throw new CliFailure(

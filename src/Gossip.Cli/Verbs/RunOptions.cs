@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Net;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
@@ -219,7 +220,9 @@ sealed class RunOptions
             AuditLog = audit,
             HasNoUsers = parsed.GetValue(insecureApi),
             Names = [.. (parsed.GetValue(apiName) ?? []).Select(name => RunTexts.ApiName(name, at.Port))],
-            KeyArguments = parsed.GetValue(keyFile) is { } named ? $" --key-file {named}"
+            Arguments = [.. parsed.Tokens.SkipWhile(token => token.Type == TokenType.Command)
+                .Select(token => token.Value == parsed.GetValue(key) ? "KEY" : token.Value)],
+            KeyArguments = parsed.GetValue(keyFile) is { } named ? $" --key-file {Display.ShellWord.Quote(Path.GetFullPath(named))}"
                 : found.File is not null && options.Cluster != "gossip" ? $" --cluster {options.Cluster}" : "",
         };
     }

@@ -1,4 +1,8 @@
 using System.CommandLine;
+using System.Net;
+using Gossip.Cli.Display;
+using Gossip.Cli.Setup;
+using Gossip.Node;
 
 namespace Gossip.Cli.Verbs;
 
@@ -21,7 +25,23 @@ static class RunVerb
               gossip run --bind fd00::5 --key-file cluster.key --join [fd00::4]:7373
             """);
         foreach (var option in options.All) command.Options.Add(option);
-        command.SetAction((parsed, cancel) => NodeHost.RunAsync(options.Read(parsed), cancel));
+        command.SetAction((parsed, cancel) => NodeHost.RunAsync(Read(options, parsed, cancel), cancel));
         return command;
+    }
+
+    /// <summary>An installed node takes its device's new address in place of one that the machine no longer has.</summary>
+    static NodeHost.Settings Read(RunOptions options, ParseResult parsed, CancellationToken stop)
+    {
+        var paths = NodePaths.Current;
+        if (AddressChange.FindInstalled(parsed.GetValue<string?>("--key-file"), parsed.GetValue<string?>("--data"), paths) is not { } node)
+            return options.Read(parsed);
+        var current = node.AtCurrentAddress(LocalAddress.All()).Bind.Address;
+        if (IPAddress.TryParse(parsed.GetValue<string>("--bind"), out var named) && !MachineFacts.HasAddress(named)
+            && MachineFacts.HasAddress(current) && node.Device is not null)
+        {
+            Output.Note($"this machine no longer has the address {named}, so the node uses {current}");
+            (options, parsed) = RunOptions.Parse(RunFlags.Given(parsed, options.All).Moved(named, current).Words);
+        }
+        return options.Read(parsed) with { OnStarted = running => _ = AddressChange.FollowAsync(running, paths, stop) };
     }
 }

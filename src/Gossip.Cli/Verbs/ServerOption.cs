@@ -15,5 +15,9 @@ static class ServerOption
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable) ?? Kubeconfig.CurrentServer ?? Default,
     };
 
+    /// <summary>A client that moves to another node when its own is lost, unless the user named a node on the command line.</summary>
+    public static NodeClient Connect(this Option<string> server, ParseResult parsed, TimeSpan? timeout = null) =>
+        new(parsed.GetValue(server)!, timeout, mayMove: parsed.GetResult(server) is not { Implicit: false });
+
     public static Option<bool> Json() => new("--json") { Description = "Print JSON" };
 }

@@ -30,7 +30,7 @@ static class TopVerb
             var everywhere = parsed.GetValue(all);
             if (everywhere && parsed.GetResult(ns) is { Implicit: false })
                 throw new CliFailure("give --namespace or --all-namespaces, not both", 2);
-            using var node = new NodeClient(parsed.GetValue(server)!, TimeSpan.FromSeconds(30));
+            using var node = server.Connect(parsed, TimeSpan.FromSeconds(30));
             var path = everywhere ? "pods" : $"namespaces/{Uri.EscapeDataString(parsed.GetValue(ns)!)}/pods";
             var list = await node.GetAsync($"apis/metrics.k8s.io/v1beta1/{path}", cancel);
             var used = list.Items("items").Select(Read).ToArray();

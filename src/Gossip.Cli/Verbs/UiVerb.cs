@@ -15,7 +15,8 @@ static class UiVerb
             Open the cluster's dashboard in your browser.
 
             Serves it on 127.0.0.1 until Ctrl-C, with your own rights in the cluster. Prints a
-            link that logs one browser in; Enter prints another.
+            link that logs one browser in; Enter prints another. Moves to another node if its
+            own is lost.
 
             Examples:
               gossip ui
@@ -23,8 +24,11 @@ static class UiVerb
             """) { port, noOpen, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
-            var address = await CheckNodeAsync(parsed.GetValue(server)!, cancel);
+            using var client = server.Connect(parsed);
+            var address = client.Address;
+            await CheckNodeAsync(client, cancel);
             var link = new DashboardLink(address, () => ApiCredentials.Find(address));
+            _ = link.FollowClusterAsync(client.Address, client.Credentials, cancel);
             var host = new DashboardHost(parsed.GetValue(port), OpensBrowser: !parsed.GetValue(noOpen), parsed.GetValue(json));
             await host.RunAsync(link.Current, powerNode: null, cancel);
             return 0;
@@ -33,14 +37,13 @@ static class UiVerb
     }
 
     /// <summary>A wrong address or missing credentials are reported in the terminal, where they can be fixed.</summary>
-    static async Task<Uri> CheckNodeAsync(string server, CancellationToken cancel)
+    static async Task CheckNodeAsync(NodeClient client, CancellationToken cancel)
     {
-        using var client = new NodeClient(server);
         using var request = new HttpRequestMessage(HttpMethod.Get, "gossip/v1/dashboard/stream");
         using var response = await client.SendAsync(request, cancel, HttpCompletionOption.ResponseHeadersRead);
         if (response.StatusCode == HttpStatusCode.NotFound)
-            throw new CliFailure($"the server at {server} has no dashboard: choose a Gossip node of version 0.2.0 or later with --server");
+            throw new CliFailure(
+                $"the server at {client.Server} has no dashboard: choose a Gossip node of version 0.2.0 or later with --server");
         if (!response.IsSuccessStatusCode) await NodeClient.ReadAsync(response, cancel);
-        return client.Address;
     }
 }

@@ -21,7 +21,7 @@ static class UncordonVerb
             """) { node, server };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var client = new NodeClient(parsed.GetValue(server)!);
+            using var client = server.Connect(parsed);
             await NodeDrain.CordonAsync(client, parsed.GetValue(node)!, on: false, cancel);
             Output.Line($"node/{parsed.GetValue(node)} uncordoned");
             return 0;

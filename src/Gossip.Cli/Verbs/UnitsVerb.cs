@@ -38,11 +38,12 @@ sealed class UnitsVerb
             """) { ns, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var units = new ClusterUnits(node, parsed.GetValue(ns)!);
             var rows = await units.StatusAsync(await units.ListAsync(cancel), cancel);
             if (parsed.GetValue(json)) Output.Json(rows, ReportJson.Default.UnitStatusArray);
-            else if (rows.Length == 0) Output.Note($"no units in the namespace {parsed.GetValue(ns)}; add one with 'gossip apply -f'");
+            else if (rows.Length == 0)
+                Output.Note($"no units in this namespace; add one with 'gossip apply -n {parsed.GetValue(ns)} -f FILE'");
             else Screen.Draw(Table(rows).Draw());
             return 0;
         });
@@ -67,7 +68,7 @@ sealed class UnitsVerb
         var command = new Command(verb, description) { names };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             await run(new(node, new ClusterUnits(node, parsed.GetValue(ns)!), parsed.GetValue(names)!, parsed.GetValue(json)), cancel);
             return 0;
         });

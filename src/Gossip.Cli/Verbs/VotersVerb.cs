@@ -31,7 +31,7 @@ static class VotersVerb
             """) { server, json };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             Print(await node.GetAsync(Path, cancel), parsed.GetValue(json));
             return 0;
         });
@@ -53,7 +53,7 @@ static class VotersVerb
         var command = new Command(verb, says) { names };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var body = new JsonObject { [verb] = new JsonArray([.. parsed.GetValue(names)!.Select(name => (JsonNode)name)]) };
             Print(await node.PostAsync(Path, body, cancel), parsed.GetValue(json));
             return 0;

@@ -13,7 +13,7 @@ static class WhyVerb
 
     public static Command Create()
     {
-        var subject = new Argument<string>("NAME") { Description = "A pod's name, or singleton/NAME, shards/NAME or queue/NAME" };
+        var subject = new Argument<string>("NAME") { Description = "A pod or a service, or singleton/NAME, shards/NAME or queue/NAME" };
         var ns = PodOptions.Namespace();
         var server = ServerOption.Create();
         var json = ServerOption.Json();
@@ -21,7 +21,8 @@ static class WhyVerb
             Explain where a pod, singleton, shard set or queue is, and why.
 
             Shows each node's bid, or its reason for rejecting it. A name that matches no
-            pod is looked up among the singletons, shard sets and queues of host apps.
+            pod is looked up among the singletons, shard sets and queues of host apps, and
+            then among the services, of which it shows a replica that is not ready.
 
             Examples:
               gossip why hello-1234abcd-0
@@ -30,23 +31,28 @@ static class WhyVerb
             """) { subject, ns, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = new NodeClient(parsed.GetValue(server)!);
+            using var node = server.Connect(parsed);
             var (resource, name) = Read(parsed.GetValue(subject)!);
             if (resource is not (null or "pods")) return Print(await GetAsync(node, resource, name, cancel), parsed.GetValue(json));
             try
             {
-                var why = await node.WhyAsync(parsed.GetValue(ns)!, name, cancel);
-                if (parsed.GetValue(json)) Output.Json(why, ResponseJson.Default.WhyInfo);
-                else foreach (var line in why.Lines) Output.Line(line);
-                return 0;
+                return Print(await node.WhyAsync(parsed.GetValue(ns)!, name, cancel), parsed.GetValue(json));
             }
             catch (CliFailure noPod) when (resource is null && noPod.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
             {
                 if (await FindAsync(node, name, cancel) is { } group) return Print(group, parsed.GetValue(json));
-                throw;
+                var target = await PodOptions.FindAsync(node, parsed, name, ns, cancel);
+                return Print(await node.WhyAsync(target.Namespace, await target.WorstPodAsync(node, cancel), cancel), parsed.GetValue(json));
             }
         });
         return command;
+    }
+
+    static int Print(WhyInfo why, bool asJson)
+    {
+        if (asJson) Output.Json(why, ResponseJson.Default.WhyInfo);
+        else foreach (var line in why.Lines) Output.Line(line);
+        return 0;
     }
 
     static (string? Resource, string Name) Read(string subject) => subject.Split('/') switch

@@ -26,7 +26,8 @@ static class QueueHealth
                 $"items of queue {single} have only one copy. Start a second host, or check its network and disk"));
         if (Names(queue => queue.Placement is { IsShort: true }) is { } rejecting)
             problems.Add(new HealthProblem(TooFewHosts,
-                $"fewer hosts than MinCopies can store queue {rejecting}, so enqueues fail. Start or label more; 'gossip why' lists them"));
+                $"fewer hosts than MinCopies can store queue {rejecting}, so enqueues fail. Start or label more; "
+                + "'gossip why queue/NAME' lists them"));
         if (Names(IsStalled) is { } stalled)
             problems.Add(new HealthProblem(Unavailable,
                 $"queue {stalled} has confirmed nothing for {MaxWait.TotalSeconds:0} s. "

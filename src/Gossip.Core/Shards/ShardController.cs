@@ -53,7 +53,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         string[] unplaced = [.. singletons.Unplaced.Concat(own.Keys.Where(IsRejectedByAll))];
         if (unplaced.Length > 0 && !isLeaving)
             problems.Add(new HealthProblem("NoMatchingHost", $"no live host meets the placement options of {string.Join(", ", unplaced)}. "
-                + "Start or label such a host; 'gossip why' shows each host's reason"));
+                + "Start or label such a host; 'gossip why NAME' shows each host's reason"));
         string[] sets = [.. unownedSince.Where(set => now.Monotonic - set.Value >= ReportAfter).Select(set => set.Key)];
         if (!sets.Except(unplaced).Any() || isLeaving) return;
         var cause = sets.Any(name => own[name].Layout.IsExclusive) && !HasMajority()

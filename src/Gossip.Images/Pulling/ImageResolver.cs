@@ -84,7 +84,7 @@ sealed class ImageResolver(
             ?? (policy == PullPolicy.Always ? null : cache.Find(image.Registry, image.Repository, image.TagOrDigest)?.Digest)
             ?? throw new ImageUnavailable(ImageUnavailable.PullFailed,
                 $"the cluster has no image {image.Repository}{(image.Digest is null ? ':' : '@')}{image.TagOrDigest}. "
-                + "Push it with 'gossip image push'; 'gossip image list' shows what there is");
+                + "Push it with 'gossip image push IMAGE'; 'gossip image list' shows what there is");
         return new ResolvedImage(image, digest, "", logins) { HasTag = true };
     }
 }

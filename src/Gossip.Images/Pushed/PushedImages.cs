@@ -136,7 +136,7 @@ sealed class PushedImages(BlobStore blobs, CatalogStore records, PushedBlobs con
         var catalog = await records.LookAsync(cancel).ConfigureAwait(false);
         if (catalog.Find(repository, pushed.Digest) is null && catalog.All.Count() >= MaxManifests)
             throw new PushException(
-                PushError.TooMany, $"the cluster has reached its limit of {MaxManifests} manifests. Remove some with: gossip image remove");
+                PushError.TooMany, $"the cluster has its maximum of {MaxManifests} manifests. Remove some with: gossip image remove IMAGE");
         foreach (var blob in manifest.Blobs.Where(blob => blob.Urls.IsEmpty))
             CheckSize(blob, await SizeOfBlobAsync(repository, blob.Digest, cancel).ConfigureAwait(false));
         foreach (var child in manifest.Manifests)

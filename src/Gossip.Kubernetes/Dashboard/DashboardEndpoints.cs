@@ -46,6 +46,8 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
         var cluster = await node.LookAsync(context.RequestAborted);
         JsonObject? details = route.Page switch
         {
+            DashboardPage.Servers => ClientHints.Servers(cluster.View, context.Connection.RemoteIpAddress),
+            DashboardPage.Namespaces => ClientHints.Namespaces(cluster.View, visitor),
             DashboardPage.Pod => PodDetails.Of(route.Subject, cluster, visitor),
             DashboardPage.Workload => WorkloadDetails.Of(route.Subject, cluster, visitor),
             DashboardPage.Node => NodeDetails.Of(name, cluster, visitor),

@@ -8,7 +8,7 @@ namespace Gossip.Kubernetes.Dashboard;
 enum DashboardPage : byte
 {
     Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, FailedItems, ChangeJob, Schedule,
-    ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule,
+    ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule, Servers, Namespaces,
 }
 
 /// <summary>
@@ -29,9 +29,11 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
     /// <summary>Null for any other request, also for one below <see cref="Root"/>.</summary>
     public static DashboardRoute? Of(HttpRequest request) => (request.Method, SegmentsOf(request)) switch
     {
-        // Every user may open these two, and each part of them has a permission of its own.
+        // Every user may open these four, and each part of them has a permission of its own.
         ("GET", ["stream"]) => new(DashboardPage.Stream, new Permission("get", Path: request.Path.Value!)),
         ("GET", ["host"]) => new(DashboardPage.Host, new Permission("get", Path: request.Path.Value!)),
+        ("GET", ["servers"]) => new(DashboardPage.Servers, new Permission("get", Path: request.Path.Value!)),
+        ("GET", ["namespaces"]) => new(DashboardPage.Namespaces, new Permission("get", Path: request.Path.Value!)),
         ("GET", ["pods", var ns, var name]) => OfObject(DashboardPage.Pod, PodKind.Instance, ns, name),
         ("GET", ["services", var ns, var name]) => OfObject(DashboardPage.Service, ServiceKind.Instance, ns, name),
         ("GET", ["nodes", var name]) => OfObject(DashboardPage.Node, NodeKind.Instance, "", name),

@@ -49,7 +49,7 @@ static class UnitKeys
         .. Rows(Warn, "Service", "PIDFile GuessMainPID NotifyAccess WatchdogSec WatchdogSignal BusName Sockets NonBlocking ExitType "
             + "FileDescriptorStore* FailureAction RebootArgument USBFunction* OOMPolicy ManagedOOM* Slice Delegate DisableControllers "
             + "Utmp* PAMName KeyringMode RemoveIPC PassEnvironment RootDirectoryStartOnly", "the machine's systemd does not run the unit"),
-        .. Rows(Warn, "Service", "ExecReload ReloadSignal", "there is no reload, so use 'gossip units restart'"),
+        .. Rows(Warn, "Service", "ExecReload ReloadSignal", "there is no reload, so use 'gossip units restart UNIT'"),
         .. Rows(Warn, "Service", "Timeout* RuntimeRandomizedExtraSec SendSIG* RestartKillSignal FinalKillSignal",
             "a unit is stopped with KillSignal=, and with SIGKILL after TimeoutStopSec="),
         .. Rows(Warn, "Service", "Syslog* LogLevelMax LogRateLimit* LogExtraFields LogNamespace LogFilterPatterns StandardInput* TTY*",

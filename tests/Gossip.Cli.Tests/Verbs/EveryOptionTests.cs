@@ -61,6 +61,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("exec", ["pod", "--", "ls"], ["--server", "--stdin", "--tty"]),
         ("attach", ["pod"], ["--server", "--stdin", "--tty"]),
         ("cp", ["pod:/file", "{folder}"], ["--server"]),
+        ("ps", [], ["--server", "--json"]),
         ("top", [], ["--server", "--json", "--all-namespaces"]),
         ("drain", ["node"], ["--server", "--json"]),
         ("uncordon", ["node"], ["--server"]),
@@ -78,7 +79,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            select new Case($"units{verb}", option[0], verb.Length == 0 ? [] : ["web"], option[1..]),
         new("apply", "--timeout", ["-f", "{manifest}"], "soon"),
         new("dns", "--namespace", ["web"], "shop"), new("why", "--namespace", ["pod"], "shop"), new("top", "--namespace", [], "shop"),
-        new("components", "--namespace", [], "shop"),
+        new("components", "--namespace", [], "shop"), new("ps", "--namespace", [], "shop"),
         new("cp", "--namespace", ["pod:/file", "{folder}"], "shop"),
         new("logs", "--namespace", ["pod"], "shop"), new("exec", "--namespace", ["pod", "--", "ls"], "shop"),
         new("attach", "--namespace", ["pod"], "shop"),
@@ -124,6 +125,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            select (verb, option, "InstallTests"),
         .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
         .. ((string[])["--namespace", "--wait", "--timeout", "--server", "--json"]).Select(each => ("rollback", each, "RollbackVerbTests")),
+        ("logs", "--no-prefix", "EverydayTests"),
         ("restore", "--dry-run", "RestoreVerbTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),
@@ -298,6 +300,8 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             {"pod": "pod", "owner": "", "phase": "Running", "placed": true, "node": "n1", "headline": "", "answers": [], "remarks": [],
               "lines": ["here"]}
             """),
+        var path when path.StartsWith("/api", StringComparison.Ordinal) && asked.Method == "GET" && Listed.Contains(path.Split('/')[^1])
+            && !path.Contains("metrics", StringComparison.Ordinal) => new("""{"items": []}"""),
         var path when path.EndsWith("/log", StringComparison.Ordinal) => new(""),
         var path when path.EndsWith("/copy", StringComparison.Ordinal) => new(EmptyTar),
         var path when path.StartsWith("/apis/metrics.k8s.io/", StringComparison.Ordinal) => new("""
@@ -306,6 +310,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             """),
         _ => new("{}"),
     };
+
+    static readonly string[] Listed =
+        ["pods", "deployments", "statefulsets", "daemonsets", "cronjobs", "jobs", "replicasets", "replicationcontrollers", "services", "ingresses"];
 
     static readonly string EmptyTar = Encoding.ASCII.GetString(new byte[1024]);
 }

@@ -140,6 +140,9 @@ rules:
 # The dashboard's two summaries. They show only what the user may list.
 - nonResourceURLs: [/gossip/v1/dashboard/stream, /gossip/v1/dashboard/host]
   verbs: [get]
+# For the CLI: the nodes that it can move to, and the namespaces whose pods the user may list.
+- nonResourceURLs: [/gossip/v1/dashboard/servers, /gossip/v1/dashboard/namespaces]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -57,7 +57,8 @@ sealed class CarriedFiles(Target target)
         {
             if (resource["external"].IsTrue)
                 diagnostics.Warn(resource["external"], $"needs an object in the namespace {target.Application.Namespace}: "
-                    + $"kubectl create {(isSecret ? "secret generic" : "configmap")} {name} --from-file={dataKey}=FILE");
+                    + $"kubectl create {(isSecret ? "secret generic" : "configmap")} {name} --from-file={dataKey}=FILE"
+                    + $" -n {target.Application.Namespace}");
             stored[(kind, key)] = hash = resource["external"].IsTrue ? ""
                 : ContentOf(resource) is { } content ? Store(name, isSecret, [new File(dataKey, dataKey, content)], resource)
                 : null;

@@ -39,7 +39,7 @@ sealed class Target
             : label[..Math.Min(label.Length, MaxName - HashLength)] + ObjectMeta.HashOf(name)[..HashLength];
     }
 
-    static string ServiceNameOf(string key) => LabelOf(key) is [>= 'a', ..] label ? label : $"s-{LabelOf(key)}";
+    public static string ServiceNameOf(string key) => LabelOf(key) is [>= 'a', ..] label ? label : $"s-{LabelOf(key)}";
 
     /// <summary>Adds the object once, however many services use it.</summary>
     /// <param name="source">What it is made from. Two sources cannot have one name.</param>
