@@ -6,7 +6,6 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
-using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Plans;
 
 namespace Gossip.Kubernetes.Api;

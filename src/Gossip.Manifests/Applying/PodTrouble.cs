@@ -1,8 +1,6 @@
 using System.Numerics;
-using Gossip.Core.Pods;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Formats.Applying;
