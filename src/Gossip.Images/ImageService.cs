@@ -3,6 +3,7 @@ using Gossip.Core.Images;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Core.View;
 using Gossip.Images.Cache;
 using Gossip.Images.Formats;
 using Gossip.Images.Layers;
@@ -29,10 +30,12 @@ sealed class ImageService : IImageService
     readonly ImagePuller puller;
     readonly PeerServer server;
     readonly ImageUpkeep upkeep;
+    readonly Action<NodeNote> note;
 
     public ImageService(ImageOptions options, RuntimeFacts facts, ClusterLink cluster)
     {
         (this.cluster, Directory) = (cluster, Path.Combine(facts.Folder, DirectoryName));
+        note = facts.Note;
         (Blobs, cache) = (new BlobStore(Directory), new ImageCache(Directory, cluster.Time));
         var (layers, records) = (new LayerStore(Directory, Blobs, options), new CatalogStore(cluster));
         collector = new ImageCollector(Blobs, layers, cache, options, () => records.Latest?.Kept, facts.Note, cluster.Time);
@@ -70,6 +73,14 @@ sealed class ImageService : IImageService
 
     public Task<UnpackedImage> UnpackAsync(ImageRequest request, CancellationToken cancel) => puller.UnpackAsync(request, cancel);
 
+    public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) => puller.DescribeAsync(query, cancel);
+
+    public bool IsPushedName(string image, ClusterView view) =>
+        ImageName.TryRead(image, out var name) && ImageReference.IsCluster(name, view);
+
+    public Task DiscardSeedAsync(PodLaunch launch, string image, CancellationToken cancel) =>
+        SeedImages.DiscardAsync(Pushed, launch.Namespace, image, note, cancel);
+
     public void Release(PodRun pod) => cache.Release(pod);
 
     public void ReleaseAllBut(IEnumerable<PodRun> pods) => cache.ReleaseAllBut(pods);
@@ -82,8 +93,7 @@ sealed class ImageService : IImageService
     ];
 
     public async Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel) =>
-        ImageName.TryRead(request.Container.Image, out var name)
-        && ImageReference.IsCluster(name, await cluster.LookAsync(cancel).ConfigureAwait(false))
+        IsPushedName(request.Container.Image, await cluster.LookAsync(cancel).ConfigureAwait(false))
             ? await puller.ExportAsync(request, cancel).ConfigureAwait(false)
             : null;
 

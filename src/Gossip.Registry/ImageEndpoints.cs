@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Images.Formats;
@@ -6,6 +7,7 @@ using Gossip.Images.Pushed;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Tokens;
+using Gossip.Node;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -43,6 +45,22 @@ static class ImageEndpoints
                         images.Add((JsonNode)EntryOf(image, tag, PartsOf([image.Digest], manifests).Values, catalog));
         }
         await call.WriteAsync(new JsonObject { ["images"] = images });
+    }
+
+    /// <summary>What the name in <c>image</c> leads to, in any registry, under the pull policy in <c>policy</c>.</summary>
+    public static async Task DescribeAsync(RegistryCall call, GossipNode? node)
+    {
+        var running = node?.Current ?? throw RegistryError.Unavailable("the node is stopping: try another");
+        var policy = Enum.TryParse<PullPolicy>(call.Query("policy"), out var named) ? named : PullPolicy.IfNotPresent;
+        try
+        {
+            var query = new ImageQuery(call.Repository, call.Query("image") ?? "", policy);
+            await call.WriteAsync((await running.DescribeImageAsync(query, call.Aborted)).ToJson());
+        }
+        catch (ImageUnavailable absent)
+        {
+            throw new RegistryError(StatusCodes.Status404NotFound, "MANIFEST_UNKNOWN", absent.Message);
+        }
     }
 
     public static async Task RemoveAsync(RegistryCall call)

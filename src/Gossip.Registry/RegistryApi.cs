@@ -74,6 +74,7 @@ sealed class RegistryApi(Func<GossipNode?> node, TimeProvider time, DiskSpace? d
         (Endpoint.Login, "GET") => ImageEndpoints.LoginAsync(call, time.GetUtcNow()),
         (Endpoint.Images, "GET") => ImageEndpoints.ListAsync(call),
         (Endpoint.Image, "DELETE") => ImageEndpoints.RemoveAsync(call),
+        (Endpoint.Describe, "GET") => ImageEndpoints.DescribeAsync(call, node()),
         (Endpoint.Unknown, _) => throw RegistryError.Unsupported($"the registry has no path {call.Request.Path}", 404),
         _ => throw RegistryError.Unsupported($"{call.Request.Method} is not allowed on {call.Request.Path}"),
     };

@@ -19,6 +19,9 @@ enum Endpoint : byte
     Login,
     Images,
     Image,
+
+    /// <summary>For `gossip apply`. Its repository is a namespace.</summary>
+    Describe,
 }
 
 /// <summary>What a path under <c>/v2/</c> names. Its parts are not validated yet.</summary>
@@ -35,6 +38,7 @@ readonly record struct RegistryPath(Endpoint Endpoint, string Repository = "", s
             ["_catalog"] => new(Endpoint.Catalog),
             ["_gossip", "login"] => new(Endpoint.Login),
             ["_gossip", "images"] => new(Endpoint.Images),
+            [var @namespace, "_gossip", "describe"] => new(Endpoint.Describe, @namespace),
             [.. var name, "_gossip", "images", var reference] => Of(Endpoint.Image, name, reference),
             [.. var name, "blobs", "uploads"] => Of(Endpoint.Uploads, name),
             [.. var name, "blobs", "uploads", var id] => Of(id.Length == 0 ? Endpoint.Uploads : Endpoint.Upload, name, id),
@@ -53,6 +57,8 @@ readonly record struct RegistryPath(Endpoint Endpoint, string Repository = "", s
     {
         (Endpoint.Unknown or Endpoint.Version, _) => new Permission("get", Path: "/v2/"),
         (Endpoint.Catalog or Endpoint.Login or Endpoint.Images, _) => new Permission("get", Path: request.Path.Value!),
+        // The node calls a registry with the namespace's pull secrets, as it does for anyone who may start a workload there.
+        (Endpoint.Describe, _) => new Permission("create", "apps", "deployments", Repository),
         (Endpoint.Uploads or Endpoint.Upload, _) => Repositories.PermissionTo(Repositories.Push, Repository),
         (_, "GET" or "HEAD") => Repositories.PermissionTo(Repositories.Pull, Repository),
         (_, "DELETE") => Repositories.PermissionTo(Repositories.Delete, Repository),

@@ -22,6 +22,8 @@ static class Repositories
         var (@namespace, name) = repository.Split('/', 2) is [var first, var rest]
             ? (first, rest)
             : (ManifestValidator.DefaultNamespace, repository);
+        // The role view may pull images, and must not read a volume's files that way.
+        if (verb == Pull && SeedImages.NamespaceOf(repository) is not null) verb = Push;
         return new Permission(verb, ImageKind.Instance.Group, ImageKind.Instance.Plural, @namespace, name);
     }
 

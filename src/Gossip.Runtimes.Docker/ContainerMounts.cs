@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Docker.DotNet.Models;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Devices;
 using Gossip.Runtimes.Volumes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
 
@@ -19,7 +20,7 @@ static class ContainerMounts
         EngineVersion? version)
     {
         (List<Mount> mounts, List<string> binds) = ([], []);
-        foreach (var (index, mount) in container.Mounts.Index())
+        foreach (var (index, mount) in container.Mounts.Index().Where(each => !HostDevices.IsDevice(template, each.Item.Volume)))
         {
             var isOurs = template.Volumes.FirstOrDefault(volume => volume.Name == mount.Volume) is not (HostPathVolume or NfsVolume);
             var source = volumes.PinnedSource(mount, volumes.PinPath(container, index));

@@ -16,7 +16,7 @@ namespace Gossip.Runtimes.Docker;
 /// is the engine's to know: this keeps little more than the pods' folders and follows the engine's events.
 /// </summary>
 /// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/docker-runtime.md</c>.</remarks>
-public sealed class DockerRuntime : IPodRuntime, IPodStatistics
+public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
 {
     readonly DockerRuntimeOptions options;
     readonly string root;
@@ -169,9 +169,12 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
         try
         {
             void Tell(string reason, string message) => reports.Report(new ContainerProgress(run, name, attempt, reason, message));
-            var (image, imageName) =
-                await images.EnsureAsync(new ImageRequest(pod.Launch, spec, asked.Credentials, Tell), cancel).ConfigureAwait(false);
+            var request = new ImageRequest(pod.Launch, spec, asked.Credentials, Tell);
+            var (image, imageName) = await images.EnsureAsync(request, cancel).ConfigureAwait(false);
             OwnerOnly.CreateFolder(pod.Folder.ContainerPath(name));
+            await VolumeFiller.SeedAsync(
+                engine, images, options.Images, pod, request, Recipe.Name(pod.Launch, pod.Run, labels, name, attempt), cancel)
+                .ConfigureAwait(false);
             var files = PodNames.Write(pod.Launch, pod.Ip, pod.Folder.Path)
                 .Add((spec.MessagePath, MessageFile.Make(pod.Folder.ContainerPath(name))));
             pod.IsLabelled ??= (await engine.InspectAsync(pod.Pause, cancel).ConfigureAwait(false)).IsLabelled;
@@ -182,8 +185,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
             await EngineDevices.AddAsync(recipe, asked, image, engine, options.Policy, Tell, cancel).ConfigureAwait(false);
             if (!pod.Launch.Template.HostProcesses && pod.Find(spec.Target) is { End: null } target)
                 recipe.HostConfig!.PidMode = $"container:{target.Id}";
-            await VolumeFiller.FillAsync(engine, pod.Launch.Template, spec, pod.Volumes, recipe, pod.Folder.ContainerPath(name), cancel)
-                .ConfigureAwait(false);
+            await VolumeFiller.FillAsync(engine, pod, PodVolumes.Expand(spec, asked), image, recipe, cancel).ConfigureAwait(false);
             var id = await engine.CreateAsync(recipe, warning => Warn(pod, name, attempt, warning), cancel).ConfigureAwait(false);
             var container = new DockerContainer(name, attempt, id) { Image = image.ID };
             if (new[] { spec.StopSignal, image.Config?.StopSignal }.FirstOrDefault(one => !string.IsNullOrEmpty(one)) is { } signal)
@@ -284,6 +286,9 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics
         engine.Dispose();
         stop.Dispose();
     }
+
+    Task<ImageDescription?> IEngineImages.DescribeAsync(ImageQuery query, CancellationToken cancel) =>
+        new EngineImages(engine, collector).DescribeAsync(query, cancel);
 
     internal Task CollectImagesAsync() => collector.CollectAsync();
 

@@ -50,7 +50,7 @@ sealed class ImageCollector(
 
     /// <summary>Whether a pod may run an image that the engine has, without showing that it could pull it.</summary>
     /// <param name="credentials">Those of the pod for the image's registry.</param>
-    public bool IsOpenTo(ImageInspectResponse image, PodLaunch launch, IEnumerable<RegistryCredential> credentials)
+    public bool IsOpenTo(ImageInspectResponse image, PodRun? run, string @namespace, IEnumerable<RegistryCredential> credentials)
     {
         if (options.Policy.Keeps(LegacyBehaviors.SharedImages)) return true;
         // The engine lists an image just before its pull is recorded.
@@ -59,7 +59,7 @@ sealed class ImageCollector(
         if (!isRecorded && !isArriving && pulled.Find(image.ID) is null) return true; // the machine's owner put it there
         // A restart needs no registry. Nor does a rollout of an image that was pulled before credentials were recorded.
         return access.Admits(image.ID, credentials) || pods.Values.Any(pod =>
-            (pod.Launch.Pod == launch.Pod || (!isRecorded && pod.Launch.Namespace == launch.Namespace))
+            (pod.Launch.Pod == run || (!isRecorded && pod.Launch.Namespace == @namespace))
             && pod.Containers().Any(container => container.Image == image.ID));
     }
 

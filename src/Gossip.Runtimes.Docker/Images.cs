@@ -31,7 +31,7 @@ static class Images
         if (container.PullPolicy != PullPolicy.Always)
         {
             if (await engine.FindImageAsync(image, cancel).ConfigureAwait(false) is { } present
-                && collector.IsOpenTo(present, launch, credentials))
+                && collector.IsOpenTo(present, launch.Pod, launch.Namespace, credentials))
             {
                 progress("Pulled", $"Container image \"{image}\" already present on machine");
                 return present;

@@ -6,6 +6,7 @@ using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Devices;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Volumes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
@@ -97,7 +98,7 @@ static class Recipe
             Env = [.. variables.Where(variable => !keepsImageHostname || variable.Key != "HOSTNAME")
                 .Select(variable => $"{variable.Key}={variable.Value}")],
             WorkingDir = container.WorkingDirectory,
-            User = User(security, image),
+            User = User(security, image, ContainerAnnotations.User(launch.Template.Annotations, container.Name)),
             Tty = container.Terminal,
             OpenStdin = container.Stdin,
             StopSignal = container.StopSignal.Length > 0 ? container.StopSignal : null!, // the image's
@@ -119,7 +120,9 @@ static class Recipe
                 OomScoreAdj = OomScores.OnEngine(launch.Template, container, options.Policy, options.IsRootless),
                 PidsLimit = launch.Template.PidsLimit,
                 GroupAdd = [.. security.Groups.Concat(launch.Template.FsGroup is { } group ? [group] : [])
-                    .Select(gid => gid.ToString(CultureInfo.InvariantCulture)).Distinct(StringComparer.Ordinal)],
+                    .Select(gid => gid.ToString(CultureInfo.InvariantCulture))
+                    .Concat(ContainerAnnotations.Groups(launch.Template.Annotations, container.Name)).Distinct(StringComparer.Ordinal)],
+                Devices = [.. HostDevices.Of(launch.Template, container).Select(MappingOf)],
                 ReadonlyRootfs = security.ReadOnlyRoot,
                 Privileged = security.Privileged,
                 CapAdd = [.. security.AddCapabilities],
@@ -141,13 +144,17 @@ static class Recipe
     }
 
     /// <summary>Tells what it is to a person who lists containers, and is the same each time we would create it.</summary>
-    static string Name(PodLaunch launch, string run, ContainerLabels labels, string container, int attempt) =>
+    public static string Name(PodLaunch launch, string run, ContainerLabels labels, string container, int attempt) =>
         string.Create(CultureInfo.InvariantCulture, $"gossip_{container}_{launch.Name}_{launch.Namespace}_{run}_{attempt}_")
         + StableHash.Of((labels.Node + labels.Folder).AsSpan()).ToString("x16", CultureInfo.InvariantCulture);
 
-    static string User(SecuritySettings security, ImageInspectResponse image)
+    static DeviceMapping MappingOf(HostDevice device) =>
+        new() { PathOnHost = device.Source, PathInContainer = device.Target, CgroupPermissions = device.Access };
+
+    /// <param name="named">In place of the image's user.</param>
+    static string User(SecuritySettings security, ImageInspectResponse image, string? named)
     {
-        var imageUser = image.Config?.User ?? "";
+        var imageUser = named ?? image.Config?.User ?? "";
         var user = security.RunAsUser?.ToString(CultureInfo.InvariantCulture) ?? imageUser.Split(':')[0];
         if (security.RunAsNonRoot)
         {
@@ -160,7 +167,7 @@ static class Recipe
         }
         if (security.RunAsGroup is { } group)
             return string.Create(CultureInfo.InvariantCulture, $"{(user.Length > 0 ? user : "0")}:{group}");
-        return security.RunAsUser is null ? "" : user;
+        return security.RunAsUser is null ? named ?? "" : user;
     }
 
     static LogConfig Log(DockerRuntimeOptions options)

@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using Docker.DotNet.Models;
+using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Volumes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
@@ -15,69 +16,117 @@ static class VolumeFiller
     const string Staging = "/.gossip-volume";
     const uint DirectoryBit = 1u << 31; // of Go's os.FileMode
 
+    /// <summary>Runs before the container's own recipe is made, because making that creates the parts of volumes that it mounts.</summary>
+    /// <param name="name">The name that the container will have.</param>
+    public static Task SeedAsync(
+        Engine engine, ClusterImages images, IImageSource? source, DockerPod pod, ImageRequest request, string name,
+        CancellationToken cancel) => VolumeSeeder.SeedAsync(request, pod.Volumes, source, async (seed, directory) =>
+        {
+            var helper = HelperOf($"{name}_seed", (await images.EnsureAsync(seed, cancel).ConfigureAwait(false)).Name, directory, Staging);
+            var scratch = pod.Folder.ContainerPath(request.Container.Name);
+            await WithHelperAsync(engine, helper, async id =>
+            {
+                await using var archive = Temporary(Path.Combine(scratch, "fill.tar"));
+                await ExportAsync(engine, id, $"/{VolumeSeed.Root}", archive, cancel).ConfigureAwait(false);
+                await ExtractAsync(engine, id, Staging, archive, cancel).ConfigureAwait(false);
+            }, cancel).ConfigureAwait(false);
+        }, cancel);
+
+    /// <summary>Also adds the mounts of <see cref="EngineVolumes"/>.</summary>
     /// <param name="recipe">Of the container that is about to be created.</param>
-    /// <param name="scratch">A directory for the archive. The engine cannot read and write one container at once.</param>
     public static async Task FillAsync(
-        Engine engine, PodTemplate template, ContainerSpec container, PodVolumes volumes, CreateContainerParameters recipe, string scratch,
+        Engine engine, DockerPod pod, ContainerSpec container, ImageInspectResponse image, CreateContainerParameters recipe,
         CancellationToken cancel)
     {
-        var named = template.Annotations[AnnotationReader.FillVolumes]?.Split(',', StringSplitOptions.TrimEntries) ?? [];
-        foreach (var mount in container.Mounts.Where(mount => named.Contains(mount.Volume) && mount.SubPath.Length == 0))
+        foreach (var mount in container.Mounts.Where(pod.Volumes.IsFilledFromImage))
         {
-            if (template.Volumes.First(volume => volume.Name == mount.Volume) is not (ClaimVolume or EmptyDirVolume) or { ReadOnly: true })
-                continue;
-            var (source, path) = (volumes.Source(mount), mount.Path.TrimEnd('/'));
-            if (!IsEmpty(source)) continue;
-            var helper = new CreateContainerParameters
-            {
-                Name = $"{recipe.Name}_fill_{mount.Volume}",
-                Image = recipe.Image,
-                User = recipe.User, // Podman exports every file as this user's
-                Entrypoint = ["/never-runs"],
-                HostConfig = new HostConfig
-                {
-                    NetworkMode = "none",
-                    Mounts = [new Mount { Type = "bind", Source = source, Target = MountPathOf(path) }],
-                },
-            };
-            var id = await engine.CreateAsync(helper, _ => { }, cancel).ConfigureAwait(false);
+            var gate = VolumeSeeder.LockOf(pod.Launch.Template, mount.Volume);
+            await gate.WaitAsync(cancel).ConfigureAwait(false);
             try
             {
-                await CopyAsync(engine, id, path, scratch, cancel).ConfigureAwait(false);
+                await FillOneAsync(mount.Volume, pod.Volumes.Source(mount), mount.Path.TrimEnd('/')).ConfigureAwait(false);
+            }
+            finally
+            {
+                gate.Release();
+            }
+        }
+        foreach (var (path, source, needsFiles) in EngineVolumes.Of(pod, container, image))
+        {
+            if (needsFiles) await FillOneAsync(Path.GetFileName(source), source, path).ConfigureAwait(false);
+            if (needsFiles && pod.IsLabelled == true) recipe.HostConfig!.Binds!.Add($"{source}:{path}:rw,z");
+            else recipe.HostConfig!.Mounts!.Add(new Mount { Type = "bind", Source = source, Target = path });
+        }
+
+        async Task FillOneAsync(string name, string source, string path)
+        {
+            if (!IsEmpty(source)) return;
+            var helper = HelperOf($"{recipe.Name}_fill_{name}", recipe.Image, source, MountPathOf(path));
+            helper.User = recipe.User; // Podman exports every file as this user's
+            try
+            {
+                var scratch = pod.Folder.ContainerPath(container.Name);
+                await WithHelperAsync(engine, helper, id => CopyAsync(engine, id, path, scratch, cancel), cancel).ConfigureAwait(false);
             }
             catch (EngineFault absent) when (absent.IsNotFound)
             {
                 // The image has nothing at that path.
             }
-            finally
-            {
-                await engine.RemoveAsync(id, CancellationToken.None).ConfigureAwait(false);
-            }
         }
     }
 
+    static CreateContainerParameters HelperOf(string name, string image, string source, string target) => new()
+    {
+        Name = name,
+        Image = image,
+        Entrypoint = ["/never-runs"],
+        HostConfig = new HostConfig { NetworkMode = "none", Mounts = [new Mount { Type = "bind", Source = source, Target = target }] },
+    };
+
+    static async Task WithHelperAsync(Engine engine, CreateContainerParameters helper, Func<string, Task> use, CancellationToken cancel)
+    {
+        var id = await engine.CreateAsync(helper, _ => { }, cancel).ConfigureAwait(false);
+        try
+        {
+            await use(id).ConfigureAwait(false);
+        }
+        finally
+        {
+            await engine.RemoveAsync(id, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="scratch">A directory for the archive. The engine cannot read and write one container at once.</param>
     static async Task CopyAsync(Engine engine, string id, string path, string scratch, CancellationToken cancel)
     {
-        var containers = engine.Client.Containers;
-        var found = await engine.AskAsync(
-            token => containers.GetArchiveFromContainerAsync(id, new() { Path = path }, statOnly: false, token), cancel)
-            .ConfigureAwait(false);
         await using var archive = Temporary(Path.Combine(scratch, "fill.tar"));
-        await using (var stream = found.Stream!) await stream.CopyToAsync(archive, cancel).ConfigureAwait(false);
-        if ((found.Stat.Mode & DirectoryBit) == 0) return;
-        archive.Position = 0;
+        if (!await ExportAsync(engine, id, path, archive, cancel).ConfigureAwait(false)) return;
 
         // Docker sets no owner on the directory that it extracts into. Podman does, and reaches a mount only from inside it.
         var isPodman = (await engine.VersionAsync(cancel).ConfigureAwait(false)).IsPodman;
         await using var renamed = isPodman ? Temporary(Path.Combine(scratch, "fill-renamed.tar")) : null;
         if (renamed is not null) await RenameTopAsync(archive, renamed, cancel).ConfigureAwait(false);
-        var into = new CopyToContainerParameters { Path = isPodman ? MountPathOf(path) : Staging, CopyUIDGID = false };
-        await engine.AskAsync(async token =>
-        {
-            await containers.ExtractArchiveToContainerAsync(id, into, renamed ?? archive, token).ConfigureAwait(false);
-            return true;
-        }, cancel).ConfigureAwait(false);
+        await ExtractAsync(engine, id, isPodman ? MountPathOf(path) : Staging, renamed ?? archive, cancel).ConfigureAwait(false);
     }
+
+    /// <returns>Whether the path is a directory.</returns>
+    static async Task<bool> ExportAsync(Engine engine, string id, string path, Stream archive, CancellationToken cancel)
+    {
+        var found = await engine.AskAsync(
+            token => engine.Client.Containers.GetArchiveFromContainerAsync(id, new() { Path = path }, statOnly: false, token), cancel)
+            .ConfigureAwait(false);
+        await using (var stream = found.Stream!) await stream.CopyToAsync(archive, cancel).ConfigureAwait(false);
+        archive.Position = 0;
+        return (found.Stat.Mode & DirectoryBit) != 0;
+    }
+
+    static Task<bool> ExtractAsync(Engine engine, string id, string path, Stream archive, CancellationToken cancel) =>
+        engine.AskAsync(async token =>
+        {
+            var into = new CopyToContainerParameters { Path = path, CopyUIDGID = false };
+            await engine.Client.Containers.ExtractArchiveToContainerAsync(id, into, archive, token).ConfigureAwait(false);
+            return true;
+        }, cancel);
 
     static string MountPathOf(string path) => $"{Staging}/{Path.GetFileName(path)}";
 

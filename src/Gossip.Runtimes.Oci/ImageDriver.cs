@@ -3,8 +3,10 @@ using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Oci.Access;
 using Gossip.Runtimes.Oci.Containers;
+using Gossip.Runtimes.Oci.Files;
 using Gossip.Runtimes.Processes;
 using Gossip.Runtimes.Processes.Containers;
+using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Oci;
 
@@ -27,11 +29,22 @@ sealed class ImageDriver(ProcessContext context, IImageSource? images) : IContai
             var request = new ImageRequest(pod.Launch, spec, start.Credentials, (reason, message) =>
                 context.Reports.Report(new ContainerProgress(pod.Launch.Pod, spec.Name, start.Attempt, reason, message)));
             var image = await images.UnpackAsync(request, cancel).ConfigureAwait(false);
+            await VolumeSeeder.SeedAsync(request, pod.Volumes, images, CopyAsync, cancel).ConfigureAwait(false);
             return () => new ImageContainer(context, pod, spec.Name).StartAsync(spec, start, image);
         }
         catch (ImageUnavailable error)
         {
             throw new CreateError(error.Reason, error.Message);
+        }
+
+        async Task CopyAsync(ImageRequest seed, string directory)
+        {
+            var files = await images.UnpackAsync(seed, cancel).ConfigureAwait(false);
+            using var layer = files.Layers is [var only] ? OpenFile.At(Path.Combine(files.LayerDirectory, only)) : null;
+            using var source = layer?.Child(VolumeSeed.Root)
+                ?? throw new VolumeError($"the image {seed.Container.Image} must have one layer, with /{VolumeSeed.Root}");
+            using var target = OpenFile.At(directory);
+            TreeCopy.CopyEntry(source, target, VolumeSeed.Root);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Formats;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
 
@@ -35,11 +36,12 @@ sealed class Converted
 
     /// <summary>The environment is empty unless the options have one.</summary>
     public static Converted Of(
-        IFileSystem files, string[] paths, ApplicationOptions? options = null, Inventory[]? applied = null, ImageBuilds? builds = null)
+        IFileSystem files, string[] paths, ApplicationOptions? options = null, Inventory[]? applied = null, ImageBuilds? builds = null,
+        ProjectFacts? facts = null)
     {
         options ??= new ApplicationOptions();
         options.Environment ??= new Dictionary<string, string>();
-        return new Converted(Conversion.Of(InputFiles.Read(paths, files), options, applied ?? [], builds));
+        return new Converted(Conversion.Of(InputFiles.Read(paths, files), options, applied ?? [], builds, facts: facts));
     }
 
     public Converted Valid()

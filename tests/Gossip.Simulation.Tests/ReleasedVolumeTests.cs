@@ -69,6 +69,20 @@ public sealed class ReleasedVolumeTests
         Assert.Empty(Listed);
     }
 
+    [Theory, InlineData("true"), InlineData("false")]
+    public void Files_of_an_anonymous_claim_are_kept_although_the_node_saw_the_deletion(string isAnonymous)
+    {
+        var claim = other.Machine!.Slots.Objects.Find(Claim)!;
+        var annotations = Encoding.UTF8.GetBytes($$"""{"{{ReleasedVolume.AnonymousAnnotation}}":"{{isAnonymous}}"}""");
+        var fields = cluster.View().ObjectIndex.Find(claim.Uid)!.Fields.Where(field => field.Path != Fields.Annotations);
+        Ask(other, new ReplaceObject(Claim, 0, [.. fields, new(Fields.Annotations, annotations)]));
+        Ask(other, new DeleteObject(Set, null));
+        Ask(other, new DeleteObject(Claim, null));
+
+        Assert.Equal(isAnonymous == "true" ? [] : [path], Sweep(home, [path]));
+        Assert.Equal(isAnonymous == "true", Listed.Any());
+    }
+
     [Fact]
     public void Files_are_removed_when_the_node_is_connected()
     {

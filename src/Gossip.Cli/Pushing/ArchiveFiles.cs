@@ -29,11 +29,9 @@ sealed class ArchiveFiles : IDisposable
     /// <summary>Keeps a plain or compressed tar stream in a temporary file, because the list of its layers may come last.</summary>
     public static async Task<ArchiveFiles> ReadAsync(Stream stream, CancellationToken cancel)
     {
-        var copy = new FileStream(
-            Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0, FileOptions.DeleteOnClose);
+        var copy = CreateScratch();
         try
         {
-            File.Delete(copy.Name); // so that nothing is left if the process is killed
             await using var plain = Compression.Decompress(stream);
             await plain.CopyToAsync(copy, cancel);
         }
@@ -43,6 +41,15 @@ sealed class ArchiveFiles : IDisposable
             throw;
         }
         return Index(copy);
+    }
+
+    /// <summary>A temporary file without a name, so that nothing is left if the process is killed.</summary>
+    public static FileStream CreateScratch()
+    {
+        var file = new FileStream(
+            Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0, FileOptions.DeleteOnClose);
+        File.Delete(file.Name);
+        return file;
     }
 
     /// <summary>Null if there is no such file. A name cannot lead out of the archive.</summary>

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
-using Gossip.Cli.Pushing;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Verbs;
@@ -28,15 +27,13 @@ static class ApplyVerb
               gossip apply -f web@.service --instance 1 --instance 2
               gossip apply --dry-run -f manifests/
               cat web.yaml | gossip apply -f - --server https://127.0.0.1:8081
-            """), dry, wait, timeout);
+            """), dry, wait, timeout, files.Pull);
         command.SetAction(async (parsed, cancel) =>
         {
             var (limit, json) = (DrainVerb.ReadTimeout(parsed.GetValue(timeout)!), parsed.GetValue(files.Json));
             using var node = files.Server.Connect(parsed);
-            var conversion = await files.ReadAsync(parsed, node, needsCluster: !parsed.GetValue(dry), cancel, builds =>
-                parsed.GetValue(dry)
-                    ? BuildRunner.FindEarlierAsync(node, builds, cancel)
-                    : BuildRunner.BuildAsync(node, builds, json, cancel));
+            var conversion = await files.ReadAsync(
+                parsed, node, needsCluster: !parsed.GetValue(dry), parsed.GetValue(dry) ? Preparation.Look : Preparation.Push, cancel);
             var input = new CheckedFiles(conversion, files.Namespace(parsed));
             if (parsed.GetValue(dry)) return await PrintAsync(input, node, files.IsServerNamed(parsed), json, cancel);
             input.ThrowIfInvalid().PrintWarnings();
@@ -45,6 +42,7 @@ static class ApplyVerb
             await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);
             if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, conversion.Applications, limit, json, cancel);
             else await WaitPrinter.WarnOfTakenPortsAsync(store, conversion.Applications, cancel);
+            await ApiProjectCluster.NotePlacesAsync(store, conversion.Project, cancel);
             return 0;
         });
         return command;

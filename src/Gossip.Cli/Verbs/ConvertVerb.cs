@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
-using Gossip.Cli.Pushing;
 using Gossip.Formats;
+using Gossip.Formats.Compose.Lookup;
 
 namespace Gossip.Cli.Verbs;
 
@@ -26,11 +26,12 @@ static class ConvertVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = files.Server.Connect(parsed);
-            var conversion = await files.ReadAsync(
-                parsed, node, needsCluster: false, cancel, builds => BuildRunner.FindEarlierAsync(node, builds, cancel));
+            var conversion = await files.ReadAsync(parsed, node, needsCluster: false, Preparation.Look, cancel);
             new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid().PrintWarnings();
             foreach (var secret in conversion.Objects.Where(manifest => manifest.Root.Annotation(ObjectMeta.Generate).Length > 0))
                 Output.Note($"warning: Secret {secret.Name} gets its passwords only from 'gossip apply', not from kubectl");
+            foreach (var local in conversion.Project?.Needs?.Files.Where(each => Fingerprint.HasFiles(new DiskFiles(), each.Source)) ?? [])
+                Output.Note($"warning: the files of {local.Name} are sent only by 'gossip apply', not by kubectl");
             if (parsed.GetValue(files.Json))
             {
                 var items = new JsonArray([.. conversion.Documents().Select(document => document.DeepClone())]);

@@ -27,7 +27,7 @@ static class DeleteVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = files.Server.Connect(parsed);
-            var conversion = await files.ReadAsync(parsed, node, needsCluster: true, cancel);
+            var conversion = await files.ReadAsync(parsed, node, needsCluster: true, Preparation.None, cancel);
             new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid();
             // Keys without an effect do not matter now, but options without one do.
             foreach (var unused in conversion.Diagnostics.Warnings.Where(warning => warning.Source is ['-', '-', ..]))
@@ -39,6 +39,8 @@ static class DeleteVerb
                 Output.Note("nothing from these files is in the cluster; check --namespace and --name");
             else if (!parsed.GetValue(volumes) && plan.Removals.Any(removal => removal.Action == ObjectAction.Kept))
                 Output.Note("what holds data or is shared was kept; --volumes deletes the data too");
+            if (plan.Removals.Any(removal => removal.KeepsFiles == true))
+                Output.Note("the files of anonymous volumes stay as released volumes; 'kubectl get pv' lists them");
             await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);
             return 0;
         });

@@ -1,13 +1,28 @@
 using System.CommandLine;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Pushing;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Verbs;
+
+/// <summary>How far a command goes to find the images and files that an application needs.</summary>
+enum Preparation
+{
+    /// <summary>Only the objects' names matter.</summary>
+    None,
+
+    /// <summary>It asks the cluster, and changes nothing.</summary>
+    Look,
+
+    /// <summary>It also builds images, and pushes them and the local files.</summary>
+    Push,
+}
 
 /// <summary>The options that say which files a command is about, and how they are converted.</summary>
 sealed class ManifestOptions
@@ -35,6 +50,9 @@ sealed class ManifestOptions
         Description = "Let the namespace's components and inventories use all your rights, as in 0.2.0, although its users can edit them",
     };
 
+    /// <summary>Only the commands that take it add it.</summary>
+    public Option<bool> Pull { get; } = new("--pull") { Description = "Take the newest image of each tag in a Compose file" };
+
     public Option<string> Server { get; } = ServerOption.Create();
 
     public Option<bool> Json { get; } = ServerOption.Json();
@@ -53,10 +71,8 @@ sealed class ManifestOptions
 
     /// <summary>Reads and converts the files. Errors are in the result.</summary>
     /// <param name="needsCluster">If not, an unreachable default server means that nothing was applied before.</param>
-    /// <param name="findDigests">Is given the images to build, if there are any and the files are valid. Null leaves their tags.</param>
     public async Task<Conversion> ReadAsync(
-        ParseResult parsed, NodeClient node, bool needsCluster, CancellationToken cancel,
-        Func<IReadOnlyList<ImageBuild>, Task<Dictionary<string, string>>>? findDigests = null)
+        ParseResult parsed, NodeClient node, bool needsCluster, Preparation preparation, CancellationToken cancel)
     {
         var input = InputFiles.Read(parsed.GetValue(files)!, new DiskFiles(Console.OpenStandardInput()));
         for (var i = 0; i < input.Kubernetes.Count; i++)
@@ -82,9 +98,25 @@ sealed class ManifestOptions
             if (conversion.Diagnostics.Errors.Count == 0 && (needsCluster || IsServerNamed(parsed))) throw unreachable;
             Output.Note($"converted without the cluster's units and components: {unreachable.Message}");
         }
-        return findDigests is not null && builds.All.Count > 0 && new CheckedFiles(conversion, Namespace(parsed)).Offline.IsSound
-            ? Conversion.Of(input, options, applied, new ImageBuilds(await findDigests(builds.All)), trustsNamespace)
-            : conversion;
+        if (preparation == Preparation.None || builds.All.Count == 0 && conversion.Project is null
+            || !new CheckedFiles(conversion, Namespace(parsed)).Offline.IsSound) return conversion;
+
+        var (pushes, json) = (preparation == Preparation.Push, parsed.GetValue(Json));
+        var digests = builds.All.Count == 0 ? null
+            : pushes ? await BuildRunner.BuildAsync(node, builds.All, json, cancel)
+            : await BuildRunner.FindEarlierAsync(node, builds.All, cancel);
+        ProjectFacts? facts = null;
+        try
+        {
+            if (conversion.Project is { } project)
+                facts = await new ProjectLookup(new ApiProjectCluster(node, pushes, json), input.Files, project)
+                    .FindAsync(parsed.GetValue(Pull), cancel);
+        }
+        catch (CliFailure failure) when (!needsCluster && !IsServerNamed(parsed))
+        {
+            Output.Note($"converted without what the images declare, and without the files for volumes: {failure.Message}");
+        }
+        return Conversion.Of(input, options, applied, new ImageBuilds(digests), trustsNamespace, facts);
     }
 
     ApplicationOptions OptionsOf(ParseResult parsed)

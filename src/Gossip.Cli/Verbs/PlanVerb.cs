@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
-using Gossip.Cli.Pushing;
 using Spectre.Console;
 
 namespace Gossip.Cli.Verbs;
@@ -27,12 +26,11 @@ static class PlanVerb
             Examples:
               gossip plan -f examples/manifests/hello.yaml
               gossip plan -f manifests/ --json
-            """));
+            """), files.Pull);
         command.SetAction(async (parsed, cancel) =>
         {
             using var node = files.Server.Connect(parsed, Patience);
-            var conversion = await files.ReadAsync(
-                parsed, node, needsCluster: true, cancel, builds => BuildRunner.FindEarlierAsync(node, builds, cancel));
+            var conversion = await files.ReadAsync(parsed, node, needsCluster: true, Preparation.Look, cancel);
             var input = new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid();
             var wantsJson = parsed.GetValue(files.Json);
             var isLive = !wantsJson && Screen.IsLive;

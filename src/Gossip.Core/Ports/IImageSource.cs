@@ -17,6 +17,9 @@ interface IImageSource
     /// <summary>After adoption: pods that used images before the restart, and are not among these, are gone.</summary>
     void ReleaseAllBut(IEnumerable<PodRun> pods);
 
+    /// <summary>A claim has its copy of these files now, so the cluster need not keep them. A failure is only logged.</summary>
+    Task DiscardSeedAsync(PodLaunch launch, string image, CancellationToken cancel) => Task.CompletedTask;
+
     /// <summary>The images that are unpacked here, for scheduling.</summary>
     ImmutableArray<HeldImage> List();
 
@@ -57,7 +60,13 @@ sealed record UnpackedImage(string Id, string LayerDirectory, ImmutableArray<str
 /// <param name="Volumes">Paths that the image declares as volumes.</param>
 sealed record ImageSettings(
     string User, ImmutableArray<string> Entrypoint, ImmutableArray<string> Command, ImmutableArray<string> Environment,
-    string WorkingDirectory, string StopSignal, ImmutableArray<string> Volumes);
+    string WorkingDirectory, string StopSignal, ImmutableArray<string> Volumes)
+{
+    /// <inheritdoc cref="ImageDescription.Ports"/>
+    public ImmutableArray<string> Ports { get; init; } = [];
+
+    public ImageHealthCheck? HealthCheck { get; init; }
+}
 
 /// <summary>An image cannot be had now.</summary>
 sealed class ImageUnavailable(string reason, string message, Exception? cause = null) : Exception(message, cause)

@@ -72,11 +72,13 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
     public static bool IsBehindService(Slot slot, SlotTable slots)
     {
         foreach (var service in slots.Objects.OfRole(KindRole.Service))
-            if (string.Equals(service.Name.Namespace, slot.Workload.Namespace, StringComparison.Ordinal)
-                && SelectorOf(service) is { IsEmpty: false } selector && selector.Matches(slot.Labels))
-                return true;
+            if (Selects(service, slot)) return true;
         return false;
     }
+
+    public static bool Selects(CatalogObject service, Slot slot) =>
+        string.Equals(service.Name.Namespace, slot.Workload.Namespace, StringComparison.Ordinal)
+        && SelectorOf(service) is { IsEmpty: false } selector && selector.Matches(slot.Labels);
 
     static Selector? SelectorOf(CatalogObject service) =>
         service.Json(Fields.Selector) is { IsEmpty: false } json ? Selector.TryRead(json, out _) : null;

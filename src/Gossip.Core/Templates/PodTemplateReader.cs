@@ -84,7 +84,7 @@ public sealed class PodTemplateReader
         if (ApiAccess.IsWanted(spec, runtime))
             (volumes, init, main) = (volumes.Add(ApiAccess.Volume), ApiAccess.Mount(init), ApiAccess.Mount(main));
         TemplateRules.Check(init, main, volumes, faults);
-        RestartAnnotations.Check(annotations, faults);
+        CheckAnnotations(annotations, volumes);
         faults.RefuseIf(
             runtime == RuntimeNames.InProcess && volumes.Length > 0, "spec.volumes",
             "are not supported with runtimeClassName in-process: the pod shares its app's files");
@@ -128,6 +128,13 @@ public sealed class PodTemplateReader
             PullSecrets = ReadPullSecrets(spec),
         };
         return WithAnnotations(template, gossips);
+    }
+
+    void CheckAnnotations(Labels annotations, ImmutableArray<Volume> volumes)
+    {
+        RestartAnnotations.Check(annotations, faults);
+        ContainerAnnotations.Check(annotations, volumes, faults);
+        StartCheckTerms.Check(annotations, faults);
     }
 
     PodTemplate WithAnnotations(PodTemplate template, AnnotationReader gossips) => template with

@@ -4,6 +4,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Rollouts;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Workloads;
 
@@ -38,7 +39,13 @@ sealed record RolloutSight(
                 continue;
             }
             var standing = PodJudge.First(slot, members);
-            var isAvailable = false;
+            var exitCode = RemainingExitCode(slot, standing);
+            if (exitCode is not null && slot.Id.Template != wish)
+            {
+                oldRuns = true; // it serves nobody, so it goes with this step
+                continue;
+            }
+            var isAvailable = exitCode == 0 && IsTask(slot.Template);
             if (standing is not { Status.Ready: true }) watch.Unready(slot.Id);
             else if (MayBeStale(standing, members.Find(standing.Node)!, watch, keepership, now))
                 changesAt = Earlier(changesAt, now + Doubt);
@@ -60,6 +67,16 @@ sealed record RolloutSight(
         var isWhole = freshAvailable == workload.Spec!.Keys.Count && fresh == pods.Count && fresh == freshAvailable && !oldRuns;
         return new RolloutSight(pods, isWhole, oldRuns, changesAt, why);
     }
+
+    /// <summary>Of a pod that remains after its containers have ended for good: the highest of their codes. Null for any other.</summary>
+    static int? RemainingExitCode(Slot slot, Admission? standing) =>
+        RestartAnnotations.Remains(slot.Template.Annotations) && standing is { Status.Containers: { IsEmpty: false } containers }
+        && containers.All(container => container.Stage == ContainerStage.Terminated)
+            ? containers.Max(container => container.ExitCode)
+            : null;
+
+    /// <summary>A server that exits with 0 has still stopped serving, so it must not displace one that runs.</summary>
+    static bool IsTask(PodTemplate template) => template.Containers.All(container => container is { Ports.IsEmpty: true, Readiness: null });
 
     /// <summary>Its row says "ready", and the pod may have ended. A node cannot tell that while its disk hangs.</summary>
     static bool MayBeStale(Admission ready, Member node, RolloutWatch watch, Keepership keepership, Instant now) =>

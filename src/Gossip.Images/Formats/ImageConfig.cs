@@ -37,7 +37,13 @@ sealed record ImageConfig(Platform Platform, ImmutableArray<Digest> DiffIds, Ima
                 fields[field.Name] = field.Value;
         return new ImageSettings(
             One("User"), Many("Entrypoint"), Many("Cmd"), Many("Env"), One("WorkingDir"), One("StopSignal"),
-            fields.TryGetValue("Volumes", out var volumes) ? [.. volumes.EnumerateObject().Select(volume => volume.Name)] : []);
+            fields.TryGetValue("Volumes", out var volumes) ? [.. volumes.EnumerateObject().Select(volume => volume.Name)] : [])
+        {
+            Ports = fields.GetValueOrDefault("ExposedPorts") is { ValueKind: JsonValueKind.Object } ports
+                ? [.. ports.EnumerateObject().Select(port => port.Name)]
+                : [],
+            HealthCheck = ImageHealthCheck.Read(fields.GetValueOrDefault("Healthcheck")),
+        };
 
         string One(string name) => fields.TryGetValue(name, out var value) ? value.GetString()! : "";
 

@@ -20,7 +20,8 @@ sealed record DownloadContext(
     Func<long, CancellationToken, Task> MakeRoom);
 
 /// <summary>Brings one image's blobs to this node, and keeps them from collection until it is disposed.</summary>
-sealed class ImageDownload(DownloadContext node, ImageRequest request, ResolvedImage image, PullProgress progress) : IDisposable
+/// <param name="request">Null if no container waits for the image.</param>
+sealed class ImageDownload(DownloadContext node, ImageRequest? request, ResolvedImage image, PullProgress progress) : IDisposable
 {
     /// <summary>As many as containerd takes at once.</summary>
     const int MaxParallelLayers = 3;
@@ -35,6 +36,17 @@ sealed class ImageDownload(DownloadContext node, ImageRequest request, ResolvedI
     /// <summary>Finds the manifest for this machine, and makes room for its layers.</summary>
     /// <exception cref="InvalidDataException">It is not an image that can run here.</exception>
     public async Task<(Manifest Manifest, ImageConfig Config)> BeginAsync(CancellationToken cancel)
+    {
+        var (manifest, config) = await ReadConfigAsync(cancel).ConfigureAwait(false);
+        var missing = manifest.Layers.DistinctBy(layer => layer.Digest).Where(layer => !Has(layer)).Sum(layer => (double)layer.Size);
+        if (missing == 0) return (manifest, config);
+        progress.Expect((long)missing);
+        await node.MakeRoom((long)missing, cancel).ConfigureAwait(false);
+        return (manifest, config);
+    }
+
+    /// <inheritdoc cref="BeginAsync" path="/exception"/>
+    public async Task<(Manifest Manifest, ImageConfig Config)> ReadConfigAsync(CancellationToken cancel)
     {
         var platform = Platform.OfThisMachine;
         var manifest = await FetchManifestAsync(image.Digest, cancel).ConfigureAwait(false);
@@ -55,10 +67,6 @@ sealed class ImageDownload(DownloadContext node, ImageRequest request, ResolvedI
             throw new InvalidDataException($"it is built for {config.Platform}, and this node is {platform}");
         if (config.DiffIds.Length != manifest.Layers.Length)
             throw new InvalidDataException($"it has {manifest.Layers.Length} layers, and its configuration names {config.DiffIds.Length}");
-        var missing = manifest.Layers.DistinctBy(layer => layer.Digest).Where(layer => !Has(layer)).Sum(layer => (double)layer.Size);
-        if (missing == 0) return (manifest, config);
-        progress.Expect((long)missing);
-        await node.MakeRoom((long)missing, cancel).ConfigureAwait(false);
         return (manifest, config);
     }
 
@@ -181,6 +189,7 @@ sealed class ImageDownload(DownloadContext node, ImageRequest request, ResolvedI
     /// <summary>Nodes that run the same workload, the same template first. They may have a blob that its tracker has forgotten.</summary>
     IEnumerable<NodeView> SiblingNodes(ClusterView view)
     {
+        if (request is null) return [];
         var self = request.Launch.Pod.Pod;
         var names = view.PodIndex.OfOwner(self.Workload).Where(pod => pod.Phase == PodPhase.Running)
             .OrderBy(pod => !pod.Id.IsLike(self)).Select(pod => pod.NodeName).Where(name => name != node.Cluster.Node).Distinct();

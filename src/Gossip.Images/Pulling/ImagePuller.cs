@@ -61,6 +61,22 @@ sealed class ImagePuller(
         });
     }
 
+    public async Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel)
+    {
+        try
+        {
+            var image = await resolver.ResolveAsync(query, cancel).ConfigureAwait(false);
+            using var download = new ImageDownload(node, null, image, new PullProgress(null, node.Cluster.Time));
+            var settings = (await download.ReadConfigAsync(cancel).ConfigureAwait(false)).Config.Settings;
+            var origin = image.Reference.IsPushed ? ImageOrigin.Pushed : ImageOrigin.Registry;
+            return new ImageDescription(origin, image.Digest.ToString(), settings.Volumes, settings.Ports, settings.HealthCheck);
+        }
+        catch (Exception failed) when (IsPullError(failed))
+        {
+            throw new ImageUnavailable(ImageUnavailable.PullFailed, failed.Message, failed);
+        }
+    }
+
     async Task<ResolvedImage> ResolveAsync(ImageRequest request, PullProgress progress, CancellationToken cancel)
     {
         try

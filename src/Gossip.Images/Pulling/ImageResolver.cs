@@ -38,9 +38,7 @@ sealed class ImageResolver(
         var policy = request.Container.PullPolicy;
         if (ImagePins.Find(view, request) is not { } pin)
         {
-            var own = image.IsPushed
-                ? await ResolvePushedAsync(image, logins, policy, cancel).ConfigureAwait(false)
-                : await ResolveNameAsync(image, logins, policy, onPull, cancel).ConfigureAwait(false);
+            var own = await ResolveUnpinnedAsync(image, logins, policy, onPull, cancel).ConfigureAwait(false);
             pin = await pins.ProposeAsync(request, new ImagePin(own.Digest.ToString(), own.Access), cancel).ConfigureAwait(false);
             if (pin.Digest == own.Digest.ToString()) return own;
         }
@@ -54,10 +52,26 @@ sealed class ImageResolver(
         return new ResolvedImage(image, digest, logins.Access, logins) { HasTag = current == digest };
     }
 
+    /// <summary>For a pod that does not exist yet.</summary>
+    /// <inheritdoc cref="ResolveAsync(ImageRequest, Action, CancellationToken)" path="/exception"/>
+    public async Task<ResolvedImage> ResolveAsync(ImageQuery query, CancellationToken cancel)
+    {
+        var view = await cluster.LookAsync(cancel).ConfigureAwait(false);
+        var image = ImageReference.Parse(query.Image, view);
+        if (image.IsPushed) CheckNamespace(image, query.Namespace, view);
+        var logins = new RegistryLogins(client, image, query.Credentials);
+        return await ResolveUnpinnedAsync(image, logins, query.Policy, () => { }, cancel).ConfigureAwait(false);
+    }
+
+    Task<ResolvedImage> ResolveUnpinnedAsync(
+        ImageReference image, RegistryLogins logins, PullPolicy policy, Action onPull, CancellationToken cancel) =>
+        image.IsPushed ? ResolvePushedAsync(image, logins, policy, cancel) : ResolveNameAsync(image, logins, policy, onPull, cancel);
+
     /// <summary>Otherwise whoever may create a pod could read the images that the registry's roles keep from them.</summary>
     void CheckNamespace(ImageReference image, string podNamespace, ClusterView view)
     {
-        var owner = ImageOwners.Of(image.Repository, view.ObjectIndex, countsDeleted: !legacy.HasFlag(LegacyBehaviors.SharedImages));
+        var owner = SeedImages.NamespaceOf(image.Repository)
+            ?? ImageOwners.Of(image.Repository, view.ObjectIndex, countsDeleted: !legacy.HasFlag(LegacyBehaviors.SharedImages));
         if (owner is not null && owner != podNamespace)
             throw new ImageUnavailable(ImageUnavailable.PullFailed,
                 $"the image {image.Repository} is only for pods in the namespace {owner}. "
@@ -82,8 +96,9 @@ sealed class ImageResolver(
     {
         var digest = (await pushed.FindAsync(image.Repository, image.TagOrDigest, cancel).ConfigureAwait(false))?.Digest
             ?? (policy == PullPolicy.Always ? null : cache.Find(image.Registry, image.Repository, image.TagOrDigest)?.Digest)
-            ?? throw new ImageUnavailable(ImageUnavailable.PullFailed,
-                $"the cluster has no image {image.Repository}{(image.Digest is null ? ':' : '@')}{image.TagOrDigest}. "
+            ?? throw new ImageUnavailable(ImageUnavailable.PullFailed, SeedImages.NamespaceOf(image.Repository) is not null
+                ? "the files to copy into a volume are gone: delete its claim, if it has one, and apply the files again"
+                : $"the cluster has no image {image.Repository}{(image.Digest is null ? ':' : '@')}{image.TagOrDigest}. "
                 + "Push it with 'gossip image push IMAGE'; 'gossip image list' shows what there is");
         return new ResolvedImage(image, digest, "", logins) { HasTag = true };
     }

@@ -5,7 +5,8 @@ using Gossip.Images.Formats;
 namespace Gossip.Images.Pulling;
 
 /// <summary>The events of one container's pull. Each is replicated to every node, so they are few. Thread-safe.</summary>
-sealed class PullProgress(ImageRequest request, TimeProvider time)
+/// <param name="request">Null if no container waits for the image.</param>
+sealed class PullProgress(ImageRequest? request, TimeProvider time)
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -14,7 +15,7 @@ sealed class PullProgress(ImageRequest request, TimeProvider time)
     long? reportedAt;
     long total, fromRegistry;
 
-    string Image => request.Container.Image;
+    string Image => request?.Container.Image ?? "";
 
     /// <summary>Something is asked of a registry or another node.</summary>
     public void Begin()
@@ -23,7 +24,7 @@ sealed class PullProgress(ImageRequest request, TimeProvider time)
         {
             if (reportedAt is not null) return;
             reportedAt = time.GetTimestamp();
-            request.Progress("Pulling", $"Pulling image \"{Image}\"");
+            request?.Progress("Pulling", $"Pulling image \"{Image}\"");
         }
     }
 
@@ -37,7 +38,7 @@ sealed class PullProgress(ImageRequest request, TimeProvider time)
             received[layer] = bytes;
             if (time.GetElapsedTime(reportedAt ?? startedAt) < Interval) return;
             reportedAt = time.GetTimestamp();
-            request.Progress("Pulling", $"Pulling image \"{Image}\": {Megabytes(received.Values.Sum())} of {Megabytes(total)} MB");
+            request?.Progress("Pulling", $"Pulling image \"{Image}\": {Megabytes(received.Values.Sum())} of {Megabytes(total)} MB");
         }
     }
 
@@ -46,7 +47,7 @@ sealed class PullProgress(ImageRequest request, TimeProvider time)
     public void End()
     {
         var (seconds, fromPeers) = (time.GetElapsedTime(startedAt).TotalSeconds, received.Values.Sum() - fromRegistry);
-        request.Progress("Pulled", reportedAt is null ? $"Container image \"{Image}\" already present on machine" : string.Create(
+        request?.Progress("Pulled", reportedAt is null ? $"Container image \"{Image}\" already present on machine" : string.Create(
             CultureInfo.InvariantCulture, $"Successfully pulled image \"{Image}\" in {seconds:0.0} s "
             + $"({Megabytes(fromRegistry)} MB from the registry, {Megabytes(Math.Max(0, fromPeers))} MB from other nodes)"));
     }

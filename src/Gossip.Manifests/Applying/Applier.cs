@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node;
 
@@ -94,8 +95,16 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
     async Task RemoveAsync(IEnumerable<PlannedChange> removals, Action<ObjectChange> report, CancellationToken cancel)
     {
         foreach (var removal in removals)
+        {
+            if (removal.KeepsFiles == false)
+            {
+                var claim = removal.Present!.DeepClone().AsObject().WithAnnotation(ReleasedVolume.AnonymousAnnotation, "false");
+                claim["metadata"]!.AsObject().Remove("resourceVersion");
+                await WriteAsync(PlannedChange.Verbatim(removal.Name, claim, removal.Present), cancel);
+            }
             if (removal.Action == ObjectAction.Kept || await store.DeleteAsync(removal.Name, cancel))
                 report(new(removal.Name, removal.Action));
+        }
     }
 
     /// <summary>A deleted workload exists until its pods have ended.</summary>

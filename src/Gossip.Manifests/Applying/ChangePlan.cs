@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Core.Tables.Claims;
 using Gossip.Formats.Score;
 using Gossip.Kubernetes.Manifests;
 
@@ -187,6 +188,10 @@ sealed class ChangePlan
             await plan.PlanRemovalsAsync(store, own, names, others, volumes, cancel);
             plan.Inventories.Add((stored, null));
         }
+        // As after docker compose down, the next apply starts with new anonymous volumes, and the old files are not lost.
+        foreach (var (index, removal) in plan.Removals.Index().ToArray())
+            if (removal.Present!.Annotation(ReleasedVolume.AnonymousAnnotation) == "true" && removal.Name.Kind == "PersistentVolumeClaim")
+                plan.Removals[index] = removal with { Action = ObjectAction.Deleted, KeepsFiles = !volumes };
         return plan;
     }
 

@@ -17,6 +17,9 @@ sealed record PlannedChange(ObjectName Name, ObjectAction Action, JsonObject? Wa
     /// <summary>The workload's pods whose containers have ended for good. They are deleted, so that new ones start.</summary>
     public IReadOnlyList<string> EndedPods { get; init; } = [];
 
+    /// <summary>Of an anonymous claim that is deleted: whether its node keeps the files, as a released volume. Null for others.</summary>
+    public bool? KeepsFiles { get; init; }
+
     public static PlannedChange Verbatim(ObjectName name, JsonObject document, JsonObject? present) =>
         new(name, present is null ? ObjectAction.Created : ObjectAction.Replaced, document, present) { IsVerbatim = true };
 }

@@ -12,16 +12,16 @@ static class ComposeConverter
         if (new ProjectLoader(context).Load(files) is not { } project) return [];
         ReportUnsupported(project.Root, "", context);
         var target = new Target(project, context);
-        var (networks, ports, carried) = (new Networks(target), new PublishedPorts(target), new CarriedFiles(target));
-        var builds = new Builds(target);
+        var (networks, ports) = (new Networks(target), new PublishedPorts(target));
+        var images = new ServiceImages(target);
         networks.AddPolicies();
+        var storage = new ProjectStorage(target, images);
         // A pod that waits for a Job must not see the result of the Job that this apply replaces.
         foreach (var service in target.Services.OrderByDescending(service => service.IsJob))
         {
-            var mounts = new Mounts(service, target, carried);
             var containerPorts = ports.Publish(service, networks.IsInternal(service));
             networks.AddName(service, containerPorts);
-            new Workload(service, target, mounts, containerPorts, builds).Add();
+            new Workload(service, target, storage.Of(service), containerPorts, images).Add();
         }
         // Objects that were made from invalid keys would only repeat those errors in other words.
         return context.Diagnostics.Errors.Count == 0 ? [target.Application] : [];

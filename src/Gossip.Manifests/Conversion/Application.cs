@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats;
@@ -26,6 +27,9 @@ sealed class Application(string format, string name, string @namespace)
 
     /// <summary>As <see cref="ConvertContext.TrustsNamespace"/>, for the objects that its inventory lists.</summary>
     public bool TrustsInventory { get; set; }
+
+    /// <summary>Null unless it is a Compose project.</summary>
+    public ProjectNeeds? Needs { get; set; }
 
     /// <summary>In the order in which they are written.</summary>
     public List<Manifest> Objects { get; } = [];

@@ -1,4 +1,5 @@
 using System.Collections;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats;
@@ -11,6 +12,9 @@ sealed record ConvertContext(ApplicationOptions Options, IFileSystem Files, IRea
 
     /// <summary>Null where nothing can be built, as in a host app.</summary>
     public ImageBuilds? Builds { get; init; }
+
+    /// <summary>Null until a Compose project's needs have been looked up, and without a cluster.</summary>
+    public ProjectFacts? Facts { get; init; }
 
     public ExpansionBudget Budget { get; } = new();
 

@@ -1,5 +1,6 @@
 using Gossip.Core.Ports;
 using Gossip.Formats.Applying;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node;
@@ -13,11 +14,11 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
     readonly ILogger logger = node.App.Logger;
 
     public async Task<ApplyResult> ApplyAsync(ApplicationFiles files, CancellationToken cancel = default) =>
-        await ApplyAsync(await ReadAsync(files, cancel), cancel);
+        await ApplyAsync(await ReadAsync(files, cancel, looksUp: true), cancel);
 
     public async Task<ApplyResult> PlanAsync(ApplicationFiles files, CancellationToken cancel = default)
     {
-        var conversion = await ReadAsync(files, cancel);
+        var conversion = await ReadAsync(files, cancel, looksUp: true);
         return new ApplyResult([.. (await PlanChangesAsync(conversion, cancel)).Changes], WarningsOf(conversion));
     }
 
@@ -39,7 +40,7 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
     }
 
     public async Task<string> ConvertAsync(ApplicationFiles files, CancellationToken cancel = default) =>
-        (await ReadAsync(files, cancel)).ToYaml();
+        (await ReadAsync(files, cancel, looksUp: true)).ToYaml();
 
     /// <param name="conversion">Has passed <see cref="Validate"/>.</param>
     public async Task<ApplyResult> ApplyAsync(Conversion conversion, CancellationToken cancel)
@@ -86,14 +87,20 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
         return changes;
     }
 
-    async Task<Conversion> ReadAsync(ApplicationFiles files, CancellationToken cancel)
+    /// <param name="looksUp">False where only the objects' names matter.</param>
+    async Task<Conversion> ReadAsync(ApplicationFiles files, CancellationToken cancel, bool looksUp = false)
     {
         var input = InputFiles.Read(files.Paths, files.Files);
         ThrowIfInvalid(input.Diagnostics);
         await new NodeGossip(node).JoinedAsync(cancel);
-        var conversion = Conversion.Of(
-            input, files.Options, await new Applier(store).ReadAppliedAsync(files.Options.Namespace, cancel),
-            trustsNamespace: node.Options.Legacy.HasFlag(LegacyBehaviors.UncheckedComponents));
+        var applied = await new Applier(store).ReadAppliedAsync(files.Options.Namespace, cancel);
+        var trustsNamespace = node.Options.Legacy.HasFlag(LegacyBehaviors.UncheckedComponents);
+        var conversion = Conversion.Of(input, files.Options, applied, builds: null, trustsNamespace);
+        if (looksUp && conversion.Project is { } project)
+        {
+            var facts = await new ProjectLookup(new NodeProjectCluster(node, store), input.Files, project).FindAsync(pull: false, cancel);
+            conversion = Conversion.Of(input, files.Options, applied, builds: null, trustsNamespace, facts);
+        }
         // A file that is applied at every start cannot mean the version that it was once exported with.
         foreach (var manifest in conversion.Objects) manifest.Metadata?.RemoveWhere((field, _) => field is "resourceVersion" or "uid");
         return Validate(conversion, files.Options.Namespace ?? ObjectMeta.DefaultNamespace);

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Formats.Compose;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Score;
 using Gossip.Formats.Units;
 using Gossip.Kubernetes.Manifests;
@@ -37,15 +38,23 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
         return conversion;
     }
 
+    /// <summary>Null unless the files have a Compose project, and are valid.</summary>
+    public Application? Project => Diagnostics.Errors.Count == 0 ? Applications.FirstOrDefault(each => each.Needs is not null) : null;
+
     /// <param name="applied">As <see cref="ConvertContext.Applied"/>.</param>
     /// <param name="trustsNamespace">As <see cref="ConvertContext.TrustsNamespace"/>.</param>
     public static Conversion Of(
         InputFiles input, ApplicationOptions options, IReadOnlyList<Inventory> applied, ImageBuilds? builds = null,
-        bool trustsNamespace = false)
+        bool trustsNamespace = false, ProjectFacts? facts = null)
     {
         try
         {
-            return Of(input, new(options, input.Files, applied, input.Diagnostics) { Builds = builds, TrustsNamespace = trustsNamespace });
+            return Of(input, new(options, input.Files, applied, input.Diagnostics)
+            {
+                Builds = builds,
+                TrustsNamespace = trustsNamespace,
+                Facts = facts,
+            });
         }
         catch (BudgetExceededException exceeded)
         {

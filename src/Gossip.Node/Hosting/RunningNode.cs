@@ -328,6 +328,11 @@ sealed class RunningNode
         ? [.. view.Nodes.Where(node => node.Member.IsLive && node.Member.Id != view.Self).Select(node => node.Member.Address)]
         : [];
 
+    /// <inheritdoc cref="ImageLookup.DescribeAsync"/>
+    public async Task<ImageDescription> DescribeImageAsync(ImageQuery query, CancellationToken cancel) => await ImageLookup.DescribeAsync(
+        query, await LookAsync(cancel).ConfigureAwait(false), Images, runtimes.RuntimeOf(RuntimeNames.Containers) as IEngineImages, cancel)
+        .ConfigureAwait(false);
+
     async Task<string> AddressOfAsync(PodRun run, CancellationToken cancel) =>
         (await LookAsync(cancel).ConfigureAwait(false)).PodIndex.Placed.FirstOrDefault(pod => pod.Standing?.Run == run)
             is { Ip.Length: > 0 } found
@@ -348,10 +353,12 @@ sealed class RunningNode
             TunnelKey = network?.Terms.TunnelKey ?? "",
         };
         card = OptionalClasses.AddTo(PlatformLabels.AddTo(card, note), oci.SelectMany(runtime => runtime.Classes), note);
+        if (Images is not null) card = WithLabel(card, ImageNodes.Label);
+        if (card.Runtimes.Contains(RuntimeNames.Containers)) card = WithLabel(card, ContainerAnnotations.NodeLabel);
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(
-            WorkloadCheck.Fit(WithImageLabel(card), options), seeds, options.Timings,
+            WorkloadCheck.Fit(card, options), seeds, options.Timings,
             app.Sandbox?.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(randomSeed),
             (ulong)app.Time.GetUtcNow().ToUnixTimeSeconds())
         {
@@ -366,11 +373,11 @@ sealed class RunningNode
         };
     }
 
-    /// <summary>A node whose own labels fill its card still starts, and does no work for other nodes' images.</summary>
-    NodeCard WithImageLabel(NodeCard card)
+    /// <summary>A node whose own labels fill its card still starts, and does without the feature that this one offers.</summary>
+    static NodeCard WithLabel(NodeCard card, string label)
     {
-        var labelled = card with { Labels = Labels.Of((ImageNodes.Label, "true")).With(card.Labels) };
-        return Images is not null && HostedWorkloads.Fit(labelled) is not null ? labelled : card;
+        var labelled = card with { Labels = Labels.Of((label, "true")).With(card.Labels) };
+        return HostedWorkloads.Fit(labelled) is not null ? labelled : card;
     }
 
     static List<IPodRuntime> Runtimes(GossipOptions options, RuntimeFacts facts, InProcessRuntime? inProcess)

@@ -11,6 +11,13 @@ interface IImageService : IImageSource, IDisposable
     /// <summary>Its background work, from when the event loop runs until the node stops.</summary>
     Task RunAsync(CancellationToken stop);
 
+    /// <summary>Whether the name is one of the cluster's own registry.</summary>
+    bool IsPushedName(string image, ClusterView view);
+
+    /// <summary>Resolves the name as the pull policy says, and reads only the manifest and the configuration.</summary>
+    /// <exception cref="ImageUnavailable">Says why there is no such image.</exception>
+    Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel);
+
     /// <summary>Serves a session that another node began with <see cref="ClusterLink.Connect"/>.</summary>
     Task ServeAsync(Stream input, Stream output, CancellationToken cancel);
 }

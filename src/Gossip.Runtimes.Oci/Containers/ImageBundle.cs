@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Devices;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes;
 using Gossip.Runtimes.Processes.Containers;
@@ -30,7 +31,9 @@ static class ImageBundle
     {
         var template = pod.Launch.Template;
         using var files = OpenFile.At(root);
-        var user = ImageUser.Resolve(image.Settings.User, spec.Security, files);
+        var user = ImageUser.Resolve(
+            ContainerAnnotations.User(template.Annotations, spec.Name) ?? image.Settings.User, spec.Security, files,
+            ContainerAnnotations.Groups(template.Annotations, spec.Name));
         var hostname = template.HostNetwork ? System.Net.Dns.GetHostName() : PodHostname.Of(pod.Launch);
         var command = ImageCommand.Of(spec, start, image.Settings, hostname, user.Home, pod.Policy.Legacy);
         var mounts = new ImageMounts(pod, spec, files, scratch, staging).Make(image.Settings.Volumes, hostname);
@@ -46,6 +49,7 @@ static class ImageBundle
         // execve takes them from a user other than root. But under no_new_privs, a file's capabilities apply only if they were held before.
         process["capabilities"]!["permitted"] = process["capabilities"]!["bounding"]!.DeepClone();
         if (security.Privileged) config["linux"]!["devices"] = MachineDevices.List();
+        foreach (var device in HostDevices.Of(template, spec)) MachineDevices.Add(device, config["linux"]!);
         if (!spec.Terminal) config["hooks"] = new JsonObject { ["createRuntime"] = new JsonArray(Hook(OpenOutputToAll)) };
         config["annotations"] = new JsonObject
         {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Devices;
 using Gossip.Runtimes.Oci.Files;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes;
@@ -25,6 +26,9 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
 
     static readonly string[] KernelPaths = ["/dev", "/proc", "/sys"];
 
+    /// <summary>Pods that share a volume start together, and none may take a half-filled one for used.</summary>
+    static readonly Lock Filling = new();
+
     readonly List<(string Target, JsonObject Mount)> mounts = [];
 
     PodTemplate Template => pod.Launch.Template;
@@ -35,7 +39,7 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
     public JsonArray Make(ImmutableArray<string> declared, string hostname)
     {
         var masks = pod.Volumes.MasksOf(spec);
-        foreach (var mount in spec.Mounts) AddVolume(mount);
+        foreach (var mount in spec.Mounts.Where(mount => !HostDevices.IsDevice(Template, mount.Volume))) AddVolume(mount);
         mounts.AddRange(masks.Select(mask => (mask.Path, ContainerConfig.Mask(mask.Path, mask.IsFolder))));
         AddDeclared(declared);
         AddKernels();
@@ -65,7 +69,8 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
     void AddVolume(VolumeMount mount)
     {
         var source = pod.Volumes.PinnedSource(mount, NextPath(staging));
-        if (pod.Volumes.IsFilledFromImage(mount) && !Directory.EnumerateFileSystemEntries(source).Any()) Fill(source, mount.Path);
+        if (pod.Volumes.IsFilledFromImage(mount))
+            lock (Filling) Fill(source, mount.Path);
         else if (!Path.Exists(source)) throw new VolumeError($"volume '{mount.Volume}': {source} does not exist on this node");
         Bind(source, mount.Path, pod.Volumes.IsReadOnly(mount), mount.Propagation);
     }
@@ -82,7 +87,9 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
             using (var existing = root.Find(path))
                 if (existing is { Type: not FileType.Directory }) continue;
             var directory = NextPath(scratch);
-            VolumeCalls.MakeFolder(directory, PodVolumes.ReadableFolder);
+            if (ContainerAnnotations.KeepsImageVolumes(Template.Annotations))
+                directory = ImageVolumes.DirectoryOf(pod.Folder, spec.Name, path);
+            else VolumeCalls.MakeFolder(directory, PodVolumes.ReadableFolder);
             Fill(directory, path);
             Bind(directory, path, isReadOnly: false);
         }
@@ -90,6 +97,7 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
 
     void Fill(string volume, string path)
     {
+        if (Directory.EnumerateFileSystemEntries(volume).Any()) return;
         using var from = root.Find(path);
         if (from is not { Type: FileType.Directory }) return;
         using var to = OpenFile.At(volume);

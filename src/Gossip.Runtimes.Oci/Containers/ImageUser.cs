@@ -13,11 +13,11 @@ sealed record ImageUser(long User, long Group, ImmutableArray<long> Groups, stri
     const int MaxFileLength = 10 << 20;
 
     /// <exception cref="CreateError">The user is unknown, or not allowed.</exception>
-    public static ImageUser Resolve(string imageUser, SecuritySettings security, OpenFile root) =>
-        Resolve(imageUser, security, Read(root, "/etc/passwd"), Read(root, "/etc/group"));
+    public static ImageUser Resolve(string imageUser, SecuritySettings security, OpenFile root, params string[] moreGroups) =>
+        Resolve(imageUser, security, Read(root, "/etc/passwd"), Read(root, "/etc/group"), moreGroups);
 
     /// <param name="imageUser"><c>USER</c> or <c>USER:GROUP</c>, each a name or a number; empty for root.</param>
-    public static ImageUser Resolve(string imageUser, SecuritySettings security, string passwd, string groupFile)
+    public static ImageUser Resolve(string imageUser, SecuritySettings security, string passwd, string groupFile, params string[] moreGroups)
     {
         // As in Kubernetes, runAsUser replaces the image's group too.
         var parts = (security.RunAsUser?.ToString(CultureInfo.InvariantCulture) ?? imageUser).Split(':', 2);
@@ -34,11 +34,11 @@ sealed record ImageUser(long User, long Group, ImmutableArray<long> Groups, stri
         var account = Rows(passwd).FirstOrDefault(row => number is null ? row[0] == userName : Id(row[2]) == number);
         var groups = Rows(groupFile).ToList();
         var user = number ?? Id(account?[2]) ?? Root(userName) ?? throw Unknown("user", userName, "/etc/passwd", "runAsUser");
-        var group = security.RunAsGroup ?? (groupName.Length == 0 ? Id(account?.ElementAtOrDefault(3)) ?? 0
-            : Id(groupName) ?? Id(groups.Find(row => row[0] == groupName)?[2]) ?? Root(groupName)
-                ?? throw Unknown("group", groupName, "/etc/group", "runAsGroup"));
+        long GroupOf(string name) => Id(name) ?? Id(groups.Find(row => row[0] == name)?[2]) ?? Root(name)
+            ?? throw Unknown("group", name, "/etc/group", "runAsGroup");
+        var group = security.RunAsGroup ?? (groupName.Length == 0 ? Id(account?.ElementAtOrDefault(3)) ?? 0 : GroupOf(groupName));
         var memberships = groups.Where(row => account is not null && row.Length > 3 && row[3].Split(',').Contains(account[0]))
-            .Select(row => Id(row[2])!.Value);
+            .Select(row => Id(row[2])!.Value).Concat(moreGroups.Select(GroupOf));
         var home = account?.ElementAtOrDefault(5) is { Length: > 0 } directory ? directory : "/";
         return new ImageUser(user, group, [.. memberships.Prepend(group).Concat(security.Groups).Distinct()], home);
     }

@@ -13,23 +13,27 @@ static class TreeCopy
     public static void Copy(OpenFile from, OpenFile to, int depth = 0)
     {
         if (depth > MaxDepth) throw new IOException($"the image has directories nested more than {MaxDepth} deep");
-        foreach (var (name, source) in from.Entries())
-        {
-            var path = $"{to.Path}/{name}";
-            if (source.Type == FileType.Link)
-            {
-                File.CreateSymbolicLink(path, source.LinkTarget);
-                VolumeCalls.ChangeOwner(path, source.User, source.Group);
-            }
-            if (source.Type is not (FileType.Directory or FileType.Regular)) continue;
-            if (source.Type == FileType.Directory) Directory.CreateDirectory(path);
-            else CopyContent(source, path);
-            using var copy = to.Find(name, followsLast: false);
-            if (copy?.Type != source.Type) throw new IOException($"'{name}' was replaced while the volume was filled");
-            if (source.Type == FileType.Directory) Copy(source, copy, depth + 1);
-            else CopyAttributes(source, copy);
-        }
+        foreach (var (name, source) in from.Entries()) CopyEntry(source, to, name, depth);
         CopyAttributes(from, to);
+    }
+
+    /// <summary>Copies one file, directory or link into a directory.</summary>
+    /// <inheritdoc cref="Copy" path="/exception"/>
+    public static void CopyEntry(OpenFile source, OpenFile to, string name, int depth = 0)
+    {
+        var path = $"{to.Path}/{name}";
+        if (source.Type == FileType.Link)
+        {
+            File.CreateSymbolicLink(path, source.LinkTarget);
+            VolumeCalls.ChangeOwner(path, source.User, source.Group);
+        }
+        if (source.Type is not (FileType.Directory or FileType.Regular)) return;
+        if (source.Type == FileType.Directory) Directory.CreateDirectory(path);
+        else CopyContent(source, path);
+        using var copy = to.Find(name, followsLast: false);
+        if (copy?.Type != source.Type) throw new IOException($"'{name}' was replaced while the volume was filled");
+        if (source.Type == FileType.Directory) Copy(source, copy, depth + 1);
+        else CopyAttributes(source, copy);
     }
 
     static void CopyContent(OpenFile source, string path)

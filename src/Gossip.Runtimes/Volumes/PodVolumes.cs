@@ -3,6 +3,7 @@ using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Devices;
 using Gossip.Runtimes.Pods;
 
 namespace Gossip.Runtimes.Volumes;
@@ -125,8 +126,9 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
     }
 
     /// <summary>For a runtime that needs the pin until the pod is removed.</summary>
-    public string PinPath(ContainerSpec container, int mount) =>
-        Path.Combine(folder.Path, "subpaths", FormattableString.Invariant($"{container.Name}.{mount}"));
+    public string PinPath(ContainerSpec container, int mount) => PinPath(FormattableString.Invariant($"{container.Name}.{mount}"));
+
+    public string PinPath(string name) => Path.Combine(folder.Path, "subpaths", name);
 
     /// <summary>Files are the cluster's to change, not the containers'.</summary>
     public bool IsReadOnly(VolumeMount mount) => mount.ReadOnly || Find(mount.Volume) is FilesVolume or { ReadOnly: true };
@@ -159,6 +161,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         if (volume is HostPathVolume host)
         {
             if (host.MustExist && !Path.Exists(host.Path)) throw Lost(host, host.Path);
+            if (HostDevices.IsDevice(template, host.Name)) HostDevices.Check(host);
             CheckHostPath(host);
             if (host.IsLocalVolume) GiveToGroup(host, host.Path);
             return;

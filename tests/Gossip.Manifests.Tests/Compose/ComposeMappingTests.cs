@@ -16,7 +16,19 @@ public class ComposeMappingTests
     [InlineData("tty: true", Main + "imagePullPolicy", "'IfNotPresent'")]
     [InlineData("healthcheck: {test: 'a $$(b)', interval: 500ms}", Main + "readinessProbe",
         "{'exec':{'command':['/bin/sh','-c','a $(b)']},'periodSeconds':1,'timeoutSeconds':30,'failureThreshold':3}")]
-    [InlineData("healthcheck: {test: [CMD, a], start_period: 1m}", Main + "startupProbe/periodSeconds", "5")]
+    [InlineData("healthcheck: {test: [CMD, a], start_period: 1m}", Main + "startupProbe/periodSeconds", "2")]
+    [InlineData("tty: true", Main + "restartPolicy", "'Never'")]
+    [InlineData("tty: true", Notes + "remain", "'true'")]
+    [InlineData("restart: unless-stopped", Notes + "remain", "")]
+    [InlineData("restart: on-failure", Main + "restartPolicy", "'OnFailure'")]
+    [InlineData("restart: 'on-failure:3'", Notes + "restart-limit", "'3'")]
+    [InlineData("deploy: {restart_policy: {max_attempts: 2}}", Notes + "restart-limit", "'2'")]
+    [InlineData("user: 'app:1'", "metadata/annotations/user.gossip.dev~web", "'app:1'")]
+    [InlineData("user: app", "spec/nodeSelector", "{'gossip.dev/compose':'true'}")]
+    [InlineData("group_add: [video, 5]", "metadata/annotations/groups.gossip.dev~web", "'video'")]
+    [InlineData("devices: ['/dev/fuse', '/dev/sda:/dev/disk:r']", Notes + "devices", "'dev-fuse-0=rwm,dev-disk-1=r'")]
+    [InlineData("deploy: {resources: {reservations: {devices: [{count: 2, capabilities: [gpu]}]}}}", Main + "resources",
+        "{'limits':{'gossip.dev/gpu':2}}")]
     [InlineData("healthcheck: {test: a, disable: true}", Main + "readinessProbe", "")]
     [InlineData("cpus: 0.5, mem_limit: 1g, mem_reservation: 1k", Main + "resources",
         "{'limits':{'cpu':'500m','memory':'1024Mi'},'requests':{'cpu':'0','memory':'1024'}}")]

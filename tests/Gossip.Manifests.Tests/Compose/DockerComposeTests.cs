@@ -24,11 +24,8 @@ public sealed class DockerComposeTests : IDisposable
     {
         var files = Directory.GetFiles(FormatCorpus.DirectoryOf("compose"), "*compose.y*ml", SearchOption.AllDirectories);
         Assert.Equal(39, files.Length);
-        string[] reasons =
-        [
-            "is writable, and the nodes do not have", "which does not exist: check the path",
-            "which is not a file", "would leave its data in", ".runtime: is not supported", ".user: names",
-        ];
+        // Eight projects lack their password file, and two need an engine for WebAssembly.
+        string[] reasons = ["password.txt, which is not a file", ".runtime: is not supported"];
         var valid = 0;
         foreach (var file in files)
         {
@@ -38,7 +35,7 @@ public sealed class DockerComposeTests : IDisposable
             Assert.All(converted.Errors, error => Assert.Contains(reasons, error.Contains));
             Assert.Equal(converted.Conversion.Diagnostics.Warnings.Count, converted.Warnings.Length);
         }
-        Assert.Equal(14, valid);
+        Assert.Equal(29, valid);
     }
 
     [Fact]
@@ -54,6 +51,7 @@ public sealed class DockerComposeTests : IDisposable
         void Walk(JsonNode node, string at)
         {
             if (ComposeKeys.Find(at) is { Shape: Shape.Opaque, Support: not Support.Supported } or { Path: "services.build" }) return;
+            if (at is "services.gpus" or "services.deploy.resources.reservations.devices") return; // only counted
             if (node["$ref"]?.ToString().Split('/') is [_, var section, var name]) Walk(schema[section]![name]!, at);
             var unnamed = (node["patternProperties"]?.AsObject().Select(each => each.Value) ?? []).Concat(node["oneOf"]?.AsArray() ?? []);
             foreach (var below in unnamed.Append(node["items"]).OfType<JsonNode>()) Walk(below, at);

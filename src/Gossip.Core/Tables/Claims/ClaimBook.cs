@@ -17,6 +17,8 @@ readonly record struct ClaimState(VolumeSpec? Volume, string? Problem);
 /// </summary>
 sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 {
+    public const string CompanionsAnnotation = "gossip.dev/with-claims";
+
     readonly SortedDictionary<PodId, Slot> claimants = [];
     readonly SortedDictionary<string, VolumeSpec> volumes = new(StringComparer.Ordinal);
     readonly Dictionary<NodeId, PlacedNode> nodes = []; // live ones; looked up only
@@ -37,8 +39,13 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
         if (ObjectKinds.WorkloadOf(slot.Workload) is { IsOnEveryNode: true }) return slot.Id.Key.Node;
         foreach (var volume in slot.Template.Volumes)
             if (volume is ClaimVolume claim && nodeOf(NameOf(claim, slot)) is { Length: > 0 } node) return NodeId.Of(node);
-        return null;
+        return CompanionsOf(slot).Select(nodeOf).FirstOrDefault(node => node is { Length: > 0 }) is { } other ? NodeId.Of(other) : null;
     }
+
+    /// <summary>Claims that the pod does not mount, but that some other pod needs on the same node as this one's.</summary>
+    public static IEnumerable<ObjectName> CompanionsOf(Slot slot) => slot.Template.Annotations[CompanionsAnnotation] is { } names
+        ? ContainerAnnotations.Split(names).Select(name => new ObjectName(PersistentVolumeClaimKind.Kind, slot.Workload.Namespace, name))
+        : [];
 
     /// <summary>The PersistentVolume that a claim got, for ever; empty while it has none.</summary>
     public static string VolumeOf(CatalogObject claim) => VolumeBinding.Of(claim)?.Volume ?? "";

@@ -12,6 +12,9 @@ static class ReleasedVolume
 {
     public const string NodeAnnotation = "gossip.dev/node", ClaimAnnotation = "gossip.dev/former-claim", PathAnnotation = "gossip.dev/path";
 
+    /// <summary>Of a claim, <c>true</c>: its files are released when it is deleted, like Docker's anonymous volumes.</summary>
+    public const string AnonymousAnnotation = "gossip.dev/anonymous";
+
     /// <summary>Keeps a deleted volume listed until its node has removed the files.</summary>
     public const string Finalizer = "gossip.dev/volume-files";
 

@@ -188,9 +188,11 @@ sealed class FileReader(
         // An absolute path may be meant for the nodes, so it is not rewritten for this machine.
         if (entry.Text is ['/', ..]) return entry;
         var home = variables.GetValueOrDefault("HOME") ?? variables.GetValueOrDefault("USERPROFILE");
-        var path = entry.Text is "~" or ['~', '/', ..] && home is not null ? home + entry.Text[1..] : Path.Combine(directory, entry.Text!);
+        var isInHome = entry.Text is "~" or ['~', '/', ..] && home is not null;
+        var path = isInHome ? home + entry.Text![1..] : Path.Combine(directory, entry.Text!);
         budget.Spend(ExpansionBudget.SizeOf(path), entry);
-        return entry.AsText(Path.TrimEndingDirectorySeparator(context.Files.FullPath(path))) with { WasRelative = true };
+        var full = entry.AsText(Path.TrimEndingDirectorySeparator(context.Files.FullPath(path)));
+        return full with { WasRelative = true, WasInHome = isInHome };
     }
 
     Entry Repeat(Entry at, string? text)

@@ -57,6 +57,13 @@ sealed class Resolver(Project project, Interpolator interpolator, ConvertContext
             var implied = link.AsMap(("condition", "service_started"), ("restart", "true"), ("required", "true"));
             service = service.With("depends_on", service["depends_on"].With(name, implied));
         }
+        foreach (var from in service["volumes_from"].Items)
+        {
+            var name = from.Text!.Split(':')[0];
+            if (name == "container" || service["depends_on"][name].IsSet) continue;
+            var implied = from.AsMap(("condition", "service_started"), ("required", "true"));
+            service = service.With("depends_on", service["depends_on"].With(name, implied));
+        }
         return service;
     }
 

@@ -21,6 +21,7 @@ sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
         ("services.secrets" or "services.configs", { List: not null }) => EachText(entry, item => [item.AsMap(("source", item.Text))]),
         ("services.ports", { List: not null }) => EachText(entry, Ports),
         ("services.volumes", { List: not null }) => EachText(entry, Mount),
+        ("services.devices", { List: not null }) => EachText(entry, item => [Device(item)]),
         ("services.networks", { List: not null }) => ByName(entry, item => item.AsText(null)),
         ("services.depends_on", { List: not null }) => ByName(entry, item => item.AsMap(("condition", "service_started"))),
         ("services.extra_hosts", { Map: not null }) => entry.AsList(entry.Fields.SelectMany(host =>
@@ -41,6 +42,15 @@ sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
 
     static Entry Host(Entry host) =>
         host.Text!.Split(['=', ':'], 2) is [var name, var address] ? host.AsText($"{name}={address.Trim('[', ']')}") : host;
+
+    /// <summary><c>SOURCE[:TARGET][:PERMISSIONS]</c>.</summary>
+    static Entry Device(Entry device)
+    {
+        var parts = device.Text!.Split(':', 3);
+        if (parts is [var only, var access and not ['/', ..]]) parts = [only, only, access];
+        return device.AsMap(
+            ("source", parts[0]), ("target", parts.ElementAtOrDefault(1) ?? parts[0]), ("permissions", parts.ElementAtOrDefault(2) ?? "rwm"));
+    }
 
     /// <summary>The older <c>external: {name: x}</c>.</summary>
     static Entry External(Entry resource) => resource["external"] is { Map.Count: 1 } external && external["name"].IsSet

@@ -18,7 +18,7 @@ sealed class CarriedFiles(Target target)
 
     /// <summary>A file is a key of its object, and a key, a path and a mode of its volume.</summary>
     const int EntryBytes = 4 * ExpansionBudget.ValueBytes;
-    const string UseImage = "put the files in the image, or use a named volume";
+    const string UseImage = "put the files in the image, or mount them with 'gossip apply'";
 
     readonly IFileSystem disk = target.Context.Files;
     readonly Diagnostics diagnostics = target.Diagnostics;
@@ -29,15 +29,30 @@ sealed class CarriedFiles(Target target)
     /// <param name="IsPrivate">Not for a ConfigMap, which more users may read.</param>
     sealed record File(string Key, string Path, byte[] Content, int? Mode = null, bool IsPrivate = false);
 
+    /// <summary>Whether one object can hold it. What cannot be read counts as fitting, so that <see cref="OfBind"/> reports it.</summary>
+    public bool Fits(string source)
+    {
+        var pending = new Stack<(string Path, int Depth)>([(source, 0)]);
+        try
+        {
+            for (long entries = 1, bytes = 0; pending.TryPop(out var next); entries++)
+            {
+                if (disk.Describe(next.Path) is not { } facts || facts.IsLink && next.Depth > 0 || next.Depth > ComposeLimits.Depth
+                    || entries > ComposeLimits.MountEntries || (bytes += facts.Length) > ComposeLimits.MountBytes) return false;
+                foreach (var child in disk.List(next.Path) ?? []) pending.Push((child, next.Depth + 1));
+            }
+            return true;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
+
     public Carried? OfBind(Entry mount, Service service)
     {
         var (source, files) = (mount["source"].Text!, new List<File>());
-        var facts = disk.Describe(source);
-        var isDirectory = facts?.IsDirectory == true;
-        if (!mount["read_only"].IsTrue && facts?.IsDirectory != false)
-            return Fail(mount, "is writable, and the nodes do not have this path: add :ro to send a copy, or use a named volume");
-        if (facts is null) return Fail(mount, $"names {source}, which does not exist: check the path");
-        if (!mount["read_only"].IsTrue) diagnostics.Warn(mount, "becomes a read-only copy: add :ro, or use a named volume to write");
+        var isDirectory = disk.Describe(source)?.IsDirectory == true;
         var entries = 0;
         if (!TryCollect(source, isDirectory ? "" : "file", mount, files, ref entries)) return null;
         var name = $"{service.Name}-{Target.LabelOf(mount["target"].Text!)}-{ObjectMeta.HashOf(mount["target"].Text)[..4]}";

@@ -5,34 +5,24 @@ using static Gossip.Formats.Compose.Mapping.Json;
 namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>A service's container: what it runs, its health check and its resources.</summary>
-/// <param name="built">Its image, if the project builds that.</param>
-sealed class Container(Service service, Diagnostics diagnostics, string? built)
+sealed class Container(Service service, Diagnostics diagnostics, ServiceImages images)
 {
-    /// <summary>The most that a probe may have. Docker never kills a container for its health.</summary>
-    const int NeverGivesUp = 1_000_000;
-
     const int DefaultCpuPeriod = 100_000;
-
-    public static bool HasHealthCheck(Service service) =>
-        !service["healthcheck"]["disable"].IsTrue && service["healthcheck"]["test"].Items is [{ Text: not "NONE" }, ..];
 
     public static int WholeSeconds(Entry duration, int otherwise) => duration.Number is > 0 and { } n ? (int)decimal.Ceiling(n) : otherwise;
 
     public JsonObject ToJson()
     {
         var (command, args) = CommandLine();
-        var health = service["healthcheck"];
-        var interval = WholeSeconds(health["interval"], 30);
-        var retries = health["retries"].Number is > 0 and { } count ? (int)Math.Min(count, NeverGivesUp) : 3;
+        var health = new Health(service, images.Describe(service));
+        health.Check(diagnostics);
         return Map(
-            ("name", service.Name), ("image", built ?? Image()), ("imagePullPolicy", built is null ? PullPolicy() : "IfNotPresent"),
+            ("name", service.Name), ("image", Image()), ("imagePullPolicy", PullPolicy()),
             ("command", TextList(command.Select(Literal))), ("args", TextList(args.Select(Literal))),
             ("workingDir", service["working_dir"].Text is { Length: > 0 } directory ? directory : null), ("env", List(Variables())),
             ("tty", IfTrue(service["tty"].IsTrue)), ("stdin", IfTrue(service["stdin_open"].IsTrue)),
-            ("startupProbe", health["start_period"].Number > 0
-                ? Probe(WholeSeconds(health["start_interval"], Math.Min(5, interval)), NeverGivesUp)
-                : null),
-            ("readinessProbe", Probe(interval, retries)), ("resources", Resources()),
+            ("restartPolicy", new Restarts(service).OfContainer()),
+            ("startupProbe", health.StartupProbe()), ("readinessProbe", health.ReadinessProbe()), ("resources", Resources()),
             ("lifecycle", Map(("postStart", Hook("post_start")), ("preStop", Hook("pre_stop")), ("stopSignal", StopSignal()))))!;
     }
 
@@ -44,7 +34,7 @@ sealed class Container(Service service, Diagnostics diagnostics, string? built)
 
     string? Image()
     {
-        if (service["image"].Text is { Length: > 0 } image) return image;
+        if (images.ImageOf(service) is { } image) return image;
         diagnostics.Error(service["build"], service["build"].IsSet
             ? "is built only by 'gossip apply': use that, or push the image and name it in 'image:'"
             : "has no image: add 'image:'");
@@ -54,9 +44,9 @@ sealed class Container(Service service, Diagnostics diagnostics, string? built)
     string PullPolicy()
     {
         var policy = service["pull_policy"];
-        if (policy.Text is not (null or "always" or "never" or "missing"))
-            diagnostics.Warn(policy, $"'{policy.Text}' has no effect: the image is pulled if it is missing");
-        return policy.Text switch { "always" => "Always", "never" => "Never", _ => "IfNotPresent" };
+        if (policy.Text is not (null or "always" or "never" or "missing" or "build"))
+            diagnostics.Warn(policy, $"'{policy.Text}' has no effect between applies: a running service keeps its image");
+        return images.PullPolicyOf(service);
     }
 
     /// <summary>An empty entrypoint removes the image's, so the command takes its place.</summary>
@@ -75,24 +65,6 @@ sealed class Container(Service service, Diagnostics diagnostics, string? built)
             if (name.Length == 0 || name.AsSpan().ContainsAny('=', '\0')) diagnostics.Error(value, "needs a name, without '=' in it");
             else if (value.Text is { } text) yield return Map(("name", name), ("value", Literal(text)));
         }
-    }
-
-    JsonObject? Probe(int period, int failures)
-    {
-        var health = service["healthcheck"];
-        if (health.IsSet && !health["disable"].IsTrue && health["test"].Items.Count == 0)
-            diagnostics.Warn(health, "has no effect without 'test': the image's HEALTHCHECK is not used, so copy its command");
-        if (!HasHealthCheck(service)) return null;
-        string[]? command = health["test"].Texts.ToArray() switch
-        {
-            ["CMD", _, ..] words => words[1..],
-            ["CMD-SHELL", _, ..] words => ["/bin/sh", "-c", .. words[1..]],
-            _ => null,
-        };
-        if (command is null) diagnostics.Error(health["test"], "must be a text, or a list of CMD or CMD-SHELL and a command");
-        return Map(
-            ("exec", Map(("command", TextList(command ?? [])))), ("periodSeconds", period),
-            ("timeoutSeconds", WholeSeconds(health["timeout"], 30)), ("failureThreshold", failures));
     }
 
     JsonObject? Hook(string key)
@@ -123,7 +95,7 @@ sealed class Container(Service service, Diagnostics diagnostics, string? built)
         var reservedMemory = Amount(reserved["memory"].Or(service["mem_reservation"]).Number, isCpu: false);
         // A limit without a request would reserve all of it, which Compose does not.
         return Map(
-            ("limits", Map(("cpu", cpu), ("memory", memory))),
+            ("limits", Map(("cpu", cpu), ("memory", memory), ("gossip.dev/gpu", Devices.Gpus(service, diagnostics)))),
             ("requests", Map(
                 ("cpu", Amount(reserved["cpus"].Number, isCpu: true) ?? (cpu is null ? null : "0")),
                 ("memory", reservedMemory ?? (memory is null ? null : "0")))));

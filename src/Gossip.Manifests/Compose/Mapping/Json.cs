@@ -20,6 +20,9 @@ static class Json
 
     public static JsonArray? TextList(IEnumerable<string> texts) => List(texts.Select(text => (JsonNode?)text));
 
+    /// <summary>For an annotation.</summary>
+    public static string? Joined(IEnumerable<string> names) => string.Join(',', names) is { Length: > 0 } text ? text : null;
+
     public static JsonNode? IfTrue(bool value) => value ? true : null;
 
     public static JsonObject Set(this JsonObject root, string key, JsonNode? value)

@@ -1,4 +1,7 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Templates;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Compose.Model;
 using static Gossip.Formats.Compose.Mapping.Json;
 
@@ -7,152 +10,158 @@ namespace Gossip.Formats.Compose.Mapping;
 /// <summary>Everything that a service mounts.</summary>
 sealed class Mounts
 {
-    /// <summary>What a service wants from these is its own node's, wherever it runs.</summary>
-    static readonly string[] MachinePaths =
-        ["/dev", "/proc", "/sys", "/run", "/tmp", "/var/run", "/var/log", "/lib/modules", "/etc/localtime", "/etc/timezone"];
-
     readonly Service service;
     readonly Target target;
-    readonly CarriedFiles carried;
+    readonly ProjectStorage storage;
     readonly Diagnostics diagnostics;
     readonly Dictionary<string, string> names = new(StringComparer.Ordinal); // by the volume's source
     readonly HashSet<string> paths = new(StringComparer.Ordinal);
+    readonly SortedSet<string> filled = new(StringComparer.Ordinal); // the volumes that start with the image's files
+    readonly List<VolumeSeed> seeds = [];
+    readonly List<string> devices = [];
 
-    public Mounts(Service service, Target target, CarriedFiles carried)
+    public Mounts(Service service, IEnumerable<Mount> mounts, Target target, ProjectStorage storage)
     {
-        (this.service, this.target, this.carried, diagnostics) = (service, target, carried, target.Diagnostics);
-        foreach (var mount in service["volumes"].Items) AddVolume(mount);
+        (this.service, this.target, this.storage, diagnostics) = (service, target, storage, target.Diagnostics);
+        foreach (var mount in mounts) AddVolume(mount);
         foreach (var tmpfs in service["tmpfs"].Items) AddTmpfs(tmpfs);
         if (service["shm_size"].Number > 0) Add(service["shm_size"], "/dev/shm", InMemory(service["shm_size"].Number));
         foreach (var use in service["secrets"].Items) AddFile(use, "secrets", "/run/secrets/");
         foreach (var use in service["configs"].Items) AddFile(use, "configs", "/");
-        WarnOfScatteredVolumes();
+        foreach (var device in Devices.ByPath(service, diagnostics))
+            devices.Add($"{Add(device.Entry, device.Path, ("hostPath", Map(("path", device.Source))!))}={device.Access}");
     }
 
     public List<JsonObject> Volumes { get; } = [];
 
     public List<JsonObject> VolumeMounts { get; } = [];
 
-    /// <summary>The volumes that start with the image's files.</summary>
-    public SortedSet<string> Filled { get; } = new(StringComparer.Ordinal);
-
     /// <summary>Of the files that travel with the application.</summary>
     public List<string> Hashes { get; } = [];
+
+    /// <summary>The local files that reach it as images.</summary>
+    public List<LocalFiles> Files { get; } = [];
 
     /// <summary>It writes to a lasting volume, so an old and a new pod must never run together.</summary>
     public bool HoldsData { get; private set; }
 
-    static bool IsBelow(string path, string directory) =>
-        $"{path}/".StartsWith($"{directory.TrimEnd('/')}/", StringComparison.Ordinal);
+    /// <summary>Those of the services that must run on the same node. Whichever starts first decides the node for all.</summary>
+    public IEnumerable<Entry> SharedConstraints => storage.Claims.GroupOf(service).Services.Skip(1).SelectMany(other => other.Constraints);
+
+    public (string, string?)[] Annotations() =>
+    [
+        (AnnotationReader.Handover, HoldsData ? "stop-first" : null),
+        (AnnotationReader.FillVolumes, Joined(filled)),
+        (ContainerAnnotations.ImageVolumesKey, "pod"),
+        (ContainerAnnotations.SeedsKey, seeds.Count == 0 ? null : string.Join('\n', seeds.Distinct())),
+        (ContainerAnnotations.DevicesKey, Joined(devices)),
+        (ClaimBook.CompanionsAnnotation, Joined(storage.Claims.GroupOf(service).Claims.Except(
+            Volumes.Select(volume => volume["persistentVolumeClaim"]?["claimName"]?.ToString() ?? "")))),
+    ];
 
     static (string, JsonObject) InMemory(decimal? bytes) =>
         ("emptyDir", Map(("medium", "Memory"), ("sizeLimit", Container.Amount(bytes, isCpu: false)))!);
 
-    /// <summary>The first pod that uses a claim decides its node, so claims that others use separately can end up apart.</summary>
-    void WarnOfScatteredVolumes()
-    {
-        var own = service.Volumes.ToHashSet(StringComparer.Ordinal);
-        var parts = target.Services.Where(other => !other.IsPinned).Select(other => other.Volumes.Where(own.Contains).ToList())
-            .Where(part => part.Count > 0).ToList();
-        if (parts.Any(one => parts.Any(other => !one.Intersect(other).Any())))
-            diagnostics.Warn(service["volumes"], "needs volumes on one node that other services may put on several: "
-                + "give those services the same constraint node.hostname == NAME");
-    }
+    static (string, JsonObject) OfClaim(string claim) => ("persistentVolumeClaim", Map(("claimName", claim))!);
 
-    void AddVolume(Entry mount)
+    void AddVolume(Mount mount)
     {
-        var path = mount["target"].Text!;
-        switch (mount["type"].Text)
+        var entry = mount.Entry;
+        if (mount.Type == "tmpfs") Add(entry, mount.Path, InMemory(entry["tmpfs"]["size"].Number));
+        else if (mount.IsLocal) AddLocal(mount);
+        else if (mount.Type == "bind") Add(entry, mount.Path, OnNode(mount), isReadOnly: mount.IsReadOnly);
+        else if (mount.Type != "volume") diagnostics.Error(entry["type"], "is not supported: use volume, bind or tmpfs");
+        else if (SourceOf(mount) is { } source)
         {
-            case "tmpfs":
-                Add(mount, path, InMemory(mount["tmpfs"]["size"].Number));
-                break;
-            case "bind":
-                AddBind(mount, path);
-                break;
-            case "volume":
-                if (SourceOf(mount) is not { } source) break;
-                var name = Add(mount, path, source, mount["volume"]["subpath"].Text, sharedAs: mount["source"].Text);
-                if (!mount["volume"]["nocopy"].IsTrue && !mount["volume"]["subpath"].IsSet) Filled.Add(name);
-                break;
-            default:
-                diagnostics.Error(mount["type"], "is not supported: use volume, bind or tmpfs");
-                break;
+            var name = Add(entry, mount.Path, source, entry["volume"]["subpath"].Text, mount.IsReadOnly, sharedAs: mount.Source);
+            // The image of the service that lends a volume fills it.
+            if (!entry["volume"]["nocopy"].IsTrue && !entry["volume"]["subpath"].IsSet && mount.Owner == service) filled.Add(name);
         }
     }
 
-    (string, JsonObject)? SourceOf(Entry mount)
+    (string, JsonObject)? SourceOf(Mount mount)
     {
-        if (mount["source"].Text is not { Length: > 0 } key)
+        if (mount.IsAnonymous && (mount.Owner.HasReplicas || mount.Owner.IsGlobal))
         {
-            diagnostics.Warn(mount, "is an anonymous volume, which ends with its pod: name it to keep its data");
+            diagnostics.Warn(mount.Entry, $"gives each replica a volume at {mount.Path}, which ends with its pod: name it to keep its data");
             return ("emptyDir", []);
         }
-        if (target.Project.Root["volumes"][key] is not { IsSet: true } volume) return null;
-        var options = volume["driver_opts"];
-        if (volume["driver"].Text is not (null or "local"))
-            diagnostics.Error(volume["driver"], "is not supported: remove it, or create a claim of this name and set external: true");
-        var flags = (options["o"].Text ?? "").Split(',');
+        if (!mount.IsAnonymous && !mount.Volume.IsSet) return null;
+        var options = mount.Volume["driver_opts"];
+        if (mount.Volume["driver"].Text is not (null or "local"))
+            diagnostics.Error(mount.Volume["driver"], "is not supported: remove it, or create a claim of this name and set external: true");
+        var flags = mount.Flags;
         string? Option(string name) => flags.FirstOrDefault(flag => flag.StartsWith($"{name}=", StringComparison.Ordinal))?.Split('=')[1];
         if (options["type"].Text == "tmpfs")
         {
             diagnostics.Warn(options["type"], "gives each pod a volume of its own");
             return InMemory(Scalars.Bytes(Option("size") ?? ""));
         }
-        HoldsData |= !mount["read_only"].IsTrue;
-        if (options["device"].Text is ['/', ..] device && flags.Contains("bind")) return OnNode(mount, device, mayCreate: false);
+        HoldsData |= !mount.IsReadOnly;
+        if (mount.NodePath is not null) return OnNode(mount);
         if (options["type"].Text is "nfs" or "nfs4" && options["device"].Text?.Split(':', 2) is [var host, ['/', ..] export])
         {
             if (flags.Any(flag => flag is not ("" or "ro" or "rw") && !flag.StartsWith("addr=", StringComparison.Ordinal)))
                 diagnostics.Warn(options["o"], "has no effect but for addr and ro: for mount options, use a PersistentVolume");
             return ("nfs", Map(("server", Option("addr") ?? host), ("path", export), ("readOnly", IfTrue(flags.Contains("ro"))))!);
         }
-        return ("persistentVolumeClaim", Map(("claimName", Claim(mount, volume)))!);
+        return OfClaim(mount.IsAnonymous ? storage.Claims.OfAnonymous(service, mount) : storage.Claims.OfNamed(service, mount));
     }
 
-    string Claim(Entry mount, Entry volume)
+    void AddLocal(Mount mount)
     {
-        var (name, options) = (Target.LabelOf(volume["name"].Text!), volume["driver_opts"]);
-        var size = Scalars.Bytes(options["size"].Text ?? "0");
-        if (size is null || options.Fields.Keys.Any(key => key != "size"))
-            diagnostics.Error(options, "is not supported: give a size such as 10g, an NFS share, a tmpfs or a bind of an absolute path");
-        if (volume["external"].IsTrue)
+        var (entry, exists) = (mount.Entry, target.Context.Files.Describe(mount.Source) is not null);
+        target.Report(mount.Source, entry);
+        if (!exists && entry["bind"]["create_host_path"].Text == "false")
+            diagnostics.Error(entry, $"names {mount.Source}, which does not exist: create it, or remove create_host_path");
+        else if (storage.Local.Find(mount) is { } volume)
         {
-            diagnostics.Warn(volume["external"], $"needs the PersistentVolumeClaim {name}: Docker's own volumes are not used");
-            return name;
+            storage.Local.Check(mount, volume);
+            var claim = storage.Claims.OfLocal(service, mount, volume);
+            var name = Add(entry, mount.Path, OfClaim(claim), volume.Files.Path, mount.IsReadOnly, sharedAs: $"/{claim}");
+            seeds.AddRange(storage.Local.SeedsOf(volume.Files, name));
+            Files.Add(volume.Files);
+            HoldsData |= !mount.IsReadOnly;
         }
-        if (service.IsGlobal)
-            diagnostics.Error(mount, "is on one node, and the service is global: mount an absolute path, which each node has for itself");
-        else if (service.Replicas.Number > 1) diagnostics.Warn(mount, "is on one node, so all replicas run there");
-        var claim = ObjectMeta.New("v1", "PersistentVolumeClaim", name).Set("spec", Map(
-            ("accessModes", TextList(["ReadWriteOnce"])),
-            ("resources", Map(("requests", Map(("storage", Container.Amount(size, isCpu: false))))))));
-        if (volume["name"].Text != $"{target.Project.Name}_{mount["source"].Text}") claim.WithAnnotation(ObjectMeta.Shared, "true");
-        target.Add(claim, volume);
-        return name;
-    }
-
-    void AddBind(Entry mount, string path)
-    {
-        var source = mount["source"].Text!;
-        if (mount["source"].WasRelative || target.Project.Directory != "/" && IsBelow(source, target.Project.Directory))
+        else if (exists) AddCopy(mount);
+        else
         {
-            if (carried.OfBind(mount, service) is not { } files) return;
-            Hashes.Add(files.Hash);
-            Add(mount, path, files.Source, files.SubPath, isReadOnly: true);
+            diagnostics.Warn(entry, $"names {mount.Source}, which does not exist, so it is an empty directory: check the path");
+            Add(entry, mount.Path, ("emptyDir", []), isReadOnly: true);
         }
-        else Add(mount, path, OnNode(mount, source, mayCreate: mount["bind"]["create_host_path"].Text != "false"));
     }
 
-    (string, JsonObject) OnNode(Entry mount, string path, bool mayCreate)
+    /// <summary>A small copy is a ConfigMap or a Secret. Any other is an image, from which each pod gets its own.</summary>
+    void AddCopy(Mount mount)
     {
-        var isData = !mount["read_only"].IsTrue && !MachinePaths.Any(directory => IsBelow(path, directory));
-        if (isData && !service.IsPinned)
-            diagnostics.Error(mount, $"would leave its data in {path} of whichever node it ran on: use a named volume, add :ro, "
-                + "or add the constraint node.hostname == NAME under deploy.placement.constraints");
-        else if (!service.IsPinned) diagnostics.Warn(mount, $"mounts {path} of the node that runs the pod, so it must exist on each");
+        if (!mount.IsReadOnly)
+            diagnostics.Warn(mount.Entry, "becomes a read-only copy: add :ro, or mount its directory if the service writes to it");
+        if (target.Context.Builds is not null && !storage.Carried.Fits(mount.Source))
+        {
+            var files = new LocalFiles(mount.Source, LocalPath.Of(mount).ToString(), Claim: "", Path: "files");
+            var name = Add(mount.Entry, mount.Path, ("emptyDir", []), files.Path, isReadOnly: true);
+            if (target.Context.Facts?.ReadOnlyCopies.GetValueOrDefault(files.Source) is { } image) seeds.Add(new(name, image, files.Path));
+            Files.Add(files);
+        }
+        else if (storage.Carried.OfBind(mount.Entry, service) is { } carried)
+        {
+            Hashes.Add(carried.Hash);
+            Add(mount.Entry, mount.Path, carried.Source, carried.SubPath, isReadOnly: true);
+        }
+    }
+
+    (string, JsonObject) OnNode(Mount mount)
+    {
+        var (path, isData) = (mount.NodePath!, NodePaths.IsData(mount));
+        foreach (var (claim, tied) in storage.NodePaths.ClaimsOf(service, mount))
+            Declare($"/{claim}", OfClaim(storage.Claims.OfNodePath(service, mount, claim, tied)));
+        if (!NodePaths.Ties(service, mount) && !service.IsGlobal && !service.NamesItsNode && (isData || !service.IsPinned))
+            diagnostics.Warn(mount.Entry, isData
+                ? $"gives each replica {path} of its own node, so one that moves finds other files: use mode: global, or one replica"
+                : $"mounts {path} of the node that runs the pod, so it must exist on each");
         HoldsData |= isData;
-        return ("hostPath", Map(("path", path), ("type", isData && mayCreate && !Path.HasExtension(path) ? "DirectoryOrCreate" : null))!);
+        var mayCreate = isData && mount.Type == "bind" && mount.Entry["bind"]["create_host_path"].Text != "false";
+        return ("hostPath", Map(("path", path), ("type", mayCreate && !Path.HasExtension(path) ? "DirectoryOrCreate" : null))!);
     }
 
     void AddTmpfs(Entry tmpfs)
@@ -169,7 +178,7 @@ sealed class Mounts
 
     void AddFile(Entry use, string kind, string directory)
     {
-        if (carried.OfUse(use, kind) is not { } file) return;
+        if (storage.Carried.OfUse(use, kind) is not { } file) return;
         var path = use["target"].Or(use["source"]).Text!;
         Hashes.Add(file.Hash);
         Add(use, path is ['/', ..] ? path : directory + path, file.Source, file.SubPath, isReadOnly: true);
@@ -183,12 +192,7 @@ sealed class Mounts
     {
         if (path is not ['/', _, ..]) diagnostics.Error(mount, "needs an absolute path in the container, other than /");
         else if (!paths.Add(path)) diagnostics.Error(mount, $"mounts {path} a second time: remove one");
-        var identity = string.IsNullOrEmpty(sharedAs) ? path : sharedAs;
-        if (!names.TryGetValue(identity, out var name))
-        {
-            names[identity] = name = $"{Target.LabelOf(identity)}-{Volumes.Count}";
-            Volumes.Add(Map(("name", name), (source.Kind, source.Fields))!);
-        }
+        var name = Declare(string.IsNullOrEmpty(sharedAs) ? path : sharedAs, source);
         var propagation = mount["bind"]["propagation"].Text?.TrimStart('r') switch
         {
             "shared" => "Bidirectional",
@@ -198,6 +202,14 @@ sealed class Mounts
         VolumeMounts.Add(Map(
             ("name", name), ("mountPath", path), ("subPath", subPath), ("readOnly", IfTrue(isReadOnly || mount["read_only"].IsTrue)),
             ("mountPropagation", propagation))!);
+        return name;
+    }
+
+    string Declare(string identity, (string Kind, JsonObject Fields) source)
+    {
+        if (names.TryGetValue(identity, out var name)) return name;
+        names[identity] = name = $"{Target.LabelOf(identity)}-{Volumes.Count}";
+        Volumes.Add(Map(("name", name), (source.Kind, source.Fields))!);
         return name;
     }
 }

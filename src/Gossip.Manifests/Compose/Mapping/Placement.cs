@@ -15,13 +15,14 @@ sealed class Placement(Service service, Diagnostics diagnostics)
 
     public bool IsOnePerNode => placement["max_replicas_per_node"].Number == 1;
 
-    public JsonObject? Affinity()
+    /// <param name="shared">Constraints of other services, which hold for this one too.</param>
+    public JsonObject? Affinity(IEnumerable<Entry> shared)
     {
         var most = placement["max_replicas_per_node"];
         if (most.Number > 1 && most.Number < service.Replicas.Number)
             diagnostics.Error(most, "can only be 1: set that, or remove it, since replicas are spread evenly by default");
         else if (most.Number > 1) diagnostics.Warn(most, "has no effect above 1: replicas are spread evenly");
-        var term = Map(("matchExpressions", List(placement["constraints"].Items.Select(Constraint))));
+        var term = Map(("matchExpressions", List(service.Constraints.Concat(shared).DistinctBy(each => each.Text).Select(Constraint))));
         var apart = IsOnePerNode ? Map(("labelSelector", service.Selector()), ("topologyKey", Hostname)) : null;
         return Map(
             ("nodeAffinity", Map((Required, Map(("nodeSelectorTerms", List(term)))))), ("podAntiAffinity", Map((Required, List(apart)))));

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Templates;
 using Gossip.Formats.Compose.Model;
 using static Gossip.Formats.Compose.Mapping.Json;
 
@@ -7,12 +8,23 @@ namespace Gossip.Formats.Compose.Mapping;
 /// <summary>A service's user and privileges. A restriction that cannot be applied is an error.</summary>
 sealed class Security(Service service, Diagnostics diagnostics)
 {
+    string[] User => service["user"].Text is { Length: > 0 } text ? text.Split(':', 2) : [];
+
+    bool HasNamedUser => User.Any(part => part.Length > 0 && Id(part) is null);
+
+    /// <summary>Only the node has the image's /etc/passwd and /etc/group, so it looks up the names.</summary>
+    public (string, string?)[] Annotations() =>
+    [
+        (ContainerAnnotations.UserPrefix + service.Name, HasNamedUser ? service["user"].Text : null),
+        (ContainerAnnotations.GroupsPrefix + service.Name, Joined(service["group_add"].Texts.Where(group => Id(group) is null))),
+    ];
+
     public JsonObject? OfContainer()
     {
-        var user = service["user"].Text is { Length: > 0 } text ? text.Split(':', 2) : [];
+        var user = HasNamedUser ? [] : User;
         var context = Map(
-            ("runAsUser", user is [{ Length: > 0 } name, ..] ? Id(name, service["user"]) : null),
-            ("runAsGroup", user is [_, { Length: > 0 } group] ? Id(group, service["user"]) : null),
+            ("runAsUser", user is [{ Length: > 0 } name, ..] ? Id(name) : null),
+            ("runAsGroup", user is [_, { Length: > 0 } group] ? Id(group) : null),
             ("privileged", IfTrue(service["privileged"].IsTrue)), ("readOnlyRootFilesystem", IfTrue(service["read_only"].IsTrue)),
             ("capabilities", Map(("add", Capabilities("cap_add")), ("drop", Capabilities("cap_drop")))));
         foreach (var option in service["security_opt"].Items)
@@ -45,7 +57,7 @@ sealed class Security(Service service, Diagnostics diagnostics)
     }
 
     public JsonObject? OfPod() => Map(
-        ("supplementalGroups", List(service["group_add"].Items.Select(group => (JsonNode?)Id(group.Text!, group)))),
+        ("supplementalGroups", List(service["group_add"].Texts.Select(group => (JsonNode?)Id(group)))),
         ("sysctls", List(service["sysctls"].Fields.Select(sysctl => Map(("name", sysctl.Key), ("value", sysctl.Value.Text))))));
 
     /// <param name="key"><c>pid</c> or <c>ipc</c>.</param>
@@ -60,10 +72,5 @@ sealed class Security(Service service, Diagnostics diagnostics)
     JsonArray? Capabilities(string key) =>
         TextList(service[key].Texts.Select(name => name.ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal)));
 
-    int? Id(string text, Entry at)
-    {
-        var id = text == "root" ? 0 : Scalars.Count(text);
-        if (id is null) diagnostics.Error(at, $"names '{text}', and must be a number: run 'id' in the image to find it");
-        return id;
-    }
+    static int? Id(string text) => text == "root" ? 0 : Scalars.Count(text);
 }

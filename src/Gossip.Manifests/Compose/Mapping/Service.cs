@@ -31,14 +31,17 @@ sealed record Service(string Key, string Name, string Application, Entry Entry, 
 
     public bool MayBeServer => IsGlobal || Conditions.Any() || Entry["ports"].IsSet || Entry["expose"].IsSet || Entry["healthcheck"].IsSet;
 
-    /// <summary>The keys of its named volumes.</summary>
-    public IEnumerable<string> Volumes =>
-        Entry["volumes"].Items.Where(mount => mount["type"].Text == "volume").Select(mount => mount["source"].Text).OfType<string>();
+    public bool HasReplicas => Replicas.Number > 1;
+
+    public IReadOnlyList<Entry> Constraints => Deploy["placement"]["constraints"].Items;
 
     /// <summary>Whether its pods are not free to move between nodes.</summary>
-    public bool IsPinned => IsGlobal || Deploy["placement"]["constraints"].Texts.Any(text =>
-        text.Split("==", StringSplitOptions.TrimEntries) is [var key, _]
-        && (key == "node.hostname" || key.StartsWith("node.labels.", StringComparison.Ordinal)));
+    public bool IsPinned => IsGlobal || NamesItsNode || RequiredKeys.Any(key => key.StartsWith("node.labels.", StringComparison.Ordinal));
+
+    public bool NamesItsNode => RequiredKeys.Contains("node.hostname");
+
+    IEnumerable<string> RequiredKeys => Constraints.Select(each => each.Text!.Split("==", StringSplitOptions.TrimEntries))
+        .Where(sides => sides.Length == 2).Select(sides => sides[0]);
 
     IEnumerable<string> Conditions =>
         Project.Services.Fields.Values.Select(other => other["depends_on"][Key]["condition"].Text).OfType<string>();

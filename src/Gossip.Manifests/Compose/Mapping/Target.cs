@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Compose.Model;
 using Gossip.Kubernetes.Manifests;
 
@@ -30,6 +31,8 @@ sealed class Target
 
     public IReadOnlyList<Service> Services { get; }
 
+    public ProjectNeeds Needs => Application.Needs ??= new ProjectNeeds();
+
     /// <summary>The nearest DNS label.</summary>
     public static string LabelOf(string name)
     {
@@ -37,6 +40,17 @@ sealed class Target
         return label.Length is > 0 and <= MaxName
             ? label
             : label[..Math.Min(label.Length, MaxName - HashLength)] + ObjectMeta.HashOf(name)[..HashLength];
+    }
+
+    /// <summary>A label that differs for each identity, also where two names have the same nearest label.</summary>
+    public static string UniqueLabelOf(string name, string identity) => $"{LabelOf(name)}-{ObjectMeta.HashOf(identity)[..4]}";
+
+    /// <summary>Reports what the lookup had to say about an image or a local path.</summary>
+    public void Report(string subject, Entry at)
+    {
+        if (Context.Facts is null || !Context.Facts.Messages.TryGetValue(subject, out var message)) return;
+        if (message.IsError) Diagnostics.Error(at, message.Text);
+        else Diagnostics.Warn(at, message.Text);
     }
 
     public static string ServiceNameOf(string key) => LabelOf(key) is [>= 'a', ..] label ? label : $"s-{LabelOf(key)}";

@@ -7,12 +7,14 @@ using static Gossip.Formats.Compose.Mapping.Json;
 namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>The Deployment, DaemonSet or Job of a service.</summary>
-sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyList<PodPort> ports, Builds builds)
+sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyList<PodPort> ports, ServiceImages images)
 {
     const int DefaultGraceSeconds = 10;
 
     readonly Diagnostics diagnostics = target.Diagnostics;
     readonly Placement placement = new(service, target.Diagnostics);
+    readonly Security security = new(service, target.Diagnostics);
+    readonly Restarts restarts = new(service);
     readonly Entry update = service.Deploy["update_config"];
 
     /// <summary>A second pod could not have the same ports.</summary>
@@ -33,18 +35,8 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
 
     void Check()
     {
-        var (restart, mode) = (service.Restart, service.Deploy["mode"]);
-        if (service["restart"].Text?.Split(':') is not (null or ["" or "no" or "always" or "unless-stopped" or "on-failure"])
-            && RestartLimit() is null)
-            diagnostics.Error(service["restart"], "must be \"no\", always, unless-stopped, on-failure or on-failure:COUNT");
-        else if (service.IsJob && restart.Text is "always" or "unless-stopped" or "any")
-            diagnostics.Warn(restart, "has no effect after a success: the service runs once, as a Job");
-        else if (!service.IsJob && restart.Text is not (null or "" or "always" or "unless-stopped" or "any"))
-            diagnostics.Warn(restart, $"'{restart.Text}' counts as always: for a one-off task, set deploy.mode: replicated-job");
-        else if (!restart.IsSet && !service.IsJob && !service.MayBeServer && service["command"].IsSet && service["depends_on"].IsSet)
-            diagnostics.Warn(service.Entry, "is restarted whenever it exits: set restart to \"no\" for a one-off task, or to always");
-        if (!service.IsJob && service.Deploy["restart_policy"]["max_attempts"] is { IsSet: true } attempts)
-            diagnostics.Warn(attempts, "has no effect: a service that is not a Job is restarted without limit");
+        var mode = service.Deploy["mode"];
+        restarts.Check(diagnostics);
         if (mode.Text == "global-job" || service.IsGlobal && service.IsJob)
             diagnostics.Error(mode, "cannot run a one-off task on every node: use replicated-job");
         if (service.IsGlobal && service.Replicas.IsSet) diagnostics.Error(service.Replicas, "cannot be combined with mode: global");
@@ -57,14 +49,10 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
             diagnostics.Warn(update["order"], "has no effect: the old pod must first release its volumes and the node's ports");
     }
 
-    int? RestartLimit() => service["restart"].Text?.Split(':') is ["on-failure", var count] ? Scalars.Count(count) : null;
-
     JsonObject JobSpec()
     {
         var count = (int?)service.Replicas.Number;
-        var retries = service.NeverRestarts || !service.Restart.IsSet
-            ? 0
-            : (int?)service.Deploy["restart_policy"]["max_attempts"].Number ?? RestartLimit();
+        var retries = service.NeverRestarts || !service.Restart.IsSet ? 0 : restarts.Limit;
         return Map(("completions", count), ("parallelism", count), ("backoffLimit", retries)) ?? [];
     }
 
@@ -90,26 +78,34 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
             if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
             else annotations.Add((key, value.Text));
         var pids = service.Deploy["resources"]["limits"]["pids"].Or(service["pids_limit"]).Number;
-        string?[] versions = [.. mounts.Hashes, .. RestartedWith().Select(VersionOf)];
+        string[] versions = [.. mounts.Hashes.Append(images.UnpinnedDigestOf(service)).OfType<string>(), .. RestartedWith().Select(VersionOf)];
+        (string, string?)[] settings = [.. mounts.Annotations(), .. security.Annotations()];
         (string, string?)[] own =
         [
             // Other nodes' rules and DNS must know the pod's address before its first connection.
             (AnnotationReader.StartDelay, service.UsesHostNetwork ? null : "1s"),
             .. annotations, .. Dependencies(), .. new NameResolution(service, diagnostics).Annotations(),
-            (AnnotationReader.Handover, mounts.HoldsData ? "stop-first" : null),
+            .. settings, .. restarts.Annotations(), .. HealthOf(service).Annotations(ports),
             (AnnotationReader.PidsLimit, pids is null ? null : Scalars.Format(pids > 0 ? pids.Value : AnnotationReader.PidsMax)),
-            (AnnotationReader.FillVolumes, Joined(mounts.Filled)),
             ("gossip.dev/inputs", versions.Length == 0 ? null : ObjectMeta.HashOf(string.Join('\n', versions))),
         ];
         var metadata = Map(
             ("labels", TextMap([.. labels, .. service.Labels, .. Networks.LabelsOf(service)])), ("annotations", TextMap(own)));
-        return Map(("metadata", metadata), ("spec", PodSpec()))!;
+        var selector = settings.Any(NeedsCurrentNode) ? Map((ContainerAnnotations.NodeLabel, "true")) : null;
+        return Map(("metadata", metadata), ("spec", PodSpec().Set("nodeSelector", selector)))!;
     }
+
+    /// <summary>A node that ignored one of these would start the service as root, without its device, or on an empty directory.</summary>
+    static bool NeedsCurrentNode((string Key, string? Value) annotation) => annotation.Value is not null
+        && (annotation.Key is ContainerAnnotations.SeedsKey or ContainerAnnotations.DevicesKey
+            || annotation.Key.StartsWith(ContainerAnnotations.UserPrefix, StringComparison.Ordinal)
+            || annotation.Key.StartsWith(ContainerAnnotations.GroupsPrefix, StringComparison.Ordinal));
+
+    Health HealthOf(Service one) => new(one, images.Describe(one));
 
     JsonObject PodSpec()
     {
-        var security = new Security(service, diagnostics);
-        var container = new Container(service, diagnostics, builds.ImageOf(service)).ToJson()
+        var container = new Container(service, diagnostics, images).ToJson()
             .Set("ports", List(ports.Select(port => port.ToContainerPort())))
             .Set("volumeMounts", List(mounts.VolumeMounts)).Set("securityContext", security.OfContainer());
         return Map(
@@ -119,7 +115,8 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
             ("terminationGracePeriodSeconds",
                 service["stop_grace_period"].Number is 0 ? 0 : Container.WholeSeconds(service["stop_grace_period"], DefaultGraceSeconds)),
             ("hostPID", IfTrue(security.SharesWithHost("pid"))), ("hostIPC", IfTrue(security.SharesWithHost("ipc"))),
-            ("securityContext", security.OfPod()), ("affinity", placement.Affinity()), ("topologySpreadConstraints", placement.Spread()),
+            ("securityContext", security.OfPod()), ("affinity", placement.Affinity(mounts.SharedConstraints)),
+            ("topologySpreadConstraints", placement.Spread()),
         ])!;
     }
 
@@ -130,7 +127,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         {
             if (service["depends_on"][other.Key] is not { IsSet: true } dependency) continue;
             var needsHealth = dependency["condition"].Text == "service_healthy";
-            if (needsHealth && !Container.HasHealthCheck(other))
+            if (needsHealth && images.Describe(other) is not null && !HealthOf(other).HasCheck)
                 diagnostics.Warn(dependency, $"waits only for '{other.Key}' to run: give that service a healthcheck with a test");
             (dependency["condition"].Text == Service.Completed ? completed : needsHealth ? healthy : started).Add(other.Name);
         }
@@ -146,11 +143,9 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
 
     /// <summary>A built service has a path of this machine in it, which must not make a difference between two checkouts.</summary>
     string VersionOf(string key) =>
-        target.Services.FirstOrDefault(each => each.Key == key) is { } other && builds.ImageOf(other) is { } image
-            ? $"{other.Entry.Without("build")}{image}"
+        target.Services.FirstOrDefault(each => each.Key == key) is { } other && images.ImageOf(other) is { } image
+            ? $"{other.Entry.Without("build")}{image}{images.UnpinnedDigestOf(other)}"
             : target.Project.Services[key].ToString();
-
-    static string? Joined(IEnumerable<string> names) => string.Join(',', names) is { Length: > 0 } text ? text : null;
 
     /// <summary>Docker's labels take any value. Those that a Kubernetes label cannot hold become annotations.</summary>
     (List<(string, string?)> Labels, List<(string, string?)> Annotations) Metadata(Entry written)

@@ -76,14 +76,14 @@ static class ComposeKeys
     [
         .. Yes("services", "The container's settings", ("image", Text), ("command", Command), ("entrypoint", Command),
             ("working_dir", Text), ("tty", Flag), ("stdin_open", Flag), ("stop_signal", Text), ("stop_grace_period", Duration)),
-        .. Yes("services", "`always`, `never`, `missing` or `build`", ("pull_policy", Text)),
+        .. Yes("services", "See [images](#images)", ("pull_policy", Text)),
         .. Yes("services", "Variables in the pod template", ("environment", Pairs), ("env_file", Sections), ("env_file.path", LocalPath),
             ("env_file.required", Flag), ("env_file.format=raw", Text)),
         .. Yes("services", "The pod's labels and annotations", ("labels", Pairs), ("label_file", Texts), ("annotations", Pairs)),
-        .. Yes("services", "A readiness probe", ("healthcheck", Section), ("healthcheck.test", Texts), ("healthcheck.disable", Flag),
+        .. Yes("services", "See [health](#health)", ("healthcheck", Section), ("healthcheck.test", Texts), ("healthcheck.disable", Flag),
             ("healthcheck.interval", Duration), ("healthcheck.timeout", Duration), ("healthcheck.retries", Count),
             ("healthcheck.start_period", Duration), ("healthcheck.start_interval", Duration)),
-        .. Yes("services", "See [start order](#start-order-and-one-off-services)", ("restart", Text), ("depends_on", Named),
+        .. Yes("services", "See [restarts and start order](#restarts-and-start-order)", ("restart", Text), ("depends_on", Named),
             ("depends_on.condition=service_started|service_healthy|service_completed_successfully", Text),
             ("depends_on.required", Flag), ("depends_on.restart", Flag)),
         .. Hook("services.post_start"), .. Hook("services.pre_stop"),
@@ -104,13 +104,15 @@ static class ComposeKeys
     [
         .. Yes("services", "The security context", ("cap_add", Texts), ("cap_drop", Texts), ("privileged", Flag), ("read_only", Flag),
             ("sysctls", Pairs)),
-        .. Yes("services", "Numbers, or `root`", ("user", Text), ("group_add", Texts)),
+        .. Yes("services", "Numbers, or names from the image", ("user", Text), ("group_add", Texts)),
         .. Yes("services", "`no-new-privileges`, `apparmor` and `seccomp=unconfined`", ("security_opt", Texts)),
         .. Yes("services", "`host`", ("pid", Text), ("ipc", Text)),
         .. No("services", "remove it, since the node's engine decides this", ("runtime", Text), ("isolation", Text), ("userns_mode", Text),
             ("uts", Text), ("cgroup", Text), ("cgroup_parent", Text), ("credential_spec", Opaque)),
-        .. No("services", "mount the path under `volumes`, with `privileged: true` for a device", ("devices", Opaque),
-            ("device_cgroup_rules", Texts), ("use_api_socket", Flag)),
+        .. Yes("services", "See [devices](#devices)", ("devices", Sections), ("devices.source", Text), ("devices.target", Text),
+            ("devices.permissions", Text), ("gpus", Opaque), ("deploy.resources.reservations.devices", Opaque)),
+        .. No("services", "name the devices under `devices`, or set `privileged: true`", ("device_cgroup_rules", Texts)),
+        .. No("services", "mount the socket under `volumes`", ("use_api_socket", Flag)),
     ];
 
     static ComposeKey[] Resources() =>
@@ -126,8 +128,7 @@ static class ComposeKeys
         .. Warn("services", Engine, ("oom_kill_disable", Flag), ("oom_score_adj", Number)),
         .. No("services", "remove it, or limit the service with `cpus` and `mem_limit`", ("cpuset", Text), ("cpu_count", Count),
             ("cpu_percent", Count), ("cpu_rt_period", Text), ("cpu_rt_runtime", Text), ("blkio_config", Opaque), ("storage_opt", Opaque)),
-        .. No("services", "remove it, or request `gossip.dev/gpu` in a Kubernetes manifest", ("gpus", Opaque),
-            ("deploy.resources.reservations.devices", Opaque), ("deploy.resources.reservations.generic_resources", Opaque)),
+        .. No("services", "remove it, or reserve a GPU under `devices`", ("deploy.resources.reservations.generic_resources", Opaque)),
     ];
 
     static ComposeKey[] Network() =>
@@ -159,12 +160,12 @@ static class ComposeKeys
             ("volumes.type=bind|volume|tmpfs|cluster|npipe|image", Text), ("volumes.source", Text), ("volumes.target", Text),
             ("volumes.read_only", Flag), ("volumes.bind", Section), ("volumes.bind.create_host_path", Flag),
             ("volumes.bind.propagation=private|rprivate|shared|rshared|slave|rslave", Text), ("volumes.volume", Section),
-            ("volumes.volume.nocopy", Flag), ("volumes.volume.subpath", Text)),
+            ("volumes.volume.nocopy", Flag), ("volumes.volume.subpath", Text), ("volumes_from", Texts)),
         .. Yes("services", "A volume in memory", ("tmpfs", Texts), ("shm_size", Size), ("volumes.tmpfs", Section),
             ("volumes.tmpfs.size", Size)),
         .. Warn("services.volumes", Engine, ("consistency", Text), ("bind.selinux", Text), ("bind.recursive", Text),
             ("volume.labels", Pairs), ("tmpfs.mode", Shape.FileMode)),
-        .. No("services", "share a named volume instead", ("volumes_from", Texts), ("volumes.image", Opaque)),
+        .. No("services", "share a named volume instead", ("volumes.image", Opaque)),
         .. Yes("volumes", "A PersistentVolumeClaim", ("name", Text), ("external", Flag)),
         .. Yes("volumes", "The driver `local`, with `size`, or the `type` `nfs`, `tmpfs` or `none`", ("driver", Text),
             ("driver_opts", Pairs)),

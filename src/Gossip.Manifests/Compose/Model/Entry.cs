@@ -30,6 +30,9 @@ sealed record Entry(Origin Origin)
     /// <summary>A path that was written relative to its file, or to the home directory.</summary>
     public bool WasRelative { get; init; }
 
+    /// <summary>A path that was written with <c>~</c>.</summary>
+    public bool WasInHome { get; init; }
+
     public bool IsSet => Text is not null || List is not null || Map is not null;
 
     public bool IsTrue => Text == "true";

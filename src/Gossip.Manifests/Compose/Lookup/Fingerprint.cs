@@ -1,0 +1,52 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Gossip.Formats.Compose.Lookup;
+
+/// <summary>Tells whether a directory has changed, in any checkout, without reading all of a large one.</summary>
+static class Fingerprint
+{
+    /// <summary>Of a directory that is missing or has nothing in it.</summary>
+    public const string Empty = "empty";
+
+    /// <summary>Beyond these, only a file's name and length count, and then nothing.</summary>
+    const int MaxFileBytes = 1 << 20, MaxBytes = 64 << 20, MaxEntries = 100_000;
+
+    /// <summary>A directory that cannot be read counts as having some.</summary>
+    public static bool HasFiles(IFileSystem disk, string source)
+    {
+        try
+        {
+            return disk.Describe(source) is not null && disk.List(source) is not [];
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
+
+    /// <summary>Null if it cannot be read.</summary>
+    public static string? Of(IFileSystem disk, string source)
+    {
+        if (!HasFiles(disk, source)) return Empty;
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var pending = new Stack<string>([source]);
+        try
+        {
+            for (long entries = 0, bytes = 0; entries < MaxEntries && pending.TryPop(out var path); entries++)
+            {
+                var facts = disk.Describe(path) is { } found && (!found.IsLink || path == source) ? found : null;
+                hash.AppendData(Encoding.UTF8.GetBytes($"{path[source.Length..].Replace('\\', '/')}\0{facts?.Length}\0"));
+                if (facts is { IsDirectory: true })
+                    foreach (var child in disk.List(path) ?? []) pending.Push(child);
+                else if (facts is { Length: > 0 and <= MaxFileBytes } && (bytes += facts.Length) <= MaxBytes)
+                    hash.AppendData(disk.Read(path, MaxFileBytes) ?? []);
+            }
+            return Convert.ToHexStringLower(hash.GetHashAndReset().AsSpan(0, 8));
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+}

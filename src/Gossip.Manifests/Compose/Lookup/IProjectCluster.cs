@@ -1,0 +1,21 @@
+using Gossip.Core.Ports;
+using Gossip.Formats.Applying;
+
+namespace Gossip.Formats.Compose.Lookup;
+
+/// <summary>What <see cref="ProjectLookup"/> needs of a cluster: through the API for the CLI, through its own node for a host app.</summary>
+interface IProjectCluster
+{
+    IObjectStore Store { get; }
+
+    /// <exception cref="ImageUnavailable">Says why the image cannot be read.</exception>
+    Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel);
+
+    /// <summary>A node that runs a pod of the service; null if none does.</summary>
+    Task<string?> NodeOfAsync(Application application, string service, CancellationToken cancel);
+
+    /// <summary>Packs the files as an image, and pushes that unless this is a dry run.</summary>
+    /// <returns>The image's name with its digest. Null if this caller cannot push.</returns>
+    /// <exception cref="IOException">A file cannot be read.</exception>
+    Task<string?> SendAsync(LocalFiles files, string repository, CancellationToken cancel);
+}

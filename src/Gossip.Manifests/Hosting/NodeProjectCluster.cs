@@ -1,0 +1,22 @@
+using Gossip.Core.Ports;
+using Gossip.Formats.Applying;
+using Gossip.Formats.Compose.Lookup;
+using Gossip.Node;
+
+namespace Gossip.Formats.Hosting;
+
+/// <summary>What a Compose project needs of the cluster, through a host app's own node.</summary>
+sealed class NodeProjectCluster(GossipNode node, IObjectStore store) : IProjectCluster
+{
+    public IObjectStore Store => store;
+
+    public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
+        node.Current?.DescribeImageAsync(query, cancel) ?? throw new ImageUnavailable(ImageUnavailable.PullFailed, "the node has stopped");
+
+    public async Task<string?> NodeOfAsync(Application application, string service, CancellationToken cancel) =>
+        (await node.LookAsync(cancel)).PodIndex.Placed
+            .FirstOrDefault(pod => pod.Namespace == application.Namespace && pod.Owner.Name == service)?.NodeName;
+
+    /// <summary>Only the executable has a registry.</summary>
+    public Task<string?> SendAsync(LocalFiles files, string repository, CancellationToken cancel) => Task.FromResult<string?>(null);
+}

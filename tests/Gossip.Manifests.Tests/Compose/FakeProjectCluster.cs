@@ -1,0 +1,80 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Formats.Applying;
+using Gossip.Formats.Compose.Lookup;
+
+namespace Gossip.Formats.Tests.Compose;
+
+/// <summary>Converts twice as an apply does, and keeps the objects for the next apply.</summary>
+sealed class FakeProjectCluster : IProjectCluster, IObjectStore
+{
+    readonly Dictionary<ObjectName, JsonObject> objects = [];
+
+    public Dictionary<string, ImageDescription> Images { get; } = [];
+
+    public Dictionary<string, string> RunningOn { get; } = [];
+
+    public List<string> Sent { get; } = [];
+
+    public IObjectStore Store => this;
+
+    public TimeProvider Time => TimeProvider.System;
+
+    public static ImageDescription Image(char digit, ImageOrigin origin = ImageOrigin.Registry) =>
+        new(origin, $"sha256:{new string(digit, 64)}", [], [], null);
+
+    public Task<Converted> ApplyAsync(string services, params (string Path, string Text)[] others) => ApplyAsync(services, false, others);
+
+    public async Task<Converted> ApplyAsync(string services, bool pull, params (string Path, string Text)[] others)
+    {
+        var files = new MemoryFiles().Add("compose.yaml", $"services: {{{services}}}");
+        foreach (var (path, text) in others) files.Add(path, text);
+        var options = new ApplicationOptions { Environment = new Dictionary<string, string> { ["HOME"] = "/home/ann" } };
+        var first = Converted.Of(files, ["compose.yaml"], options, builds: new ImageBuilds()).Valid();
+        var facts = await new ProjectLookup(this, files, first.Conversion.Project!).FindAsync(pull, default);
+        var converted = Converted.Of(files, ["compose.yaml"], options, builds: new ImageBuilds(), facts: facts).Valid();
+        var project = converted.Conversion.Project!;
+        foreach (var manifest in project.Objects) objects[project.NameOf(manifest)] = manifest.Root;
+        objects[Inventory.Of(project).StoredAs] = Inventory.Of(project).ToConfigMap();
+        return converted;
+    }
+
+    public void DeleteClaim(string name) => Assert.True(objects.Remove(new ObjectName("PersistentVolumeClaim", "app", name)));
+
+    public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
+        Images.TryGetValue(query.Image, out var image) && (query.Policy != PullPolicy.Never || image.Origin != ImageOrigin.Registry)
+            ? Task.FromResult(image)
+            : query.Image == "plain" ? Task.FromResult(Image('0')) : throw new ImageUnavailable("", "the registry is down");
+
+    public Task<string?> NodeOfAsync(Application application, string service, CancellationToken cancel) =>
+        Task.FromResult(RunningOn.GetValueOrDefault(service));
+
+    public Task<string?> SendAsync(LocalFiles files, string repository, CancellationToken cancel)
+    {
+        Sent.Add(files.Name);
+        return Task.FromResult<string?>($"sent:{Sent.Count}");
+    }
+
+    public Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel) => Task.FromResult(objects.GetValueOrDefault(name));
+
+    // A lookup only reads.
+    public JsonObject Normalize(JsonObject document) => throw new NotSupportedException();
+
+    public Task<IReadOnlyList<Inventory>> InventoriesAsync(string @namespace, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+        throw new NotSupportedException();
+
+    public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<string> LogAsync(string @namespace, string pod, string container, LogQuery query, CancellationToken cancel) =>
+        throw new NotSupportedException();
+}
