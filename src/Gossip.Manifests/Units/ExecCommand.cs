@@ -10,14 +10,8 @@ sealed partial record ExecCommand(string Phase, string Prefixes, IReadOnlyList<s
 {
     public static readonly string[] Phases = ["ExecCondition", "ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", "ExecStopPost"];
 
-    static readonly (string Key, string Test)[] Conditions =
-    [
-        ("ConditionPathExists", "-e"), ("ConditionPathIsDirectory", "-d"), ("ConditionPathIsSymbolicLink", "-L"),
-        ("ConditionFileNotEmpty", "-s"), ("ConditionFileIsExecutable", "-x"),
-    ];
-
     public static List<ExecCommand> AllOf(Unit unit) =>
-        [.. ConditionsOf(unit), .. Phases.SelectMany(phase => unit.All(phase)).SelectMany(entry => Read(unit, entry))];
+        [.. Phases.SelectMany(phase => unit.All(phase)).SelectMany(entry => Read(unit, entry))];
 
     /// <summary>A lone semicolon separates commands, and <c>\;</c> is one as an argument.</summary>
     static IEnumerable<ExecCommand> Read(Unit unit, UnitEntry entry)
@@ -42,17 +36,6 @@ sealed partial record ExecCommand(string Phase, string Prefixes, IReadOnlyList<s
             else if (prefixes.Contains('@', StringComparison.Ordinal) && words.Count < 2)
                 unit.Error(entry, "has @, so it needs an argv[0]");
             else yield return new ExecCommand(entry.Key, prefixes, expanded);
-        }
-    }
-
-    static IEnumerable<ExecCommand> ConditionsOf(Unit unit)
-    {
-        foreach (var entry in unit.All([.. Conditions.Select(condition => condition.Key)]))
-        {
-            string[] test = entry.Value[0] == '!' ? ["test", "!"] : ["test"];
-            if (unit.Expand(entry, entry.Value[(test.Length - 1)..], forRunner: true) is not { } path) continue;
-            if (path is not ['/', ..]) unit.Invalid(entry, entry.Value, "an absolute path, with or without a ! before it");
-            else yield return new(Phases[0], "+:", [.. test, Conditions.First(condition => condition.Key == entry.Key).Test, path]);
         }
     }
 

@@ -10,7 +10,7 @@ sealed class RestartRules
 
     readonly int[] restarting;
 
-    public RestartRules(Unit unit, bool isOneshot, bool hasConditions)
+    public RestartRules(Unit unit, bool isOneshot, bool hasConditions, bool hasAssertions)
     {
         int[] skipped = hasConditions ? [UnitRunner.Skipped] : [];
         Clean = [.. ((int[])[0, .. isOneshot ? [] : CleanSignals, .. skipped, .. Statuses(unit, "SuccessExitStatus")]).Distinct().Order()];
@@ -18,7 +18,8 @@ sealed class RestartRules
         if (isOneshot && Policy is "always" or "on-success")
             unit.Error(unit.Last("Restart"), $"cannot be {Policy} with Type=oneshot, as in systemd: use on-failure, or a timer");
         restarting = [.. Enumerable.Range(0, 256).Where(Restarts).Union(Statuses(unit, "RestartForceExitStatus"))
-            .Except(Statuses(unit, "RestartPreventExitStatus")).Except(skipped).Order()];
+            .Except(Statuses(unit, "RestartPreventExitStatus"))
+            .Except(skipped).Except(hasAssertions ? [UnitRunner.AssertionFailed] : []).Order()];
     }
 
     public string Policy { get; }

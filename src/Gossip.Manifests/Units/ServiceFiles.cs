@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 
 namespace Gossip.Formats.Units;
 
@@ -7,9 +6,14 @@ namespace Gossip.Formats.Units;
 /// Which of the machine's files a service can change. An isolated pod writes to memory, while a unit expects to write to its machine, so
 /// the usual places are mounted unless the unit asks for protection.
 /// </summary>
-sealed partial class ServiceFiles(Unit unit, UnitPod pod)
+sealed class ServiceFiles(Unit unit, UnitPod pod)
 {
     static readonly string[] Homes = ["/home", "/root"], Temporary = ["/tmp", "/var/tmp"], Data = ["/mnt", "/opt", "/run", "/srv", "/var"];
+
+    static readonly string[] OfKernel = ["/dev", "/proc", "/sys"];
+
+    /// <summary>All that an isolated pod has.</summary>
+    static readonly string[] PseudoDevices = ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/tty", "/dev/ptmx"];
 
     static readonly string[] ImpliedByIsolation =
     [
@@ -17,60 +21,125 @@ sealed partial class ServiceFiles(Unit unit, UnitPod pod)
         "ProtectKernelModules", "ProtectKernelTunables",
     ];
 
-    static readonly (string Kind, string Parent)[] Managed =
-        [("State", "/var/lib"), ("Cache", "/var/cache"), ("Logs", "/var/log"), ("Runtime", "/run")];
+    /// <summary>By their paths in the pod. A later one replaces an earlier one.</summary>
+    readonly SortedDictionary<string, Mount> mounts = new(StringComparer.Ordinal);
+
+    /// <param name="Source">A path of the machine, or null for an empty directory.</param>
+    sealed record Mount(string? Source, bool IsReadOnly = false);
 
     public void Apply()
     {
+        var isDynamic = unit.IsTrue("DynamicUser");
+        var readOnly = Paths("ReadOnlyPaths", "ReadOnlyDirectories");
         var system = unit.Choice("ProtectSystem", "no", "yes", "full", "strict");
         var home = unit.Choice("ProtectHome", "no", "yes", "read-only", "tmpfs");
-        var hasPrivateTmp = unit.IsTrue("PrivateTmp");
-        if (ImpliedByIsolation.Count(unit.IsTrue) > 0 || system != "no" || home != "no" || hasPrivateTmp) pod.RequireIsolation();
+        if (isDynamic || readOnly.Remove("/")) system = "strict";
+        if (isDynamic && home == "no") home = "read-only";
 
-        string[] usual = system == "strict" ? [] : [.. Data, .. home == "no" ? Homes : [], .. hasPrivateTmp ? [] : Temporary];
-        string[] empty = [.. home is "yes" or "tmpfs" ? Homes : [], .. hasPrivateTmp ? Temporary[1..] : []];
-        var wanted = usual.Concat(ManagedDirectories()).Concat(WritablePaths()).Distinct().ToArray();
+        MountUsual(system, home, hasPrivateTmp: unit.IsTrue("PrivateTmp") || isDynamic);
+        // Outside the mounts, the root file system is read-only already.
+        foreach (var path in readOnly.Where(path => mounts.Keys.Any(other => other == path || IsBelow(path, other) || IsBelow(other, path))))
+            Replace(path, new Mount(path, IsReadOnly: true));
+        foreach (var path in Paths("TemporaryFileSystem")) Replace(path, new Mount(null));
+        foreach (var path in Paths("InaccessiblePaths", "InaccessibleDirectories")) Replace(path, new Mount(null, IsReadOnly: true));
+        foreach (var path in ServiceDirectories.ApplyTo(pod, unit).Concat(Paths("ReadWritePaths", "ReadWriteDirectories")))
+            mounts[path] = new Mount(path);
+        Bind();
+
+        // Otherwise a write outside the mounts would go to memory and be lost, where systemd rejects it.
+        var isReadOnly = system != "no" || home == "read-only" || readOnly.Count > 0;
+        if (isReadOnly) UnitPod.At(pod.Container, "securityContext")["readOnlyRootFilesystem"] = true;
+        if (ImpliedByIsolation.Count(unit.IsTrue) > 0 | LimitsDevices() || isReadOnly || mounts.Any(each => !IsShared(each.Key, each.Value)))
+            pod.RequireIsolation();
         // In a plain pod a mount is a link, and one below another would be made in the machine's own directory.
-        var shared = wanted.Where(path => !wanted.Any(parent => IsBelow(path, parent)) || empty.Any(parent => IsBelow(path, parent)));
-        foreach (var path in shared.Union(empty).Order(StringComparer.Ordinal)) Mount(path, isEmpty: !wanted.Contains(path));
+        foreach (var (path, mount) in mounts)
+            if (!IsShared(path, mount) || mounts.LastOrDefault(parent => IsBelow(path, parent.Key)) is not { Value: { } above } nearest
+                || !IsShared(nearest.Key, above))
+                Add(path, mount);
     }
 
-    List<string> ManagedDirectories()
+    void MountUsual(string system, string home, bool hasPrivateTmp)
     {
-        List<string> all = [];
-        foreach (var (kind, parent) in Managed)
+        string[] shared = system == "strict" ? [] :
+        [
+            .. Data, .. home == "no" ? Homes : [], .. hasPrivateTmp ? [] : Temporary,
+            .. system == "no" ? ["/etc", "/usr"] : system == "yes" ? ["/etc"] : (string[])[],
+        ];
+        foreach (var path in shared) mounts[path] = new Mount(path);
+        // The machine's sockets are there.
+        if (system == "strict") mounts["/run"] = new Mount("/run", IsReadOnly: true);
+        foreach (var path in home is "yes" or "tmpfs" ? Homes : []) mounts[path] = new Mount(null);
+        if (hasPrivateTmp) mounts["/var/tmp"] = new Mount(null);
+    }
+
+    void Bind()
+    {
+        List<string> logs = [];
+        foreach (var (entry, word) in unit.Words(unit.All("BindPaths", "BindReadOnlyPaths")))
         {
-            var before = all.Count;
-            foreach (var (entry, word) in unit.Words(unit.All($"{kind}Directory")))
+            var parts = word.TrimStart('-').Split(':');
+            if (parts.Length > 3 || Normal(parts[0]) is not { } source || Normal(parts[Math.Min(1, parts.Length - 1)]) is not ({ Length: > 1 } target))
+                unit.Invalid(entry, word, "SOURCE or SOURCE:TARGET, with absolute paths");
+            else if (source != "/dev/log") mounts[target] = new Mount(source, IsReadOnly: entry.Key == "BindReadOnlyPaths");
+            else if (target != source)
             {
-                if (RelativePath().IsMatch(word) && IsNormal(word)) all.Add($"{parent}/{word.TrimEnd('/')}");
-                else unit.Invalid(entry, word, "a relative path of letters, digits and _ . @ -");
+                // For a service that logs from a chroot. The runner listens there, in a directory of the pod's own.
+                if (target.LastIndexOf('/') == 0 || target.Any(char.IsWhiteSpace))
+                    unit.Invalid(entry, word, "a socket in a directory below /, without spaces");
+                else mounts[target[..target.LastIndexOf('/')]] = new Mount(null);
+                logs.Add(target.Replace("%", "%%", StringComparison.Ordinal));
             }
-            if (all.Count > before) pod.SetVariable($"{kind.ToUpperInvariant()}_DIRECTORY", string.Join(':', all[before..]));
         }
-        pod.Set("Directories", all.Count == 0 ? null : string.Join(' ', all));
-        return all;
+        pod.Set("Logs", logs.Count == 0 ? null : string.Join(' ', logs));
     }
 
-    IEnumerable<string> WritablePaths()
+    bool LimitsDevices()
     {
-        foreach (var (entry, word) in unit.Words(unit.All("ReadWritePaths")))
-        {
-            var path = word.TrimStart('-', '+').TrimEnd('/');
-            if (path is ['/', .. var rest] && IsNormal(rest)) yield return path;
-            else unit.Invalid(entry, word, "an absolute path below /");
-        }
+        var allowed = unit.All("DeviceAllow");
+        foreach (var entry in allowed.Where(entry => !PseudoDevices.Contains(entry.Value.Split(' ')[0])))
+            unit.Warn(entry, "names a device that an isolated pod does not have: to use it, write a manifest with a privileged container");
+        return unit.Choice("DevicePolicy", "auto", "closed", "strict") != "auto" || allowed.Count > 0;
     }
 
-    void Mount(string path, bool isEmpty)
+    /// <summary>With all that is mounted below it.</summary>
+    void Replace(string path, Mount mount)
+    {
+        foreach (var below in mounts.Where(each => IsBelow(each.Key, path) && each.Value.Source is not null).ToList()) mounts.Remove(below.Key);
+        mounts[path] = mount;
+    }
+
+    List<string> Paths(params string[] keys)
+    {
+        List<string> paths = [];
+        foreach (var (entry, word) in unit.Words(unit.All(keys)))
+        {
+            var path = Normal(entry.Key == "TemporaryFileSystem" ? word.Split(':')[0] : word.TrimStart('-', '+'));
+            if (path is null || path == "/" && !entry.Key.StartsWith("ReadOnly", StringComparison.Ordinal))
+                unit.Invalid(entry, word, "an absolute path below /");
+            else if (OfKernel.Any(own => path == own || IsBelow(path, own)))
+                unit.Warn(entry, $"has no effect for {path}: an isolated pod has its own /dev, /proc and /sys");
+            else if (!paths.Contains(path)) paths.Add(path);
+        }
+        return paths;
+    }
+
+    /// <summary>Null unless it is absolute, without dots. <c>/var/run</c> is a link to <c>/run</c> wherever systemd runs.</summary>
+    static string? Normal(string path) =>
+        path == "/" ? path
+        : path is not ['/', .. var rest] || !ServiceDirectories.IsNormal(rest) ? null
+        : IsBelow($"{path}/", "/var/run") ? path["/var".Length..].TrimEnd('/')
+        : path.TrimEnd('/');
+
+    void Add(string path, Mount wanted)
     {
         var name = Data.Concat(Homes).Append("/tmp").Contains(path) ? path[1..] : $"path-{ObjectMeta.HashOf(path)}";
         var mount = new JsonObject { ["name"] = name, ["mountPath"] = path };
         var volume = new JsonObject { ["name"] = name };
-        if (isEmpty) volume["emptyDir"] = new JsonObject();
+        if (wanted.IsReadOnly) mount["readOnly"] = true;
+        if (wanted.Source is null) volume["emptyDir"] = new JsonObject();
         else
         {
-            volume["hostPath"] = new JsonObject { ["path"] = path };
+            volume["hostPath"] = new JsonObject { ["path"] = wanted.Source };
             // Otherwise the pod would keep file systems mounted that the machine has unmounted.
             mount["mountPropagation"] = "HostToContainer";
         }
@@ -78,10 +147,8 @@ sealed partial class ServiceFiles(Unit unit, UnitPod pod)
         UnitPod.Append(pod.Spec, "volumes", volume);
     }
 
+    /// <summary>Whether a plain process has the same without any mount.</summary>
+    static bool IsShared(string path, Mount mount) => mount == new Mount(path);
+
     static bool IsBelow(string path, string parent) => path.StartsWith($"{parent}/", StringComparison.Ordinal);
-
-    static bool IsNormal(string relative) => relative.TrimEnd('/').Split('/').All(part => part is not ("" or "." or ".."));
-
-    [GeneratedRegex(@"\A[A-Za-z0-9_.@/-]+\z")]
-    private static partial Regex RelativePath();
 }

@@ -13,21 +13,26 @@ sealed class ServiceLifecycle
     readonly List<ExecCommand> commands;
     readonly bool isOneshot, remains;
 
-    public ServiceLifecycle(Unit unit, bool hasTimer, bool isGlobal)
+    /// <summary>forking or notify: the types that say when they are ready. Null for the others.</summary>
+    readonly string? readiness;
+
+    /// <param name="parts">The service, then its timer if it has one.</param>
+    public ServiceLifecycle(IReadOnlyList<Unit> parts, bool isGlobal)
     {
-        this.unit = unit;
+        unit = parts[0];
+        var hasTimer = parts.Count > 1;
         commands = ExecCommand.AllOf(unit);
         var type = unit.Choice(
             "Type", unit.Last("ExecStart") is null ? "oneshot" : "simple",
             "simple", "exec", "idle", "oneshot", "notify", "notify-reload", "dbus", "forking");
         (isOneshot, remains) = (type == "oneshot", unit.IsTrue("RemainAfterExit"));
-        Restarts = new RestartRules(unit, isOneshot, Count("ExecCondition") > 0);
+        Restarts = new RestartRules(
+            unit, isOneshot, hasConditions: Count("ExecCondition") + UnitConditions.Of(parts, "Condition").Count > 0,
+            hasAssertions: UnitConditions.Of(parts, "Assert").Count > 0);
         IsJob = hasTimer || isOneshot && !remains && !isGlobal;
-        if (type == "forking")
-            unit.Error(unit.Last("Type"),
-                "forking is not supported, because a pod ends with its command: run the program in the foreground");
-        if (type is "notify" or "notify-reload" or "dbus")
-            unit.Warn(unit.Last("Type")!, $"{type} is treated as simple: to wait until the service is ready, add an ExecStartPost=");
+        readiness = type switch { "forking" => "forking", "notify" or "notify-reload" => "notify", _ => null };
+        if (type == "dbus")
+            unit.Warn(unit.Last("Type")!, "dbus is treated as simple: to wait until the service is ready, add an ExecStartPost=");
         if (unit.Last("ExecStart") is null && !(isOneshot && remains && unit.Last("ExecStop") is not null))
             unit.Error(null, "has no ExecStart= in a [Service] section: add the command to run");
         if (!isOneshot && Count("ExecStart") > 1) unit.Error(unit.Last("ExecStart"), "is a second command, which needs Type=oneshot");
@@ -44,7 +49,8 @@ sealed class ServiceLifecycle
         var startsOnly = unit.IsTrue("PermissionsStartOnly");
         foreach (var command in commands)
             pod.Add(startsOnly && command.Phase != "ExecStart" ? command with { Prefixes = $"{command.Prefixes}+" } : command);
-        pod.Set("Type", isOneshot ? "oneshot" : null);
+        pod.Set("Type", isOneshot ? "oneshot" : readiness);
+        ApplyForking(pod);
         pod.Set("RemainAfterExit", remains ? "yes" : null);
         // A DaemonSet has no pod that is complete, so a global oneshot stays ready.
         pod.Set("Completion", IsJob ? "exit" : isOneshot && !remains ? "hold" : null);
@@ -60,8 +66,18 @@ sealed class ServiceLifecycle
         }
         pod.Annotations[RestartAnnotations.RemainKey] = "true";
         pod.Annotations[AnnotationReader.Handover] = "stop-first";
-        if (isOneshot || Count("ExecCondition") + Count("ExecStartPre") + Count("ExecStartPost") > 0)
+        if (isOneshot || readiness is not null || pod.HasChecks
+            || Count("ExecCondition") + Count("ExecStartPre") + Count("ExecStartPost") > 0)
             pod.Container["startupProbe"] = StartupProbe();
+    }
+
+    void ApplyForking(UnitPod pod)
+    {
+        pod.Forks = readiness == "forking";
+        if (!pod.Forks) return;
+        if (unit.Last("PIDFile") is { } entry && unit.Expand(entry, entry.Value, forRunner: true) is { } path)
+            pod.Set("PIDFile", path is ['/', ..] ? path : $"/run/{path}");
+        pod.Set("GuessMainPID", unit.Last("GuessMainPID") is null || unit.IsTrue("GuessMainPID") ? "yes" : null);
     }
 
     void ApplyTimeouts(UnitPod pod)

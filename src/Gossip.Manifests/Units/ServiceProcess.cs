@@ -10,6 +10,12 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
     /// <summary>The runner, its timer and a probe count against the pod's limit.</summary>
     const int RunnerProcesses = 16, MaxProcesses = 4_194_304;
 
+    /// <summary>Linux's default, of which <c>TasksMax=</c> is a percentage here. systemd's default is 15 % of it.</summary>
+    const int UsualPidMax = 32_768, DefaultTasks = UsualPidMax * 15 / 100;
+
+    /// <summary>The range that systemd reserves for <c>DynamicUser=</c>.</summary>
+    const int FirstDynamicUser = 61_184, DynamicUsers = 4_336;
+
     public void Apply()
     {
         ApplyEnvironment();
@@ -19,7 +25,7 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
         pod.Set("UMask", Text(unit.Last("UMask"), Mode(), "an octal mode such as 0027"));
         pod.Set("Nice", unit.Value(unit.Last("Nice"), text => UnitValues.Integer(text, -20, 19), "from -20 to 19")
             ?.ToString(CultureInfo.InvariantCulture));
-        if (unit.Last("Nice")?.Value[0] == '-') AddCapability("SYS_NICE");
+        if (unit.Last("Nice")?.Value[0] == '-') pod.AddCapability("SYS_NICE");
         pod.Set("Files", Text(unit.Last("LimitNOFILE"), FileLimit(), "a number, SOFT:HARD or infinity")
             ?.Replace("infinity", "1048576", StringComparison.Ordinal));
         foreach (var key in (string[])["StandardOutput", "StandardError"])
@@ -46,13 +52,25 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
 
     void ApplyUser()
     {
-        pod.Set("User", Text(unit.Last("User"), Account(), "a user's name or number"));
+        var isDynamic = unit.IsTrue("DynamicUser");
+        var user = Text(unit.Last("User"), Account(), "a user's name or number") ?? (isDynamic ? unit.Name.Template.ObjectName : null);
+        pod.Set("User", user);
+        // From the name, so that the user keeps its files across restarts.
+        if (isDynamic) pod.Set("Dynamic", $"{FirstDynamicUser + Convert.ToInt32(ObjectMeta.HashOf(user)[..7], 16) % DynamicUsers}");
         pod.Set("Group", Text(unit.Last("Group"), Account(), "a group's name or number"));
         pod.Set("SupplementaryGroups", List("SupplementaryGroups", Account(), "a group's name or number"));
-        if (unit.IsTrue("NoNewPrivileges")) UnitPod.At(pod.Container, "securityContext")["allowPrivilegeEscalation"] = false;
+        ApplyCapabilities();
+        if (!unit.IsTrue("NoNewPrivileges") && !isDynamic) return;
+        // Kubernetes rejects the field beside SYS_ADMIN, so the runner sets the flag then.
+        if (pod.HasCapability("SYS_ADMIN")) pod.Set("NoNewPrivileges", "yes");
+        else UnitPod.At(pod.Container, "securityContext")["allowPrivilegeEscalation"] = false;
+    }
+
+    void ApplyCapabilities()
+    {
         if (List("AmbientCapabilities", Capability(), "a capability such as CAP_NET_BIND_SERVICE") is not { } listed) return;
         string[] names = [.. listed.ToUpperInvariant().Split(' ').Select(name => name["CAP_".Length..]).Distinct()];
-        foreach (var name in names) AddCapability(name);
+        foreach (var name in names) pod.AddCapability(name);
         pod.Set("Capabilities", string.Join(',', names.Select(name => $"+{name.ToLowerInvariant()}")));
     }
 
@@ -64,18 +82,25 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
         if (limit is not null) UnitPod.At(pod.Container, "resources", "limits")["memory"] = Quantity(limit.Value);
         if (((long?[])[Size("MemoryLow"), Size("MemoryMin")]).Max() is { } request)
             UnitPod.At(pod.Container, "resources", "requests")["memory"] = Quantity(Math.Min(request, limit ?? request));
-        if (unit.Value(unit.Last("TasksMax"), text => text == "infinity" ? MaxProcesses : UnitValues.Integer(text, 1, MaxProcesses),
-            "a number or infinity") is { } tasks)
-            pod.Annotations[AnnotationReader.PidsLimit] = $"{Math.Min(tasks + RunnerProcesses, MaxProcesses)}";
+        var tasks = unit.Value(unit.Last("TasksMax"), Tasks, "a number, a percentage or infinity") ?? DefaultTasks;
+        pod.Annotations[AnnotationReader.PidsLimit] = $"{Math.Min(tasks + RunnerProcesses, MaxProcesses)}";
+        if (unit.Last("TasksMax") is { Value: [.., '%'] } share && Tasks(share.Value) is not null)
+            unit.Warn(share, $"counts as {tasks}, which is {share.Value} of Linux's default of {UsualPidMax} processes");
     }
 
-    long? Size(params string[] keys) => unit.Last(keys) is { Value: not ("infinity" or "0") } entry
-        ? unit.Value(entry, UnitValues.Size, "a size such as 512M (a percentage would depend on the machine)")
-        : null;
+    static int? Tasks(string text) => text == "infinity" ? MaxProcesses
+        : UnitValues.MilliCpu(text) is <= 1000 and var thousandths ? UsualPidMax * thousandths / 1000
+        : UnitValues.Integer(text, 1, MaxProcesses);
+
+    long? Size(params string[] keys)
+    {
+        if (unit.Last(keys) is not { Value: not ("infinity" or "0") } entry) return null;
+        if (UnitValues.MilliCpu(entry.Value) is not <= 1000) return unit.Value(entry, UnitValues.Size, "a size such as 512M, or a percentage");
+        unit.Warn(entry, "has no effect: a pod's memory is reserved before its machine is known, so write a size such as 512M");
+        return null;
+    }
 
     static string Quantity(long bytes) => bytes % (1 << 20) == 0 ? $"{bytes >> 20}Mi" : $"{bytes}";
-
-    void AddCapability(string name) => UnitPod.Append(UnitPod.At(pod.Container, "securityContext", "capabilities"), "add", name);
 
     string? Text(UnitEntry? entry, Regex form, string expected)
     {
@@ -100,7 +125,7 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
     private static partial Regex Variable();
 
     /// <summary>The runner would overwrite these or be changed by them, so only the commands get them.</summary>
-    [GeneratedRegex(@"\A(u_|LD_|LC_|GOSSIP_|BASH|(USER|LOGNAME|HOME|SHELL|HOSTNAME|IFS|ENV|LANG|PATH|POSIXLY_CORRECT)\z)")]
+    [GeneratedRegex(@"\A(u_|LD_|LC_|GOSSIP_|BASH|PERL|(USER|LOGNAME|HOME|SHELL|HOSTNAME|IFS|ENV|LANG|PATH|POSIXLY_CORRECT)\z)")]
     private static partial Regex RunnerVariable();
 
     [GeneratedRegex(@"\A[A-Za-z0-9_][A-Za-z0-9_.@-]*\$?\z")]

@@ -108,6 +108,8 @@ sealed class Unit
         else if (known.Support == Support.Warning) Warn(entry, $"has no effect: {known.Note}");
         else if (entry.Value.Length == 0 || entry.Section == "Service" && UnitValues.Boolean(entry.Value) == false)
             Warn(entry, "has no effect: it is off already");
+        else if (entry is { Key: "AppArmorProfile" or "SELinuxContext" or "SmackProcessLabel", Value: ['-', ..] })
+            Warn(entry, "has no effect: this hardening is NOT enforced, which its - allows");
         else Error(entry, $"is not supported: {known.Note}");
         return false;
     }

@@ -10,9 +10,8 @@ static class UnitKeys
     [
         .. Rows(Yes, "Unit", "Description Documentation", "Annotations of the workload"),
         .. Rows(Yes, "Unit", "After Requires Requisite BindsTo BindTo", "[Dependencies](#dependencies) on other applied units"),
-        .. Rows(Yes, "Unit", "ConditionPathExists ConditionPathIsDirectory ConditionPathIsSymbolicLink ConditionFileNotEmpty "
-            + "ConditionFileIsExecutable", "Checked on the chosen machine at each start. `!` works, and `|` is rejected."),
-        .. Rows(Yes, "Service", "Type RemainAfterExit", "See [what a unit becomes](#what-a-unit-becomes). `forking` is rejected."),
+        .. Rows(Yes, "Unit", "Condition* Assert*", "See [conditions](#conditions)"),
+        .. Rows(Yes, "Service", "Type RemainAfterExit PIDFile GuessMainPID", "See [service types](#service-types)"),
         .. Rows(Yes, "Service", "ExecCondition ExecStartPre ExecStart ExecStartPost ExecStop ExecStopPost", "See [commands](#commands)"),
         .. Rows(Yes, "Service", "Restart RestartSec SuccessExitStatus RestartPreventExitStatus RestartForceExitStatus",
             "See [restarts](#restarts-and-timeouts)"),
@@ -26,8 +25,12 @@ static class UnitKeys
         .. Rows(Yes, "Service", "CPUQuota MemoryMax MemoryLimit TasksMax",
             "Limits, enforced in isolated pods. CPU and memory are reserved."),
         .. Rows(Yes, "Service", "MemoryLow MemoryMin", "The memory to reserve, in place of the limit"),
-        .. Rows(Yes, "Service", "StateDirectory CacheDirectory LogsDirectory RuntimeDirectory", "Created for the user, and never removed"),
-        .. Rows(Yes, "Service", "ProtectSystem ProtectHome PrivateTmp ReadWritePaths", "See [files](#files-and-network)"),
+        .. Rows(Yes, "Service", "DynamicUser", "A user id that follows from the name. It has no entry in the user database."),
+        .. Rows(Yes, "Service", "StateDirectory CacheDirectory LogsDirectory RuntimeDirectory ConfigurationDirectory StateDirectoryMode "
+            + "CacheDirectoryMode LogsDirectoryMode RuntimeDirectoryMode ConfigurationDirectoryMode", "Created, and never removed"),
+        .. Rows(Yes, "Service", "ProtectSystem ProtectHome PrivateTmp ReadWritePaths ReadOnlyPaths InaccessiblePaths ReadWriteDirectories "
+            + "ReadOnlyDirectories InaccessibleDirectories BindPaths BindReadOnlyPaths TemporaryFileSystem DevicePolicy DeviceAllow "
+            + "PrivateNetwork IPAddressDeny IPAddressAllow", "See [files and network](#files-and-network)"),
         .. Rows(Yes, "Service", "PrivateDevices PrivateIPC PrivateMounts ProtectClock ProtectControlGroups ProtectHostname "
             + "ProtectKernelLogs ProtectKernelModules ProtectKernelTunables", "Runs only on nodes that isolate pods, which implies these"),
         .. Rows(Yes, "Timer", "OnCalendar OnActiveSec OnBootSec OnStartupSec OnUnitActiveSec OnUnitInactiveSec Persistent Unit",
@@ -46,7 +49,8 @@ static class UnitKeys
         .. Rows(Warn, "Unit", "SourcePath RequiresOverridable RequisiteOverridable RequiresMountsFor StopWhenUnneeded RefuseManual* "
             + "AllowIsolate DefaultDependencies IgnoreOnIsolate Job* FailureAction* SuccessAction* RebootArgument CollectMode",
             "the machine's systemd does not run the unit"),
-        .. Rows(Warn, "Service", "PIDFile GuessMainPID NotifyAccess WatchdogSec WatchdogSignal BusName Sockets NonBlocking ExitType "
+        .. Rows(Warn, "Service", "NotifyAccess", "every process of a notify service may report that it is ready"),
+        .. Rows(Warn, "Service", "WatchdogSec WatchdogSignal BusName Sockets NonBlocking ExitType "
             + "FileDescriptorStore* FailureAction RebootArgument USBFunction* OOMPolicy ManagedOOM* Slice Delegate DisableControllers "
             + "Utmp* PAMName KeyringMode RemoveIPC PassEnvironment RootDirectoryStartOnly", "the machine's systemd does not run the unit"),
         .. Rows(Warn, "Service", "ExecReload ReloadSignal", "there is no reload, so use 'gossip units restart UNIT'"),
@@ -54,26 +58,22 @@ static class UnitKeys
             "a unit is stopped with KillSignal=, and with SIGKILL after TimeoutStopSec="),
         .. Rows(Warn, "Service", "Syslog* LogLevelMax LogRateLimit* LogExtraFields LogNamespace LogFilterPatterns StandardInput* TTY*",
             "input is empty, and output goes to the pod's log"),
-        .. Rows(Warn, "Service", "StateDirectoryMode CacheDirectoryMode LogsDirectoryMode RuntimeDirectoryMode RuntimeDirectoryPreserve "
-            + "ConfigurationDirectory*", "prepare the directory in ExecStartPre="),
+        .. Rows(Warn, "Service", "RuntimeDirectoryPreserve", "the directory is always kept"),
         .. Rows(Warn, "Service", "CPU* Startup* Allowed* MemoryAccounting MemoryHigh MemorySwapMax MemoryZSwap* DefaultMemory* IO* "
             + "BlockIO* TasksAccounting IPAccounting NUMA* Limit* OOMScoreAdjust CoredumpFilter TimerSlackNSec Personality IgnoreSIGPIPE "
             + "ExecSearchPath MountFlags MountAPIVFS", "the process inherits this from its pod"),
         .. Rows(Warn, "Service", "SystemCall* CapabilityBoundingSet SecureBits MemoryDenyWriteExecute LockPersonality RestrictNamespaces "
-            + "RestrictRealtime RestrictSUIDSGID RestrictAddressFamilies ProtectProc ProcSubset",
+            + "RestrictRealtime RestrictSUIDSGID RestrictAddressFamilies ProtectProc ProcSubset PrivateUsers ExecPaths NoExecPaths",
             "this hardening is NOT enforced; an isolated pod has its own system call filter and capabilities"),
         .. Rows(Warn, "Timer", "AccuracySec RandomizedDelaySec FixedRandomDelay", "a timer elapses at the exact second"),
         .. Rows(Warn, "Timer", "OnClockChange OnTimezoneChange WakeSystem RemainAfterElapse", "a timer belongs to no machine"),
 
-        .. Rows(No, "Unit", "Condition* Assert*", "choose machines with MachineMetadata=, or test in ExecCondition="),
         .. Rows(No, "Unit", "JoinsNamespaceOf", "units share no private namespace"),
-        .. Rows(No, "Service", "DynamicUser PrivateUsers", "name an existing user with User="),
         .. Rows(No, "Service", "LoadCredential* SetCredential* ImportCredential", "use EnvironmentFile=, or a manifest with a Secret"),
-        .. Rows(No, "Service", "Root* Extension* MountImages Bind* ReadOnly* ReadWriteDirectories Inaccessible* ExecPaths NoExecPaths "
-            + "TemporaryFileSystem RestrictFileSystems Device* IPCNamespacePath SELinuxContext AppArmorProfile SmackProcessLabel",
-            "the unit would run less confined than it asks, so use ProtectSystem=strict or a manifest"),
-        .. Rows(No, "Service", "PrivateNetwork NetworkNamespacePath IPAddress* IPIngressFilterPath IPEgressFilterPath SocketBind* "
-            + "RestrictNetworkInterfaces BPFProgram", "units use the machine's network, so write a manifest with a NetworkPolicy"),
+        .. Rows(No, "Service", "Root* Extension* MountImages RestrictFileSystems IPCNamespacePath SELinuxContext AppArmorProfile "
+            + "SmackProcessLabel", "the unit would run less confined than it asks, so use ProtectSystem=strict or a manifest"),
+        .. Rows(No, "Service", "NetworkNamespacePath IPIngressFilterPath IPEgressFilterPath SocketBind* RestrictNetworkInterfaces "
+            + "BPFProgram", "units use the machine's network, so write a manifest with a NetworkPolicy"),
     ];
 
     /// <summary>Null for an unknown key.</summary>

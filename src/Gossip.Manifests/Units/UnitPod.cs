@@ -34,6 +34,12 @@ sealed partial class UnitPod
         ["enableServiceLinks"] = false,
     };
 
+    /// <summary>Only then does the pod carry the code for conditions.</summary>
+    public bool HasChecks { get; set; }
+
+    /// <summary>Only then does the pod carry <see cref="UnitHelpers.Reaper"/>.</summary>
+    public bool Forks { get; set; }
+
     /// <summary>The object at a path, made if it is absent.</summary>
     public static JsonObject At(JsonObject root, params string[] path) =>
         path.Aggregate(root, (parent, key) => (JsonObject)(parent[key] ??= new JsonObject()));
@@ -53,16 +59,26 @@ sealed partial class UnitPod
 
     public void SetVariable(string name, string value) => environment[name] = value;
 
+    public void AddCapability(string name)
+    {
+        if (!HasCapability(name)) Append(At(Container, "securityContext", "capabilities"), "add", name);
+    }
+
+    public bool HasCapability(string name) =>
+        Container["securityContext"]?["capabilities"]?["add"] is JsonArray added && added.Any(each => $"{each}" == name);
+
     public void RequireIsolation() => At(Spec, "nodeSelector")["gossip.dev/process-isolation"] = "namespaces";
 
     public JsonObject ToTemplate()
     {
         Container["args"] = Texts(arguments.Select(Literal));
-        KeyValuePair<string, string>[] own =
+        List<KeyValuePair<string, string>> own =
         [
-            new(UnitRunner.ScriptVariable, UnitRunner.Script.ReplaceLineEndings("\n")),
+            new(UnitRunner.ScriptVariable, UnitRunner.Script(HasChecks ? UnitConditions.Script : "").ReplaceLineEndings("\n")),
             new(UnitRunner.PlannerVariable, CommandPlanner.Program.ReplaceLineEndings("\n")),
+            new(UnitHelpers.ListenerVariable, UnitHelpers.Listener.ReplaceLineEndings("\n")),
         ];
+        if (Forks) own.Add(new(UnitHelpers.ReaperVariable, UnitHelpers.Reaper.ReplaceLineEndings("\n")));
         foreach (var (name, value) in environment.Concat(own))
             Append(Container, "env", new JsonObject { ["name"] = name, ["value"] = Literal(value) });
         Append(Spec, "containers", Container);

@@ -12,30 +12,40 @@ static class UnitRunner
     /// <summary>In the container's working directory while the unit counts as started.</summary>
     public const string StartedFile = "started";
 
-    public const int TimedOut = 124, Skipped = 250;
+    public const int TimedOut = 124, Skipped = 250, AssertionFailed = 251;
 
-    public const string Script = Setup + Processes + Lifecycle;
+    /// <param name="checks">Runs first, and may end the unit with <c>conclude</c>.</param>
+    public static string Script(string checks) => Settings + Processes + Lifecycle + checks + Setup + Start;
 
     // Its own variables start with u_, and are not exported. Commands get the PATH that the container was given.
-    const string Setup = """
-        u_planner=$GOSSIP_UNIT_PLANNER u_path=$PATH u_unit=$0
-        unset GOSSIP_UNIT_RUNNER GOSSIP_UNIT_PLANNER
+    const string Settings = """
+        u_planner=$GOSSIP_UNIT_PLANNER u_listen=$GOSSIP_UNIT_LISTENER u_reap=$GOSSIP_UNIT_REAPER u_path=$PATH u_unit=$0
+        unset GOSSIP_UNIT_RUNNER GOSSIP_UNIT_PLANNER GOSSIP_UNIT_LISTENER GOSSIP_UNIT_REAPER NOTIFY_SOCKET
         PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH
         say() { printf '%s: %s\n' "$u_unit" "$1" >&2; }
         die() { say "$2"; exit "$1"; }
         lookup() { getent "$1" "$2" 2>/dev/null || awk -F: -v key="$2" '$1 == key || $3 == key' "/etc/$1"; }
-        gid() { case $1 in *[!0-9]*) lookup group "$1" | cut -d: -f3 | grep . || die 216 "no group $1 here" ;; *) echo "$1" ;; esac; }
-        rm -f started timed-out
+        rm -f started timed-out ready extended listening
         u_plan=$(awk "$u_planner" settings 0 "$u_path" "$@") || die 1 "${u_plan:-awk failed}"
         eval "$u_plan"
+
+        """;
+
+    // A dynamic user is one that the machine lacks. Only an isolated pod has a /dev of its own, for which the log socket can be made.
+    const string Setup = """
+        gid() {
+          case $1 in *[!0-9]*) ;; *) echo "$1"; return ;; esac
+          { lookup group "$1" | cut -d: -f3; echo "$2"; } | grep -m 1 . || die 216 "no group $1 here"
+        }
         if [ -n "$u_User$u_Group$u_SupplementaryGroups" ]; then
           u_entry=$(lookup passwd "${u_User:=$(id -u)}")
+          [ -n "$u_entry" ] || [ -z "$u_Dynamic" ] || u_entry=$u_User:x:$u_Dynamic:$u_Dynamic::/:/usr/sbin/nologin
           case $u_entry:$u_User in :*[!0-9]*) die 217 "no user $u_User here" ;; :*) u_entry=$u_User:x:$u_User:$u_User::/:/bin/sh ;; esac
           IFS=: read -r USER u_x u_uid u_gid u_x HOME SHELL <<END
         $u_entry
         END
           export USER HOME SHELL LOGNAME="$USER"
-          u_gid=$(gid "${u_Group:-$u_gid}") || exit
+          u_gid=$(gid "${u_Group:-$u_gid}" "$u_Dynamic") || exit
           u_groups=$u_gid
           for u_x in $(id -G "$USER" 2>/dev/null | cut -s -d ' ' -f 2-) $u_SupplementaryGroups; do
             u_groups=$u_groups,$(gid "$u_x") || exit
@@ -46,7 +56,29 @@ static class UnitRunner
             [ -z "$u_Capabilities" ] || u_setpriv="$u_setpriv --inh-caps $u_Capabilities --ambient-caps $u_Capabilities"
           fi
         fi
-        for u_x in $u_Directories; do mkdir -p "$u_x" && chown "${u_uid:-$(id -u)}:${u_gid:-$(id -g)}" "$u_x" || exit 238; done
+        [ -z "$u_NoNewPrivileges" ] || u_setpriv="${u_setpriv:-setpriv} --no-new-privs"
+        u_owner=${u_uid:-$(id -u)}:${u_gid:-$(id -g)}
+        for u_x in $u_Directories; do
+          u_y=${u_x#*:}
+          case $u_y in /etc/*) [ -d "$u_y" ] || mkdir -p -m "${u_x%%:*}" "$u_y" || exit 241; continue ;; esac
+          mkdir -p "$u_y" && { [ "$(stat -Lc %u:%g "$u_y")" = "$u_owner" ] || chown -R "$u_owner" "$u_y/"; } || exit 238
+          chmod "${u_x%%:*}" "$u_y" || exit 238
+        done
+        ! grep -qs '^gossip /dev tmpfs' /proc/mounts || u_Logs="/dev/log $u_Logs"
+        if ! command -v perl >/dev/null; then
+          [ "$u_Type" != forking ] || die 203 'Type=forking needs perl on this machine'
+          [ "$u_Type" != notify ] || { say 'Type=notify counts as simple, because this machine has no perl'; u_Type=; }
+        elif [ "$u_Type" = notify ] || [ -n "$u_Logs" ]; then
+          trap '[ -z "$u_listener" ] || { kill "$u_listener"; wait "$u_listener"; }; [ -z "$u_sockets" ] || rm -rf "$u_sockets"' EXIT
+          if [ "$u_Type" = notify ]; then
+            u_sockets=$(mktemp -d /tmp/gossip-notify.XXXXXX) || exit 238
+            export NOTIFY_SOCKET="$u_sockets/socket"
+          fi
+          PERL_BADLANG=0 perl -e "$u_listen" -- "$NOTIFY_SOCKET" $u_Logs >/dev/null &
+          u_listener=$!
+          until [ -e listening ]; do kill -0 "$u_listener" || exit 238; sleep 0.02; done
+          [ -z "$u_sockets" ] || chown "$u_owner" "$u_sockets"
+        fi
         [ -z "$u_UMask" ] || umask "$u_UMask"
         [ -z "$u_Files" ] || { ulimit -n "${u_Files#*:}" && ulimit -S -n "${u_Files%:*}"; } || ulimit -n "$(ulimit -H -n)"
         env --default-signal true 2>/dev/null && u_signals='env --default-signal'
@@ -66,6 +98,9 @@ static class UnitRunner
           esac
         }
         spawn() {
+          if [ -n "$u_reaper" ]; then
+            unset MAINPID; kill -0 "$u_reaper" && read -r u_x <ready && [ -n "$u_x" ] && export MAINPID="$u_x"
+          fi 2>/dev/null
           u_plan=$(eval "awk \"\$u_planner\" $1 $2 \"\$u_path\" $u_words") || { say "$u_plan"; u_code=1; return 2; }
           [ -n "$u_plan" ] || return 1
           eval "$u_plan"
@@ -74,7 +109,12 @@ static class UnitRunner
             [ "$u_StandardOutput" = inherit ] || redirect 1 "$u_StandardOutput"
             [ -z "$u_StandardOutput$u_StandardError" ] || redirect 2 "${u_StandardError:-inherit}"
             export GOSSIP_UNIT_COMMAND="$u_script"
-            exec setsid $u_signals ${u_Nice:+nice -n $u_Nice} $u_drop /bin/sh -c 'eval "$GOSSIP_UNIT_COMMAND"' "$u_unit"
+            case $1:$u_Type in
+              ExecStart:forking) set -- env PERL_BADLANG=0 perl -e "$u_reap" -- \
+                "$u_PIDFile" "$u_GuessMainPID" "$u_prefixes" "$u_KillSignal" "$u_KillMode" "$u_TimeoutStopSec" ;;
+              *) set -- ;;
+            esac
+            exec setsid $u_signals ${u_Nice:+nice -n $u_Nice} "$@" $u_drop /bin/sh -c 'eval "$GOSSIP_UNIT_COMMAND"' "$u_unit"
           ) &
           u_child=$!
         }
@@ -105,6 +145,7 @@ static class UnitRunner
           done
         }
         end() {
+          [ "$1" != "$u_reaper" ] || { kill "$1" 2>/dev/null; await "$1"; return; }
           if [ "$u_KillMode" = main ]; then kill "-$u_KillSignal" "$1" 2>/dev/null; u_all=; else signal "$u_KillSignal" "$1"; u_all=yes; fi
           await "$1" "$u_TimeoutStopSec" 9 $u_all
           signal 9 "$1"
@@ -136,26 +177,52 @@ static class UnitRunner
         }
         finish() {
           result; stop; u_code=$u_result
+          conclude
+        }
+        conclude() {
           [ -n "$u_Completion" ] && clean || exit "$u_code"
           [ "$u_Completion" = hold ] || exit 0
           trap 'kill "$u_idle"; exit 0' TERM
           hold
         }
+        until_ready() {
+          u_left=$(awk -v seconds="$u_TimeoutStartSec" 'BEGIN { printf "%d", seconds * 10 + 0.9 }')
+          until [ -e ready ]; do
+            if ! kill -0 "$u_main" 2>/dev/null; then
+              sleep 0.2; [ ! -e ready ] || break
+              wait "$u_main"; u_code=$?; u_main=
+              say "exited with code $u_code before it was ready"; ! clean || u_code=1
+              return 1
+            fi
+            if [ -e extended ] && mv extended extension; then
+              read -r u_x <extension; [ "$u_left" -le 0 ] || [ "$u_left" -gt "$u_x" ] || u_left=$u_x
+            fi
+            [ $((u_left -= 1)) != 0 ] || { say "not ready after $u_TimeoutStartSec s"; u_code=124; return 1; }
+            sleep 0.1
+          done
+        }
+
+        """;
+
+    const string Start = """
         u_code=0
         trap 'stop; exit "$u_result"' TERM
         run ExecCondition "$u_TimeoutStartSec" || { [ "$u_code" = 255 ] || [ -e timed-out ] || u_code=250; finish; }
         run ExecStartPre "$u_TimeoutStartSec" || finish
         if [ "$u_Type" = oneshot ]; then run ExecStart "$u_TimeoutStartSec" || finish
         else
+          rm -f ready
           spawn ExecStart 1 || finish
           u_main=$u_child u_child= u_lenient=$u_prefixes
-          export MAINPID="$u_main"
+          if [ "$u_Type" = forking ]; then u_reaper=$u_main; else export MAINPID="$u_main"; fi
+          [ -z "$u_Type" ] || until_ready || finish
         fi
         run ExecStartPost "$u_TimeoutStartSec" || finish
         u_started=yes
         if [ -n "$u_main" ]; then
           : >started
-          await "$u_main" "$u_RuntimeMaxSec" "$u_KillSignal"
+          u_x=${u_reaper:+15}
+          await "$u_main" "$u_RuntimeMaxSec" "${u_x:-$u_KillSignal}"
           unset MAINPID
           if [ -e timed-out ]; then say "RuntimeMaxSec is over"; else case $u_lenient in *-*) u_code=0 ;; esac; fi
         fi

@@ -14,6 +14,7 @@ sealed class UnitWorkload
 
     readonly Unit service;
     readonly Unit? timer;
+    readonly JsonObject? policy;
 
     /// <param name="isKnown">Whether a unit is applied, now or earlier.</param>
     public UnitWorkload(Unit service, Unit? timer, string @namespace, Func<UnitName, bool> isKnown)
@@ -22,11 +23,13 @@ sealed class UnitWorkload
         Unit[] parts = timer is null ? [service] : [service, timer];
         var global = parts.Where(part => part.IsTrue("Global")).ToArray().FirstOrDefault();
         if (timer is not null) global?.Error(global.Last("Global"), "is not supported with a timer, which starts one Job for the cluster");
-        var (pod, lifecycle) = (new UnitPod(service.Name), new ServiceLifecycle(service, timer is not null, global is not null));
+        var (pod, lifecycle) = (new UnitPod(service.Name), new ServiceLifecycle(parts, global is not null));
         Links = UnitLinks.Read(parts, isKnown);
+        UnitConditions.ApplyTo(pod, parts);
         lifecycle.ApplyTo(pod);
         new ServiceProcess(service, pod).Apply();
         new ServiceFiles(service, pod).Apply();
+        policy = ServiceNetwork.ApplyTo(pod, service);
         new FleetPlacement(parts, Links, pod).Apply(global is not null);
         UnitLinks.ApplyTo(pod, Links);
         var template = pod.ToTemplate();
@@ -52,6 +55,7 @@ sealed class UnitWorkload
         var application = new Application(FileFormats.Unit, Record.Workload.Name, Record.Workload.Namespace);
         // The validation reads numbers as parsed JSON has them, whatever their width.
         application.Add(JsonNode.Parse(Root.ToJsonString())!.AsObject(), service.Files[0].Path, new(1, 1));
+        if (policy is not null) application.Add(policy, service.Files[0].Path, new(1, 1));
         Record.WriteTo(application.Record);
         return application;
     }

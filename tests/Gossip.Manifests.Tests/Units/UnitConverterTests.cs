@@ -22,11 +22,12 @@ public sealed class UnitConverterTests
     [InlineData("ExecStop=/bin/a 'open", "ExecStop: has a quote")]
     [InlineData("ExecStop=bin/a", "not an absolute path"), InlineData("ExecStop=--/bin/a", "not an absolute path")]
     [InlineData("ExecStop=/bin/date +%Y", "unsupported specifier %Y"), InlineData("ExecStart=/bin/b", "needs Type=oneshot")]
-    [InlineData("Type=forking", "foreground"), InlineData("Restart=sometimes", "not one of no, always")]
-    [InlineData("RestartSec=soon", "not a time span"), InlineData("MemoryMax=50%", "not a size"), InlineData("CPUQuota=2", "percentage")]
+    [InlineData("Type=daemon", "not one of simple"), InlineData("Restart=sometimes", "not one of no, always")]
+    [InlineData("RestartSec=soon", "not a time span"), InlineData("MemoryMax=x%", "not a size"), InlineData("CPUQuota=2", "percentage")]
     [InlineData("Environment=A=b c", "not NAME=value"), InlineData("EnvironmentFile=env", "absolute")]
     [InlineData("User=a b", "user's name")]
-    [InlineData("PrivateNetwork=yes", "is not supported"), InlineData("StateDirectory=../etc", "relative path")]
+    [InlineData("IPAddressDeny=10.0.0.0/8", "only as 'any'"), InlineData("BindPaths=a:/b", "absolute paths")]
+    [InlineData("RootDirectory=/srv", "is not supported"), InlineData("StateDirectory=../etc", "relative path")]
     [InlineData("just words", "is not Key=value"), InlineData("[X-Fleet", "section header"), InlineData("RemainAfterExit=2", "yes or no")]
     public void A_mistake_is_reported_with_its_line(string line, string expected)
     {
@@ -49,6 +50,10 @@ public sealed class UnitConverterTests
     [InlineData("ExecStop=/usr/bin/docker run --rm a", "outside the unit's pod"), InlineData("ExecStop=/bin/a >log", "/bin/sh -c")]
     [InlineData("[Unit]\nRequires=docker.service", "machine's own"), InlineData("[Unit]\nBindsTo=db.service", "waits for it")]
     [InlineData("[Unit]\nAfter=network.target", "belongs to the machine"), InlineData("[X-Fleet]\nConflicts=web", "matches no unit")]
+    [InlineData("MemoryMax=50%", "has no effect"), InlineData("TasksMax=99%", "counts as 32440")]
+    [InlineData("PrivateUsers=yes", "NOT enforced"), InlineData("AppArmorProfile=-web", "NOT enforced")]
+    [InlineData("DeviceAllow=/dev/sda r", "does not have"), InlineData("ReadWritePaths=/sys/a", "has no effect for /sys/a")]
+    [InlineData("[Unit]\nConditionCPUs=>1", "systemd-analyze")]
     public void What_has_no_effect_is_named(string more, string expected) =>
         Assert.Contains(expected, Assert.Single(Service(more).Valid().Warnings));
 
@@ -143,14 +148,30 @@ public sealed class UnitConverterTests
     }
 
     [Theory]
-    [InlineData("", "/home /mnt /opt /root /run /srv /tmp /var"), InlineData("ProtectSystem=strict\nStateDirectory=a a/b", "/var/lib/a")]
-    [InlineData("ProtectHome=read-only\nPrivateTmp=1\nReadWritePaths=/data /var/a", "/data /mnt /opt /run /srv /var")]
+    [InlineData("", "/etc /home /mnt /opt /root /run /srv /tmp /usr /var")]
+    [InlineData("ProtectSystem=strict\nStateDirectory=a a/b", "/run:ro /var/lib/a")]
+    [InlineData("ProtectSystem=full\nProtectHome=read-only\nPrivateTmp=1\nReadWritePaths=/data /var/a", "/data /mnt /opt /run /srv /var /var/tmp:empty")]
+    [InlineData("ReadOnlyDirectories=/\nReadWriteDirectories=-/var/run/a\nInaccessiblePaths=/opt/b", "/opt/b:empty:ro /run:ro /run/a")]
+    [InlineData("DynamicUser=yes\nBindReadOnlyPaths=/a:/b /dev/log:/jail/dev/log", "/b:ro /jail/dev:empty /run:ro /var/tmp:empty")]
+    [InlineData("ProtectSystem=yes\nProtectHome=read-only\nReadOnlyPaths=/var /srv/a /b\nReadWritePaths=/var/c",
+        "/etc /mnt /opt /run /srv /srv/a:ro /tmp /var:ro /var/c")]
     public void A_unit_writes_to_its_machine_unless_it_asks_for_protection(string more, string expected)
     {
         var spec = Service(more)["Deployment", "web"].Template()["spec"]!;
-        Assert.Equal(expected,
-            string.Join(' ', spec["volumes"]!.AsArray().Select(each => each.Below("hostPath", "path")).OfType<JsonNode>()));
+        var container = spec["containers"]![0]!;
+        Assert.Equal(expected, string.Join(' ', container["volumeMounts"]!.AsArray().Zip(spec["volumes"]!.AsArray(), (mount, volume) =>
+            $"{mount!["mountPath"]}{(volume!["emptyDir"] is null ? "" : ":empty")}{(mount["readOnly"] is null ? "" : ":ro")}")));
+        Assert.Equal(more.Length > 0, container.Below("securityContext", "readOnlyRootFilesystem") is not null);
         Assert.Equal(more.Length > 0, spec.Below("nodeSelector", "gossip.dev/process-isolation") is not null);
+    }
+
+    [Theory, InlineData("PrivateNetwork=yes"), InlineData("IPAddressDeny=any")]
+    public void A_service_without_a_network_gets_its_own_and_a_policy(string more)
+    {
+        var converted = Service(more).Valid();
+        Assert.Null(converted["Deployment", "web"].Template().Below("spec", "hostNetwork"));
+        Assert.Equal(["Ingress", "Egress"], converted["NetworkPolicy", "web"]["spec"]!.Words("policyTypes"));
+        Assert.Equal("Deployment", AppliedUnit.Of(converted.Inventories.Single())!.Workload.Kind);
     }
 
     [Fact]
@@ -180,12 +201,21 @@ public sealed class UnitConverterTests
     [Fact]
     public void Every_supported_key_changes_the_objects()
     {
-        string[] values = ["yes", "7", "0", "/x", "db.service", "a=b", "70%", "always", "oneshot", "mixed", "CAP_CHOWN", "null", "daily"];
+        string[] values = ["yes", "7", "0", "/x", "db.service", "a=b", "70%", "always", "oneshot", "mixed", "CAP_CHOWN", "null", "daily",
+            "any", "closed", "no"];
         foreach (var key in UnitKeys.All.Where(key => key.Support == Support.Supported).Select(key => key.Key.Split('.')))
         {
             if (key[1] is "Unit" or "DefaultInstance") continue;
-            var plain = Objects(key[0], "");
-            Assert.True(values.Any(value => Objects(key[0], $"{key[1]}={value}") is { } changed && changed != plain), key[1]);
+            var beside = key[1] switch
+            {
+                "PIDFile" or "GuessMainPID" => "Type=forking\n",
+                "IPAddressAllow" => "IPAddressDeny=any\n",
+                var name => name.EndsWith("DirectoryMode", StringComparison.Ordinal) ? $"{name[..^"Mode".Length]}=a\n" : "",
+            };
+            var plain = Objects(key[0], beside);
+            var changes = values.Select(value => Objects(key[0], $"{beside}{key[1].Replace("*", "PathExists")}={value}"));
+            // With an exception to its filter, a unit is rejected.
+            Assert.True(key[1] == "IPAddressAllow" ? changes.All(changed => changed is null) : changes.Any(changed => changed is not null && changed != plain), key[1]);
         }
 
         static string? Objects(string section, string line)
@@ -194,7 +224,7 @@ public sealed class UnitConverterTests
             var files = new MemoryFiles().Add("a.timer", $"[Timer]\nOnCalendar=weekly\n{line}").Add("a.service",
                 $"[Service]\nRestart=on-failure\nExecStop=/bin/a\n{start}\n[{section}]\n{line}");
             var conversion = Input.Conversion.Of(Input.InputFiles.Read([section == "Timer" ? "a.timer" : "a.service"], files), new(), []);
-            return conversion.Diagnostics.Errors.Count > 0 ? null : conversion.Objects.Single().Root.Annotation(ObjectMeta.Checksum);
+            return conversion.Diagnostics.Errors.Count > 0 ? null : string.Concat(conversion.Objects.Select(each => each.Root.ToJsonString()));
         }
     }
 

@@ -36,6 +36,68 @@ public sealed class UnitRunnerTests : IDisposable
         Assert.Equal((code, output), await EndAsync(unit));
     }
 
+    [Theory]
+    [InlineData("ConditionPathExists=/\nConditionPathExistsGlob=/et[c]\nConditionHost=B?x\nConditionDirectoryNotEmpty=/etc", 0)]
+    [InlineData("ConditionPathExists=|/absent\nConditionPathIsDirectory=|!/absent", 0), InlineData("ConditionHost=!box", 250)]
+    [InlineData("ConditionPathExists=|/absent\nConditionFileNotEmpty=|/etc", 250), InlineData("ConditionFirstBoot=yes", 250)]
+    [InlineData("ConditionPathExists=|/\nConditionArchitecture=alpha", 250), InlineData("ConditionArchitecture=native", 0)]
+    [InlineData("ConditionKernelCommandLine=absent", 250), InlineData("ConditionPathExists=/absent\nConditionHost=", 0)]
+    [InlineData("AssertPathExists=/absent", 251), InlineData("AssertPathExists=/absent\nConditionPathExists=/absent", 250)]
+    [InlineData("ConditionPathExists=/absent\n[Service]\nUser=absent-user\nEnvironmentFile=/absent", 250)]
+    public async Task Nothing_runs_unless_the_conditions_and_assertions_hold(string checks, int code)
+    {
+        using var unit = Start($"ExecStart=echo a\nExecStopPost=echo b\n[Unit]\n{checks}");
+        Assert.Equal((code, code == 0 ? "a b" : ""), await EndAsync(unit));
+    }
+
+    /// <summary>Each daemon waits for the file <c>go</c>, which appears only when the unit counts as started.</summary>
+    [Theory]
+    [InlineData("PIDFile={}/pid", "(sleep 600 &); setsid sh -c 'echo $$ >pid; WAIT; exit 3' &", 3, "post stop")]
+    [InlineData("PIDFile={}/pid", "(sleep 0.3; sh -c 'echo $$ >pid; WAIT; kill -USR1 $$') &", 138, "post stop")]
+    [InlineData("", "setsid sh -c 'WAIT; exit 4' &", 4, "post stop"), InlineData("", "(WAIT) & (WAIT; echo last) &", 0, "post last stop")]
+    [InlineData("", "sleep 600 & exit 5", 5, ""), InlineData("PIDFile={}/pid", "echo 1 >pid", 1, "")]
+    [InlineData("PIDFile={}/pid\nTimeoutStartSec=0.3", "setsid sleep 600 &", 124, "")]
+    public async Task A_forking_service_lasts_as_long_as_its_daemon(string settings, string script, int code, string output)
+    {
+        using var unit = StartScript(
+            $"Type=forking\nExecStartPost=sh -c 'echo post; touch go'\nExecStop=echo stop\n{settings}", script);
+        Assert.Equal((code, output), await EndAsync(unit));
+    }
+
+    [Theory, InlineData("control-group", "main worker"), InlineData("mixed", "main")]
+    public async Task Stopping_a_forking_service_signals_its_daemon(string mode, string signalled)
+    {
+        using var unit = StartScript(
+            $"Type=forking\nPIDFile={{}}/pid\nKillMode={mode}\nKillSignal=USR2\nExecStop=sh -c 'grep -qx $MAINPID pid && echo known'", """
+            serve() { trap "echo $1 >>signalled; exit" USR2; : >"$1"; while :; do sleep 0.1; done; }
+            serve worker & serve main &
+            main=$!; until [ -e worker ] && [ -e main ]; do sleep 0.1; done; echo $main >pid
+            """);
+        while (!File.Exists(Path.Combine(directory.FullName, "started")) && !unit.HasExited) await Task.Delay(10);
+        Process.Start("/bin/sh", ["-c", $"kill {unit.Id}"]).Dispose();
+        Assert.Equal("known", (await EndAsync(unit)).Output);
+        Assert.Equal(signalled.Split(' '), File.ReadLines(Path.Combine(directory.FullName, "service", "signalled")).Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("", "sleep 0.3; echo up; NOTIFY READY=1; WAIT", 0, "up post"), InlineData("", "exit 0", 1, "")]
+    [InlineData("TimeoutStartSec=0.3", "NOTIFY STATUS=starting; exec sleep 600", 124, "")]
+    [InlineData("TimeoutStartSec=5", "NOTIFY EXTEND_TIMEOUT_USEC=600000000; sleep 7; NOTIFY READY=1; WAIT", 0, "post")]
+    public async Task A_notify_service_has_started_when_it_says_so(string settings, string script, int code, string output)
+    {
+        const string Notify = "perl -MSocket -e 'socket S, AF_UNIX, SOCK_DGRAM, 0; send S, shift, 0, pack_sockaddr_un $ENV{NOTIFY_SOCKET}'";
+        using var unit = StartScript($"Type=notify\nExecStartPost=sh -c 'echo post; touch go'\n{settings}", script.Replace("NOTIFY", Notify));
+        Assert.Equal((code, output), await EndAsync(unit));
+    }
+
+    [Fact]
+    public async Task A_dynamic_user_is_not_root_and_gains_no_privileges()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        using var unit = Start("DynamicUser=yes\nAmbientCapabilities=CAP_SYS_ADMIN\nExecStart=grep -E '^(Uid|NoNewPrivs)' /proc/self/status");
+        Assert.Matches(@"^Uid:(\s6[1-5]\d{3}){4} NoNewPrivs:\s1$", (await EndAsync(unit)).Output);
+    }
+
     [Fact]
     public async Task A_user_gets_its_groups_and_home_unless_a_command_keeps_privileges()
     {
@@ -86,6 +148,14 @@ public sealed class UnitRunnerTests : IDisposable
         Assert.False(unit.HasExited);
         Process.Start("/bin/sh", ["-c", $"kill {unit.Id}"]).Dispose();
         Assert.Equal((0, "a b"), await EndAsync(unit));
+    }
+
+    /// <summary>The script and the other commands run in a directory of their own, for which <c>{}</c> stands in the settings.</summary>
+    Process StartScript(string settings, string script)
+    {
+        var own = directory.CreateSubdirectory("service").FullName;
+        File.WriteAllText(Path.Combine(own, "script"), script.Replace("WAIT", "until [ -e go ]; do sleep 0.1; done"));
+        return Start($"WorkingDirectory={own}\nExecStart=sh script\n{settings.Replace("{}", own)}");
     }
 
     Process Start(string settings)
