@@ -32,7 +32,7 @@ sealed class ClusterUnits(NodeClient node, string @namespace)
             .SelectMany(unit => new[] { unit.Service, unit.Timer }.OfType<UnitName>(), (unit, name) => (Name: name, Unit: unit)).ToArray();
         return [.. patterns.SelectMany(pattern => Array.FindAll(all, each => Matches(pattern, each.Name)) is [_, ..] found
             ? found
-            : throw new CliFailure($"no unit matches '{pattern}'; 'gossip units -n {@namespace}' lists those of this namespace")).Distinct()];
+            : throw new CliFailure($"no unit matches '{pattern}'; 'gossip units -n {@namespace}' lists them")).Distinct()];
 
         static bool Matches(string pattern, UnitName name) =>
             UnitName.ParseLoosely(pattern) is { } exact ? exact == name : Glob.Matches(pattern, name.ToString());

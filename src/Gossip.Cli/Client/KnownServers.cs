@@ -50,5 +50,6 @@ sealed class KnownServers(Uri server, ApiCredentials credentials)
         }
     }
 
-    static string Special(Environment.SpecialFolder folder) => Environment.GetFolderPath(folder, Environment.SpecialFolderOption.DoNotVerify);
+    static string Special(Environment.SpecialFolder folder) =>
+        Environment.GetFolderPath(folder, Environment.SpecialFolderOption.DoNotVerify);
 }

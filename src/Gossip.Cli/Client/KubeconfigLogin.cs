@@ -35,7 +35,8 @@ sealed record KubeconfigLogin(string File, string Name, bool IsCurrent, Uri Serv
     /// <exception cref="CliFailure">The credentials cannot be read.</exception>
     public KubeconfigAccess Read() => KubeconfigAccess.Read(File, Cluster, User);
 
-    public bool SharesNameWith(KubeconfigLogin other) => Name == other.Name || ClusterName == other.ClusterName || UserName == other.UserName;
+    public bool SharesNameWith(KubeconfigLogin other) =>
+        Name == other.Name || ClusterName == other.ClusterName || UserName == other.UserName;
 
     /// <summary>By public key, because each copy of a cluster's CA certificate has another signature.</summary>
     public bool HasAuthorityOf(KubeconfigLogin other) =>

@@ -24,7 +24,8 @@ static class LoginCheck
         using var http = new HttpClient(handler) { Timeout = Timeout };
         // Every user may read /api. Anyone may read /version.
         var isAnonymous = header is null && handler.SslOptions.ClientCertificateContext is null;
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{server.AbsoluteUri.TrimEnd('/')}/{(isAnonymous ? "version" : "api")}");
+        using var request = new HttpRequestMessage(
+            HttpMethod.Get, $"{server.AbsoluteUri.TrimEnd('/')}/{(isAnonymous ? "version" : "api")}");
         request.Headers.Authorization = header;
         try
         {

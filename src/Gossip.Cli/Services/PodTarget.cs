@@ -63,7 +63,8 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
     }
 
     /// <summary>A Service counts only if no workload has the name, since a workload's own Service usually has it too.</summary>
-    static async Task<List<Workload>> SearchAsync(WorkloadReader reader, string[] scopes, string? kind, string name, CancellationToken cancel)
+    static async Task<List<Workload>> SearchAsync(
+        WorkloadReader reader, string[] scopes, string? kind, string name, CancellationToken cancel)
     {
         string[][] rounds = kind is null ? [["Pod"], WorkloadReader.Kinds, ["Service"]] : [[kind]];
         List<Workload> found = [];

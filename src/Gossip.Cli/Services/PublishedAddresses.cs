@@ -46,7 +46,8 @@ sealed class PublishedAddresses(JsonObject[] services, JsonObject[] ingresses)
         foreach (var port in Replica.Objects(service.Below("spec", "ports")))
         {
             var target = (port["targetPort"] ?? port["port"])?.ToString() ?? "";
-            if (type == "LoadBalancer" || addresses.Length > 0) yield return new(addresses, Replica.Number(port["port"], 0), target, ProtocolOf(port));
+            if (type == "LoadBalancer" || addresses.Length > 0)
+                yield return new(addresses, Replica.Number(port["port"], 0), target, ProtocolOf(port));
             if (type == "NodePort") yield return new(nodes, Replica.Number(port["nodePort"], 0), target, ProtocolOf(port));
         }
     }
@@ -54,10 +55,11 @@ sealed class PublishedAddresses(JsonObject[] services, JsonObject[] ingresses)
     static IEnumerable<PublishedPort> HostPortsOf(Workload workload, string[] nodes) =>
         from container in Replica.Objects(workload.Template.Below("spec", "containers"))
         from port in Replica.Objects(container["ports"])
-        let number = Replica.Number(workload.Template.Below("spec", "hostNetwork")?.ToString() == "true" ? port["containerPort"] : port["hostPort"], 0)
+        let isOnHost = workload.Template.Below("spec", "hostNetwork")?.ToString() == "true"
+        let number = Replica.Number(port[isOnHost ? "containerPort" : "hostPort"], 0)
         where number > 0
-        select new PublishedPort(
-            port["hostIP"].AsText() is not ("" or "0.0.0.0") and var only ? [only] : nodes, number, $"{port["containerPort"]}", ProtocolOf(port));
+        let addresses = port["hostIP"].AsText() is not ("" or "0.0.0.0") and var only ? [only] : nodes
+        select new PublishedPort(addresses, number, $"{port["containerPort"]}", ProtocolOf(port));
 
     static IEnumerable<string> BalancersOf(JsonObject root) =>
         Replica.Objects(root.Below("status", "loadBalancer", "ingress")).Select(entry => (entry["ip"] ?? entry["hostname"]).AsText());

@@ -26,7 +26,8 @@ sealed record Replica(JsonObject Pod)
     public IEnumerable<JsonObject> Statuses => Objects(Pod.Below("status", "containerStatuses"));
 
     /// <summary>Of a pod that has ended: the first that is not 0, or else 0. Null if no container ran.</summary>
-    public int? ExitCode => !HasEnded ? null : AllStatuses.Select(status => status.Below("state", "terminated", "exitCode")).OfType<JsonNode>()
+    public int? ExitCode => !HasEnded ? null : AllStatuses
+        .Select(status => status.Below("state", "terminated", "exitCode")).OfType<JsonNode>()
         .Select(code => (int?)Number(code, 0)).OrderBy(code => code == 0).FirstOrDefault();
 
     /// <summary>Why it does not run, or an empty text.</summary>

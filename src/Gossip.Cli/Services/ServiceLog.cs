@@ -29,7 +29,8 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
 
         public int Restarts => Replica.Number(Status.Below("restartCount"), 0);
 
-        public bool HasStarted => IsRunning || Restarts > 0 || (Status.Below("state", "terminated") ?? Status.Below("lastState", "terminated")) is not null;
+        public bool HasStarted => IsRunning || Restarts > 0
+            || (Status.Below("state", "terminated") ?? Status.Below("lastState", "terminated")) is not null;
     }
 
     /// <summary>The reading of a container's log while it is followed.</summary>
@@ -66,7 +67,7 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
             }
             catch (Exception error) when (error is CliFailure or IOException or HttpRequestException)
             {
-                Output.Note($"{log.Label}: {(error is CliFailure ? error.Message : "the log is incomplete: the pod or its node was lost")}");
+                Output.Note($"{log.Label}: {(error is CliFailure ? error.Message : "the log was cut: the pod or its node was lost")}");
                 isComplete = false;
             }
         }

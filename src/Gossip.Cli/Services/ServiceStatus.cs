@@ -48,7 +48,7 @@ sealed record ServiceStatus(
     static bool IsPartOfAnother(JsonObject root) =>
         Replica.Objects(root.Below("metadata", "ownerReferences")).Any(owner => WorkloadReader.Kinds.Contains(owner["kind"].AsText()));
 
-    /// <summary>Without pods that are going away. Of those that have ended, a Job's last attempt counts, and a CronJob's last run.</summary>
+    /// <summary>Without pods that are going away. Of a Job's or CronJob's ended pods, only the last counts.</summary>
     static Replica[] Current(Workload workload, IEnumerable<JsonObject> pods)
     {
         Replica[] all = [.. pods.Select(pod => new Replica(pod)).Where(pod => !pod.IsEnding)
@@ -61,7 +61,9 @@ sealed record ServiceStatus(
     {
         var desired = DesiredOf(workload, pods);
         var state = StateOf(workload, pods, desired, now);
-        var exitCode = state is "exited" or "scheduled" ? pods.Select(pod => pod.ExitCode).OrderBy(code => code == 0).FirstOrDefault() : null;
+        var exitCode = state is "exited" or "scheduled"
+            ? pods.Select(pod => pod.ExitCode).OrderBy(code => code == 0).FirstOrDefault()
+            : null;
         return new ServiceStatus(
             workload.Namespace, workload.Root.Label(ObjectMeta.ApplicationName), workload.Name, workload.Kind, state, exitCode,
             pods.Count(pod => pod.IsReady), desired, pods.Sum(pod => pod.Restarts),

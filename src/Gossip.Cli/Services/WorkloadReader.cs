@@ -29,7 +29,8 @@ sealed class WorkloadReader(NodeClient node)
 
     /// <summary>Empty if the user may not list this kind, unless it is required.</summary>
     /// <param name="scope">A namespace, or empty for all.</param>
-    public async Task<JsonObject[]> ListAsync(string kind, string scope, CancellationToken cancel, string query = "", bool isRequired = false)
+    public async Task<JsonObject[]> ListAsync(
+        string kind, string scope, CancellationToken cancel, string query = "", bool isRequired = false)
     {
         var served = ServedKinds.Of(kind)!;
         var path = served.CollectionPath(Uri.EscapeDataString(scope)).Replace("namespaces//", "", StringComparison.Ordinal);
@@ -50,7 +51,8 @@ sealed class WorkloadReader(NodeClient node)
         if (workload is { Kind: "Service", Selector: "" }) return [];
         var pods = await ListAsync(
             "Pod", workload.Namespace, cancel, $"labelSelector={Uri.EscapeDataString(workload.Selector)}", isRequired: true);
-        var owners = workload.PodOwnerKeys(workload.Kind == "CronJob" ? await ListAsync("Job", workload.Namespace, cancel) : []).ToHashSet();
+        var jobs = workload.Kind == "CronJob" ? await ListAsync("Job", workload.Namespace, cancel) : [];
+        var owners = workload.PodOwnerKeys(jobs).ToHashSet();
         return [.. pods.Where(pod => workload.Kind == "Service" || owners.Contains(Workload.OwnerKeyOf(pod) ?? ""))
             .OrderBy(Workload.NameOf, StringComparer.Ordinal)];
     }

@@ -28,7 +28,8 @@ static class AdminKubeconfig
 
     /// <summary>Points the entries of those who installed the node at its new API. Their logins and current contexts stay.</summary>
     public static Task MoveAsync(InstalledNode before, Uri api) => before.ApiUrl == api ? Task.CompletedTask : ChangeAsync(
-        before.SudoUser, ["--moved-from", $"{before.ApiUrl}", "--server", $"{api}"], null, file => Kubeconfig.Move(before.ApiUrl, api, file));
+        before.SudoUser, ["--moved-from", $"{before.ApiUrl}", "--server", $"{api}"], null,
+        file => Kubeconfig.Move(before.ApiUrl, api, file));
 
     static string[] Options(InstalledNode node) => [$"--cluster={node.Cluster}", "--server", node.ApiUrl.ToString()];
 

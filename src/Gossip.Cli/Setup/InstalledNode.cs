@@ -73,7 +73,8 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
     public InstalledNode AtCurrentAddress(List<LocalAddress> all)
     {
         var own = Bind.Address;
-        var main = LocalAddress.Rank(all).Where(one => one.Address.AddressFamily == own.AddressFamily).DistinctBy(one => one.Device).ToList();
+        var main = LocalAddress.Rank(all).Where(one => one.Address.AddressFamily == own.AddressFamily)
+            .DistinctBy(one => one.Device).ToList();
         if (all.Exists(one => one.Address.Equals(own))) return this with { Device = main.Find(one => one.Address.Equals(own))?.Device };
         return main.Find(one => one.Device == Device) is { } next ? this with { Flags = Flags.Moved(own, next.Address) } : this;
     }

@@ -44,7 +44,10 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         flags = flags.WithDefault("--bind", () => (seed?.Source ?? PickAddress()).ToString());
         flags = flags.With("--name", await PickNameAsync(flags, before is { HasLeft: false } ? null : seed, cancel));
         var service = before is { HasLeft: false } ? before.Service : NodeService.Detect();
-        var node = new InstalledNode(flags, service, before?.OwnsData ?? isEmpty) { SudoUser = AdminKubeconfig.SudoUser ?? before?.SudoUser };
+        var node = new InstalledNode(flags, service, before?.OwnsData ?? isEmpty)
+        {
+            SudoUser = AdminKubeconfig.SudoUser ?? before?.SudoUser,
+        };
         var plan = new SetupPlan(node.AtCurrentAddress(LocalAddress.All()), key, before, seed);
         if (plan.IsNew) CheckPorts(plan.Node);
         if (seed is not null && !IPAddress.IsLoopback(seed.Source) && IPAddress.IsLoopback(plan.Node.Bind.Address))

@@ -86,7 +86,7 @@ static class KubeconfigVerb
         if (isServerGuessed && Kubeconfig.Logins().FirstOrDefault(old => old.Name == added.Name && old.HasAuthorityOf(added)) is { } known)
             added.Cluster!["server"] = Failover.NameOf(known.Server);
         if (isKeyGuessed && !isServerGuessed && ApiCredentials.Of(added.Read()).Check(added.Server) == LoginState.Rejected)
-            throw new CliFailure($"the kubeconfig was not changed: the node at {Failover.NameOf(added.Server)} does not use your local key. "
+            throw new CliFailure($"the kubeconfig was not changed: {Failover.NameOf(added.Server)} does not use your local key. "
                 + $"Pass the cluster's key with --key-file or ${ClusterKey.Variable}, or ask an administrator for a kubeconfig");
         KubeconfigMerge.Run(config, file, isKeyGuessed);
         Output.Note($"{file}: the current context is {added.Name}, user {user}");

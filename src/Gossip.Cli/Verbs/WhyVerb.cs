@@ -42,7 +42,8 @@ static class WhyVerb
             {
                 if (await FindAsync(node, name, cancel) is { } group) return Print(group, parsed.GetValue(json));
                 var target = await PodOptions.FindAsync(node, parsed, name, ns, cancel);
-                return Print(await node.WhyAsync(target.Namespace, await target.WorstPodAsync(node, cancel), cancel), parsed.GetValue(json));
+                var pod = await target.WorstPodAsync(node, cancel);
+                return Print(await node.WhyAsync(target.Namespace, pod, cancel), parsed.GetValue(json));
             }
         });
         return command;

@@ -14,7 +14,8 @@ sealed record AppliedUnit(
     {
         string Text(string key) => inventory.Record.GetValueOrDefault(key, "");
         string[] List(string key) => Text(key).Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        if (inventory.Format != FileFormats.Unit || inventory.Objects.Where(name => name.Kind != "NetworkPolicy").ToArray() is not [var workload, ..]
+        if (inventory.Format != FileFormats.Unit
+            || inventory.Objects.Where(name => name.Kind != "NetworkPolicy").ToArray() is not [var workload, ..]
             || UnitName.Parse(Text("service")) is not { } service)
             return null;
         return new AppliedUnit(

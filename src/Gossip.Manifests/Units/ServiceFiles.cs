@@ -13,7 +13,8 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     static readonly string[] OfKernel = ["/dev", "/proc", "/sys"];
 
     /// <summary>All that an isolated pod has.</summary>
-    static readonly string[] PseudoDevices = ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/tty", "/dev/ptmx"];
+    static readonly string[] PseudoDevices =
+        ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/tty", "/dev/ptmx"];
 
     static readonly string[] ImpliedByIsolation =
     [
@@ -38,8 +39,9 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
 
         MountUsual(system, home, hasPrivateTmp: unit.IsTrue("PrivateTmp") || isDynamic);
         // Outside the mounts, the root file system is read-only already.
-        foreach (var path in readOnly.Where(path => mounts.Keys.Any(other => other == path || IsBelow(path, other) || IsBelow(other, path))))
-            Replace(path, new Mount(path, IsReadOnly: true));
+        foreach (var path in readOnly)
+            if (mounts.Keys.Any(other => other == path || IsBelow(path, other) || IsBelow(other, path)))
+                Replace(path, new Mount(path, IsReadOnly: true));
         foreach (var path in Paths("TemporaryFileSystem")) Replace(path, new Mount(null));
         foreach (var path in Paths("InaccessiblePaths", "InaccessibleDirectories")) Replace(path, new Mount(null, IsReadOnly: true));
         foreach (var path in ServiceDirectories.ApplyTo(pod, unit).Concat(Paths("ReadWritePaths", "ReadWriteDirectories")))
@@ -49,8 +51,8 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         // Otherwise a write outside the mounts would go to memory and be lost, where systemd rejects it.
         var isReadOnly = system != "no" || home == "read-only" || readOnly.Count > 0;
         if (isReadOnly) UnitPod.At(pod.Container, "securityContext")["readOnlyRootFilesystem"] = true;
-        if (ImpliedByIsolation.Count(unit.IsTrue) > 0 | LimitsDevices() || isReadOnly || mounts.Any(each => !IsShared(each.Key, each.Value)))
-            pod.RequireIsolation();
+        var isConfined = ImpliedByIsolation.Count(unit.IsTrue) > 0;
+        if (LimitsDevices() || isConfined || isReadOnly || mounts.Any(each => !IsShared(each.Key, each.Value))) pod.RequireIsolation();
         // In a plain pod a mount is a link, and one below another would be made in the machine's own directory.
         foreach (var (path, mount) in mounts)
             if (!IsShared(path, mount) || mounts.LastOrDefault(parent => IsBelow(path, parent.Key)) is not { Value: { } above } nearest
@@ -78,7 +80,8 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         foreach (var (entry, word) in unit.Words(unit.All("BindPaths", "BindReadOnlyPaths")))
         {
             var parts = word.TrimStart('-').Split(':');
-            if (parts.Length > 3 || Normal(parts[0]) is not { } source || Normal(parts[Math.Min(1, parts.Length - 1)]) is not ({ Length: > 1 } target))
+            if (parts.Length > 3 || Normal(parts[0]) is not { } source
+                || Normal(parts[Math.Min(1, parts.Length - 1)]) is not { Length: > 1 } target)
                 unit.Invalid(entry, word, "SOURCE or SOURCE:TARGET, with absolute paths");
             else if (source != "/dev/log") mounts[target] = new Mount(source, IsReadOnly: entry.Key == "BindReadOnlyPaths");
             else if (target != source)
@@ -104,7 +107,8 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     /// <summary>With all that is mounted below it.</summary>
     void Replace(string path, Mount mount)
     {
-        foreach (var below in mounts.Where(each => IsBelow(each.Key, path) && each.Value.Source is not null).ToList()) mounts.Remove(below.Key);
+        foreach (var below in mounts.Where(each => IsBelow(each.Key, path) && each.Value.Source is not null).ToList())
+            mounts.Remove(below.Key);
         mounts[path] = mount;
     }
 

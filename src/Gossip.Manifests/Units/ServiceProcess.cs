@@ -95,7 +95,8 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
     long? Size(params string[] keys)
     {
         if (unit.Last(keys) is not { Value: not ("infinity" or "0") } entry) return null;
-        if (UnitValues.MilliCpu(entry.Value) is not <= 1000) return unit.Value(entry, UnitValues.Size, "a size such as 512M, or a percentage");
+        if (UnitValues.MilliCpu(entry.Value) is not <= 1000)
+            return unit.Value(entry, UnitValues.Size, "a size such as 512M, or a percentage");
         unit.Warn(entry, "has no effect: a pod's memory is reserved before its machine is known, so write a size such as 512M");
         return null;
     }

@@ -71,9 +71,11 @@ static partial class UnitConditions
 
     static readonly string[] OfSystemd =
     [
-        "Virtualization", "KernelVersion", "Security", "NeedsUpdate", "PathIsEncrypted", "User", "Group", "ControlGroupController", "Memory",
-        "CPUs", "CPUFeature", "Environment", "Firmware", "OSRelease", "Credential", "MemoryPressure", "CPUPressure", "IOPressure",
+        "Virtualization", "KernelVersion", "Security", "NeedsUpdate", "PathIsEncrypted", "User", "Group", "ControlGroupController",
+        "Memory", "CPUs", "CPUFeature", "Environment", "Firmware", "OSRelease", "Credential", "MemoryPressure", "CPUPressure", "IOPressure",
     ];
+
+    static readonly string[] PlainVirtualizations = ["container", "vm", "yes", "no", "true", "false"];
 
     /// <param name="parts">A service, and its timer if it has one.</param>
     /// <param name="prefix"><c>Condition</c> or <c>Assert</c>. An empty assignment resets all that have it.</param>
@@ -93,12 +95,15 @@ static partial class UnitConditions
             var kind = entry.Key[(entry.Key[0] == 'C' ? "Condition" : "Assert").Length..];
             var form = Form().Match(entry.Value).Groups;
             if (unit.Expand(entry, form["value"].Value, forRunner: true) is not { } value) continue;
-            if (OfPaths.Contains(kind) && value is not ['/', ..]) unit.Invalid(entry, entry.Value, "an absolute path, after | or ! or both");
+            if (OfPaths.Contains(kind) && value is not ['/', ..])
+                unit.Invalid(entry, entry.Value, "an absolute path, after | or ! or both");
             else if (value is "" or ['!' or '|', ..]) unit.Invalid(entry, entry.Value, "a value, after | or ! or both in this order");
-            else if (kind is "ACPower" or "FirstBoot") value = unit.Value(entry with { Value = value }, UnitValues.Boolean, "yes or no") == true ? "yes" : "no";
-            else if (!OfPaths.Concat(OfMachine).Concat(OfSystemd).Contains(kind)) unit.Error(entry, "is not a condition that systemd knows");
-            else if (OfSystemd.Contains(kind) && !(kind == "Virtualization" && value is "container" or "vm" or "yes" or "no" or "true" or "false"))
+            else if (kind is "ACPower" or "FirstBoot")
+                value = unit.Value(entry with { Value = value }, UnitValues.Boolean, "yes or no") == true ? "yes" : "no";
+            else if (OfSystemd.Contains(kind) && !(kind == "Virtualization" && PlainVirtualizations.Contains(value)))
                 unit.Warn(entry, "is checked by systemd-analyze, so the unit fails on a machine without it");
+            else if (!OfPaths.Concat(OfMachine).Concat(OfSystemd).Contains(kind))
+                unit.Error(entry, "is not a condition that systemd knows");
             // An isolated pod has few capabilities, so the unit would be skipped where systemd would start it.
             if (kind == "Capability" && form["not"].Length == 0 && value.StartsWith("CAP_", StringComparison.OrdinalIgnoreCase))
                 pod.AddCapability(value["CAP_".Length..].ToUpperInvariant());

@@ -66,7 +66,11 @@ static class UnitHelpers
           }
           \%children;
         }
-        sub family { my ($children, @all) = (children, $$); for (my $i = 0; $i < @all; $i++) { push @all, @{$children->{$all[$i]}} } @all[1 .. $#all] }
+        sub family {
+          my ($children, @all) = (children, $$);
+          for (my $i = 0; $i < @all; $i++) { push @all, @{$children->{$all[$i]}} }
+          @all[1 .. $#all];
+        }
         sub find {
           if (!$pidFile) { my @own = @{children->{$$}}; return $guesses && @own == 1 ? $own[0] : 0 }
           open my $file, '<', $pidFile or return 0;

@@ -19,7 +19,8 @@ static class Objects
         """);
 
     public static JsonObject Pod(
-        string name, string state = Running, bool isReady = false, string phase = "Running", string probe = "", int restarts = 0) => Read($$"""
+        string name, string state = Running, bool isReady = false, string phase = "Running", string probe = "",
+        int restarts = 0) => Read($$"""
         metadata:
           name: {{name}}
           uid: {{name}}

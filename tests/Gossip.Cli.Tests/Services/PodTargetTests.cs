@@ -41,7 +41,8 @@ public sealed class PodTargetTests : IDisposable
         ];
         Assert.Equal(expected, found);
         var rows = JsonNode.Parse((await node.RunAsync("ps", "shop", "--json")).Output)!.AsArray();
-        Assert.Equal(["my-db pending", "s-3d pending", "web pending", "web-2 pending"], rows.Select(row => $"{row!["service"]} {row["state"]}"));
+        Assert.Equal(
+            ["my-db pending", "s-3d pending", "web pending", "web-2 pending"], rows.Select(row => $"{row!["service"]} {row["state"]}"));
         Assert.Contains("web-", (await node.RunAsync("why", "web")).Output, StringComparison.Ordinal);
         Assert.Contains("has no running pod", (await node.RunAsync("exec", "web", "--", "ls")).Error, StringComparison.Ordinal);
         Assert.Contains("not found", (await node.RunAsync("logs", "web", "-n", "default")).Error, StringComparison.Ordinal);

@@ -44,7 +44,8 @@ public sealed class ServiceLogTests
             return response;
         });
 
-        Assert.Equal(["a | after", "a | same", "a | same", "a | same", "b | hello"], text.TrimEnd().Split('\n').Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["a | after", "a | same", "a | same", "a | same", "b | hello"], text.TrimEnd().Split('\n').Order(StringComparer.Ordinal));
         Assert.Equal(0, code);
     }
 
@@ -52,14 +53,16 @@ public sealed class ServiceLogTests
 
     static string PodOf(Asked asked) => asked.Path.Split('?')[0].Split('/') is [.., var pod, "log"] ? pod : "";
 
-    static Answer List(params JsonObject[] items) => new($$"""{"items": [{{string.Join(',', items.Select(item => item.ToJsonString()))}}]}""");
+    static Answer List(params JsonObject[] items) =>
+        new($$"""{"items": [{{string.Join(',', items.Select(item => item.ToJsonString()))}}]}""");
 
     static async Task<(int Code, string Text)> PrintAsync(bool follow, Func<Asked, Answer> respond)
     {
         await using var node = await FakeNode.StartAsync(respond);
         using var client = new NodeClient(node.Url);
         using var output = new MemoryStream();
-        var log = new ServiceLog(client, new Workload("Deployment", Deployment(2)), new LogRequest(null, follow, null, null, false), output);
+        var log = new ServiceLog(
+            client, new Workload("Deployment", Deployment(2)), new LogRequest(null, follow, null, null, false), output);
         return (await log.PrintAsync(TestContext.Current.CancellationToken), Encoding.UTF8.GetString(output.ToArray()));
     }
 }

@@ -26,7 +26,8 @@ public sealed class ServiceStatusTests
     [Fact]
     public void A_service_that_has_ended_shows_the_code_of_a_failed_replica()
     {
-        var row = Of(Deployment(2), [Pod("a", "terminated: {exitCode: 0}", phase: "Succeeded"), Pod("b", "terminated: {exitCode: 3}", phase: "Failed")]);
+        var row = Of(Deployment(2),
+            [Pod("a", "terminated: {exitCode: 0}", phase: "Succeeded"), Pod("b", "terminated: {exitCode: 3}", phase: "Failed")]);
 
         Assert.Equal(("shop", "exited", 3), (row.Application, row.State, row.ExitCode));
     }
@@ -59,7 +60,8 @@ public sealed class ServiceStatusTests
     static JsonObject Service(string name, string spec) =>
         Read($$"""{metadata: {name: {{name}}, namespace: shop}, spec: {selector: {app: web}, {{spec}} } }""");
 
-    static ServiceStatus Of(JsonObject deployment, JsonObject[] pods, int seconds = 0, JsonObject[]? services = null, JsonObject[]? ingresses = null)
+    static ServiceStatus Of(
+        JsonObject deployment, JsonObject[] pods, int seconds = 0, JsonObject[]? services = null, JsonObject[]? ingresses = null)
     {
         var objects = WorkloadReader.Kinds.ToDictionary(kind => kind, kind => kind == "Deployment" ? [deployment] : (JsonObject[])[]);
         objects["Pod"] = pods;

@@ -7,7 +7,8 @@ namespace Gossip.Cli.Tests.Setup;
 public sealed class AddressChangeTests
 {
     static readonly InstalledNode Node = new(
-        RunFlags.None.With("--bind", "10.0.0.5").With("--ingress", "10.0.0.5:80").With("--ingress-tls", "0.0.0.0:443"), ServiceKind.None, true);
+        RunFlags.None.With("--bind", "10.0.0.5").With("--ingress", "10.0.0.5:80").With("--ingress-tls", "0.0.0.0:443"),
+        ServiceKind.None, OwnsData: true);
 
     [Fact]
     public void A_node_takes_the_new_address_of_its_device_in_every_option()
@@ -16,7 +17,8 @@ public sealed class AddressChangeTests
 
         var moved = installed.AtCurrentAddress([At("eth0", "203.0.113.7"), At("eth1", "fd00::9"), At("eth1", "10.0.0.9")]);
 
-        Assert.Equal(["--api", "10.0.0.9:6443", "--bind", "10.0.0.9", "--ingress", "10.0.0.9:80", "--ingress-tls", "0.0.0.0:443"], moved.AllFlags.Words);
+        Assert.Equal(
+            "--api 10.0.0.9:6443 --bind 10.0.0.9 --ingress 10.0.0.9:80 --ingress-tls 0.0.0.0:443", string.Join(' ', moved.AllFlags.Words));
     }
 
     [Fact]

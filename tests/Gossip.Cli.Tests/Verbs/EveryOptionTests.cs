@@ -312,7 +312,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
     };
 
     static readonly string[] Listed =
-        ["pods", "deployments", "statefulsets", "daemonsets", "cronjobs", "jobs", "replicasets", "replicationcontrollers", "services", "ingresses"];
+        "pods deployments statefulsets daemonsets cronjobs jobs replicasets replicationcontrollers services ingresses".Split(' ');
 
     static readonly string EmptyTar = Encoding.ASCII.GetString(new byte[1024]);
 }

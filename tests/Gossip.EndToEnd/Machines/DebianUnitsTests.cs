@@ -31,7 +31,8 @@ public sealed class DebianUnitsTests
         await using var link = await Link.CreateAsync(1);
         await using var machine = await FreshMachine.StartAsync(link.Machines[0]);
         await machine.OkAsync($"{Install}\ngossip init --data /var/lib/units --profile local");
-        await machine.OkAsync($"gossip apply --dry-run --instance 15-main $(ls {Units}/*.service | sed 's/^/-f /')");
+        await machine.OkAsync(
+            $"gossip apply --dry-run --instance 15-main $(find {Units} -type f -name '*.service' | sed 's/^/-f /')");
 
         await machine.OkAsync($"cd {Units}; gossip apply -f nginx.service -f redis-server.service -f haproxy.service --wait");
 

@@ -150,7 +150,8 @@ public sealed class UnitConverterTests
     [Theory]
     [InlineData("", "/etc /home /mnt /opt /root /run /srv /tmp /usr /var")]
     [InlineData("ProtectSystem=strict\nStateDirectory=a a/b", "/run:ro /var/lib/a")]
-    [InlineData("ProtectSystem=full\nProtectHome=read-only\nPrivateTmp=1\nReadWritePaths=/data /var/a", "/data /mnt /opt /run /srv /var /var/tmp:empty")]
+    [InlineData("ProtectSystem=full\nProtectHome=read-only\nPrivateTmp=1\nReadWritePaths=/data /var/a",
+        "/data /mnt /opt /run /srv /var /var/tmp:empty")]
     [InlineData("ReadOnlyDirectories=/\nReadWriteDirectories=-/var/run/a\nInaccessiblePaths=/opt/b", "/opt/b:empty:ro /run:ro /run/a")]
     [InlineData("DynamicUser=yes\nBindReadOnlyPaths=/a:/b /dev/log:/jail/dev/log", "/b:ro /jail/dev:empty /run:ro /var/tmp:empty")]
     [InlineData("ProtectSystem=yes\nProtectHome=read-only\nReadOnlyPaths=/var /srv/a /b\nReadWritePaths=/var/c",
@@ -215,7 +216,8 @@ public sealed class UnitConverterTests
             var plain = Objects(key[0], beside);
             var changes = values.Select(value => Objects(key[0], $"{beside}{key[1].Replace("*", "PathExists")}={value}"));
             // With an exception to its filter, a unit is rejected.
-            Assert.True(key[1] == "IPAddressAllow" ? changes.All(changed => changed is null) : changes.Any(changed => changed is not null && changed != plain), key[1]);
+            if (key[1] == "IPAddressAllow") Assert.All(changes, Assert.Null);
+            else Assert.True(changes.Any(changed => changed is not null && changed != plain), key[1]);
         }
 
         static string? Objects(string section, string line)
@@ -224,7 +226,8 @@ public sealed class UnitConverterTests
             var files = new MemoryFiles().Add("a.timer", $"[Timer]\nOnCalendar=weekly\n{line}").Add("a.service",
                 $"[Service]\nRestart=on-failure\nExecStop=/bin/a\n{start}\n[{section}]\n{line}");
             var conversion = Input.Conversion.Of(Input.InputFiles.Read([section == "Timer" ? "a.timer" : "a.service"], files), new(), []);
-            return conversion.Diagnostics.Errors.Count > 0 ? null : string.Concat(conversion.Objects.Select(each => each.Root.ToJsonString()));
+            return conversion.Diagnostics.Errors.Count > 0 ? null
+                : string.Concat(conversion.Objects.Select(each => each.Root.ToJsonString()));
         }
     }
 

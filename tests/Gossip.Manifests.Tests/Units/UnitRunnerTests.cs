@@ -76,7 +76,8 @@ public sealed class UnitRunnerTests : IDisposable
         while (!File.Exists(Path.Combine(directory.FullName, "started")) && !unit.HasExited) await Task.Delay(10);
         Process.Start("/bin/sh", ["-c", $"kill {unit.Id}"]).Dispose();
         Assert.Equal("known", (await EndAsync(unit)).Output);
-        Assert.Equal(signalled.Split(' '), File.ReadLines(Path.Combine(directory.FullName, "service", "signalled")).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            signalled.Split(' '), File.ReadLines(Path.Combine(directory.FullName, "service", "signalled")).Order(StringComparer.Ordinal));
     }
 
     [Theory]
@@ -86,7 +87,8 @@ public sealed class UnitRunnerTests : IDisposable
     public async Task A_notify_service_has_started_when_it_says_so(string settings, string script, int code, string output)
     {
         const string Notify = "perl -MSocket -e 'socket S, AF_UNIX, SOCK_DGRAM, 0; send S, shift, 0, pack_sockaddr_un $ENV{NOTIFY_SOCKET}'";
-        using var unit = StartScript($"Type=notify\nExecStartPost=sh -c 'echo post; touch go'\n{settings}", script.Replace("NOTIFY", Notify));
+        using var unit = StartScript(
+            $"Type=notify\nExecStartPost=sh -c 'echo post; touch go'\n{settings}", script.Replace("NOTIFY", Notify));
         Assert.Equal((code, output), await EndAsync(unit));
     }
 
@@ -94,7 +96,8 @@ public sealed class UnitRunnerTests : IDisposable
     public async Task A_dynamic_user_is_not_root_and_gains_no_privileges()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
-        using var unit = Start("DynamicUser=yes\nAmbientCapabilities=CAP_SYS_ADMIN\nExecStart=grep -E '^(Uid|NoNewPrivs)' /proc/self/status");
+        using var unit = Start(
+            "DynamicUser=yes\nAmbientCapabilities=CAP_SYS_ADMIN\nExecStart=grep -E '^(Uid|NoNewPrivs)' /proc/self/status");
         Assert.Matches(@"^Uid:(\s6[1-5]\d{3}){4} NoNewPrivs:\s1$", (await EndAsync(unit)).Output);
     }
 
