@@ -1,5 +1,9 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Formats;
+using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Services;
@@ -17,7 +21,10 @@ sealed record Replica(JsonObject Pod)
 
     public bool IsRunning => Statuses.Any(status => status.Below("state", "running") is not null);
 
-    public bool HasEnded => Pod.Below("status", "phase").AsText() is "Succeeded" or "Failed";
+    /// <summary>A pod that remains after its containers have ended for good stays in the phase Running.</summary>
+    public bool HasEnded => Pod.Below("status", "phase").AsText() is "Succeeded" or "Failed"
+        || Pod.Annotation(RestartAnnotations.RemainKey) == "true" && Statuses.Any()
+            && Statuses.All(status => status.Below("state", "terminated") is not null);
 
     public int Restarts => Statuses.Sum(status => Number(status["restartCount"], 0));
 
@@ -62,7 +69,10 @@ sealed record Replica(JsonObject Pod)
         var probe = Containers.FirstOrDefault(container => container["name"].AsText() == status["name"].AsText()).Below("readinessProbe");
         var seconds = Number(probe.Below("initialDelaySeconds"), 0)
             + (double)Number(probe.Below("periodSeconds"), 10) * Number(probe.Below("failureThreshold"), 3);
-        return status["ready"]?.ToString() != "true" && status["started"]?.ToString() != "false"
+        // A Compose service's startup probe never gives up, so its start period says when the failures begin to count.
+        var hasStartPeriod = Duration.TryRead(Pod.Annotation(PodTrouble.StartPeriodKey), out var startPeriod);
+        if (hasStartPeriod && status["started"]?.ToString() == "false") seconds += startPeriod.TotalSeconds;
+        return status["ready"]?.ToString() != "true" && (hasStartPeriod || status["started"]?.ToString() != "false")
             && DateTimeOffset.TryParse(status.Below("state", "running", "startedAt").AsText(), CultureInfo.InvariantCulture, out var since)
             && (now - since).TotalSeconds > seconds;
     }

@@ -8,7 +8,7 @@ namespace Gossip.Formats.Units;
 /// </summary>
 sealed class ServiceFiles(Unit unit, UnitPod pod)
 {
-    static readonly string[] Homes = ["/home", "/root"], Temporary = ["/tmp", "/var/tmp"], Data = ["/mnt", "/opt", "/run", "/srv", "/var"];
+    static readonly string[] Homes = ["/home", "/root"], Data = ["/mnt", "/opt", "/run", "/srv", "/var"];
 
     static readonly string[] OfKernel = ["/dev", "/proc", "/sys"];
 
@@ -54,23 +54,23 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         var isConfined = ImpliedByIsolation.Count(unit.IsTrue) > 0;
         if (LimitsDevices() || isConfined || isReadOnly || mounts.Any(each => !IsShared(each.Key, each.Value))) pod.RequireIsolation();
         // In a plain pod a mount is a link, and one below another would be made in the machine's own directory.
-        foreach (var (path, mount) in mounts)
-            if (!IsShared(path, mount) || mounts.LastOrDefault(parent => IsBelow(path, parent.Key)) is not { Value: { } above } nearest
-                || !IsShared(nearest.Key, above))
-                Add(path, mount);
+        foreach (var (path, mount) in mounts.Where(each => !IsImplied(each.Key, each.Value))) Add(path, mount);
     }
+
+    /// <summary>Whether the nearest mount above it shows the same files in the same way.</summary>
+    bool IsImplied(string path, Mount mount) =>
+        mount.Source == path && mounts.LastOrDefault(parent => IsBelow(path, parent.Key)) is { Value: { } above } nearest
+        && above == mount with { Source = nearest.Key };
 
     void MountUsual(string system, string home, bool hasPrivateTmp)
     {
-        string[] shared = system == "strict" ? [] :
-        [
-            .. Data, .. home == "no" ? Homes : [], .. hasPrivateTmp ? [] : Temporary,
-            .. system == "no" ? ["/etc", "/usr"] : system == "yes" ? ["/etc"] : (string[])[],
-        ];
-        foreach (var path in shared) mounts[path] = new Mount(path);
-        // The machine's sockets are there.
-        if (system == "strict") mounts["/run"] = new Mount("/run", IsReadOnly: true);
-        foreach (var path in home is "yes" or "tmpfs" ? Homes : []) mounts[path] = new Mount(null);
+        // What is protected is mounted too, because the pod's own view of the machine lacks its sockets and some file systems.
+        foreach (var path in Data) mounts[path] = new Mount(path, IsReadOnly: system == "strict");
+        mounts["/usr"] = new Mount("/usr", IsReadOnly: system != "no");
+        mounts["/etc"] = new Mount("/etc", IsReadOnly: system is "full" or "strict");
+        foreach (var path in Homes)
+            mounts[path] = home is "yes" or "tmpfs" ? new Mount(null) : new Mount(path, IsReadOnly: system == "strict" || home != "no");
+        if (system != "strict" && !hasPrivateTmp) mounts["/tmp"] = new Mount("/tmp");
         if (hasPrivateTmp) mounts["/var/tmp"] = new Mount(null);
     }
 

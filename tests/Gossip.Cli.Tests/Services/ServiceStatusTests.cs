@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
 using Gossip.Cli.Services;
+using Gossip.Core.Templates;
+using Gossip.Formats;
+using Gossip.Formats.Applying;
 using static Gossip.Cli.Tests.Services.Objects;
 
 namespace Gossip.Cli.Tests.Services;
@@ -24,10 +27,23 @@ public sealed class ServiceStatusTests
     }
 
     [Fact]
+    public void A_Compose_service_that_never_passes_its_check_is_unhealthy_after_its_start_period()
+    {
+        var pod = Pod("a", probe: Probe);
+        pod["status"]!["containerStatuses"]![0]!["started"] = false;
+        Assert.Equal("starting", Of(Deployment(1), [pod], seconds: 1000).State);
+
+        pod.WithAnnotation(PodTrouble.StartPeriodKey, "60s");
+        Assert.Equal("starting", Of(Deployment(1), [pod], seconds: 89).State);
+        Assert.Equal("unhealthy", Of(Deployment(1), [pod], seconds: 91).State);
+    }
+
+    [Fact]
     public void A_service_that_has_ended_shows_the_code_of_a_failed_replica()
     {
-        var row = Of(Deployment(2),
-            [Pod("a", "terminated: {exitCode: 0}", phase: "Succeeded"), Pod("b", "terminated: {exitCode: 3}", phase: "Failed")]);
+        JsonObject[] pods = [Pod("a", "terminated: {exitCode: 0}"), Pod("b", "terminated: {exitCode: 3}")];
+
+        var row = Of(Deployment(2), [.. pods.Select(pod => pod.WithAnnotation(RestartAnnotations.RemainKey, "true"))]);
 
         Assert.Equal(("shop", "exited", 3), (row.Application, row.State, row.ExitCode));
     }

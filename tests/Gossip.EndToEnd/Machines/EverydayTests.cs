@@ -99,6 +99,37 @@ public sealed class EverydayTests
         await b.OkAsync($"{renewal.Replace("FILE", "/etc/gossip/cluster.key", StringComparison.Ordinal)}; gossip members");
     }
 
+    [Fact]
+    public async Task The_advice_on_keys_secrets_and_lost_voters_works()
+    {
+        await using var link = await Link.CreateAsync(1);
+        await using var machine = await FreshMachine.StartAsync(link.Machines[0]);
+        await machine.OkAsync(await AdviceAsync(machine, "gossip run --bind 192.0.2.1", "'(gossip keygen [^']+)'"));
+        await machine.OkAsync("mv cluster.key 'my key'; chmod 644 'my key'");
+        const string Init = "gossip init --name a --data /var/lib/first --profile local --key-file 'my key'";
+        await machine.OkAsync($"{await AdviceAsync(machine, Init, "Run: (.+)")}; {Init}");
+
+        await machine.OkAsync("""
+            mkdir shop; cd shop; echo password >FILE
+            printf 'services: {web: {image: gossip.internal/web, secrets: [db]}}\nsecrets: {db: {external: true}}' >compose.yaml
+            kubectl create namespace shop
+            """);
+        await machine.OkAsync($"cd shop; {await AdviceAsync(machine, "gossip convert -f shop", "(kubectl create .+)")}");
+        await machine.OkAsync("kubectl get secret db -n shop");
+
+        await machine.OkAsync("""
+            for n in 1 2 3; do
+              gossip run --name n$n --bind 192.0.2.1 --port 740$n --api 192.0.2.1:650$n --join 192.0.2.1 --key-file 'my key' \
+                --profile local --network none --docker none --oci off --process-isolation none >/dev/null 2>&1 &
+              echo $! >n$n.pid
+            done
+            """);
+        await machine.UntilAsync("gossip members | grep -c Alive; gossip voters | grep -o 'of 3'", "4\nof 3");
+        await machine.OkAsync("kill -9 $(gossip voters --json | grep -o 'n[1-3]' | sed 's/$/.pid/' | xargs cat)");
+        await machine.UntilAsync("gossip members | grep -c Dead", "2");
+        await machine.OkAsync($"{await AdviceAsync(machine, "gossip leave", "'(gossip voters [^']+)'")}; gossip leave");
+    }
+
     /// <summary>Runs a command, and returns the advice in its output.</summary>
     static async Task<string> AdviceAsync(FreshMachine machine, string script, string pattern)
     {

@@ -8,6 +8,8 @@ namespace Gossip.Formats.Tests.Units;
 
 public sealed class UnitConverterTests
 {
+    const string Protected = "/etc:ro /home:ro /mnt:ro /opt:ro /root:ro";
+
     [Theory]
     [InlineData("", "Deployment"), InlineData("Type=oneshot", "Job"), InlineData("Type=oneshot\nRemainAfterExit=on", "Deployment")]
     [InlineData("[X-Fleet]\nGlobal=true", "DaemonSet"), InlineData("Type=oneshot\n[X-Fleet]\nGlobal=yes", "DaemonSet")]
@@ -149,13 +151,15 @@ public sealed class UnitConverterTests
 
     [Theory]
     [InlineData("", "/etc /home /mnt /opt /root /run /srv /tmp /usr /var")]
-    [InlineData("ProtectSystem=strict\nStateDirectory=a a/b", "/run:ro /var/lib/a")]
-    [InlineData("ProtectSystem=full\nProtectHome=read-only\nPrivateTmp=1\nReadWritePaths=/data /var/a",
-        "/data /mnt /opt /run /srv /var /var/tmp:empty")]
-    [InlineData("ReadOnlyDirectories=/\nReadWriteDirectories=-/var/run/a\nInaccessiblePaths=/opt/b", "/opt/b:empty:ro /run:ro /run/a")]
-    [InlineData("DynamicUser=yes\nBindReadOnlyPaths=/a:/b /dev/log:/jail/dev/log", "/b:ro /jail/dev:empty /run:ro /var/tmp:empty")]
+    [InlineData("ProtectSystem=strict\nStateDirectory=a a/b", $"{Protected} /run:ro /srv:ro /usr:ro /var:ro /var/lib/a")]
+    [InlineData("ProtectSystem=full\nProtectHome=yes\nPrivateTmp=1\nReadWritePaths=/data /var/a",
+        "/data /etc:ro /home:empty /mnt /opt /root:empty /run /srv /usr:ro /var /var/tmp:empty")]
+    [InlineData("ReadOnlyDirectories=/ /var/b\nReadWriteDirectories=-/var/run/a\nInaccessiblePaths=/srv/b",
+        $"{Protected} /run:ro /run/a /srv:ro /srv/b:empty:ro /usr:ro /var:ro")]
+    [InlineData("DynamicUser=yes\nBindReadOnlyPaths=/a:/b /dev/log:/z/dev/log",
+        $"/b:ro {Protected} /run:ro /srv:ro /usr:ro /var:ro /var/tmp:empty /z/dev:empty")]
     [InlineData("ProtectSystem=yes\nProtectHome=read-only\nReadOnlyPaths=/var /srv/a /b\nReadWritePaths=/var/c",
-        "/etc /mnt /opt /run /srv /srv/a:ro /tmp /var:ro /var/c")]
+        "/etc /home:ro /mnt /opt /root:ro /run /srv /srv/a:ro /tmp /usr:ro /var:ro /var/c")]
     public void A_unit_writes_to_its_machine_unless_it_asks_for_protection(string more, string expected)
     {
         var spec = Service(more)["Deployment", "web"].Template()["spec"]!;
