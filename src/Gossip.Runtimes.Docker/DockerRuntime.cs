@@ -178,6 +178,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
             var files = PodNames.Write(pod.Launch, pod.Ip, pod.Folder.Path)
                 .Add((spec.MessagePath, MessageFile.Make(pod.Folder.ContainerPath(name))));
             pod.IsLabelled ??= (await engine.InspectAsync(pod.Pause, cancel).ConfigureAwait(false)).IsLabelled;
+            pod.Volumes.RenewTmpfs(spec);
             var recipe = Recipe.Container(
                 pod.Launch, PodVolumes.Expand(spec, asked), asked, image, pod.Volumes, files, pod.Pause, pod.Run, labels, options,
                 relabel: pod.IsLabelled.Value, await engine.VersionAsync(cancel).ConfigureAwait(false));

@@ -10,6 +10,7 @@ using Gossip.Runtimes.Devices;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Volumes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
+using EngineUlimit = Docker.DotNet.Models.Ulimit;
 
 namespace Gossip.Runtimes.Docker;
 
@@ -119,6 +120,8 @@ static class Recipe
                 MemorySwap = container.Limits.Memory.Value, // as much as the memory alone: no swap
                 OomScoreAdj = OomScores.OnEngine(launch.Template, container, options.Policy, options.IsRootless),
                 PidsLimit = launch.Template.PidsLimit,
+                Ulimits = Ulimits(launch.Template, container.Name, options),
+                Init = HasInit(launch.Template, container.Name, options) ? true : null,
                 GroupAdd = [.. security.Groups.Concat(launch.Template.FsGroup is { } group ? [group] : [])
                     .Select(gid => gid.ToString(CultureInfo.InvariantCulture))
                     .Concat(ContainerAnnotations.Groups(launch.Template.Annotations, container.Name)).Distinct(StringComparer.Ordinal)],
@@ -135,6 +138,17 @@ static class Recipe
 
     public static bool Sets(ImageInspectResponse image, string variable) =>
         image.Config?.Env?.Any(entry => entry.StartsWith($"{variable}=", StringComparison.Ordinal)) is true;
+
+    /// <summary>Null leaves the engine's defaults.</summary>
+    static EngineUlimit[] Ulimits(PodTemplate template, string container, DockerRuntimeOptions options) =>
+        ProcessLimits.Of(template, container, !options.IsRootless) is [_, ..] limits
+            ? [.. limits.Select(one => new EngineUlimit { Name = one.Name, Soft = one.Soft, Hard = one.Hard })]
+            : null!;
+
+    /// <summary>Podman's init is a package of its own, without which it would reject the container.</summary>
+    static bool HasInit(PodTemplate template, string container, DockerRuntimeOptions options) =>
+        ContainerAnnotations.HasInit(template.Annotations, container)
+        && (options.Name != RuntimeNames.Podman || File.Exists("/usr/libexec/podman/catatonit"));
 
     static IEnumerable<string> SecurityOptions(SecuritySettings security, PodPolicy policy)
     {

@@ -26,6 +26,9 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
     /// <summary>Debian 12's does not, and that of scripts/test-current-docker does.</summary>
     public static bool HasCdi => hasCdi.Value;
 
+    /// <summary>Further arguments of dockerd.</summary>
+    public string[] Options { get; init; } = [];
+
     string Bridge => FormattableString.Invariant($"gsp{Environment.ProcessId % 100_000}x{number}");
 
     string Address => FormattableString.Invariant($"10.{100 + Environment.ProcessId % 100}.{Environment.ProcessId / 100 % 25 * 10 + number}.1");
@@ -58,7 +61,7 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
         daemon = Start("dockerd", [],
         [
             .. machine, "dockerd", "--containerd", At("containerd.sock"), "--data-root", At("data"), "--exec-root", At("exec"),
-            "--pidfile", At("engine.pid"), "--host", $"unix://{Socket}", "--live-restore", "--log-level", "warn",
+            "--pidfile", At("engine.pid"), "--host", $"unix://{Socket}", "--live-restore", "--log-level", "warn", .. Options,
             .. HasCdi ? (string[])["--cdi-spec-dir", At("cdi")] : [],
             .. machine.Length == 0 ? (string[])["--bridge", Bridge, "--iptables=false"] : [],
         ]);

@@ -44,6 +44,14 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
             ?? throw new CliFailure($"{Service} has no running pod. 'gossip ps -n {Namespace}' shows its state");
     }
 
+    /// <summary>The container that the user named, or else that of a Compose service which shares its pod. Null for the default.</summary>
+    public async Task<string?> ContainerAsync(NodeClient node, string? named, CancellationToken cancel)
+    {
+        if (named is not null || Service is null) return named;
+        var pods = await new WorkloadReader(node).PodsOfAsync(Service, cancel);
+        return pods.Any(pod => ContainerAnnotations.Split(pod.Annotation(SharedPods.ServicesKey)).Contains(Name)) ? Name : null;
+    }
+
     /// <summary>The pod itself, or the replica that needs explaining most: one that is not ready, if there is any.</summary>
     public async Task<string> WorstPodAsync(NodeClient node, CancellationToken cancel) => Service is null ? Name
         : (await new WorkloadReader(node).PodsOfAsync(Service, cancel)).Select(pod => new Replica(pod))

@@ -30,7 +30,7 @@ static class AttachVerb
             using var node = server.Connect(parsed);
             var target = await PodOptions.FindAsync(node, parsed, parsed.GetValue(pod)!, ns, cancel);
             return await console.RunAsync(node, PodOptions.Path(target.Namespace, await target.OnePodAsync(node, cancel), "attach",
-                [("container", parsed.GetValue(container)), .. console.Query]), cancel);
+                [("container", await target.ContainerAsync(node, parsed.GetValue(container), cancel)), .. console.Query]), cancel);
         });
         return command;
     }

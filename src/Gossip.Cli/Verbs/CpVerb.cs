@@ -32,7 +32,8 @@ static class CpVerb
             var found = await PodOptions.FindAsync(node, parsed, pod, ns, cancel);
             var name = await found.OnePodAsync(node, cancel);
             var from = $"gossip/v1/pods/{Uri.EscapeDataString(found.Namespace)}/{Uri.EscapeDataString(name)}/copy";
-            var query = PodOptions.Query(("path", path), ("container", parsed.GetValue(container)));
+            var chosen = await found.ContainerAsync(node, parsed.GetValue(container), cancel);
+            var query = PodOptions.Query(("path", path), ("container", chosen));
             await using var tar = await node.StreamAsync($"{from}?{query}", cancel);
             var copied = await Unpacking.UnpackAsync(tar, parsed.GetValue(target)!, Output.Note, cancel);
             Output.Line($"{copied} {(copied == 1 ? "file" : "files")} copied to {parsed.GetValue(target)}");

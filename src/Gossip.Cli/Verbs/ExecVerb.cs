@@ -34,7 +34,7 @@ static class ExecVerb
             return await console.RunAsync(node, PodOptions.Path(target.Namespace, await target.OnePodAsync(node, cancel), "exec",
                 [
                     .. parsed.GetValue(words)!.Select(word => ("command", (string?)word)),
-                ("container", parsed.GetValue(container)),
+                ("container", await target.ContainerAsync(node, parsed.GetValue(container), cancel)),
                 .. console.Query,
                 ]), cancel);
         });

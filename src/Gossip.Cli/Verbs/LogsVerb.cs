@@ -40,6 +40,7 @@ static class LogsVerb
                 parsed.GetValue(container), parsed.GetValue(follow), parsed.GetValue(tail)?.ToString(CultureInfo.InvariantCulture),
                 parsed.GetValue(since) is { } text ? Seconds(text) : null, parsed.GetValue(previous));
             var target = await PodOptions.FindAsync(node, parsed, parsed.GetValue(pod)!, ns, cancel);
+            request = request with { Container = await target.ContainerAsync(node, request.Container, cancel) };
             if (target.Service is { } service)
                 return await new ServiceLog(node, service, request, StandardStream.Output)
                 {

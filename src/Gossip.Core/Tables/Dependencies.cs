@@ -111,5 +111,11 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
 
     /// <summary>As endpoints are shown: wanted, and its owner is live and says that it is ready.</summary>
     bool IsReady(Slot slot, Instant now) =>
-        slot.IsDesired && slots.Standing(slot, now) is { Status.Ready: true } standing && members.Find(standing.Node) is { HasPods: true };
+        slot.IsDesired && slots.Standing(slot, now) is { Status.Ready: true } standing && members.Find(standing.Node) is { HasPods: true }
+        && !IsAboutToStop(slot);
+
+    /// <summary>A pod that was applied together with its dependency's new version must not start on the strength of the old one.</summary>
+    bool IsAboutToStop(Slot slot) =>
+        slots.Objects.Find(slot.Id.Workload) is { Spec.Template: { } desired, Revisions.IsEmpty: false } workload
+        && slot.Id.Template != desired.Hash && Rollouts.RolloutRules.Of(workload) is { IsRecreate: true, IsPaused: false };
 }

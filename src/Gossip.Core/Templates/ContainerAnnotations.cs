@@ -27,6 +27,17 @@ static class ContainerAnnotations
 
     public const string DevicesKey = "gossip.dev/devices", SeedsKey = "gossip.dev/fill-from", ImageVolumesKey = "gossip.dev/image-volumes";
 
+    /// <summary>Followed by a container's name.</summary>
+    public const string InitPrefix = "init.gossip.dev/";
+
+    public const string VariablesKey = "gossip.dev/cluster-variables";
+
+    /// <summary>Whether an init is its process 1, to pass on signals and reap orphans.</summary>
+    public static bool HasInit(Labels annotations, string container) => annotations[InitPrefix + container] == "true";
+
+    /// <summary>Whether it gets <c>POD_IP</c> and <c>KUBERNETES_*</c>, by which many programs decide that they run in Kubernetes.</summary>
+    public static bool HasClusterVariables(Labels annotations) => annotations[VariablesKey] != "false";
+
     /// <summary><c>USER[:GROUP]</c> in place of the image's own; null for none.</summary>
     public static string? User(Labels annotations, string container) => annotations[UserPrefix + container];
 
@@ -52,6 +63,12 @@ static class ContainerAnnotations
             Require(
                 SeedsKey, ReadSeed(line) is { } seed && Find(seed.Volume) is ClaimVolume or EmptyDirVolume,
                 $"\"{line}\" is not VOLUME IMAGE PATH, with a claim or an emptyDir, and a relative path without \"..\"");
+        foreach (var key in (string[])[VolumeOwner.TmpfsKey, VolumeOwner.FilesKey])
+            foreach (var item in Split(annotations[key]))
+                Require(key, VolumeOwner.Read(item) is not null, $"\"{item}\" is not VOLUME=UID:GID:MODE, such as cache=1000:1000:750");
+        foreach (var (key, list) in annotations)
+            foreach (var item in key.StartsWith(Ulimit.Prefix, StringComparison.Ordinal) ? Split(list) : [])
+                Require(key, Ulimit.Read(item) is not null, $"\"{item}\" is not NAME=SOFT:HARD, such as nofile=1024:4096");
         Require(ImageVolumesKey, annotations[ImageVolumesKey] is null or "pod" or "container", "is neither pod nor container");
 
         Volume? Find(string name) => volumes.FirstOrDefault(volume => volume.Name == name);

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Formats.Compose.Loading;
 using Gossip.Formats.Compose.Mapping;
 using Gossip.Formats.Compose.Model;
@@ -16,15 +17,32 @@ static class ComposeConverter
         var images = new ServiceImages(target);
         networks.AddPolicies();
         var storage = new ProjectStorage(target, images);
-        // A pod that waits for a Job must not see the result of the Job that this apply replaces.
-        foreach (var service in target.Services.OrderByDescending(service => service.IsJob))
+        List<(Service, JsonObject)> workloads = [];
+        foreach (var service in InStartOrder(target.Services))
         {
             var containerPorts = ports.Publish(service, networks.IsInternal(service));
             networks.AddName(service, containerPorts);
-            new Workload(service, target, storage.Of(service), containerPorts, images).Add();
+            workloads.Add((service, new Workload(service, target, storage.Of(service), containerPorts, images).ToJson()));
         }
+        new SharedPods(target).Add(workloads);
         // Objects that were made from invalid keys would only repeat those errors in other words.
         return context.Diagnostics.Errors.Count == 0 ? [target.Application] : [];
+    }
+
+    /// <summary>A pod must not see the Job's result, or the healthy pod, that this apply is about to replace.</summary>
+    static List<Service> InStartOrder(IReadOnlyList<Service> services)
+    {
+        List<Service> ordered = [];
+        HashSet<string> seen = [];
+        foreach (var service in services.OrderByDescending(service => service.IsJob)) Visit(service);
+        return ordered;
+
+        void Visit(Service service)
+        {
+            if (!seen.Add(service.Key)) return;
+            foreach (var other in services.Where(other => service["depends_on"][other.Key].IsSet)) Visit(other);
+            ordered.Add(service);
+        }
     }
 
     /// <summary>Runs on the resolved model, so a key that was reset, or whose profile is off, is not reported.</summary>

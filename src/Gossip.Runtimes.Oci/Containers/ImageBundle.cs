@@ -46,6 +46,7 @@ static class ImageBundle
         var process = config["process"]!;
         process["cwd"] = command.Directory;
         process["terminal"] = spec.Terminal;
+        if (ProcessLimits.Of(template, spec.Name) is [_, ..] limits) process["rlimits"] = new JsonArray([.. limits.Select(Rlimit)]);
         // execve takes them from a user other than root. But under no_new_privs, a file's capabilities apply only if they were held before.
         process["capabilities"]!["permitted"] = process["capabilities"]!["bounding"]!.DeepClone();
         if (security.Privileged) config["linux"]!["devices"] = MachineDevices.List();
@@ -75,6 +76,13 @@ static class ImageBundle
 
         static string Text(JsonNode? value) => (string?)value ?? "";
     }
+
+    static JsonObject Rlimit(Ulimit limit) => new()
+    {
+        ["type"] = $"RLIMIT_{limit.Name.ToUpperInvariant()}",
+        ["soft"] = (ulong)limit.Soft,
+        ["hard"] = (ulong)limit.Hard,
+    };
 
     static JsonObject Hook(string script) => new()
     {

@@ -51,6 +51,8 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
         {
             Overlay.Mount(root, image.Layers.Select(layer => Path.Combine(image.LayerDirectory, layer)), scratch);
             var config = ImageBundle.Build(pod, spec, start, image, Group, root, scratch, Staging);
+            if (ContainerAnnotations.HasInit(pod.Launch.Template.Annotations, name) && !InitProcess.TryAdd(config))
+                context.Reports.Report(new ContainerProgress(pod.Launch.Pod, name, start.Attempt, "NoInit", InitProcess.Missing));
             ContainerConfig.Write(Folder, ContainerConfig.Complete(config, context, pod, spec, start));
             Group.Remove();
             Group.Create();

@@ -38,6 +38,7 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
     /// <exception cref="VolumeError">A mount has no source.</exception>
     public JsonArray Make(ImmutableArray<string> declared, string hostname)
     {
+        pod.Volumes.RenewTmpfs(spec);
         var masks = pod.Volumes.MasksOf(spec);
         foreach (var mount in spec.Mounts.Where(mount => !HostDevices.IsDevice(Template, mount.Volume))) AddVolume(mount);
         mounts.AddRange(masks.Select(mask => (mask.Path, ContainerConfig.Mask(mask.Path, mask.IsFolder))));

@@ -1,13 +1,18 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Core.Ports;
+using Gossip.Core.Templates;
 
 namespace Gossip.Runtimes.Volumes;
 
 /// <param name="Group">Who may read the files as well; null for nobody but their owner and whom the mode lets.</param>
 /// <param name="Private">The files that others may not read.</param>
 /// <param name="User">Who owns those; null for the node's user.</param>
-sealed record FileOwners(long? Group, int DirectoryMode, ImmutableArray<string> Private, long? User);
+sealed record FileOwners(long? Group, int DirectoryMode, ImmutableArray<string> Private, long? User)
+{
+    /// <summary>Who owns the other files; null for the node's user.</summary>
+    public VolumeOwner? OfFiles { get; init; }
+}
 
 /// <summary>
 /// Puts a volume's files in place all at once, as Kubernetes does: they are written into a folder of their own, and
@@ -17,6 +22,7 @@ sealed record FileOwners(long? Group, int DirectoryMode, ImmutableArray<string> 
 static class FileTree
 {
     const string Current = "..data";
+    const string Mounted = ".mounted";
     const string Next = "..data_next";
 
     public static void Write(string volume, ImmutableArray<VolumeFile> files, FileOwners owners)
@@ -42,8 +48,13 @@ static class FileTree
         VolumeCalls.Replace(next, current);
 
         UnlinkOtherNames(volume, names);
-        if (old is not null) Directory.Delete(Path.Combine(volume, old), recursive: true);
+        if (old is not null && !File.Exists(Path.Combine(volume, old + Mounted)))
+            Directory.Delete(Path.Combine(volume, old), recursive: true);
     }
+
+    /// <summary>Keeps the current files through updates. A container that mounts one of their directories would find it empty.</summary>
+    public static void KeepCurrent(string volume) =>
+        File.WriteAllBytes(Path.Combine(volume, new FileInfo(Path.Combine(volume, Current)).LinkTarget + Mounted), []);
 
     static void WriteFile(string folder, VolumeFile file, FileOwners owners)
     {
@@ -59,6 +70,7 @@ static class FileTree
         File.WriteAllBytes(path, file.Content.Span);
         var isPrivate = owners.Private.Contains(file.Path);
         var mode = isPrivate ? 0b110_000_000 : file.Mode; // 600
+        if (owners.OfFiles is { } owner) VolumeCalls.ChangeOwner(path, owner.User, owner.Group);
         if (isPrivate && owners.User is { } user) VolumeCalls.ChangeUser(path, user);
         if (owners.Group is { } reader) VolumeCalls.ChangeGroup(path, reader);
         VolumeCalls.Chmod(path, owners.Group is null ? mode : mode | 0b100_100_000); // ug+r

@@ -51,6 +51,22 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
                 Guard(volume, () => FileTree.Write(folder.VolumePath(volume.Name), content.Files, OwnersOf(volume)));
     }
 
+    /// <summary>Empties the container's tmpfs volumes before it starts, so that it does not find the pid files of its last run.</summary>
+    /// <exception cref="VolumeError">One cannot be mounted.</exception>
+    public void RenewTmpfs(ContainerSpec container)
+    {
+        foreach (var mount in MemoryMounts.Possible ? container.Mounts : [])
+            if (Find(mount.Volume) is EmptyDirVolume { InMemory: true } volume
+                && VolumeOwner.Find(template.Annotations, VolumeOwner.TmpfsKey, volume.Name) is { } owner)
+                Guard(volume, () =>
+                {
+                    var path = folder.VolumePath(volume.Name);
+                    VolumeCalls.Unmount(path);
+                    MemoryMounts.Mount(path, owner.Mode, volume.SizeLimit?.Value);
+                    VolumeCalls.ChangeOwner(path, owner.User, owner.Group);
+                });
+    }
+
     /// <inheritdoc cref="HostPathMasks.Of"/>
     public List<(string Path, bool IsFolder)> MasksOf(ContainerSpec container) => masks.Of(container, Source);
 
@@ -94,6 +110,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         var part = Path.Combine(whole, mount.SubPath);
         if (VolumeCalls.Resolve(part) is null && volume is FilesVolume && !IsLegacy) return AbsentKey(volume);
         if (VolumeCalls.Resolve(part) is null && volume is not FilesVolume) Guard(volume, () => CreatePart(whole, mount.SubPath));
+        if (volume is FilesVolume && Directory.Exists(part)) Guard(volume, () => FileTree.KeepCurrent(whole));
         var (root, found) = (VolumeCalls.Resolve(whole), VolumeCalls.Resolve(part));
         if (found is null) throw new VolumeError($"volume '{volume.Name}' has no '{mount.SubPath}'");
         return root is not null && HiddenPaths.Below(found, root) is not null
@@ -209,7 +226,10 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         var user = users.ToList() is [var only] ? only : null;
         // A token is private as soon as the pod says who is to read it.
         var tokens = user is null && template.FsGroup is null ? [] : volume.Sources.OfType<TokenSource>().Select(token => token.Path);
-        return new FileOwners(template.FsGroup, ReadableFolder | (template.FsGroup is null ? 0 : KeepsGroup), [.. tokens], user);
+        return new FileOwners(template.FsGroup, ReadableFolder | (template.FsGroup is null ? 0 : KeepsGroup), [.. tokens], user)
+        {
+            OfFiles = VolumeOwner.Find(template.Annotations, VolumeOwner.FilesKey, volume.Name),
+        };
     }
 
     void GiveToGroup(Volume volume, string path)

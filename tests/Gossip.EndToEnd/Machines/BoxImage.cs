@@ -13,18 +13,21 @@ namespace Gossip.EndToEnd.Machines;
 /// </summary>
 public static class BoxImage
 {
-    /// <summary>Responds to /cgi-bin/client over HTTP, and to any datagram, with the address that it sees.</summary>
+    /// <summary>Responds to /cgi-bin/client over HTTP, and to any datagram, with the address that it sees. SIGUSR1 makes it fail.</summary>
     const string Serve = """
         #!/bin/sh
+        trap 'exit 1' USR1
         perl -e 'socket S, 2, 2, 0; bind S, pack "Snx12", 2, shift;
           send S, join(".", unpack "x4C4", $from), 0, $from while $from = recv S, $_, 99, 0' "$1" &
-        exec httpd -f -p "0.0.0.0:$1" -h /www
+        httpd -f -p "0.0.0.0:$1" -h /www &
+        wait
         """;
 
-    const string Udp = """
+    /// <summary>Sends a datagram to an address and port, and prints the response.</summary>
+    public const string Udp = """
         #!/bin/sh
-        exec perl -e 'alarm 2; socket S, 2, 2, 0; connect S, pack "Sna4x8", 2, $ARGV[1], pack "C4", split /\./, $ARGV[0];
-          send S, "hello", 0; recv S, $_, 99, 0; print "$_\n"' "$@"
+        perl -e 'alarm 2; socket S, 2, 2, 0; connect S, pack "Sna4x8", 2, $ARGV[1], pack "C4", split /\./, $ARGV[0];
+          send S, "hello", 0; defined recv S, $_, 99, 0 or die; print "$_\n"' "$@"
         """;
 
     /// <summary>The addresses of a name at Docker's resolver. The final dot keeps the search list out, as nginx does.</summary>

@@ -16,10 +16,17 @@ public sealed class ComposeNetworkTests
             environment: {VERSION: {{version}} }
             networks: {default: {aliases: [alias{{i}}.test]} }
             extra_hosts: ["machine:host-gateway"]
+            hostname: host{{i}}.example.org
+            init: true
+            ulimits: {nofile: 999}
+            tmpfs: /cache:uid=5,mode=750
             ports: ["800{{i}}:80", "800{{i}}:80/udp", {target: 80, published: 810{{i}}, mode: host}, {{(i == 1 ? Range : "")}}]
             deploy: {placement: {constraints: [node.hostname == node-{{i}}]} }
 
-        """));
+        """)) + """
+          vpn: {image: gossip.internal/box:1, environment: [ROLE=vpn]}
+          guest: {image: gossip.internal/box:1, environment: [ROLE=guest], command: serve 81, network_mode: service:vpn}
+        """;
 
     const string Range = "7100-7200:7100-7200/udp";
 
@@ -48,6 +55,7 @@ public sealed class ComposeNetworkTests
         {
             var own = (await InAsync(from, "hostname -i")).Trim();
             await ExpectAsync(from, $"resolve app{from}", own);
+            await ExpectAsync(from, "echo $(hostname -f; ulimit -n; stat -c %u:%a /cache)", $"host{from}.example.org 999 5:750");
             await ExpectAsync(from, $"wget -qO- {addresses[from - 1]}:7000/cgi-bin/version", "two");
             await ExpectAsync(from, $"wget -qO- machine:800{from}/cgi-bin/version", "two");
             foreach (var to in Apps.Except([from]))
@@ -66,9 +74,12 @@ public sealed class ComposeNetworkTests
         }
         await ExpectAsync(2, $"udp {link.Machines[0].Address} 7150", link.Machines[1].Address);
         await GossipAsync("net", "check");
+        await ExpectAsync(2, "cat /proc/1/comm", "docker-init");
+        Assert.Equal("vpn\n", await GossipAsync("exec", "-n", "net", "vpn", "--", "sh", "-c", "echo $ROLE"));
+        Assert.Equal("guest\n", await GossipAsync("exec", "-n", "net", "guest", "--", "sh", "-c", "echo $ROLE"));
 
         Task<string> GossipAsync(params string[] words) =>
-            link.Machines[0].RunAsync([GossipProgram.Executable, .. words, "--server", "http://127.0.0.1:8080"]);
+            link.Machines[0].RunAsync(["env", "GOSSIP_SERVER=http://127.0.0.1:8080", GossipProgram.Executable, .. words]);
 
         async Task ApplyAsync(string version)
         {
@@ -81,6 +92,36 @@ public sealed class ComposeNetworkTests
 
         Task ExpectAsync(int app, string script, string output) =>
             LocalCluster.UntilAsync($"in app{app}, '{script}' prints {output}", async () => (await InAsync(app, script)).Trim() == output);
+    }
+
+    [Fact]
+    public async Task A_project_of_release_0_2_0_gets_its_addresses_by_a_plain_apply_while_a_node_still_runs_that_release()
+    {
+        Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
+        var release = await Releases.DirectoryAsync(Releases.Latest);
+        await using var link = await Link.CreateAsync(2);
+        await using var cluster = await MachineCluster.StartAsync(link, earlier: setup => setup with { Release = release });
+        var (image, file) = (Path.Combine(cluster.Folder, "box.tar"), Path.Combine(cluster.Folder, "compose.yaml"));
+        await BoxImage.WriteAsync(image, "gossip.internal/box:1");
+        await File.WriteAllTextAsync(file, "name: net\nservices:\n" + string.Concat(Apps.Take(2).Select(i => $$"""
+              app{{i}}: {image: gossip.internal/box:1, deploy: {placement: {constraints: [node.hostname == node-{{i}}]} } }
+
+            """)));
+        await RunAsync(Path.Combine(release, "gossip"), "image", "push", image, "box:1");
+        await RunAsync(Path.Combine(release, "gossip"), "apply", "--wait", "-f", file);
+        await cluster.UpgradeAsync(0);
+        await RunAsync(GossipProgram.Executable, "apply", "--wait", "-f", file);
+
+        await CallsAsync("app1", "app2", "(10.96.");
+        await CallsAsync("app2", "app1", "");
+        await cluster.UpgradeAsync(1);
+        await CallsAsync("app2", "app1", "(10.96.");
+
+        Task RunAsync(params string[] command) => link.Machines[0].RunAsync([.. command, "--server", "http://127.0.0.1:8080"]);
+
+        Task CallsAsync(string from, string to, string address) => LocalCluster.UntilAsync($"{from} calls {to} {address}", async () =>
+            (await cluster.KubectlAsync(0, "-n", "net", "exec", $"deploy/{from}", "--", "sh", "-c", $"timeout 5 wget -O- {to} 2>&1"))
+            .Contains($"Connecting to {to} {address}", StringComparison.Ordinal));
     }
 
     static Task UntilAsync(NetworkNamespace client, string url, string page) => LocalCluster.UntilAsync(

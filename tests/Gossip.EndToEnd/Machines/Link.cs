@@ -13,6 +13,9 @@ public sealed class Link : IAsyncDisposable
 
     public IReadOnlyList<NetworkNamespace> Machines => machines;
 
+    /// <summary>The words before a command that run it on the host <see cref="Outside"/>.</summary>
+    public string[] EnterOutside => ["nsenter", $"--net=/run/netns/{name}", "--"];
+
     /// <summary>Why there can be none here; null when there can.</summary>
     public static string? Obstacle { get; } =
         Environment.UserName != "root" ? "network namespaces need root"

@@ -24,7 +24,7 @@ public class ComposeDiagnosticsTests
     [InlineData("extends: web", "forms a cycle")]
     [InlineData("env_file: gone.env", "services.web.env_file: names /app/gone.env")]
     [InlineData("security_opt: ['seccomp=strict.json']", "is not supported")]
-    [InlineData("network_mode: 'service:vpn'", "a pod of its own")]
+    [InlineData("network_mode: 'service:vpn'", "another service of this project")]
     [InlineData("restart: sometimes", "must be \"no\", always")]
     [InlineData("deploy: {placement: {constraints: [engine.labels.a==b]}}", "compare node.hostname")]
     public void An_error_has_its_file_its_line_and_a_remedy(string keys, string message)

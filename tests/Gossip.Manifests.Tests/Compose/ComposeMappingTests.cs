@@ -158,7 +158,9 @@ public class ComposeMappingTests
             ("pw.txt", password), ("tls.pem", "-----BEGIN PRIVATE KEY-----"));
         var converted = With("hunter2", "one");
         var pod = converted.Template();
-        Assert.Equal(("'a b.html'", "420", "'bin/run'", "493"), (Item(0, "path"), Item(0, "mode"), Item(1, "path"), Item(1, "mode")));
+        Assert.Equal("'files'", pod.At(Main + "volumeMounts/0/subPath"));
+        Assert.Equal(("'files/a b.html'", "420", "'files/bin/run'", "493"),
+            (Item(0, "path"), Item(0, "mode"), Item(1, "path"), Item(1, "mode")));
         Assert.NotEqual("", pod.At("spec/volumes/1/secret"));
         Assert.Equal("{'secretName':'app-pw','items':[{'key':'pw','path':'pw','mode':256}]}", pod.At("spec/volumes/2/secret"));
         Assert.Equal("'/run/secrets/pw'", pod.At(Main + "volumeMounts/2/mountPath"));

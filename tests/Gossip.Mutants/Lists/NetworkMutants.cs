@@ -7,7 +7,7 @@ internal static class NetworkMutants
     [
         new("of two claims the younger counts", "Network/ClaimBook.HolderOf", "claimants.Min.Name", "claimants.Max.Name"),
         new("who lost its address to an older service keeps it", "Network/ServiceBook.Missing",
-            "!(spec.Address is { } has && MayKeep(has, name))", "spec.Address is null", "ServiceTests"),
+            "!(AddressOf(spec) is { } has && MayKeep(has, name))", "AddressOf(spec) is null", "ServiceTests"),
         new("pods that are not ready take calls", "Network/ServiceEndpoint.Of",
             "spec.ShowsUnready || isServing && !isTerminating", "!isTerminating", "ServiceTests"),
         new("a plan remembers what a service was", "Network/NetworkPlanner.Changed",

@@ -37,6 +37,19 @@ public sealed class PodVolumesTests : IDisposable
     }
 
     [Fact]
+    public void A_directory_that_is_mounted_by_its_subPath_keeps_its_files_through_updates()
+    {
+        var volumes = Of(new FilesVolume("config", 0b110_100_100, false, []));
+        volumes.Create([new("config", [File("sub/a", "1")])]);
+        var mounted = volumes.Source(new VolumeMount("config", "/site", "sub", true));
+        volumes.Update([new("config", [File("sub/a", "2")])]);
+        volumes.Update([new("config", [File("sub/a", "3")])]);
+
+        Assert.Equal("1", System.IO.File.ReadAllText(Path.Combine(mounted, "a")));
+        Assert.False(Path.Exists(At("config", "..2")));
+    }
+
+    [Fact]
     public void A_write_that_was_cut_short_is_made_anew()
     {
         var volumes = Of(new FilesVolume("config", 0b110_100_100, false, []));

@@ -24,6 +24,8 @@ sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
         ("services.devices", { List: not null }) => EachText(entry, item => [Device(item)]),
         ("services.networks", { List: not null }) => ByName(entry, item => item.AsText(null)),
         ("services.depends_on", { List: not null }) => ByName(entry, item => item.AsMap(("condition", "service_started"))),
+        ("services.ulimits", { Map: not null }) =>
+            entry.Select((_, limit) => limit.Text is null ? limit : limit.AsMap(("soft", limit.Text), ("hard", limit.Text))),
         ("services.extra_hosts", { Map: not null }) => entry.AsList(entry.Fields.SelectMany(host =>
             (host.Value.List ?? [host.Value]).Select(address => Host(budget.Spend(address.AsText($"{host.Key}={address.Text}")))))),
         ("services.extra_hosts", { List: not null }) => EachText(entry, item => [Host(item)]),

@@ -8,7 +8,7 @@ using static Gossip.Formats.Compose.Mapping.Json;
 namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>A volume with files that are stored in the cluster.</summary>
-/// <param name="SubPath">The one file to mount; null for the whole directory.</param>
+/// <param name="SubPath">The file or directory to mount; null for the whole volume.</param>
 sealed record Carried((string Kind, JsonObject Fields) Source, string? SubPath, string Hash);
 
 /// <summary>Puts secrets, configs and small bind mounts into Secrets and ConfigMaps, so that they reach every node.</summary>
@@ -57,7 +57,10 @@ sealed class CarriedFiles(Target target)
         if (!TryCollect(source, isDirectory ? "" : "file", mount, files, ref entries)) return null;
         var name = $"{service.Name}-{Target.LabelOf(mount["target"].Text!)}-{ObjectMeta.HashOf(mount["target"].Text)[..4]}";
         var isSecret = files.Any(file => file.IsPrivate);
-        return new Carried(SourceOf(name, isSecret, files), isDirectory ? null : "file", Store(name, isSecret, files, mount));
+        // At the top of a volume, a program would find links and hidden directories in place of the files.
+        var part = !isDirectory ? "file" : files.Count > 0 ? "files" : null;
+        var placed = files.Select(file => isDirectory ? file with { Path = $"{part}/{file.Path}" } : file);
+        return new Carried(SourceOf(name, isSecret, placed), part, Store(name, isSecret, files, mount));
     }
 
     /// <param name="kind"><c>secrets</c> or <c>configs</c>.</param>

@@ -19,6 +19,7 @@ sealed class Mounts
     readonly SortedSet<string> filled = new(StringComparer.Ordinal); // the volumes that start with the image's files
     readonly List<VolumeSeed> seeds = [];
     readonly List<string> devices = [];
+    readonly List<VolumeOwner> tmpfses = [], fileOwners = [];
 
     public Mounts(Service service, IEnumerable<Mount> mounts, Target target, ProjectStorage storage)
     {
@@ -55,6 +56,8 @@ sealed class Mounts
         (ContainerAnnotations.ImageVolumesKey, "pod"),
         (ContainerAnnotations.SeedsKey, seeds.Count == 0 ? null : string.Join('\n', seeds.Distinct())),
         (ContainerAnnotations.DevicesKey, Joined(devices)),
+        (VolumeOwner.TmpfsKey, Joined(tmpfses.Select(owner => owner.ToString()))),
+        (VolumeOwner.FilesKey, Joined(fileOwners.Select(owner => owner.ToString()))),
         (ClaimBook.CompanionsAnnotation, Joined(storage.Claims.GroupOf(service).Claims.Except(
             Volumes.Select(volume => volume["persistentVolumeClaim"]?["claimName"]?.ToString() ?? "")))),
     ];
@@ -67,7 +70,10 @@ sealed class Mounts
     void AddVolume(Mount mount)
     {
         var entry = mount.Entry;
-        if (mount.Type == "tmpfs") Add(entry, mount.Path, InMemory(entry["tmpfs"]["size"].Number));
+        if (mount.Type == "tmpfs")
+            tmpfses.Add(new VolumeOwner(
+                Add(entry, mount.Path, InMemory(entry["tmpfs"]["size"].Number)), 0, 0,
+                (int)(entry["tmpfs"]["mode"].Number ?? VolumeOwner.AllModes)));
         else if (mount.IsLocal) AddLocal(mount);
         else if (mount.Type == "bind") Add(entry, mount.Path, OnNode(mount), isReadOnly: mount.IsReadOnly);
         else if (mount.Type != "volume") diagnostics.Error(entry["type"], "is not supported: use volume, bind or tmpfs");
@@ -168,12 +174,16 @@ sealed class Mounts
     {
         var parts = tmpfs.Text!.Split(':', 2);
         decimal? size = null;
+        var owner = new VolumeOwner("", 0, 0, VolumeOwner.AllModes);
         foreach (var option in parts.Skip(1).SelectMany(options => options.Split(',')).Except(["rw", "exec", ""]))
         {
             if (option.Split('=') is ["size", var text] && Scalars.Bytes(text) is { } bytes) size = bytes;
+            else if (option.Split('=') is ["mode", var octal] && VolumeOwner.ModeOf(octal) is { } mode) owner = owner with { Mode = mode };
+            else if (option.Split('=') is ["uid", var uid] && Scalars.Count(uid) is { } user) owner = owner with { User = user };
+            else if (option.Split('=') is ["gid", var gid] && Scalars.Count(gid) is { } group) owner = owner with { Group = group };
             else diagnostics.Warn(tmpfs, $"has the option '{option}', which has no effect");
         }
-        Add(tmpfs, parts[0], InMemory(size));
+        tmpfses.Add(owner with { Volume = Add(tmpfs, parts[0], InMemory(size)) });
     }
 
     void AddFile(Entry use, string kind, string directory)
@@ -181,7 +191,15 @@ sealed class Mounts
         if (storage.Carried.OfUse(use, kind) is not { } file) return;
         var path = use["target"].Or(use["source"]).Text!;
         Hashes.Add(file.Hash);
-        Add(use, path is ['/', ..] ? path : directory + path, file.Source, file.SubPath, isReadOnly: true);
+        var name = Add(use, path is ['/', ..] ? path : directory + path, file.Source, file.SubPath, isReadOnly: true);
+        if (use["uid"].IsSet || use["gid"].IsSet) fileOwners.Add(new VolumeOwner(name, IdOf(use["uid"]), IdOf(use["gid"]), Mode: 0));
+    }
+
+    int IdOf(Entry id)
+    {
+        if (Scalars.Count(id.Text ?? "0") is { } number) return number;
+        diagnostics.Error(id, "must be a number: run 'id' in the image to find it");
+        return 0;
     }
 
     /// <param name="sharedAs">Mounts with the same one have one volume.</param>
@@ -208,7 +226,9 @@ sealed class Mounts
     string Declare(string identity, (string Kind, JsonObject Fields) source)
     {
         if (names.TryGetValue(identity, out var name)) return name;
-        names[identity] = name = $"{Target.LabelOf(identity)}-{Volumes.Count}";
+        // Services that share a pod must not give two volumes one name.
+        var suffix = SharedPods.OwnerOf(service, target) == service ? "" : $"-{ObjectMeta.HashOf(service.Key)[..6]}";
+        names[identity] = name = $"{Target.LabelOf(identity)}-{Volumes.Count}{suffix}";
         Volumes.Add(Map(("name", name), (source.Kind, source.Fields))!);
         return name;
     }

@@ -28,18 +28,17 @@ sealed class NameResolution(Service service, Diagnostics diagnostics)
     [
         (DockerNetwork.Enabled, service.UsesHostNetwork ? null : "true"),
         (DockerNetwork.SharedNetworks, Joined(Networks.SharedOf(service))),
-        (DockerNetwork.Servers, Joined(service["dns"].Items.Where(IsUsableServer).Select(server => server.Text))),
+        (DockerNetwork.Servers, Joined(service["dns"].Items.Where(IsUsableServer).Select(server => server.Text!))),
         (DockerNetwork.Hostname, IsLabel(service["hostname"]) ? null : NameOf(service["hostname"])),
         (DockerNetwork.Domain, NameOf(service["domainname"])),
         (DockerNetwork.HostGateway,
-            Joined(service["extra_hosts"].Items.Where(IsGateway).Select(host => NameOf(host.AsText(host.Text![..^HostGateway.Length]))))),
+            Joined(service["extra_hosts"].Items.Where(IsGateway)
+                .Select(host => NameOf(host.AsText(host.Text![..^HostGateway.Length]))).OfType<string>())),
     ];
 
     static bool IsLabel(Entry name) => name.Text is { Length: > 0 } text && Names.Label(text) is null;
 
     static bool IsGateway(Entry host) => host.Text!.EndsWith(HostGateway, StringComparison.Ordinal);
-
-    static string? Joined(IEnumerable<string?> items) => string.Join(',', items) is { Length: > 0 } text ? text : null;
 
     string? NameOf(Entry name)
     {

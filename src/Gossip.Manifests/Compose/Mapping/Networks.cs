@@ -41,18 +41,19 @@ sealed class Networks(Target target)
     /// <summary>Adds the Service through which every port can be reached, and the service's own policy.</summary>
     public void AddName(Service service, IReadOnlyList<PodPort> ports)
     {
+        var owner = SharedPods.OwnerOf(service, target);
         var distinct = ports.DistinctBy(port => (port.Number, port.Protocol));
         var root = ObjectMeta.New("v1", "Service", service.Name).Set("spec", Map(
-            ("clusterIP", "None"), ("selector", TextMap(service.Labels)), ("publishNotReadyAddresses", true),
+            ("clusterIP", "None"), ("selector", TextMap(owner.Labels)), ("publishNotReadyAddresses", true),
             ("ports", List(distinct.Select(port => port.ToServicePort(port.Number))))));
         if (string.Join(',', Aliases(service)) is { Length: > 0 } aliases) root.WithAnnotation(ServiceSpec.AliasesAnnotation, aliases);
-        if (!service.UsesHostNetwork && service.Deploy["endpoint_mode"].Text != "dnsrr")
+        if (!owner.UsesHostNetwork && service.Deploy["endpoint_mode"].Text != "dnsrr")
             root.WithAnnotation(ServiceSpec.StableAnnotation, "true");
         target.Add(root, service.Entry);
 
         var mode = service["network_mode"];
-        if (mode.Text is not (null or "host" or "none" or "bridge" or "default"))
-            diagnostics.Error(mode, "is not supported: each service is a pod of its own, so remove it and call the other by name");
+        if (owner == service && mode.Text is not (null or "" or "host" or "none" or "bridge" or "default"))
+            diagnostics.Error(mode, "must be host, none, bridge, or service:NAME with another service of this project");
         var open = List(ports.Where(port => port.IsPublic).DistinctBy(port => (port.Number, port.Last, port.Protocol))
             .Select(port => Map(("port", port.Number), ("endPort", port.Last), ("protocol", port.NamedProtocol))));
         if (IsInternal(service))

@@ -9,6 +9,9 @@ namespace Gossip.Formats.Compose.Mapping;
 /// <summary>The Deployment, DaemonSet or Job of a service.</summary>
 sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyList<PodPort> ports, ServiceImages images)
 {
+    /// <summary>A hash of what the pod is made of besides its template, so that a change replaces it.</summary>
+    public const string InputsKey = "gossip.dev/inputs";
+
     const int DefaultGraceSeconds = 10;
 
     readonly Diagnostics diagnostics = target.Diagnostics;
@@ -20,7 +23,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     /// <summary>A second pod could not have the same ports.</summary>
     bool HoldsNodePorts => service.UsesHostNetwork || ports.Any(port => port.HostPort is not null);
 
-    public void Add()
+    public JsonObject ToJson()
     {
         Check();
         var root = service.IsJob ? ObjectMeta.New("batch/v1", "Job", service.Name)
@@ -30,7 +33,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         foreach (var (key, value) in annotations) root.WithAnnotation(key, value!);
         if (update["failure_action"].Text == "rollback" && root["kind"].AsText() == "Deployment")
             root.WithAnnotation("gossip.dev/auto-rollback", "true");
-        target.Add(root.Set("spec", (service.IsJob ? JobSpec() : LastingSpec()).Set("template", Template())), service.Entry);
+        return root.Set("spec", (service.IsJob ? JobSpec() : LastingSpec()).Set("template", Template()));
     }
 
     void Check()
@@ -63,7 +66,9 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
 
     JsonObject? Strategy()
     {
-        if (mounts.HoldsData && !service.IsGlobal && !(update.IsSet && service.Replicas.Number > 1)) return Map(("type", "Recreate"));
+        // The scheduler does not know which ports a pod of the machine's network holds, so a new one would find them taken.
+        if ((mounts.HoldsData || service.UsesHostNetwork) && !service.IsGlobal && !(update.IsSet && service.Replicas.Number > 1))
+            return Map(("type", "Recreate"));
         var mustStopFirst = mounts.HoldsData || HoldsNodePorts || placement.IsOnePerNode;
         if (!update.IsSet && !mustStopFirst) return null;
         JsonNode batch = update["parallelism"].Number is 0 ? "100%" : (JsonNode)(int)(update["parallelism"].Number ?? 1);
@@ -85,9 +90,10 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
             // Other nodes' rules and DNS must know the pod's address before its first connection.
             (AnnotationReader.StartDelay, service.UsesHostNetwork ? null : "1s"),
             .. annotations, .. Dependencies(), .. new NameResolution(service, diagnostics).Annotations(),
+            .. new ProcessSettings(service, diagnostics).Annotations(),
             .. settings, .. restarts.Annotations(), .. HealthOf(service).Annotations(ports),
             (AnnotationReader.PidsLimit, pids is null ? null : Scalars.Format(pids > 0 ? pids.Value : AnnotationReader.PidsMax)),
-            ("gossip.dev/inputs", versions.Length == 0 ? null : ObjectMeta.HashOf(string.Join('\n', versions))),
+            (InputsKey, versions.Length == 0 ? null : ObjectMeta.HashOf(string.Join('\n', versions))),
         ];
         var metadata = Map(
             ("labels", TextMap([.. labels, .. service.Labels, .. Networks.LabelsOf(service)])), ("annotations", TextMap(own)));
