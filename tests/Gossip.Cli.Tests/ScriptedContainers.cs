@@ -7,7 +7,10 @@ using Gossip.Core.Templates;
 
 namespace Gossip.Cli.Tests;
 
-/// <summary>A runtime whose containers do what their name says: <c>done</c>, <c>fails</c>, <c>sick</c>. Any other keeps running.</summary>
+/// <summary>
+/// A runtime whose containers do what their name says: <c>done</c>, <c>fails</c>, <c>sick</c>, or <c>flaky</c>, which fails twice.
+/// Any other keeps running.
+/// </summary>
 sealed class ScriptedContainers : IPodRuntime
 {
     IPodReports reports = null!;
@@ -33,8 +36,9 @@ sealed class ScriptedContainers : IPodRuntime
         Starts.AddOrUpdate(start.Container, 1, (_, count) => count + 1);
         var now = new WallTime(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         reports.Report(new ContainerStarted(pod, start.Container, start.Attempt, now));
-        return start.Container.Split('-')[0] is ("done" or "fails") and var end
-            ? Report(new ContainerExited(pod, start.Container, start.Attempt, end == "done" ? 0 : 3, "", "", now))
+        var script = start.Container.Split('-')[0];
+        return script is "done" or "fails" || script == "flaky" && start.Attempt < 2
+            ? Report(new ContainerExited(pod, start.Container, start.Attempt, script == "done" ? 0 : 3, "", "", now))
             : Task.CompletedTask;
     }
 

@@ -137,6 +137,21 @@ public sealed class ApplicationsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Hosts_that_apply_a_change_at_once_save_the_whole_previous_version()
+    {
+        await RunAsync(0, apps => apps.ApplyAsync(Files(Settings, Web)));
+        var changed = Files(Settings.Replace("red", "blue"), Web.Replace("nginx:1", "nginx:2"));
+        await FinishAsync(Task.WhenAll(
+            cluster.Hosts.Select(host => host.Services.GetRequiredService<IGossipApplications>().ApplyAsync(changed))));
+
+        var store = cluster.Hosts[0].Services.GetRequiredService<Hosting.NodeObjectStore>();
+        var finding = Applying.PreviousVersion.FindAsync(store, (await store.InventoriesAsync("shop", default)).Single(), default);
+        await FinishAsync(finding);
+
+        Assert.Matches("(?s)\"red\".*\"nginx:1\"", string.Concat((await finding)!.Objects));
+    }
+
+    [Fact]
     public async Task An_object_that_is_only_listed_in_the_inventory_is_not_removed()
     {
         await RunAsync(0, apps => apps.ApplyAsync(Files(Web)));

@@ -59,7 +59,7 @@ static class ObjectUpdate
         return isSame && Contains(present, normal) ? ObjectAction.Unchanged : ObjectAction.Replaced;
     }
 
-    public static bool HasEnded(JsonObject job) => job.Below("status", "conditions") is JsonArray conditions
+    static bool HasEnded(JsonObject job) => job.Below("status", "conditions") is JsonArray conditions
         && conditions.Any(each => each.Below("type").AsText() is "Complete" or "Failed" && each.Below("status").AsText() == "True");
 
     /// <summary>A copy in which each generated key has the value that it has in the cluster, or else a new one.</summary>

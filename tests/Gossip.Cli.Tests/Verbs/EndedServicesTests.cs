@@ -108,6 +108,14 @@ public sealed class EndedServicesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_container_that_crashes_twice_and_recovers_does_not_fail_the_wait()
+    {
+        var run = await ApplyAsync("services:\n  flaky: { image: app, restart: always, healthcheck: { test: [CMD, check] } }", "--wait");
+
+        Assert.Equal((0, 3), (run.ExitCode, containers.Starts["flaky"]));
+    }
+
+    [Fact]
     public async Task A_timeout_shows_the_last_log_lines_too()
     {
         const string Slow = "services:\n  sick: { image: app, healthcheck: { test: [CMD, check], interval: 1h } }";
