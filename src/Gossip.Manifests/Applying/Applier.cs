@@ -149,7 +149,7 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
                 if (await RestartEndedAsync(change, cancel) && action == ObjectAction.Unchanged) action = ObjectAction.Restarted;
                 return new(name, predecessor is null ? action : ObjectAction.Recreated);
             }
-            else if (action == ObjectAction.Replaced && ObjectUpdate.HasPrecondition(change.Wanted!))
+            else if (action == ObjectAction.Replaced && !change.IsVerbatim && ObjectUpdate.HasPrecondition(change.Wanted!))
                 throw new GossipRefusedException(
                     $"{name} has been modified since it was read: remove resourceVersion and uid from the file, or read it again");
             if (store.Time.GetElapsedTime(started) > MaxWait)

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Templates;
 using Gossip.Formats.Score;
 using Gossip.Kubernetes.Manifests;
 

@@ -15,18 +15,6 @@ public sealed class EndedServicesTests : IAsyncLifetime
           done-job: { image: migrate }
         """;
 
-    /// <summary>Its container is not restarted, and its pod remains.</summary>
-    const string Remaining = """
-        apiVersion: apps/v1
-        kind: Deployment
-        metadata: { name: done }
-        spec:
-          selector: { matchLabels: { app: done } }
-          template:
-            metadata: { labels: { app: done }, annotations: { gossip.dev/remain: "true" } }
-            spec: { containers: [{ name: done, image: task, restartPolicy: Never }] }
-        """;
-
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-ended-");
     readonly ScriptedContainers containers = new();
     ServedNode node = null!;
@@ -57,25 +45,20 @@ public sealed class EndedServicesTests : IAsyncLifetime
         Assert.Contains("has no previous version", (await node.RunAsync("rollback", "shop")).Error);
     }
 
-    [Theory, InlineData("compose", ObjectAction.Restarted, 2), InlineData("unit", ObjectAction.Unchanged, 1)]
-    public async Task A_second_apply_starts_a_container_that_has_ended_only_for_Compose(string format, ObjectAction action, int starts)
+    [Fact]
+    public async Task A_second_apply_starts_a_service_that_has_ended_and_a_host_app_does_not()
     {
-        var files = Formats.Input.InputFiles.Read(["a.yaml"], new Formats.MemoryFiles().Add("a.yaml", Remaining));
-        var application = new Formats.Application(format, "shop", "default");
-        application.Objects.AddRange(Formats.Input.Conversion.Of(files, new ApplicationOptions { Name = "shop" }, []).Objects);
-        var store = new Cli.Client.ApiObjectStore(node.Client);
-        List<ObjectChange> done = [];
+        const string Ending = "services:\n  done: { image: task }\n  web: { image: web }";
+        await ApplyAsync(Ending, "--wait");
+        var applications = new NodeApplications(node.Node, new NodeObjectStore(node.Node));
+        var hosted = await applications.ApplyAsync(ApplicationFiles.FromText("shop/compose.yaml", Ending));
+        Assert.All(hosted.Changes, change => Assert.Equal(ObjectAction.Unchanged, change.Action));
+        Assert.Contains("restart   Deployment shop/done", (await ApplyAsync(Ending, "--dry-run")).Output);
 
-        foreach (var _ in Enumerable.Range(0, 2))
-        {
-            var plan = await Formats.Applying.ChangePlan.OfApplyAsync(store, [application], new(), restartsEnded: true, default);
-            await new Formats.Applying.Applier(store).PerformAsync(plan, done.Add, default);
-            Assert.Equal(plan.Changes.Single(), done[^1]);
-            await ServedNode.UntilAsync(async () =>
-                (await store.ReadinessAsync(new("Deployment", "default", "done"), default)).EndedPods.Count > 0);
-        }
+        var second = await ApplyAsync(Ending, "--wait");
 
-        Assert.Equal((action, starts), (done[1].Action, containers.Starts["done"]));
+        Assert.Contains("Deployment/shop/done restarted", second.Output);
+        Assert.Equal((0, 2, 1), (second.ExitCode, containers.Starts["done"], containers.Starts["web"]));
     }
 
     [Fact]
@@ -92,12 +75,11 @@ public sealed class EndedServicesTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("fails", "restart: always, healthcheck: { test: [CMD, check] }", "keeps crashing")]
+    [InlineData("fails", "restart: always", "keeps crashing")]
     [InlineData("fails", "deploy: { mode: replicated-job }", "failed")]
     [InlineData("sick", "healthcheck: { test: [CMD, check], interval: 1s, retries: 2 }", "is unhealthy")]
-    [InlineData(
-        "sick", "healthcheck: { test: [CMD, check], interval: 1s, start_period: 2s }, annotations: { gossip.dev/start-period: 2s }",
-        "is unhealthy")]
+    [InlineData("sick", "healthcheck: { test: [CMD, check], interval: 1s, start_period: 2s }", "is unhealthy")]
+    [InlineData("fails", "ports: ['8000:80']", "ended with exit code 3")]
     public async Task A_failure_ends_the_wait_with_the_last_log_lines(string service, string keys, string cause)
     {
         var run = await ApplyAsync($"services:\n  {service}: {{ image: app, {keys} }}", "--wait");
