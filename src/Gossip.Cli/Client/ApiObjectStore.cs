@@ -14,7 +14,8 @@ sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, str
 {
     public TimeProvider Time => TimeProvider.System;
 
-    public JsonObject Normalize(JsonObject document) => ServedKinds.Of(document)?.AsSpelled(document) ?? document;
+    public bool Matches(JsonObject present, JsonObject document) =>
+        ObjectUpdate.Contains(present, ServedKinds.Of(document)?.AsSpelled(document) ?? document);
 
     public async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {

@@ -50,7 +50,7 @@ sealed class CheckedFiles(Conversion conversion, string defaultNamespace)
             throw Conflicts(conversion.Diagnostics.Errors);
         // A node of release 0.2.0 would reject a changed Job, because it does not know that the old one is deleted first.
         var documents = plan.Writes.Where(write => write.Action != ObjectAction.Recreated)
-            .Select(write => ObjectUpdate.Decide(write, store.Normalize).Document);
+            .Select(write => ObjectUpdate.Decide(write, store.Matches).Document);
         var report = await AskNodeAsync(node, documents, place, cancel);
         var details = report.Items("steps")
             .ToLookup(step => (step.TextOrNone("kind"), step.TextOrNone("namespace"), step.TextOrNone("name")));

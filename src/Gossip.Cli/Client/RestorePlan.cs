@@ -154,7 +154,7 @@ sealed class RestorePlan
         if (definedHere.Exists(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind)) return;
         try
         {
-            var document = ObjectUpdate.Decide(step.Change, NormalForms.Of).Document;
+            var document = ObjectUpdate.Decide(step.Change, ObjectUpdate.MatchesStored).Document;
             if (step.Present is null) await node.PostAsync($"{step.Collection}?dryRun=All", document, cancel);
             else await node.PutAsync($"{step.Path}?dryRun=All", document, cancel);
         }

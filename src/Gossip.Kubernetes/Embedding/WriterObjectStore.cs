@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Formats.Applying;
 using Gossip.Formats.Hosting;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
@@ -23,7 +24,8 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
         return ManifestValidator.Check(set, defaultNamespace);
     }
 
-    public override JsonObject Normalize(JsonObject document) => ServedKinds.Of(document)?.AsSpelled(document) ?? document;
+    public override bool Matches(JsonObject present, JsonObject document) =>
+        ObjectUpdate.Contains(present, ServedKinds.Of(document)?.AsSpelled(document) ?? document);
 
     public override async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {

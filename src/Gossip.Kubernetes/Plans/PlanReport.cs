@@ -37,7 +37,9 @@ static class PlanReport
             string[] changes = [];
             if (write is { Action: ObjectAction.Replaced or ObjectAction.Unchanged, Present: { } present })
             {
-                var document = write.Action == ObjectAction.Replaced ? ObjectUpdate.Decide(write, NormalForms.Of).Document : present;
+                var document = write.Action == ObjectAction.Replaced
+                    ? ObjectUpdate.Decide(write, ObjectUpdate.MatchesStored).Document
+                    : present;
                 fields = FieldsOf(document, kind);
                 changes = [.. Differing(FieldsOf(present, kind), fields)];
                 foreach (var change in kind.ForbiddenChanges(kind.AsShown(present), kind.AsShown(document)))

@@ -139,7 +139,7 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
                 change = change with { Present = await store.FindAsync(name, cancel) };
                 started = store.Time.GetTimestamp();
             }
-            var (action, document) = ObjectUpdate.Decide(change, store.Normalize, predecessor);
+            var (action, document) = ObjectUpdate.Decide(change, store.Matches, predecessor);
             if (action == ObjectAction.Recreated)
             {
                 if (await store.DeleteAsync(name, cancel)) predecessor = change.Present;

@@ -67,7 +67,7 @@ sealed class ChangePlan
     public static ChangePlan OfWrites(IReadOnlyList<Application> applications, Func<ObjectName, JsonObject?>? find, Diagnostics diagnostics)
     {
         var plan = new ChangePlan();
-        plan.PlanWrites(applications, find, NormalForms.Of, others: [], diagnostics, restartsEnded: false);
+        plan.PlanWrites(applications, find, ObjectUpdate.MatchesStored, others: [], diagnostics, restartsEnded: false);
         return plan;
     }
 
@@ -83,7 +83,7 @@ sealed class ChangePlan
         var namespaces = names.Select(name => name.Namespace).Union(tracked.Select(own => own.Namespace)).Except([""]).Select(NamespaceOf);
         var present = new Dictionary<ObjectName, JsonObject?>();
         foreach (var name in names.Union(namespaces)) present[name] = await store.FindAsync(name, cancel);
-        var manifests = PlanWrites(applications, name => present[name], store.Normalize, others, diagnostics, restartsEnded);
+        var manifests = PlanWrites(applications, name => present[name], store.Matches, others, diagnostics, restartsEnded);
         for (var i = 0; i < Writes.Count; i++) Writes[i] = await CheckAsync(store, Writes[i], manifests, diagnostics, cancel);
         var written = Writes.Select(write => write.Name).ToHashSet();
         foreach (var after in tracked)
@@ -105,7 +105,7 @@ sealed class ChangePlan
 
     /// <returns>The manifest of each write, for its position.</returns>
     Dictionary<ObjectName, Manifest> PlanWrites(
-        IReadOnlyList<Application> applications, Func<ObjectName, JsonObject?>? find, Func<JsonObject, JsonObject> normalize,
+        IReadOnlyList<Application> applications, Func<ObjectName, JsonObject?>? find, Func<JsonObject, JsonObject, bool> matches,
         Inventory[] others, Diagnostics diagnostics, bool restartsEnded)
     {
         var objects = applications.SelectMany(application => application.Objects, (application, manifest) => (application, manifest))
@@ -132,7 +132,7 @@ sealed class ChangePlan
             {
                 RunsAgain = restartsEnded && application.Format == FileFormats.Compose,
             };
-            Writes.Add(change with { Action = ObjectUpdate.Decide(change, normalize).Action });
+            Writes.Add(change with { Action = ObjectUpdate.Decide(change, matches).Action });
         }
         return objects.ToDictionary(each => each.application.NameOf(each.manifest), each => each.manifest);
     }
@@ -143,7 +143,7 @@ sealed class ChangePlan
         CancellationToken cancel)
     {
         if (write.Action == ObjectAction.Replaced
-            && await store.CheckReplaceAsync(write.Name, ObjectUpdate.Decide(write, store.Normalize).Document, cancel) is { } problem)
+            && await store.CheckReplaceAsync(write.Name, ObjectUpdate.Decide(write, store.Matches).Document, cancel) is { } problem)
             diagnostics.Error(manifests[write.Name].Fault("", FaultReason.Forbidden, problem));
         var remains = write.Present.Below("spec", "template", "metadata", "annotations", RestartAnnotations.RemainKey).AsText() == "true";
         if (!write.RunsAgain || !remains || (await store.ReadinessAsync(write.Name, cancel)).EndedPods is not [_, ..] ended) return write;

@@ -9,8 +9,8 @@ interface IObjectStore
 {
     TimeProvider Time { get; }
 
-    /// <summary>The document in the spelling in which <see cref="FindAsync"/> would return it. The argument is not changed.</summary>
-    JsonObject Normalize(JsonObject document);
+    /// <summary>Whether an object that <see cref="FindAsync"/> returned has all that the document sets, in whichever spelling.</summary>
+    bool Matches(JsonObject present, JsonObject document);
 
     /// <summary>Null if there is none.</summary>
     Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel);

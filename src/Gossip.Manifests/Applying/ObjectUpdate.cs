@@ -22,17 +22,17 @@ static class ObjectUpdate
     public static bool HasPrecondition(JsonObject wanted) =>
         wanted.Below("metadata", "resourceVersion").AsText().Length > 0 || wanted.Below("metadata", "uid").AsText().Length > 0;
 
-    /// <param name="normalize">As <see cref="IObjectStore.Normalize"/>.</param>
+    /// <param name="matches">As <see cref="IObjectStore.Matches"/>.</param>
     /// <param name="predecessor">The Job or Pod that was deleted to be created again.</param>
     /// <returns>The action, and the document to write for it.</returns>
     public static (ObjectAction Action, JsonObject Document) Decide(
-        PlannedChange change, Func<JsonObject, JsonObject> normalize, JsonObject? predecessor = null)
+        PlannedChange change, Func<JsonObject, JsonObject, bool> matches, JsonObject? predecessor = null)
     {
         var (wanted, present) = (change.Wanted!, IsDeleting(change.Present) ? null : change.Present);
         var document = change.IsVerbatim ? (JsonObject)wanted.DeepClone() : WithGeneratedKeys(wanted, present);
         var action = present is null ? ObjectAction.Created
             : change.IsVerbatim ? ObjectAction.Replaced
-            : Compare(change, normalize(document));
+            : Compare(change, matches(present, document));
         if (!change.IsVerbatim)
             AppliedKeys.Record(document, wanted.Annotation(ObjectMeta.Checksum).Length > 0 ? "" : ObjectMeta.HashOf(wanted));
         if ((present ?? predecessor) is { } merged) AppliedKeys.KeepAdded(document, merged);
@@ -47,7 +47,7 @@ static class ObjectUpdate
     }
 
     /// <summary>The hash tells whether something left the file, and the object whether somebody changed what the file sets.</summary>
-    static ObjectAction Compare(PlannedChange change, JsonObject normal)
+    static ObjectAction Compare(PlannedChange change, bool matches)
     {
         var (wanted, present) = (change.Wanted!, change.Present!);
         var checksum = wanted.Annotation(ObjectMeta.Checksum);
@@ -56,7 +56,7 @@ static class ObjectUpdate
             : AppliedKeys.HashOf(present) == ObjectMeta.HashOf(wanted) && present.Below("metadata", "deletionTimestamp") is null;
         if (checksum.Length > 0 && change.Name.Kind is ("Job" or "Pod"))
             return isSame && !(change.RunsAgain && HasEnded(present)) ? ObjectAction.Unchanged : ObjectAction.Recreated;
-        return isSame && Contains(present, normal) ? ObjectAction.Unchanged : ObjectAction.Replaced;
+        return isSame && matches ? ObjectAction.Unchanged : ObjectAction.Replaced;
     }
 
     static bool HasEnded(JsonObject job) => job.Below("status", "conditions") is JsonArray conditions
@@ -77,13 +77,17 @@ static class ObjectUpdate
     }
 
     /// <summary>The cluster adds defaults and status, and others add labels. Neither is a difference.</summary>
-    static bool Contains(JsonNode? present, JsonNode? wanted) => wanted switch
+    /// <param name="mayLack">Whether a field that the object lacks is no difference either.</param>
+    public static bool Contains(JsonNode? present, JsonNode? wanted, bool mayLack = false) => wanted switch
     {
-        null => true,
-        JsonObject fields => fields.All(field => Contains(present.Below(field.Key), field.Value)),
+        _ when wanted is null || present is null && mayLack => true,
+        JsonObject fields => fields.All(field => Contains(present.Below(field.Key), field.Value, mayLack)),
         JsonArray items => present is JsonArray there
-            ? there.Count == items.Count && there.Zip(items).All(pair => Contains(pair.First, pair.Second))
+            ? there.Count == items.Count && there.Zip(items).All(pair => Contains(pair.First, pair.Second, mayLack))
             : items.Count == 0,
         _ => JsonNode.DeepEquals(present, wanted),
     };
+
+    /// <summary><see cref="Contains"/> for an object as a node stores it.</summary>
+    public static bool MatchesStored(JsonObject present, JsonObject document) => Contains(present, NormalForms.Of(document));
 }

@@ -58,7 +58,9 @@ class NodeObjectStore(GossipNode node) : IObjectStore
         return set with { Faults = [.. set.Faults, .. faults] };
     }
 
-    public virtual JsonObject Normalize(JsonObject document) => NormalForms.Of(document);
+    /// <summary>The API server stores no defaults. Writing back one that a file spells out would replace the pods.</summary>
+    public virtual bool Matches(JsonObject present, JsonObject document) => NormalForms.Of(document)
+        .All(field => ObjectUpdate.Contains(present[field.Key], field.Value, mayLack: field.Key is "spec" or "type"));
 
     /// <summary>Why a node would reject the object; null if it would not.</summary>
     static string? Check(ObjectName name, JsonObject document)
@@ -107,7 +109,7 @@ class NodeObjectStore(GossipNode node) : IObjectStore
     public virtual async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         await node.AskAsync(new CheckWrite(name, FieldsOf(document)), cancel) is Refused { Because: RefusedBecause.Invalid } invalid
             ? invalid.Message
-            : CommonErrors.InChange(await FindAsync(name, cancel), Normalize(document));
+            : CommonErrors.InChange(await FindAsync(name, cancel), NormalForms.Of(document));
 
     public virtual Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>
         AskAsync(name, new DeleteObject(name, null), cancel);

@@ -30,7 +30,7 @@ public sealed class EveryCallerTests : IAsyncLifetime
           selector: { matchLabels: { app: web } }
           template:
             metadata: { labels: { app: web }, annotations: { stays: "1", leaves: "1" } }
-            spec: { containers: [{ name: web, image: "nginx:1", resources: { requests: { cpu: 0.5 } } }] }
+            spec: { containers: [{ name: web, image: "nginx:1", resources: { requests: { cpu: 0.5 } } }], restartPolicy: Always }
         """;
 
     const string Added = """
