@@ -60,7 +60,7 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
     public Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel) => Task.FromResult(objects.GetValueOrDefault(name));
 
     // A lookup only reads.
-    public JsonObject Normalize(JsonObject document) => throw new NotSupportedException();
+    public bool Matches(JsonObject present, JsonObject document) => ObjectUpdate.MatchesStored(present, document);
 
     public Task<IReadOnlyList<Inventory>> InventoriesAsync(string @namespace, CancellationToken cancel) => throw new NotSupportedException();
 
