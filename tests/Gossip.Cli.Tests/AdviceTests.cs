@@ -18,7 +18,7 @@ public sealed partial class AdviceTests
             from line in File.ReadLines(file).Select((text, index) => (Text: text.Trim(), Number: index + 1))
             where !line.Text.StartsWith("//", StringComparison.Ordinal) && !line.Text.StartsWith("/*", StringComparison.Ordinal)
             from command in CommandsIn(line.Text)
-            // The prose of a help text may name any command without its arguments.
+                // The prose of a help text may name any command without its arguments.
             where line.Text.Contains('"', StringComparison.Ordinal) || !line.Text.Contains($"'gossip {command}'", StringComparison.Ordinal)
                 || !IsName(root, command.Split(' '))
             select (Place: $"{Path.GetFileName(file)}:{line.Number}", Command: command)).ToList();
