@@ -20,7 +20,7 @@ public sealed class ComposeNetworkTests
             init: true
             ulimits: {nofile: 999}
             tmpfs: /cache:uid=5,mode=750
-            ports: ["800{{i}}:80", "800{{i}}:80/udp", {target: 80, published: 810{{i}}, mode: host}, {{(i == 1 ? Range : "")}}]
+            ports: ["800{{i}}:80", "800{{i}}:80/udp", {target: 80, published: 810{{i}}, mode: host}, {{(i == 1 ? Unusual : "")}}]
             deploy: {placement: {constraints: [node.hostname == node-{{i}}]} }
 
         """)) + """
@@ -28,7 +28,7 @@ public sealed class ComposeNetworkTests
           guest: {image: gossip.internal/box:1, environment: [ROLE=guest], command: serve 81, network_mode: service:vpn}
         """;
 
-    const string Range = "7100-7200:7100-7200/udp";
+    const string Unusual = "7100-7200:7100-7200/udp, 53:80/udp";
 
     [Fact]
     public async Task Addresses_outlive_pods_and_pods_see_their_clients_on_every_runtime()
@@ -73,6 +73,7 @@ public sealed class ComposeNetworkTests
             await ExpectAsync(from % 3 + 1, $"udp {machine.Address} 800{from}", client.Address);
         }
         await ExpectAsync(2, $"udp {link.Machines[0].Address} 7150", link.Machines[1].Address);
+        await ExpectAsync(2, $"udp {link.Machines[0].Address} 53", link.Machines[1].Address);
         await GossipAsync("net", "check");
         await ExpectAsync(2, "cat /proc/1/comm", "docker-init");
         Assert.Equal("vpn\n", await GossipAsync("exec", "-n", "net", "vpn", "--", "sh", "-c", "echo $ROLE"));
