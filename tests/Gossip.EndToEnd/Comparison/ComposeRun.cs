@@ -5,7 +5,8 @@ namespace Gossip.EndToEnd.Comparison;
 /// <summary>One project under one runner. It remembers each service's process, to tell whether a step replaced it.</summary>
 sealed class ComposeRun(ComposeProject project, ComposeRunner runner)
 {
-    const string Started = "cut -d' ' -f22 /proc/1/stat";
+    /// <summary>Prints when process 1 was created. Fails while that is still the runtime, which is about to become the command.</summary>
+    const string Started = "grep -qv ^runc /proc/1/comm; cut -d' ' -f22 /proc/1/stat";
 
     Dictionary<string, string> before = [], now = [];
 

@@ -51,7 +51,7 @@
   look:
     web: wget -qO- 127.0.0.1; cat /tmp/db || true; ls /log
 
-# The last service needs the most restarts, so when it is done, the others have had the time for one too many.
+# Each of the two ups runs an ended service once. When the last one has been restarted twice, the others could have been too.
 - name: restart-policies
   unhealthy: true
   compose: |
@@ -65,9 +65,8 @@
     volumes: {log: }
   look:
     watcher: |
-      cd /log; touch up-$(cut -d' ' -f22 /proc/1/stat)
+      cd /log; ls unset never succeeds
       test $(wc -l <always) = 3
-      echo "ran: $(ls unset never succeeds | xargs)"
       echo "restarted: $(wc -l unset never succeeds | awk '$1 > 2 && $2 != "total" {print $2}' | xargs)"
 
 - name: one-off

@@ -63,15 +63,16 @@
       alone: {<<: *box, network_mode: none}
     networks: {front: , back: {internal: true}}
   look:
-    front: &reach |
-      timeout 3 wget -qO- api >/dev/null
-      for name in front db; do timeout 2 wget -qO- $name >/dev/null 2>&1 && echo reaches $name; done
-      timeout 2 ping -c1 192.0.2.253 >/dev/null 2>&1 && echo reaches the outside
+    api: timeout 3 wget -qO- front db; timeout 3 ping -c1 192.0.2.253 >/dev/null
+    front: |
+      timeout 3 wget -qO- api
+      timeout 2 wget -qO- db || echo no way to db
       echo "resolves db=$(timeout 2 resolve db | wc -l)"
-    api: *reach
-    db: *reach
-    alone: |
-      timeout 2 ping -c1 192.0.2.253 >/dev/null 2>&1 || echo no way out
+    db: |
+      timeout 3 wget -qO- api
+      timeout 2 wget -qO- front || echo no way to front
+      timeout 2 ping -c1 192.0.2.253 >/dev/null || echo no way out
+    alone: timeout 2 ping -c1 192.0.2.253 >/dev/null || echo no way out
   differs:
     'front: resolves db': The name of a service on another network of the project resolves
 
