@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
-using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Mapping;
 
 namespace Gossip.Formats.Compose.Lookup;

@@ -1,6 +1,5 @@
 using Gossip.Core.Ports;
 using Gossip.Formats.Compose.Lookup;
-using Gossip.Formats.Compose.Model;
 
 namespace Gossip.Formats.Compose.Mapping;
 
