@@ -19,6 +19,9 @@ public sealed class GettingStartedTests
         skopeo copy --format v2s2 --dest-tls-verify=false oci:aspnet:1 docker://127.0.0.1:5000/aspnet:1
         """;
 
+    /// <summary>Leaves a line for each request: the page, or the error.</summary>
+    const string Client = """until test -e enough; do echo "$(curl -sS -m 30 http://ADDRESS:8000 2>&1)" >>responses; sleep 0.05; done""";
+
     static readonly string Guide = File.ReadAllText(Path.Combine(Examples.Path("hello.yaml"), "../../../docs/getting-started/cluster.md"));
 
     public GettingStartedTests() => Assert.SkipWhen(BaseImages.Obstacle is not null, BaseImages.Obstacle ?? "");
@@ -32,9 +35,12 @@ public sealed class GettingStartedTests
         Assert.EndsWith("gossip.internal/web:1\n", await first.OkAsync(Sdk + Commands("Push an image")), StringComparison.Ordinal);
         await RunItAsync(first);
         Assert.Equal("3\n", await first.OkAsync("kubectl get pods -o custom-columns=:spec.nodeName --no-headers | sort -u | wc -l"));
+        await second.OkAsync($"setsid sh -c '{Client.Replace("ADDRESS", second.Network.Address)}' </dev/null >/dev/null 2>&1 &");
         var update = await first.RunAsync(Sdk + Commands("Update it"));
         Assert.Matches(@"sent [\d.]+ kB of [\d.]+ MB", update.Error);
         foreach (var machine in machines) await first.UntilAsync($"curl -m 5 http://{machine.Network.Address}:8000", "Hello again!");
+        await second.UntilAsync("tail -n 1 responses", "Hello again!");
+        Assert.Equal("Hello World!\nHello again!\n", await second.OkAsync("touch enough; LC_ALL=C sort -u responses"));
 
         // The SDK can also push by itself, with the command that a login prints.
         var publish = (await first.OkAsync("gossip image login")).Split('\n').Single(line => line.Contains("dotnet publish"));
