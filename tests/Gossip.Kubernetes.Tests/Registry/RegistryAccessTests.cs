@@ -57,6 +57,25 @@ public sealed class RegistryAccessTests(RegistryRig rig) : IClassFixture<Registr
     }
 
     [Fact]
+    public async Task Only_those_who_may_deploy_read_copied_files_or_have_an_image_described()
+    {
+        var (editor, viewer) = (await rig.UserAsync("ed", "edit", "mill"), await rig.UserAsync("vic", "view", "mill"));
+        await editor.PushAsync("mill/gossip-files/data", "1", "rows");
+
+        foreach (var path in (string[])["manifests/1", $"blobs/{DigestOf("rows")}"])
+        {
+            (await editor.CallAsync("GET", $"/v2/mill/gossip-files/data/{path}")).Is(OK);
+            (await viewer.CallAsync("GET", $"/v2/mill/gossip-files/data/{path}")).Is(Forbidden);
+        }
+        Assert.Empty((await viewer.CallAsync("GET", "/v2/_catalog")).Texts("repositories"));
+        const string Describe = "_gossip/describe?image=gossip.internal/mill/gossip-files/data:1";
+        (await viewer.CallAsync("GET", $"/v2/mill/{Describe}")).Is(Forbidden);
+        (await editor.CallAsync("GET", $"/v2/bank/{Describe}")).Is(Forbidden);
+        var foreign = (await rig.Admin.CallAsync("GET", $"/v2/bank/{Describe}")).Is(NotFound);
+        Assert.Contains("only for pods in the namespace mill", foreign.Json.ToJsonString());
+    }
+
+    [Fact]
     public async Task A_login_has_the_roles_of_the_certificate_and_works_only_for_images()
     {
         var user = await rig.UserAsync("lou", "edit", "login");
