@@ -114,6 +114,7 @@ public sealed class ComposeDataTests
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
         Assert.NotEmpty(files);
         await using var link = await Link.CreateAsync(1);
+        await link.Machines[0].RunAsync("ip", "route", "delete", "default"); // or each registry's name would take a timeout
         await using var cluster = await MachineCluster.StartAsync(link, _ => ["--docker", "none", "--oci", "off"]);
         foreach (var file in files)
         {
