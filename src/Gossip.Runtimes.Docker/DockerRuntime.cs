@@ -173,7 +173,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
             var (image, imageName) = await images.EnsureAsync(request, cancel).ConfigureAwait(false);
             OwnerOnly.CreateFolder(pod.Folder.ContainerPath(name));
             await VolumeFiller.SeedAsync(
-                engine, images, options.Images, pod, request, Recipe.Name(pod.Launch, pod.Run, labels, name, attempt), cancel)
+                engine, options.Images, pod, request, Recipe.Name(pod.Launch, pod.Run, labels, name, attempt), imageName, cancel)
                 .ConfigureAwait(false);
             var files = PodNames.Write(pod.Launch, pod.Ip, pod.Folder.Path)
                 .Add((spec.MessagePath, MessageFile.Make(pod.Folder.ContainerPath(name))));

@@ -11,9 +11,9 @@ namespace Gossip.Runtimes.Docker;
 /// </summary>
 static class EngineVolumes
 {
-    /// <returns>For each path, the directory to mount, and whether it is still to get the image's files.</returns>
+    /// <returns>For each path, the directory to mount. That is the pod's own, or else a part of the volume around the path.</returns>
     /// <exception cref="VolumeError">A mount has no source.</exception>
-    public static IEnumerable<(string Path, string Source, bool NeedsFiles)> Of(
+    public static IEnumerable<(string Path, string Source, bool IsOwn, bool IsReadOnly)> Of(
         DockerPod pod, ContainerSpec container, ImageInspectResponse image)
     {
         if (!ContainerAnnotations.KeepsImageVolumes(pod.Launch.Template.Annotations)) yield break;
@@ -21,11 +21,12 @@ static class EngineVolumes
         foreach (var (index, path) in paths.Distinct().Where(path => path != "/").Order(StringComparer.Ordinal).Index())
         {
             if (ImageVolumes.MountAround(container, path) is not { } mount)
-                yield return (path, ImageVolumes.DirectoryOf(pod.Folder, container.Name, path), true);
-            else if (mount.Path != path && !pod.Volumes.IsReadOnly(mount))
+                yield return (path, ImageVolumes.DirectoryOf(pod.Folder, container.Name, path), true, false);
+            else if (mount.Path != path && pod.Launch.Template.Volumes.Any(one => one.Name == mount.Volume && one is not FilesVolume))
             {
                 var part = mount with { SubPath = Path.Combine(mount.SubPath, Path.GetRelativePath(mount.Path, path)) };
-                yield return (path, pod.Volumes.PinnedSource(part, pod.Volumes.PinPath(container, container.Mounts.Length + index)), false);
+                var source = pod.Volumes.PinnedSource(part, pod.Volumes.PinPath(container, container.Mounts.Length + index));
+                yield return (path, source, false, pod.Volumes.IsReadOnly(mount));
             }
         }
     }

@@ -16,20 +16,33 @@ static class VolumeFiller
     const string Staging = "/.gossip-volume";
     const uint DirectoryBit = 1u << 31; // of Go's os.FileMode
 
-    /// <summary>Runs before the container's own recipe is made, because making that creates the parts of volumes that it mounts.</summary>
+    /// <summary>
+    /// Runs before the container's own recipe is made, because making that creates the parts of volumes that it mounts. The engine gets
+    /// only the layer: from an image of its own, Podman would export the files without their owners.
+    /// </summary>
     /// <param name="name">The name that the container will have.</param>
+    /// <param name="image">The engine's name for the container's image.</param>
+    /// <exception cref="NotStarted">The files cannot be had.</exception>
     public static Task SeedAsync(
-        Engine engine, ClusterImages images, IImageSource? source, DockerPod pod, ImageRequest request, string name,
-        CancellationToken cancel) => VolumeSeeder.SeedAsync(request, pod.Volumes, source, async (seed, directory) =>
+        Engine engine, IImageSource? source, DockerPod pod, ImageRequest request, string name, string image, CancellationToken cancel) =>
+        VolumeSeeder.SeedAsync(request, pod.Volumes, source, async (seed, directory) =>
         {
-            var helper = HelperOf($"{name}_seed", (await images.EnsureAsync(seed, cancel).ConfigureAwait(false)).Name, directory, Staging);
-            var scratch = pod.Folder.ContainerPath(request.Container.Name);
-            await WithHelperAsync(engine, helper, async id =>
+            try
             {
-                await using var archive = Temporary(Path.Combine(scratch, "fill.tar"));
-                await ExportAsync(engine, id, $"/{VolumeSeed.Root}", archive, cancel).ConfigureAwait(false);
-                await ExtractAsync(engine, id, Staging, archive, cancel).ConfigureAwait(false);
-            }, cancel).ConfigureAwait(false);
+                var files = (source is null ? null : await source.FindPushedAsync(seed, cancel).ConfigureAwait(false))
+                    ?? throw new NotStarted(NotStarted.PullFailed, $"{seed.Container.Image} is not in this node's image store");
+                await WithHelperAsync(engine, HelperOf($"{name}_seed", image, directory, Staging), id => files.Load(async archive =>
+                {
+                    await using var reader = new TarReader(archive, leaveOpen: true);
+                    // The archive's index and the image's configuration come first.
+                    for (var index = 0; await reader.GetNextEntryAsync(false, cancel).ConfigureAwait(false) is { } entry; index++)
+                        if (index == 2) await ExtractAsync(engine, id, Staging, entry.DataStream!, cancel).ConfigureAwait(false);
+                }, cancel), cancel).ConfigureAwait(false);
+            }
+            catch (ImageUnavailable absent)
+            {
+                throw new NotStarted(absent.Reason, absent.Message);
+            }
         }, cancel);
 
     /// <summary>Also adds the mounts of <see cref="EngineVolumes"/>.</summary>
@@ -51,11 +64,12 @@ static class VolumeFiller
                 gate.Release();
             }
         }
-        foreach (var (path, source, needsFiles) in EngineVolumes.Of(pod, container, image))
+        foreach (var (path, source, isOwn, isReadOnly) in EngineVolumes.Of(pod, container, image))
         {
-            if (needsFiles) await FillOneAsync(Path.GetFileName(source), source, path).ConfigureAwait(false);
-            if (needsFiles && pod.IsLabelled == true) recipe.HostConfig!.Binds!.Add($"{source}:{path}:rw,z");
-            else recipe.HostConfig!.Mounts!.Add(new Mount { Type = "bind", Source = source, Target = path });
+            if (isOwn) await FillOneAsync(Path.GetFileName(source), source, path).ConfigureAwait(false);
+            // Only the string form can ask for an SELinux label, and it cannot hold a colon.
+            if (isOwn && pod.IsLabelled == true && !(source + path).Contains(':')) recipe.HostConfig!.Binds!.Add($"{source}:{path}:rw,z");
+            else recipe.HostConfig!.Mounts!.Add(new Mount { Type = "bind", Source = source, Target = path, ReadOnly = isReadOnly });
         }
 
         async Task FillOneAsync(string name, string source, string path)
@@ -100,24 +114,18 @@ static class VolumeFiller
     static async Task CopyAsync(Engine engine, string id, string path, string scratch, CancellationToken cancel)
     {
         await using var archive = Temporary(Path.Combine(scratch, "fill.tar"));
-        if (!await ExportAsync(engine, id, path, archive, cancel).ConfigureAwait(false)) return;
+        var found = await engine.AskAsync(
+            token => engine.Client.Containers.GetArchiveFromContainerAsync(id, new() { Path = path }, statOnly: false, token), cancel)
+            .ConfigureAwait(false);
+        await using (var stream = found.Stream!) await stream.CopyToAsync(archive, cancel).ConfigureAwait(false);
+        if ((found.Stat.Mode & DirectoryBit) == 0) return;
+        archive.Position = 0;
 
         // Docker sets no owner on the directory that it extracts into. Podman does, and reaches a mount only from inside it.
         var isPodman = (await engine.VersionAsync(cancel).ConfigureAwait(false)).IsPodman;
         await using var renamed = isPodman ? Temporary(Path.Combine(scratch, "fill-renamed.tar")) : null;
         if (renamed is not null) await RenameTopAsync(archive, renamed, cancel).ConfigureAwait(false);
         await ExtractAsync(engine, id, isPodman ? MountPathOf(path) : Staging, renamed ?? archive, cancel).ConfigureAwait(false);
-    }
-
-    /// <returns>Whether the path is a directory.</returns>
-    static async Task<bool> ExportAsync(Engine engine, string id, string path, Stream archive, CancellationToken cancel)
-    {
-        var found = await engine.AskAsync(
-            token => engine.Client.Containers.GetArchiveFromContainerAsync(id, new() { Path = path }, statOnly: false, token), cancel)
-            .ConfigureAwait(false);
-        await using (var stream = found.Stream!) await stream.CopyToAsync(archive, cancel).ConfigureAwait(false);
-        archive.Position = 0;
-        return (found.Stat.Mode & DirectoryBit) != 0;
     }
 
     static Task<bool> ExtractAsync(Engine engine, string id, string path, Stream archive, CancellationToken cancel) =>
