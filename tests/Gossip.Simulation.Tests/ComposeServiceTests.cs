@@ -23,7 +23,8 @@ public class ComposeServiceTests
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void A_version_that_crashes_after_it_has_listened_replaces_no_good_replica(ulong seed)
     {
-        var cluster = Cluster.Of(3).Seed(seed).For(5.Seconds()).Apply("Deployment/web", Spec("serve", Checked, replicas: 3)).For(20.Seconds());
+        var cluster = Cluster.Of(3).Seed(seed).For(5.Seconds())
+            .Apply("Deployment/web", Spec("serve", Checked, replicas: 3)).For(20.Seconds());
         cluster.Apply("Deployment/web", Spec("fail", Checked, replicas: 3))
             .Watch(120.Seconds(), pods => Assert.Equal(3, pods.Count(pod => pod.Template.Containers[0].Command is ["serve"])));
 

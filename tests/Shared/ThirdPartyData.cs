@@ -3,7 +3,8 @@ namespace Gossip;
 /// <summary>A directory of other projects' files. <c>GOSSIP_NAME</c> names it, or it is <c>shared/name</c> beside the checkout.</summary>
 sealed class ThirdPartyData(string name)
 {
-    public static readonly ThirdPartyData Manifests = new("manifests"), Formats = new("formats"), Charts = new("charts"), Apps = new("apps");
+    public static readonly ThirdPartyData Manifests = new("manifests"), Formats = new("formats"), Charts = new("charts");
+    public static readonly ThirdPartyData Apps = new("apps");
 
     /// <summary>The reason for a skipped test. CI recognises it by the variable.</summary>
     public string Absent => $"{Variable} names no directory; the contributing page says where to get the files";

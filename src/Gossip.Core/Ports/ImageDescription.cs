@@ -30,7 +30,8 @@ sealed record ImageHealthCheck(
         long Number(string name) => JsonTexts.Member(json, name, JsonValueKind.Number) is { } value && value.TryGetInt64(out var n) ? n : 0;
         TimeSpan Time(string name) => TimeSpan.FromTicks(Math.Max(0, Number(name)) / TimeSpan.NanosecondsPerTick);
         return json.ValueKind != JsonValueKind.Object ? null : new(
-            JsonTexts.Texts(json, "Test"), Time("Interval"), Time("Timeout"), Time("StartPeriod"), Time("StartInterval"), Number("Retries"));
+            JsonTexts.Texts(json, "Test"), Time("Interval"), Time("Timeout"), Time("StartPeriod"), Time("StartInterval"),
+            Number("Retries"));
     }
 
     public JsonObject ToJson() => new()

@@ -24,7 +24,8 @@ static class SeedImages
         }
         catch (Exception failed) when (failed is PushException or IOException)
         {
-            note(new NodeNote(NoteLevel.Warning, "ImageNotRemoved", image, $"{failed.Message}. Remove it with 'gossip image remove IMAGE'"));
+            note(new NodeNote(
+                NoteLevel.Warning, "ImageNotRemoved", image, $"{failed.Message}. Remove it with 'gossip image remove IMAGE'"));
         }
     }
 }

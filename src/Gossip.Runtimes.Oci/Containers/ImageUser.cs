@@ -17,7 +17,8 @@ sealed record ImageUser(long User, long Group, ImmutableArray<long> Groups, stri
         Resolve(imageUser, security, Read(root, "/etc/passwd"), Read(root, "/etc/group"), moreGroups);
 
     /// <param name="imageUser"><c>USER</c> or <c>USER:GROUP</c>, each a name or a number; empty for root.</param>
-    public static ImageUser Resolve(string imageUser, SecuritySettings security, string passwd, string groupFile, params string[] moreGroups)
+    public static ImageUser Resolve(
+        string imageUser, SecuritySettings security, string passwd, string groupFile, params string[] moreGroups)
     {
         // As in Kubernetes, runAsUser replaces the image's group too.
         var parts = (security.RunAsUser?.ToString(CultureInfo.InvariantCulture) ?? imageUser).Split(':', 2);

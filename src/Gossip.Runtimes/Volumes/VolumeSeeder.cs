@@ -55,7 +55,8 @@ static class VolumeSeeder
         using (var existing = root.Find(seed.Path, followsLast: false))
             if (existing is not null) return false;
 
-        var parent = volumes.PinnedSource(mount with { SubPath = Path.GetDirectoryName(seed.Path)! }, volumes.PinPath($"{seed.Volume}+seed"));
+        var parent = volumes.PinnedSource(
+            mount with { SubPath = Path.GetDirectoryName(seed.Path)! }, volumes.PinPath($"{seed.Volume}+seed"));
         var staged = Path.Combine(parent, VolumeSeed.Root);
         if (Directory.Exists(staged)) Directories.Delete(staged);
         else File.Delete(staged);

@@ -28,7 +28,8 @@ public sealed class ComposeDataTests
     /// <summary>The container exits when it finds the file, and is healthy only while that is absent.</summary>
     const string Settings = """
         {"Cmd": ["sh", "-c", "until test -e /tmp/crash; do sleep 0.2; done; exit 1"], "Env": ["PATH=/bin"], "StopSignal": "SIGKILL",
-         "Volumes": {"/cache": {}, "/outer/inner": {}}, "Healthcheck": {"Test": ["CMD-SHELL", "test ! -e /tmp/crash"], "Interval": 1000000000}}
+         "Volumes": {"/cache": {}, "/outer/inner": {}},
+         "Healthcheck": {"Test": ["CMD-SHELL", "test ! -e /tmp/crash"], "Interval": 1000000000}}
         """;
 
     const string LocalFiles = """
@@ -51,7 +52,10 @@ public sealed class ComposeDataTests
         };
         if (engine is not null) await engine.StartAsync();
         await using var cluster = await MachineCluster.StartAsync(link, _ =>
-            [.. runtime == "docker" ? [] : (string[])["--docker", "none"], .. engine is null ? [] : (string[])[$"--{runtime}", $"{engine.Endpoint}"]]);
+        [
+            .. runtime == "docker" ? [] : (string[])["--docker", "none"],
+            .. engine is null ? [] : (string[])[$"--{runtime}", $"{engine.Endpoint}"],
+        ]);
         var shell = await ShellAsync(cluster, Project);
         await shell(LocalFiles);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified); // no archive can hold one
@@ -64,13 +68,15 @@ public sealed class ComposeDataTests
             "65534:6:700 65534:6:600 .hidden base empty link one",
             await InAsync("db", "echo $(stat -c %u:%g:%a /data /data/base/rows) $(ls -A /data) $(cat /data/link)"));
         Assert.Equal("character special file", await InAsync("db", "stat -c %F /dev/mine"));
-        const string Write = "for file in /data/base/rows /app.db /cache/rows /outer/inner/rows; do echo two >$file; done; rm /data/.hidden";
+        const string Write =
+            "for file in /data/base/rows /app.db /cache/rows /outer/inner/rows; do echo two >$file; done; rm /data/.hidden";
         await InAsync("db", Write);
         await InAsync("replicas", "echo two >/cache/rows; touch /tmp/crash");
         await InAsync("db", "touch /tmp/crash");
         await LocalCluster.UntilAsync("both have restarted", async () =>
             (await cluster.GetAsync(0, "api/v1/namespaces/shop/pods"))["items"]!.AsArray().Count(pod =>
-                pod!["status"]!["containerStatuses"]?[0] is { } status && (int)status["restartCount"]! == 1 && (bool)status["ready"]!) == 2);
+                pod!["status"]!["containerStatuses"]?[0] is { } status
+                && (int)status["restartCount"]! == 1 && (bool)status["ready"]!) == 2);
         Assert.Equal("two", await InAsync("replicas", "cat /cache/rows"));
 
         Assert.Contains("filled only once", await shell("echo three >data/base/rows; echo second >site/page; VERSION=2 apply"));

@@ -47,7 +47,8 @@ public class ComposeDataTests
     [Fact]
     public async Task Similar_directories_have_different_claims()
     {
-        string[] paths = ["./a-b", "./a_b", "./A-b", "../a-b", "~/a-b", ".", "..", $"./{new string('a', 80)}1", $"./{new string('a', 80)}2"];
+        string[] paths =
+            ["./a-b", "./a_b", "./A-b", "../a-b", "~/a-b", ".", "..", $"./{new string('a', 80)}1", $"./{new string('a', 80)}2"];
         var converted = await cluster.ApplyAsync(Web(string.Join(',', paths.Select((path, i) => $"'{path}:/d{i}'"))));
         Assert.Distinct(paths.Select((_, i) => ClaimOf(converted, volume: i)).ToArray());
     }
@@ -93,7 +94,8 @@ public class ComposeDataTests
     public async Task A_read_only_directory_too_large_for_an_object_is_sent_at_each_apply()
     {
         var converted = await cluster.ApplyAsync(Web("'./site:/site:ro'"), ("site/film", new string('a', 1 << 20)));
-        Assert.Equal(("{}", "'site-0 sent:1 files'"), (converted.Template().At("spec/volumes/0/emptyDir"), converted.Template().At(Notes + "fill-from")));
+        Assert.Equal(("{}", "'site-0 sent:1 files'"),
+            (converted.Template().At("spec/volumes/0/emptyDir"), converted.Template().At(Notes + "fill-from")));
         Assert.Equal("", converted["Deployment", "web"].At("spec/strategy"));
     }
 
@@ -102,7 +104,8 @@ public class ComposeDataTests
     {
         cluster.Images["db"] = FakeProjectCluster.Image('1') with { Volumes = ["/data/", "/tmp", "/logs/old", "/cache"] };
         var converted = await cluster.ApplyAsync("web: {image: db, volumes: [./logs:/logs, /anonymous], tmpfs: /cache}");
-        var claims = converted.Objects.Where(root => root.At(Notes + "anonymous") == "'true'").Select(root => root.At("metadata/name")[1..^6]);
+        var claims = converted.Objects.Where(root => root.At(Notes + "anonymous") == "'true'")
+            .Select(root => root.At("metadata/name")[1..^6]);
         Assert.Equal(["app-web-anonymous", "app-web-data"], claims);
         Assert.Equal("'anonymous-1,data-2'", converted.Template().At(Notes + "fill-volumes"));
         Assert.Equal("'pod'", converted.Template().At(Notes + "image-volumes"));
@@ -125,7 +128,8 @@ public class ComposeDataTests
         cluster.Images["db"] = FakeProjectCluster.Image('1') with { Volumes = ["/data"] };
         var converted = await cluster.ApplyAsync("db: {image: db, volumes: [./logs:/logs]}, web: {image: plain, volumes_from: ['db:ro']}");
         Assert.Equal((ClaimOf(converted, "db"), ClaimOf(converted, "db", 1)), (ClaimOf(converted), ClaimOf(converted, volume: 1)));
-        Assert.Equal(("'/data'", "true"), (converted.Template().At(Mounts + "1/mountPath"), converted.Template().At(Mounts + "1/readOnly")));
+        Assert.Equal(
+            ("'/data'", "true"), (converted.Template().At(Mounts + "1/mountPath"), converted.Template().At(Mounts + "1/readOnly")));
         Assert.Equal(("'db'", ""), (converted.Template().At(Notes + "after-started"), converted.Template().At(Notes + "fill-volumes")));
     }
 
@@ -134,7 +138,8 @@ public class ComposeDataTests
     {
         var converted = await cluster.ApplyAsync($"{Web("./a:/a, ./b:/b")}, a: {{image: plain, volumes: [./a:/a]}}, "
             + "b: {image: plain, volumes: [./b:/b], deploy: {placement: {constraints: [node.labels.disk == ssd]}}}");
-        Assert.Equal(("'app-dir-b'", ""), (converted.Template("a").At(Notes + "with-claims"), converted.Template().At(Notes + "with-claims")));
+        Assert.Equal(
+            ("'app-dir-b'", ""), (converted.Template("a").At(Notes + "with-claims"), converted.Template().At(Notes + "with-claims")));
         Assert.Contains("'key':'disk'", converted.Template("a").At("spec/affinity"));
         Assert.Empty(converted.Warnings);
     }
@@ -166,7 +171,8 @@ public class ComposeDataTests
     [Fact]
     public async Task One_path_on_nodes_with_different_labels_is_two_directories()
     {
-        static string On(string label) => $"{{image: plain, volumes: [/srv/db:/d], deploy: {{placement: {{constraints: [node.labels.db == {label}]}}}}}}";
+        static string On(string label) =>
+            $"{{image: plain, volumes: [/srv/db:/d], deploy: {{placement: {{constraints: [node.labels.db == {label}]}}}}}}";
         var converted = await cluster.ApplyAsync($"a: {On("a")}, b: {On("b")}");
         Assert.NotEqual(ClaimOf(converted, "a"), ClaimOf(converted, "b"));
     }

@@ -62,7 +62,8 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
     // A lookup only reads.
     public bool Matches(JsonObject present, JsonObject document) => ObjectUpdate.MatchesStored(present, document);
 
-    public Task<IReadOnlyList<Inventory>> InventoriesAsync(string @namespace, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<IReadOnlyList<Inventory>> InventoriesAsync(string @namespace, CancellationToken cancel) =>
+        throw new NotSupportedException();
 
     public Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel) => throw new NotSupportedException();
 

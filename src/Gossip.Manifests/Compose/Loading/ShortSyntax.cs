@@ -51,7 +51,8 @@ sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
         var parts = device.Text!.Split(':', 3);
         if (parts is [var only, var access and not ['/', ..]]) parts = [only, only, access];
         return device.AsMap(
-            ("source", parts[0]), ("target", parts.ElementAtOrDefault(1) ?? parts[0]), ("permissions", parts.ElementAtOrDefault(2) ?? "rwm"));
+            ("source", parts[0]), ("target", parts.ElementAtOrDefault(1) ?? parts[0]),
+            ("permissions", parts.ElementAtOrDefault(2) ?? "rwm"));
     }
 
     /// <summary>The older <c>external: {name: x}</c>.</summary>

@@ -3,7 +3,7 @@ using Gossip.Formats.Applying;
 
 namespace Gossip.Formats.Compose.Lookup;
 
-/// <summary>What <see cref="ProjectLookup"/> needs of a cluster: through the API for the CLI, through its own node for a host app.</summary>
+/// <summary>What <see cref="ProjectLookup"/> needs of a cluster: the CLI has it from the API, a host app from its own node.</summary>
 interface IProjectCluster
 {
     IObjectStore Store { get; }

@@ -26,7 +26,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         await Parallel.ForEachAsync(needs.Images, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancel },
             async (image, stop) =>
             {
-                var known = ImageDescription.Read(Encoding.UTF8.GetBytes(record?.GetValueOrDefault(ProjectFacts.RecordKey(image.Key)) ?? ""));
+                var known = ImageDescription.Read(
+                    Encoding.UTF8.GetBytes(record?.GetValueOrDefault(ProjectFacts.RecordKey(image.Key)) ?? ""));
                 await FindImageAsync(image.Key, pull && image.Value != "never" ? "always" : image.Value, known, stop);
             });
         foreach (var files in needs.Files.Where(files => files.IsReadOnly))
@@ -52,7 +53,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
             : policy == "always" || keeps ? PullPolicy.Always
             : PullPolicy.IfNotPresent;
         var isNewsOnly = keeps && asked == PullPolicy.Always;
-        var (found, problem) = await DescribeAsync(new(application.Namespace, image, asked), isNewsOnly ? NewsTimeout : DescribeTimeout, cancel);
+        var (found, problem) = await DescribeAsync(
+            new(application.Namespace, image, asked), isNewsOnly ? NewsTimeout : DescribeTimeout, cancel);
         var isKept = found is null || keeps && (found.Origin == ImageOrigin.Registry || known!.Origin == ImageOrigin.Registry);
         var message = (found, known) switch
         {
@@ -96,7 +98,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
             var isNew = !records.Keys.Any(path => LocalPath.IsBelow(files.Path, path));
             var hasChanged = records.TryGetValue(files.Path, out var sent) && sent.Fingerprint != fingerprint;
             if (fingerprint is not (null or Fingerprint.Empty) && (isNew || hasChanged))
-                facts.Messages[files.Source] = ($"has files that the volume {files.Claim} does not get, since a volume is filled only once. "
+                facts.Messages[files.Source] = ($"has files that the volume {files.Claim} does not get: a volume is filled only once. "
                     + "Add :ro to deploy every change, or copy them in with kubectl cp", IsError: false);
         }
         else if (fingerprint == Fingerprint.Empty) records[files.Path] = new CopyRecord(fingerprint, "");
@@ -105,10 +107,12 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
 
     async Task<string?> SendAsync(LocalFiles files, CancellationToken cancel)
     {
-        var name = $"{Target.LabelOf($"{application.Name}-{files.Name}")}-{ObjectMeta.HashOf($"{files.Claim} {files.Path} {files.Name}")[..6]}";
+        var hash = ObjectMeta.HashOf($"{files.Claim} {files.Path} {files.Name}")[..6];
+        var name = $"{Target.LabelOf($"{application.Name}-{files.Name}")}-{hash}";
         try
         {
-            if (await cluster.SendAsync(files, $"{application.Namespace}/{VolumeSeed.Repositories}/{name}", cancel) is { } image) return image;
+            if (await cluster.SendAsync(files, $"{application.Namespace}/{VolumeSeed.Repositories}/{name}", cancel) is { } image)
+                return image;
             facts.Messages[files.Source] = ("has files that only 'gossip apply' can send: use that once, or put them in the image", true);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)

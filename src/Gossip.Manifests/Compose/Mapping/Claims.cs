@@ -35,7 +35,8 @@ sealed class Claims(Target target)
     public string OfAnonymous(Service service, Mount mount)
     {
         var path = mount.Path.TrimEnd('/');
-        var name = Target.UniqueLabelOf($"{target.Application.Name}-{mount.Owner.Name}-{Target.LabelOf(path)}", $"{mount.Owner.Name}{path}");
+        var name = Target.UniqueLabelOf(
+            $"{target.Application.Name}-{mount.Owner.Name}-{Target.LabelOf(path)}", $"{mount.Owner.Name}{path}");
         var claim = New(name).WithAnnotation(ReleasedVolume.AnonymousAnnotation, "true");
         AddOnce(claim, mount, $"{path} of {mount.Owner.Key} is in the volume {name}, on");
         return Use(name, service, mount);
@@ -63,7 +64,7 @@ sealed class Claims(Target target)
         return Use(name, service, mount);
     }
 
-    /// <summary>The services that share a claim with this one, or with one of those, and all their claims. Call it after every use.</summary>
+    /// <summary>The services that share a claim with this one, directly or not, and all their claims. Call it after all uses.</summary>
     public (List<Service> Services, SortedSet<string> Claims) GroupOf(Service service)
     {
         List<Service> group = [service];

@@ -24,7 +24,8 @@ static class Devices
     public static int? Gpus(Service service, Diagnostics diagnostics)
     {
         var requests = service.Deploy["resources"]["reservations"]["devices"].Items
-            .Concat(service["gpus"].List ?? (service["gpus"].IsSet ? [service["gpus"]] : [])).Concat(service["devices"].Items.Where(IsGpuName));
+            .Concat(service["gpus"].List ?? (service["gpus"].IsSet ? [service["gpus"]] : []))
+            .Concat(service["devices"].Items.Where(IsGpuName));
         var total = 0;
         foreach (var request in requests)
         {
@@ -37,5 +38,6 @@ static class Devices
         return total > 0 ? total : null;
     }
 
-    static bool IsGpuName(Entry device) => device["source"].Text is { } name and not ['/', ..] && name.Contains("/gpu=", StringComparison.Ordinal);
+    static bool IsGpuName(Entry device) =>
+        device["source"].Text is { } name and not ['/', ..] && name.Contains("/gpu=", StringComparison.Ordinal);
 }

@@ -52,7 +52,8 @@ sealed class Health(Service service, ImageDescription? image)
         var numbers = published.Count > 0 ? published.Select(port => port.Number)
             : ports.Where(port => port.Protocol == "tcp").Select(port => port.Number).Concat(exposed);
         return new StartCheckTerms(
-            [.. numbers.Where(port => port is > 0 and <= ushort.MaxValue).Distinct().Take(StartCheckTerms.MaxPorts).Select(port => (ushort)port)],
+            [.. numbers.Where(port => port is > 0 and <= ushort.MaxValue).Distinct().Take(StartCheckTerms.MaxPorts)
+                .Select(port => (ushort)port)],
             AreOptional: published.Count == 0);
     }
 

@@ -15,7 +15,8 @@ sealed record LocalVolume(LocalFiles Files, string Top);
 sealed class LocalMounts
 {
     /// <summary>People rarely add :ro to a file that they mount there, and programs do not write it.</summary>
-    static readonly string[] ConfigurationPaths = ["/etc", "/usr", "/bin", "/sbin", "/lib", "/docker-entrypoint.d", "/docker-entrypoint-initdb.d"];
+    static readonly string[] ConfigurationPaths =
+        ["/etc", "/usr", "/bin", "/sbin", "/lib", "/docker-entrypoint.d", "/docker-entrypoint-initdb.d"];
 
     static readonly string[] DatabaseExtensions = [".db", ".sqlite", ".sqlite3"];
 
@@ -63,7 +64,8 @@ sealed class LocalMounts
         if (disk.Describe(mount.Source) is null && Path.GetExtension(Path.GetFileName(mount.Source).TrimStart('.')).Length > 2)
             diagnostics.Warn(mount.Entry, $"names {path}, which does not exist, so it becomes a directory: if it is a file, create it");
         if (path.Rest.Length == 0 && written.Find(other => other.Top != volume.Top && LocalPath.IsBelow(other.Top, path.Base)) is { } inner)
-            diagnostics.Warn(mount.Entry, $"does not show what services write to {inner.Top}, which is a volume of its own: mount that too");
+            diagnostics.Warn(
+                mount.Entry, $"does not show what services write to {inner.Top}, which is a volume of its own: mount that too");
     }
 
     LocalVolume VolumeAt(Mount mount)

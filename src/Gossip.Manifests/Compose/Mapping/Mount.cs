@@ -48,7 +48,8 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
             foreach (var from in service["volumes_from"].Items.Reverse())
             {
                 var parts = from.Text!.Split(':');
-                if (parts is not ([_] or [_, "ro" or "rw"]) || target.Services.FirstOrDefault(each => each.Key == parts[0]) is not { } other)
+                if (parts is not ([_] or [_, "ro" or "rw"])
+                    || target.Services.FirstOrDefault(each => each.Key == parts[0]) is not { } other)
                     target.Diagnostics.Error(from, "must be a service of this project, with :ro or :rw at most");
                 else
                     mounts.AddRange([.. Find(other).Where(lent => lent.Type != "tmpfs" && !mounts.Exists(own => own.IsAt(lent.Path)))

@@ -89,7 +89,8 @@ sealed class Mounts
     {
         if (mount.IsAnonymous && (mount.Owner.HasReplicas || mount.Owner.IsGlobal))
         {
-            diagnostics.Warn(mount.Entry, $"gives each replica a volume at {mount.Path}, which ends with its pod: name it to keep its data");
+            diagnostics.Warn(
+                mount.Entry, $"gives each replica a volume at {mount.Path}, which ends with its pod: name it to keep its data");
             return ("emptyDir", []);
         }
         if (!mount.IsAnonymous && !mount.Volume.IsSet) return null;

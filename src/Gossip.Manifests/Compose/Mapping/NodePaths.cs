@@ -39,6 +39,6 @@ sealed class NodePaths(Target target, IEnumerable<(Service Service, Mount Mount)
             .Select(path => (Target.UniqueLabelOf($"{target.Application.Name}-node-{Target.LabelOf(path)}", path + scope), path));
     }
 
-    static string ConstraintsOf(Service service) =>
-        string.Join(',', service.Constraints.Select(each => each.Text!.Replace(" ", "", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+    static string ConstraintsOf(Service service) => string.Join(
+        ',', service.Constraints.Select(each => each.Text!.Replace(" ", "", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 }

@@ -2,7 +2,7 @@ using Gossip.Formats.Compose.Lookup;
 
 namespace Gossip.Formats.Compose.Mapping;
 
-/// <summary>The mounts of all services. One service's volume depends on who else uses it, so they are decided before any workload.</summary>
+/// <summary>The mounts of all services. A volume depends on who else uses it, so they are decided before any workload.</summary>
 sealed class ProjectStorage
 {
     readonly Dictionary<string, Mounts> byService = new(StringComparer.Ordinal);

@@ -35,7 +35,8 @@ sealed class Restarts(Service service)
 
     public void Check(Diagnostics diagnostics)
     {
-        if (service["restart"].Text?.Split(':') is not (null or ["" or "no" or "always" or "unless-stopped" or "on-failure"]) && Count is null)
+        if (service["restart"].Text?.Split(':') is not (null or ["" or "no" or "always" or "unless-stopped" or "on-failure"])
+            && Count is null)
             diagnostics.Error(service["restart"], "must be \"no\", always, unless-stopped, on-failure or on-failure:COUNT");
         else if (service.IsJob && service.Restart.Text is "always" or "unless-stopped" or "any")
             diagnostics.Warn(service.Restart, "has no effect after a success: the service runs once, as a Job");

@@ -31,7 +31,9 @@ sealed class ServiceImages
 
     /// <summary>By its digest where nodes can pull that, so a new image under the same tag is a new version. Null if it has none.</summary>
     public string? ImageOf(Service service) => builds.ImageOf(service)
-        ?? (IsPinned(service) && NameOf(service)?.Contains('@') == false ? $"{NameOf(service)}@{Describe(service)!.Digest}" : NameOf(service));
+        ?? (IsPinned(service) && NameOf(service)?.Contains('@') == false
+            ? $"{NameOf(service)}@{Describe(service)!.Digest}"
+            : NameOf(service));
 
     public string PullPolicyOf(Service service) => builds.ImageOf(service) is not null || IsPinned(service) ? "IfNotPresent"
         : PolicyOf(service) switch { "always" => "Always", "never" => "Never", _ => "IfNotPresent" };
@@ -44,8 +46,8 @@ sealed class ServiceImages
         .Where(path => path != "/" && !path.AsSpan().ContainsAny(':', '\0') && !path.Split('/').Contains(".."))
         .Distinct().Order(StringComparer.Ordinal).Take(MaxVolumes);
 
-    bool IsPinned(Service service) =>
-        Describe(service)?.Origin is ImageOrigin.Pushed || Describe(service)?.Origin is ImageOrigin.Registry && PolicyOf(service) != "never";
+    bool IsPinned(Service service) => Describe(service)?.Origin is ImageOrigin.Pushed
+        || Describe(service)?.Origin is ImageOrigin.Registry && PolicyOf(service) != "never";
 
     /// <summary>A build has no digest in the first conversion, and must have one name in both.</summary>
     string? NameOf(Service service) =>

@@ -83,7 +83,8 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
             if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
             else annotations.Add((key, value.Text));
         var pids = service.Deploy["resources"]["limits"]["pids"].Or(service["pids_limit"]).Number;
-        string[] versions = [.. mounts.Hashes.Append(images.UnpinnedDigestOf(service)).OfType<string>(), .. RestartedWith().Select(VersionOf)];
+        string[] versions =
+            [.. mounts.Hashes.Append(images.UnpinnedDigestOf(service)).OfType<string>(), .. RestartedWith().Select(VersionOf)];
         (string, string?)[] settings = [.. mounts.Annotations(), .. security.Annotations()];
         (string, string?)[] own =
         [
