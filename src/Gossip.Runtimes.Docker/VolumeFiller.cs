@@ -1,7 +1,6 @@
 using System.Formats.Tar;
 using Docker.DotNet.Models;
 using Gossip.Core.Ports;
-using Gossip.Core.Templates;
 using Gossip.Runtimes.Volumes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
 
@@ -80,7 +79,11 @@ static class VolumeFiller
             try
             {
                 var scratch = pod.Folder.ContainerPath(container.Name);
-                await WithHelperAsync(engine, helper, id => CopyAsync(engine, id, path, scratch, cancel), cancel).ConfigureAwait(false);
+                await WithHelperAsync(engine, helper, async id =>
+                {
+                    if (image.Config?.Volumes is { Count: > 0 }) await FillOwnVolumesAsync(engine, id, cancel).ConfigureAwait(false);
+                    await CopyAsync(engine, id, path, scratch, cancel).ConfigureAwait(false);
+                }, cancel).ConfigureAwait(false);
             }
             catch (EngineFault absent) when (absent.IsNotFound)
             {
@@ -93,7 +96,7 @@ static class VolumeFiller
     {
         Name = name,
         Image = image,
-        Entrypoint = ["/never-runs"],
+        Entrypoint = ["/dev/null/never-runs"], // no image can provide this
         HostConfig = new HostConfig { NetworkMode = "none", Mounts = [new Mount { Type = "bind", Source = source, Target = target }] },
     };
 
@@ -107,6 +110,20 @@ static class VolumeFiller
         finally
         {
             await engine.RemoveAsync(id, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Podman hides what an image has at a <c>VOLUME</c> until it has tried to start the container.</summary>
+    static async Task FillOwnVolumesAsync(Engine engine, string id, CancellationToken cancel)
+    {
+        if (!(await engine.VersionAsync(cancel).ConfigureAwait(false)).IsPodman) return;
+        try
+        {
+            await engine.StartAsync(id, cancel).ConfigureAwait(false);
+        }
+        catch (EngineFault)
+        {
+            // The helper has no program.
         }
     }
 

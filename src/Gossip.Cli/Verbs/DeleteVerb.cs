@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Formats;
 using Gossip.Formats.Applying;
 
 namespace Gossip.Cli.Verbs;
@@ -39,6 +40,8 @@ static class DeleteVerb
                 Output.Note("nothing from these files is in the cluster; check --namespace and --name");
             else if (!parsed.GetValue(volumes) && plan.Removals.Any(removal => removal.Action == ObjectAction.Kept))
                 Output.Note("what holds data or is shared was kept; --volumes deletes the data too");
+            foreach (var (name, _, _, _) in plan.Removals.Where(each => each.Present!.Annotation(ObjectMeta.BindMount) == "true"))
+                Output.Note($"a bind mount stays even with --volumes; 'kubectl delete pvc -n {name.Namespace} {name.Name}' deletes it");
             if (plan.Removals.Any(removal => removal.KeepsFiles == true))
                 Output.Note("the files of anonymous volumes stay as released volumes; 'kubectl get pv' lists them");
             await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);

@@ -37,6 +37,9 @@ static class AppliedKeys
 
     public static string HashOf(JsonObject present) => RecordOf(present).Below(HashKey).AsText();
 
+    public static bool HadReplicas(JsonObject present) =>
+        RecordOf(present).Below("spec") is JsonArray keys && keys.Any(key => key.AsText() == "replicas");
+
     /// <summary>Copies into the document what others added to the object, unless the document sets it too.</summary>
     public static void KeepAdded(JsonObject document, JsonObject present)
     {

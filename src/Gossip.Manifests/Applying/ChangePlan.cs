@@ -131,6 +131,7 @@ sealed class ChangePlan
             var change = new PlannedChange(name, default, manifest.Root, present)
             {
                 RunsAgain = restartsEnded && application.Format == FileFormats.Compose,
+                ResetsReplicas = IsRollback || application.Format == FileFormats.Compose,
             };
             Writes.Add(change with { Action = ObjectUpdate.Decide(change, matches).Action });
         }
@@ -226,7 +227,8 @@ sealed class ChangePlan
         {
             if (await store.FindAsync(name, cancel) is not { } present || ObjectUpdate.IsDeleting(present)) continue;
             if (owner.Name.Length > 0 && !IsOwn(owner, name, present)) continue;
-            var stays = !volumes && HoldsData(present) || IsLeftByRollback(name) || others.Any(other => other.Objects.Contains(name));
+            var stays = !volumes && HoldsData(present) || present.Annotation(ObjectMeta.BindMount) == "true" || IsLeftByRollback(name)
+                || others.Any(other => other.Objects.Contains(name));
             planned.Add(new(name, stays ? ObjectAction.Kept : ObjectAction.Deleted, null, present));
         }
         Removals.AddRange(planned);

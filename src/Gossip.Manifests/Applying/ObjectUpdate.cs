@@ -38,7 +38,8 @@ static class ObjectUpdate
         if ((present ?? predecessor) is { } merged) AppliedKeys.KeepAdded(document, merged);
         if (present is null) return (action, document);
         // A file without a replica count leaves it to kubectl scale or an autoscaler.
-        if (!change.IsVerbatim && document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas)
+        if (!change.IsVerbatim && document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas
+            && !(change.ResetsReplicas && AppliedKeys.HadReplicas(present)))
             spec["replicas"] ??= replicas.DeepClone();
         // What others write between our read and our write must not be overwritten.
         if (present.Below("metadata", "resourceVersion") is { } version && document["metadata"] is JsonObject metadata)

@@ -14,6 +14,9 @@ sealed record PlannedChange(ObjectName Name, ObjectAction Action, JsonObject? Wa
     /// <summary>A Job that has ended is created again, even if it is unchanged.</summary>
     public bool RunsAgain { get; init; }
 
+    /// <summary>A replica count that has left the file goes back to the default, instead of staying for an autoscaler.</summary>
+    public bool ResetsReplicas { get; init; }
+
     /// <summary>The workload's pods whose containers have ended for good. They are deleted, so that new ones start.</summary>
     public IReadOnlyList<string> EndedPods { get; init; } = [];
 

@@ -21,6 +21,9 @@ static class ObjectMeta
     /// <summary>Annotation, <c>true</c>: the object is removed only together with volumes. A claim needs no annotation.</summary>
     public const string Keep = "gossip.dev/keep";
 
+    /// <summary>Of a claim that stands for a bind mount, which <c>docker compose down --volumes</c> does not touch either.</summary>
+    public const string BindMount = "gossip.dev/bind-mount";
+
     /// <summary>Annotation, <c>true</c>: several applications may have the object. It is removed with the last one.</summary>
     public const string Shared = "gossip.dev/shared";
 

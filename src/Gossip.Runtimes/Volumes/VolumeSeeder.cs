@@ -58,8 +58,8 @@ static class VolumeSeeder
         var parent = volumes.PinnedSource(
             mount with { SubPath = Path.GetDirectoryName(seed.Path)! }, volumes.PinPath($"{seed.Volume}+seed"));
         var staged = Path.Combine(parent, VolumeSeed.Root);
-        if (Directory.Exists(staged)) Directories.Delete(staged);
-        else File.Delete(staged);
+        // A running container may swap a directory in there for a link. Unlike .NET, rm does not look a path up twice.
+        if (Path.Exists(staged)) VolumeTool.Run("rm", ["-rf", "--", staged], SyncTimeout);
         await copyInto(parent).ConfigureAwait(false);
         VolumeTool.Run("sync", ["-f", parent], SyncTimeout);
         VolumeCalls.Replace(staged, Path.Combine(parent, Path.GetFileName(seed.Path)));

@@ -58,6 +58,18 @@ public sealed class RollbackVerbTests : IAsyncLifetime
         """;
 
     [Fact]
+    public async Task It_undoes_a_replica_count_that_the_previous_version_did_not_have()
+    {
+        await ApplyAsync(Version(1));
+        await ApplyAsync(Version(1).Replace("  template:", "  replicas: 0\n  template:"));
+        Assert.Equal(0, (int)(await node.GetAsync(WebPath)).Below("spec", "replicas")!);
+
+        await RunAsync("rollback", "shop");
+
+        Assert.Equal(1, (int)(await node.GetAsync(WebPath)).Below("spec", "replicas")!);
+    }
+
+    [Fact]
     public async Task It_restores_all_objects_and_a_second_one_goes_forward_again()
     {
         await ApplyAsync(Version(1));

@@ -85,7 +85,7 @@ public sealed class ComposeDataTests
         Assert.Equal("two two two two second base empty link", await InAsync("reader", Read));
         Assert.DoesNotMatch("shop-data|app-db", await shell("gossip image list"));
 
-        await shell("VERSION=2 gossip delete -f .; VERSION=2 apply");
+        await shell("VERSION=2 gossip delete -f . --volumes; VERSION=2 apply");
         Assert.Equal("two from-image", await InAsync("db", "echo $(cat /data/link) $(ls /cache)"));
     }
 

@@ -123,6 +123,34 @@ public class ComposeDataTests
     }
 
     [Fact]
+    public async Task A_new_tag_that_cannot_be_read_keeps_the_volumes_of_the_old_one()
+    {
+        cluster.Images["db:1"] = FakeProjectCluster.Image('1') with { Volumes = ["/data"] };
+        var claim = ClaimOf(await cluster.ApplyAsync("web: {image: 'db:1'}"));
+        Assert.StartsWith("app-web-data-", claim);
+        Assert.Equal(claim, ClaimOf(await cluster.ApplyAsync("web: {image: 'db:2'}")));
+        Assert.Equal(claim, ClaimOf(await cluster.ApplyAsync("web: {image: 'db:2'}")));
+    }
+
+    [Theory, InlineData("/acme.json"), InlineData("/etc/acme.json")]
+    public async Task A_file_that_became_data_is_not_replaced_when_the_local_one_gets_content(string path)
+    {
+        var first = await cluster.ApplyAsync(Web($"./acme.json:{path}"), ("acme.json", ""));
+        var second = await cluster.ApplyAsync(Web($"./acme.json:{path}"), ("acme.json", "an old backup"));
+        Assert.Equal(first.Template().ToJsonString(), second.Template().ToJsonString());
+        Assert.Contains("filled only once", Assert.Single(second.Warnings));
+    }
+
+    [Theory, InlineData(""), InlineData("settings")]
+    public async Task A_file_that_is_read_from_a_written_directory_is_shared_or_reported_as_a_copy(string text)
+    {
+        var converted = await cluster.ApplyAsync(
+            $"{Web("./le:/le")}, reader: {{image: plain, volumes: ['./le/acme.json:/acme.json:ro']}}", ("le/acme.json", text));
+        Assert.Equal(text == "" ? ClaimOf(converted) : "", ClaimOf(converted, "reader"));
+        Assert.Equal(text != "", converted.Warnings.Any(warning => warning.Contains("without what services write to ./le")));
+    }
+
+    [Fact]
     public async Task Volumes_from_lends_every_volume_and_waits_for_the_lender()
     {
         cluster.Images["db"] = FakeProjectCluster.Image('1') with { Volumes = ["/data"] };

@@ -13,6 +13,9 @@ sealed class ProjectNeeds
 
     public List<LocalFiles> Files { get; } = [];
 
+    /// <summary>Single files that may be in a claim. One that became data stays so, whatever the local file looks like later.</summary>
+    public HashSet<LocalFiles> WritableFiles { get; } = [];
+
     /// <summary>The claims that tie services to a machine, each with the workloads of those services.</summary>
     public SortedDictionary<string, List<string>> NodeClaims { get; } = new(StringComparer.Ordinal);
 
@@ -56,6 +59,12 @@ sealed class ProjectFacts
     public const string FirstNode = "gossip.dev/first-node";
 
     public Dictionary<string, ImageDescription> Images { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>What the last apply noted in the application's inventory.</summary>
+    public IReadOnlyDictionary<string, string>? Record { get; set; }
+
+    /// <summary>Those of <see cref="ProjectNeeds.WritableFiles"/> that a claim holds as data, by source.</summary>
+    public HashSet<string> DataFiles { get; } = new(StringComparer.Ordinal);
 
     /// <summary>By claim, then by path.</summary>
     public Dictionary<string, SortedDictionary<string, CopyRecord>> Copies { get; } = new(StringComparer.Ordinal);

@@ -22,7 +22,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
     public async Task<ProjectFacts> FindAsync(bool pull, CancellationToken cancel)
     {
         var stored = await cluster.Store.FindAsync(Inventory.Of(application).StoredAs, cancel);
-        var record = stored is null ? null : Inventory.Read(stored)?.Record;
+        var record = facts.Record = stored is null ? null : Inventory.Read(stored)?.Record;
         await Parallel.ForEachAsync(needs.Images, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancel },
             async (image, stop) =>
             {
@@ -30,11 +30,19 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
                     Encoding.UTF8.GetBytes(record?.GetValueOrDefault(ProjectFacts.RecordKey(image.Key)) ?? ""));
                 await FindImageAsync(image.Key, pull && image.Value != "never" ? "always" : image.Value, known, stop);
             });
-        foreach (var files in needs.Files.Where(files => files.IsReadOnly))
-            if (await SendAsync(files, cancel) is { } image) facts.ReadOnlyCopies[files.Source] = image;
-        foreach (var claim in needs.Files.Where(files => !files.IsReadOnly).GroupBy(files => files.Claim))
+        var wanted = needs.Files.ToList();
+        foreach (var file in needs.WritableFiles)
         {
-            var records = CopyRecord.Read((await FindClaimAsync(claim.Key, cancel))?.Annotation(CopyRecord.Annotation) ?? "");
+            if (!(await CopiesInAsync(file.Claim, cancel)).ContainsKey(file.Path)) continue;
+            facts.DataFiles.Add(file.Source);
+            wanted.RemoveAll(other => other.Source == file.Source);
+            wanted.Add(file);
+        }
+        foreach (var files in wanted.Where(files => files.IsReadOnly))
+            if (await SendAsync(files, cancel) is { } image) facts.ReadOnlyCopies[files.Source] = image;
+        foreach (var claim in wanted.Where(files => !files.IsReadOnly).GroupBy(files => files.Claim))
+        {
+            var records = await CopiesInAsync(claim.Key, cancel);
             foreach (var files in claim) await CopyOnceAsync(files, records, cancel);
             facts.Copies[claim.Key] = records;
         }
@@ -58,7 +66,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         var isKept = found is null || keeps && (found.Origin == ImageOrigin.Registry || known!.Origin == ImageOrigin.Registry);
         var message = (found, known) switch
         {
-            (null, null) => $"cannot be read: {problem}. Its HEALTHCHECK is not used, and what it keeps in a VOLUME ends with its pod, "
+            (null, null) => $"cannot be read: {problem}. Its HEALTHCHECK is not used, and what it keeps in a new VOLUME ends with its pod, "
                 + "until you apply again when it can be read",
             (null, _) when !keeps => $"stays as it is, because it cannot be read: {problem}",
             ({ } newest, { } running) when isNewsOnly && newest.Digest != running.Digest =>
@@ -90,6 +98,9 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         }
     }
 
+    async Task<SortedDictionary<string, CopyRecord>> CopiesInAsync(string claim, CancellationToken cancel) =>
+        CopyRecord.Read((await FindClaimAsync(claim, cancel))?.Annotation(CopyRecord.Annotation) ?? "");
+
     async Task CopyOnceAsync(LocalFiles files, SortedDictionary<string, CopyRecord> records, CancellationToken cancel)
     {
         var fingerprint = Fingerprint.Of(disk, files.Source);
@@ -99,7 +110,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
             var hasChanged = records.TryGetValue(files.Path, out var sent) && sent.Fingerprint != fingerprint;
             if (fingerprint is not (null or Fingerprint.Empty) && (isNew || hasChanged))
                 facts.Messages[files.Source] = ($"has files that the volume {files.Claim} does not get: a volume is filled only once. "
-                    + "Add :ro to deploy every change, or copy them in with kubectl cp", IsError: false);
+                    + "Copy them in with gossip cp, or deploy every change by adding :ro to all mounts in it", IsError: false);
         }
         else if (fingerprint == Fingerprint.Empty) records[files.Path] = new CopyRecord(fingerprint, "");
         else if (await SendAsync(files, cancel) is { } image) records[files.Path] = new CopyRecord(fingerprint ?? "unknown", image);

@@ -45,7 +45,7 @@ sealed class Claims(Target target)
     public string OfLocal(Service service, Mount mount, LocalVolume volume)
     {
         var name = volume.Files.Claim;
-        var claim = New(name);
+        var claim = New(name).WithAnnotation(ObjectMeta.BindMount, "true");
         if (target.Context.Facts?.Copies.GetValueOrDefault(name) is { Count: > 0 } copies)
             claim.WithAnnotation(CopyRecord.Annotation, CopyRecord.Write(copies));
         AddOnce(claim, mount, $"the data of {volume.Top} is not on this machine, but in the volume {name}, on");
@@ -55,7 +55,7 @@ sealed class Claims(Target target)
     /// <summary>See <see cref="NodePaths"/>.</summary>
     public string OfNodePath(Service service, Mount mount, string name, string path)
     {
-        var claim = New(name);
+        var claim = New(name).WithAnnotation(ObjectMeta.BindMount, "true");
         if (target.Context.Facts?.FirstNodes.GetValueOrDefault(name) is { } node)
             claim.WithAnnotation(ProjectFacts.FirstNode, node).WithAnnotation(ClaimBinding.NodeAnnotation, node);
         AddOnce(claim, mount, $"the services that mount {path} stay with its files, on");

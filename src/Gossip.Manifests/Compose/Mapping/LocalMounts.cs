@@ -38,13 +38,20 @@ sealed class LocalMounts
     {
         var (own, facts) = (VolumeAt(mount), disk.Describe(mount.Source));
         if (written.Exists(other => other.Files.Source == mount.Source)) return Versioned(own, facts);
-        if (facts is { IsDirectory: false }) return null;
+        if (facts is { IsDirectory: false } && !(IsDatabase(mount.Source, facts) && WrittenAround(mount) is not null)) return null;
         if (written.Exists(other => other.Top == own.Top && LocalPath.Overlap(other.Files.Path, own.Files.Path))) return own;
         // What a service generates in the project's directory, such as ./static, another may serve.
         var path = LocalPath.Of(mount);
         return !Fingerprint.HasFiles(disk, mount.Source) && written.Find(other => other.Top == path.Base) is { } whole
             ? whole with { Files = own.Files with { Claim = whole.Files.Claim, Path = $"{whole.Files.Path}/{path.Rest}" } }
             : null;
+    }
+
+    /// <summary>The directory that a service writes to, if the mount is inside it.</summary>
+    public LocalFiles? WrittenAround(Mount mount)
+    {
+        var own = VolumeAt(mount);
+        return written.Find(other => other.Top == own.Top && LocalPath.IsBelow(own.Files.Path, other.Files.Path))?.Files;
     }
 
     /// <summary>Of all the mounts of one claim, those that no other contains. Only they are copied.</summary>
@@ -92,11 +99,12 @@ sealed class LocalMounts
     {
         if (disk.Describe(mount.Source) is not { IsDirectory: false } file) return true;
         if (target.Context.Builds is null || service.IsGlobal) return false; // nothing could send it, or no one node has it
+        target.Needs.WritableFiles.Add(VolumeAt(mount).Files);
         return IsDatabase(mount.Source, file)
             || !file.IsExecutable && !service.HasReplicas && !ConfigurationPaths.Any(path => LocalPath.IsBelow(mount.Path, path));
     }
 
     /// <summary>An empty file is there to be written: it only keeps Docker from creating a directory.</summary>
-    static bool IsDatabase(string path, FileFacts file) =>
-        file.Length is 0 or > ComposeLimits.MountBytes || DatabaseExtensions.Contains(Path.GetExtension(path));
+    bool IsDatabase(string path, FileFacts file) => target.Context.Facts?.DataFiles.Contains(path) == true
+        || file.Length is 0 or > ComposeLimits.MountBytes || DatabaseExtensions.Contains(Path.GetExtension(path));
 }

@@ -143,6 +143,8 @@ sealed class Mounts
     {
         if (!mount.IsReadOnly)
             diagnostics.Warn(mount.Entry, "becomes a read-only copy: add :ro, or mount its directory if the service writes to it");
+        else if (storage.Local.WrittenAround(mount) is { } directory)
+            diagnostics.Warn(mount.Entry, $"is a copy, without what services write to {directory.Name}: mount that directory to see it");
         if (target.Context.Builds is not null && !storage.Carried.Fits(mount.Source))
         {
             var files = new LocalFiles(mount.Source, LocalPath.Of(mount).ToString(), Claim: "", Path: "files");

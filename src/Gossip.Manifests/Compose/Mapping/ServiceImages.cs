@@ -22,6 +22,7 @@ sealed class ServiceImages
             if (target.Needs.Images.GetValueOrDefault(name) != "always") target.Needs.Images[name] = PolicyOf(service);
             target.Report(name, service["image"].Or(service["build"]));
             if (Describe(service) is { } found) target.Application.Record[ProjectFacts.RecordKey(name)] = found.ToJson().ToJsonString();
+            if (VolumesOf(service).Any()) target.Application.Record[VolumesKey(service)] = string.Join(':', VolumesOf(service));
         }
     }
 
@@ -41,10 +42,14 @@ sealed class ServiceImages
     /// <summary>What tells two images apart when <see cref="ImageOf"/> does not.</summary>
     public string? UnpinnedDigestOf(Service service) => IsPinned(service) ? null : Describe(service)?.Digest;
 
-    public IEnumerable<string> VolumesOf(Service service) => (Describe(service)?.Volumes ?? [])
+    /// <summary>An image that cannot be read gets the volumes of the one before it, or a database would start empty.</summary>
+    public IEnumerable<string> VolumesOf(Service service) =>
+        (Describe(service)?.Volumes ?? [.. target.Context.Facts?.Record?.GetValueOrDefault(VolumesKey(service))?.Split(':') ?? []])
         .Select(path => "/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(part => part != ".")))
         .Where(path => path != "/" && !path.AsSpan().ContainsAny(':', '\0') && !path.Split('/').Contains(".."))
         .Distinct().Order(StringComparer.Ordinal).Take(MaxVolumes);
+
+    static string VolumesKey(Service service) => $"volumes.{ObjectMeta.HashOf(service.Key)}";
 
     bool IsPinned(Service service) => Describe(service)?.Origin is ImageOrigin.Pushed
         || Describe(service)?.Origin is ImageOrigin.Registry && PolicyOf(service) != "never";
