@@ -74,7 +74,7 @@ public sealed class MachineNetwork : IPodNetwork
         forwarding = new Forwarding(ip, nft);
         firewall = new FirewallWatch(ip, links);
         hairpins = new Hairpins(ip);
-        loopback = new ServiceProxies(note, relay: null);
+        loopback = new ServiceProxies(note, relay: null) { LeavesTakenPorts = true };
         terms = new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) { IsolatesPods = true, TunnelKey = encrypted?.Key ?? "" };
         if (conntrack is null)
             note(new NodeNote(NoteLevel.Warning, "ConnectionsNotCut", "conntrack",

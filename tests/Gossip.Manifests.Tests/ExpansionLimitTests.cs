@@ -23,7 +23,7 @@ public sealed class ExpansionLimitTests
             [("a.yaml", Each(Math.Min(n, 20), _ => $"---\n{ConfigMap}x: [&a {text}{Each(n / 20, _ => ", *a")}]\n"))],
         ["compose aliases"] = (text, n) => Compose($"x-t: &t {text}\n{One}    command: [{Each(n, _ => "*t,")}]"),
         ["compose merge keys"] = (text, n) => Compose($"x-t: &t {{image: x, command: [{text}]}}\nservices:\n{Services(n, "<<: *t")}"),
-        ["compose ports"] = (_, n) => Compose($"{One}    ports:\n{Each(n, _ => "    - 1000-1250:1000-1250\n")}"),
+        ["compose ports"] = (_, n) => Compose($"{One}    ports:\n{Each(n * 8, _ => "    - 1000-1031:1000-1031\n")}"),
         ["compose extends"] = (text, n) => Compose($"{One}    command: [{text}]\n{Services(n, "extends: a")}"),
         ["compose env_file"] = (text, n) => Compose($"services:\n{Services(n, "image: x, env_file: e")}", ("e", $"A={text}")),
         ["compose variables"] = (text, n) => Compose($"{One}    command: [{Each(n, _ => "$A,")}]", (".env", $"A={text}")),

@@ -4,6 +4,8 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 
@@ -33,6 +35,9 @@ sealed class NetworkPlanner
 
     public LegacyBehaviors Legacy { get; init; }
 
+    /// <summary>Whether a namespace without a pod security level gets one below privileged.</summary>
+    public bool RestrictsPods { get; init; }
+
     public NetworkPlan Plan(ClusterView view)
     {
         var nodes = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member);
@@ -61,7 +66,9 @@ sealed class NetworkPlanner
                 ShowsCaller: true));
         foreach (var service in planned)
         {
-            balancers.AddRange(service.Balancers);
+            if (service.Balancers.Any(one => one.IsOnLoopback) && !IsPrivileged(service.Service.Namespace, view))
+                balancers.AddRange(service.Balancers.Select(one => one with { IsOnLoopback = false }));
+            else balancers.AddRange(service.Balancers);
             names.Add(service.Name);
         }
         balancers.AddRange(dockerPods.HostPortsBeside(balancers));
@@ -87,6 +94,13 @@ sealed class NetworkPlanner
                     .Distinct().OrderBy(text => text, StringComparer.Ordinal),
             ],
         };
+    }
+
+    /// <summary>Programs trust what listens on their machine's loopback, so only those who may have host ports get a port there.</summary>
+    bool IsPrivileged(string @namespace, ClusterView view)
+    {
+        var labels = NodeBook.ReadLabels(view.ObjectIndex.Find(new ObjectName("Namespace", "", @namespace))?[Fields.Labels] ?? default);
+        return labels["pod-security.kubernetes.io/enforce"] is { } level ? level == "privileged" : !RestrictsPods;
     }
 
     static (NodeId, MemberState, bool, NodeAddress, string?) WhereIs(NodeView node) =>

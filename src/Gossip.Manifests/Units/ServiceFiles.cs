@@ -39,7 +39,7 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
 
         MountUsual(system, home, hasPrivateTmp: unit.IsTrue("PrivateTmp") || isDynamic);
         // Outside the mounts, the root file system is read-only already.
-        foreach (var path in readOnly)
+        foreach (var path in readOnly.Where(path => !IsHidden(path)))
             if (mounts.Keys.Any(other => other == path || IsBelow(path, other) || IsBelow(other, path)))
                 Replace(path, new Mount(path, IsReadOnly: true));
         foreach (var path in Paths("TemporaryFileSystem")) Replace(path, new Mount(null));
@@ -61,6 +61,8 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     bool IsImplied(string path, Mount mount) =>
         mount.Source == path && mounts.LastOrDefault(parent => IsBelow(path, parent.Key)) is { Value: { } above } nearest
         && above == mount with { Source = nearest.Key };
+
+    bool IsHidden(string path) => mounts.Any(each => each.Value.Source is null && (each.Key == path || IsBelow(path, each.Key)));
 
     void MountUsual(string system, string home, bool hasPrivateTmp)
     {

@@ -16,16 +16,21 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
 
     public int Count => proxies.Count;
 
-    /// <summary>Listens at these places and no others. A port that another program has is reported once, and tried again.</summary>
+    /// <summary>A port that another program had is not tried again, or that program would find it taken after a restart.</summary>
+    public bool LeavesTakenPorts { get; init; }
+
+    /// <summary>Listens at these places and no others. A port that another program has is reported once.</summary>
     public void Serve(IEnumerable<(Balancer Balancer, IPEndPoint At)> places)
     {
         var left = proxies.Keys.ToHashSet();
         var reported = failed;
         failed = [];
-        // Where nobody listens, callers are refused.
-        foreach (var (balancer, at) in places.Where(place => !place.Balancer.To.IsEmpty && place.Balancer.Protocol != PortProtocol.Sctp))
+        foreach (var (balancer, at) in places.Where(place => place.Balancer.Protocol != PortProtocol.Sctp))
         {
             var key = (balancer.Protocol, at);
+            if (LeavesTakenPorts && reported.Contains(key)) failed.Add(key);
+            // Where nobody listens, callers are refused.
+            if (balancer.To.IsEmpty || failed.Contains(key)) continue;
             left.Remove(key);
             try
             {

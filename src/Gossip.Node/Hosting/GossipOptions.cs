@@ -209,6 +209,9 @@ public sealed class GossipOptions
     internal Func<IPEndPoint, IPEndPoint?, string, Keyring, NetworkTransport> CreateTransport { get; set; } =
         (bind, advertise, cluster, keyring) => new SocketTransport(bind, advertise, cluster, keyring);
 
+    /// <summary>Set by <c>gossip run --pod-security</c>.</summary>
+    internal bool RestrictsPods { get; set; }
+
     /// <summary>Set by a test cluster.</summary>
     internal ISandbox? Sandbox { get; set; }
 

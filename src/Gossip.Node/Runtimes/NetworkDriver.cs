@@ -28,12 +28,16 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, IPodCredentials? 
 
     public LegacyBehaviors Legacy { get; init; }
 
+    /// <inheritdoc cref="NetworkPlanner.RestrictsPods"/>
+    public bool RestrictsPods { get; init; }
+
     public async Task RunAsync(CancellationToken stop)
     {
         var planner = new NetworkPlanner
         {
             PodApiPort = credentials?.Server is var (host, port) && Ipv4.TryParse(host) == AddressPlan.Resolver ? (ushort)port : null,
             Legacy = Legacy,
+            RestrictsPods = RestrictsPods,
         };
         var version = 0UL;
         var done = Task.CompletedTask;

@@ -50,6 +50,17 @@ public class PublishedPortTests
         Assert.Equal([true, false], [At(8000).IsOnLoopback, At(9000).IsOnLoopback]);
     }
 
+    [Theory, InlineData("", false, true), InlineData("", true, false), InlineData("baseline", false, false)]
+    [InlineData("privileged", true, true)]
+    public void Only_a_privileged_namespace_gets_a_port_on_loopback(string level, bool isDefaultRestricted, bool opens)
+    {
+        Publish("published", """{"port":8000}""", """{"gossip.dev/published":"true"}""");
+        var labels = level == "" ? "{}" : $$"""{"pod-security.kubernetes.io/enforce":"{{level}}"}""";
+        cluster.Create(new ObjectName("Namespace", "", "default"), Field("metadata.labels", labels));
+        var plan = new NetworkPlanner { RestrictsPods = isDefaultRestricted }.Plan(cluster.View);
+        Assert.Equal(opens, plan.Balancers.Any(one => one.IsOnLoopback));
+    }
+
     [Fact]
     public void The_kernel_forwards_a_host_port_unless_it_is_on_loopback_or_a_service_has_it()
     {

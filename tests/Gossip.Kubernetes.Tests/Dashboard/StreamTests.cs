@@ -20,8 +20,9 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
         Assert.Equal("alive true false true", admin.Nodes["n1"].Of("state", "ready", "cordoned", "voter"));
 
         await admin.DeployAsync(ns, "web", 3, "image: one, resources: {requests: {cpu: 10m}}");
-        await admin.CreateAsync(
-            $"/api/v1/namespaces/{ns}/services", "{metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}");
+        // A rollout would wait for a TCP port, and these containers open none.
+        await admin.CreateAsync($"/api/v1/namespaces/{ns}/services",
+            "{metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80, protocol: UDP}]}}");
         await admin.WatchAsync(() => PodsOf(admin, ns) is [_, _, _] pods && pods.All(pod => $"{pod[3]}" == "ready"));
         var old = PodsOf(admin, ns).Select(pod => $"{pod[0]}").ToArray();
         await admin.PostAsync($"workloads/Deployment/{ns}/web/restart");

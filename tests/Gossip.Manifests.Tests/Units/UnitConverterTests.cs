@@ -160,6 +160,7 @@ public sealed class UnitConverterTests
         $"/b:ro {Protected} /run:ro /srv:ro /usr:ro /var:ro /var/tmp:empty /z/dev:empty")]
     [InlineData("ProtectSystem=yes\nProtectHome=read-only\nReadOnlyPaths=/var /srv/a /b\nReadWritePaths=/var/c",
         "/etc /home:ro /mnt /opt /root:ro /run /srv /srv/a:ro /tmp /usr:ro /var:ro /var/c")]
+    [InlineData("ProtectHome=yes\nReadOnlyPaths=/home /root/a", "/etc /home:empty /mnt /opt /root:empty /run /srv /tmp /usr /var")]
     public void A_unit_writes_to_its_machine_unless_it_asks_for_protection(string more, string expected)
     {
         var spec = Service(more)["Deployment", "web"].Template()["spec"]!;

@@ -110,7 +110,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
             var hasChanged = records.TryGetValue(files.Path, out var sent) && sent.Fingerprint != fingerprint;
             if (fingerprint is not (null or Fingerprint.Empty) && (isNew || hasChanged))
                 facts.Messages[files.Source] = ($"has files that the volume {files.Claim} does not get: a volume is filled only once. "
-                    + "Copy them in with gossip cp, or deploy every change by adding :ro to all mounts in it", IsError: false);
+                    + "Copy them in with kubectl cp, or deploy every change by adding :ro to all mounts in it", IsError: false);
         }
         else if (fingerprint == Fingerprint.Empty) records[files.Path] = new CopyRecord(fingerprint, "");
         else if (await SendAsync(files, cancel) is { } image) records[files.Path] = new CopyRecord(fingerprint ?? "unknown", image);
