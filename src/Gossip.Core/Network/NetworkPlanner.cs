@@ -99,7 +99,8 @@ sealed class NetworkPlanner
     /// <summary>Programs trust what listens on their machine's loopback, so only those who may have host ports get a port there.</summary>
     bool IsPrivileged(string @namespace, ClusterView view)
     {
-        var labels = NodeBook.ReadLabels(view.ObjectIndex.Find(new ObjectName("Namespace", "", @namespace))?[Fields.Labels] ?? default);
+        var stored = view.ObjectIndex.Find(new ObjectName(NamespaceKind.Kind, "", @namespace));
+        var labels = NodeBook.ReadLabels(stored?[Fields.Labels] ?? default);
         return labels["pod-security.kubernetes.io/enforce"] is { } level ? level == "privileged" : !RestrictsPods;
     }
 

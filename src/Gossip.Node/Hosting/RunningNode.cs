@@ -108,8 +108,7 @@ sealed class RunningNode
             Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter, runner));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
-            driver = network is null ? null
-                : new NetworkDriver(Loop, network, options.Credentials) { Legacy = options.Legacy, RestrictsPods = options.RestrictsPods };
+            driver = network is null ? null : new NetworkDriver(Loop, network, options);
             var kills = new OomKills(Loop);
             runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)

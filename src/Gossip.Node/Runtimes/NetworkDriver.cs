@@ -13,7 +13,7 @@ using Gossip.Node.Loop;
 namespace Gossip.Node.Runtimes;
 
 /// <summary>Has the machine's network follow what the node knows.</summary>
-sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, IPodCredentials? credentials = null)
+sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions options)
 {
     /// <summary>Between two looks at whether the node's tables may be believed: that is within seconds of its start.</summary>
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
@@ -26,18 +26,14 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, IPodCredentials? 
     ulong kept; // the machine is as a view of this version says
     volatile NetworkPlan? last;
 
-    public LegacyBehaviors Legacy { get; init; }
-
-    /// <inheritdoc cref="NetworkPlanner.RestrictsPods"/>
-    public bool RestrictsPods { get; init; }
-
     public async Task RunAsync(CancellationToken stop)
     {
         var planner = new NetworkPlanner
         {
-            PodApiPort = credentials?.Server is var (host, port) && Ipv4.TryParse(host) == AddressPlan.Resolver ? (ushort)port : null,
-            Legacy = Legacy,
-            RestrictsPods = RestrictsPods,
+            PodApiPort =
+                options.Credentials?.Server is var (host, port) && Ipv4.TryParse(host) == AddressPlan.Resolver ? (ushort)port : null,
+            Legacy = options.Legacy,
+            RestrictsPods = options.RestrictsPods,
         };
         var version = 0UL;
         var done = Task.CompletedTask;
