@@ -130,6 +130,25 @@ public sealed class ComposeDataTests
         }
     }
 
+    /// <summary>The corpus has no sources, so a script stands in for the builder. Eight files lack a password file.</summary>
+    [Fact]
+    public async Task The_complete_files_of_the_Compose_corpus_apply_unless_they_need_WebAssembly()
+    {
+        var files = Directory.GetFiles(
+            Path.Combine(ThirdPartyData.Formats.FindOrSkip(), "compose"), "*compose.y*ml", SearchOption.AllDirectories);
+        Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
+        await using var link = await Link.CreateAsync(1);
+        await link.Machines[0].RunAsync("ip", "route", "delete", "default");
+        await using var cluster = await MachineCluster.StartAsync(link, _ => ["--docker", "none", "--oci", "off"]);
+        var shell = await ShellAsync(cluster, "");
+        await shell("""printf '#!/bin/sh\n[ $1 != save ] || tar -c -C ../image .\n' >builder; chmod +x builder""");
+        List<string> errors = [];
+        foreach (var file in files)
+            errors.Add(await shell($"HOME=$PWD GOSSIP_BUILDER=$PWD/builder gossip apply -f '{file}' >log 2>&1 || cat log"));
+        Assert.All(errors, error => Assert.Matches(@"^$|password\.txt, which is not a file|\.runtime: is not supported", error));
+        Assert.Equal(29, errors.Count(error => error == ""));
+    }
+
     const string Server = "http://127.0.0.1:8080";
 
     /// <summary>Pushes the image, and returns a shell in the project's directory that has the commands gossip and apply.</summary>
