@@ -125,7 +125,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            select (verb, option, "InstallTests"),
         .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
         .. ((string[])["--namespace", "--wait", "--timeout", "--server", "--json"]).Select(each => ("rollback", each, "RollbackVerbTests")),
-        .. ((string[])["apply", "plan"]).Select(verb => (verb, "--pull", "ComposeImageTests")),
+        .. ((string[])["apply", "plan"]).Select(verb => (verb, "--pull", "ComposeDataTests")),
         ("logs", "--no-prefix", "EverydayTests"),
         ("restore", "--dry-run", "RestoreVerbTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),

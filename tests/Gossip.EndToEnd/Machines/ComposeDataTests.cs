@@ -90,6 +90,33 @@ public sealed class ComposeDataTests
     }
 
     [Fact]
+    public async Task A_moved_tag_of_a_registry_is_deployed_with_pull_and_a_crashing_one_replaces_no_replica()
+    {
+        Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
+        await using var link = await Link.CreateAsync(1);
+        await using var registry = await FakeRegistry.StartAsync();
+        using var forward = link.Machines[0].Forward(registry.Url.Port);
+        var tools = BuiltLayer.Of((await TestImage.ToolsTreeAsync()).ToArray());
+        string Publish(string script) => registry.Add("web", "latest", BuiltImage.Of(
+            [tools], $$"""{"Cmd": ["sh", "-c", "{{script}}"], "Env": ["PATH=/bin"], "StopSignal": "SIGKILL"}"""));
+        await using var cluster = await MachineCluster.StartAsync(link, _ => ["--docker", "none"]);
+        var image = Publish("echo one; sleep 1000");
+        var shell = await ShellAsync(cluster, $$"""{name: shop, services: {web: {image: "{{image}}", restart: always} } }""");
+        await shell("apply");
+
+        Publish("echo two; sleep 1000");
+        Assert.Contains("apply with --pull", await shell("apply"));
+        Assert.NotEqual(await shell("gossip plan -f ."), await shell("gossip plan -f . --pull"));
+        await shell("gossip apply -f . --pull --wait");
+        Assert.Contains("two", await shell("gossip logs web"));
+
+        Publish("echo no such table; sleep 3; exit 1");
+        Assert.Contains("no such table", await shell("if gossip apply -f . --pull --wait 2>&1; then exit 1; fi"));
+        Assert.Contains("two", await shell("gossip logs web"));
+        await shell("gossip rollback shop --wait");
+    }
+
+    [Fact]
     public async Task A_service_that_writes_to_a_path_of_its_machine_waits_for_that_machine()
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
