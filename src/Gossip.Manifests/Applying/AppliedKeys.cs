@@ -41,13 +41,14 @@ static class AppliedKeys
         RecordOf(present).Below("spec") is JsonArray keys && keys.Any(key => key.AsText() == "replicas");
 
     /// <summary>Copies into the document what others added to the object, unless the document sets it too.</summary>
-    public static void KeepAdded(JsonObject document, JsonObject present)
+    /// <param name="isFromFile">False for a document that has all the data there is to be, such as an inventory.</param>
+    public static void KeepAdded(JsonObject document, JsonObject present, bool isFromFile)
     {
         var normal = NormalForms.Of(document);
         // Applying a manifest to an object that is being deleted is a way to remove its finalizers.
         string[] parts = present.Below("metadata", "deletionTimestamp") is null ? [.. Maps, "metadata"] : Maps;
         foreach (var part in parts)
-            foreach (var key in AddedTo(present, part).Except(KeysIn(normal, part)).ToArray())
+            foreach (var key in AddedTo(present, part, isFromFile).Except(KeysIn(normal, part)).ToArray())
                 part.Split('.').Aggregate((JsonNode)document, (parent, step) => parent[step] ??= new JsonObject())[key] =
                     MapAt(present, part)![key]?.DeepClone();
     }
@@ -57,27 +58,29 @@ static class AppliedKeys
     {
         var own = (JsonObject)present.DeepClone();
         foreach (var part in Maps.Append("metadata").Append("spec"))
-            foreach (var key in AddedTo(present, part)) MapAt(own, part)!.Remove(key);
+            foreach (var key in AddedTo(present, part, isFromFile: false)) MapAt(own, part)!.Remove(key);
         MapAt(own, Annotations)?.Remove(Annotation);
         return own;
     }
 
-    static IEnumerable<string> AddedTo(JsonObject present, string part)
+    static IEnumerable<string> AddedTo(JsonObject present, string part, bool isFromFile)
     {
         var keys = KeysIn(present, part).Where(key => key != Annotation);
         // Ours on a template change how its pods run. An undone rollout or a webhook can put one there that no record lists.
         if (part.StartsWith("spec.template.", StringComparison.Ordinal))
             keys = keys.Where(key => !key.Contains("gossip.dev/", StringComparison.Ordinal));
         if (RecordOf(present) is { } record) return keys.Except((record[part] as JsonArray ?? []).Select(key => key.AsText()));
-        return AddedWithoutRecord(present, part, [.. keys]);
+        return AddedWithoutRecord(present, part, [.. keys], isFromFile);
     }
 
     /// <summary>For an object that release 0.2.0 or another client wrote last.</summary>
-    static IEnumerable<string> AddedWithoutRecord(JsonObject present, string part, string[] keys)
+    static IEnumerable<string> AddedWithoutRecord(JsonObject present, string part, string[] keys, bool isFromFile)
     {
         var managed = (present.Below("metadata", "managedFields") as JsonArray ?? [])
             .FirstOrDefault(entry => entry.Below("manager").AsText() == FormerManager).Below("fieldsV1");
         if (managed is not null) return keys.Where(key => managed.Below([.. part.Split('.').Append(key).Select(f => $"f:{f}")]) is null);
+        // Nothing says who wrote these, and one may be the only copy of a password.
+        if (isFromFile && part is "data" or "binaryData" && present.Annotation(ObjectMeta.Checksum).Length == 0) return keys;
         if (part is not (Labels or Annotations)) return [];
         // A conversion puts its own keys after the file's, and the cluster keeps their order, so whatever follows them was added.
         string[] last = part == Labels ? [ObjectMeta.InventoryNamespace, ObjectMeta.ApplicationName] : [ObjectMeta.Checksum];

@@ -35,7 +35,7 @@ static class ObjectUpdate
             : Compare(change, matches(present, document));
         if (!change.IsVerbatim)
             AppliedKeys.Record(document, wanted.Annotation(ObjectMeta.Checksum).Length > 0 ? "" : ObjectMeta.HashOf(wanted));
-        if ((present ?? predecessor) is { } merged) AppliedKeys.KeepAdded(document, merged);
+        if ((present ?? predecessor) is { } merged) AppliedKeys.KeepAdded(document, merged, isFromFile: !change.IsVerbatim);
         if (present is null) return (action, document);
         // A file without a replica count leaves it to kubectl scale or an autoscaler.
         if (!change.IsVerbatim && document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas
@@ -78,10 +78,12 @@ static class ObjectUpdate
     }
 
     /// <summary>The cluster adds defaults and status, and others add labels. Neither is a difference.</summary>
-    /// <param name="mayLack">Whether a field that the object lacks is no difference either.</param>
+    /// <param name="mayLack">Whether a single value that the object lacks, and that may be a default, is no difference either.</param>
     public static bool Contains(JsonNode? present, JsonNode? wanted, bool mayLack = false) => wanted switch
     {
-        _ when wanted is null || present is null && mayLack => true,
+        null => true,
+        JsonValue when present is null && mayLack => true,
+        JsonObject { Count: > 0 } when present is null && mayLack => false,
         JsonObject fields => fields.All(field => Contains(present.Below(field.Key), field.Value, mayLack)),
         JsonArray items => present is JsonArray there
             ? there.Count == items.Count && there.Zip(items).All(pair => Contains(pair.First, pair.Second, mayLack))

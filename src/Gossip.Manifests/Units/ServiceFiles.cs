@@ -47,6 +47,10 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         foreach (var path in ServiceDirectories.ApplyTo(pod, unit).Concat(Paths("ReadWritePaths", "ReadWriteDirectories")))
             mounts[path] = new Mount(path);
         Bind();
+        // A directory that only these last settings mount may have a read-only part.
+        foreach (var path in readOnly.Where(path => !mounts.ContainsKey(path)))
+            if (mounts.LastOrDefault(parent => IsBelow(path, parent.Key)) is { Value: { Source: { } source, IsReadOnly: false } } above)
+                mounts[path] = new Mount(source + path[above.Key.Length..], IsReadOnly: true);
 
         // Otherwise a write outside the mounts would go to memory and be lost, where systemd rejects it.
         var isReadOnly = system != "no" || home == "read-only" || readOnly.Count > 0;

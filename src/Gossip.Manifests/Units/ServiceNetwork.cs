@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 
 namespace Gossip.Formats.Units;
@@ -20,6 +21,7 @@ static class ServiceNetwork
         }
         pod.Spec.Remove("hostNetwork");
         pod.RequireIsolation();
+        UnitPod.At(pod.Spec, "nodeSelector")[NetworkTerms.PoliciesLabel] = "true";
         var policy = ObjectMeta.New("networking.k8s.io/v1", "NetworkPolicy", unit.Name.ObjectName);
         UnitPod.At(policy, "spec", "podSelector", "matchLabels")[PodRelations.UnitLabel] = unit.Name.ObjectName;
         policy["spec"]!["policyTypes"] = UnitPod.Texts(["Ingress", "Egress"]);

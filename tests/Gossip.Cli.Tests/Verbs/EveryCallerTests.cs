@@ -130,6 +130,18 @@ public sealed class EveryCallerTests : IAsyncLifetime
         await AssertMergedAsync("metadata.labels", "metadata.annotations", "data");
     }
 
+    [Theory, MemberData(nameof(All))]
+    public async Task The_data_of_an_object_that_somebody_else_created_stays(Caller caller)
+    {
+        var created = Parse(
+            """{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "settings" }, "data": { "added": "1" } }""");
+        await node.Client.PostAsync("api/v1/namespaces/default/configmaps", created, default);
+
+        await ApplyAsync(caller, Without(Settings));
+
+        await AssertMergedAsync("data");
+    }
+
     [Fact]
     public async Task A_restore_merges_as_an_apply_does()
     {

@@ -28,7 +28,7 @@ public sealed class ComposeNetworkTests
           guest: {image: gossip.internal/box:1, environment: [ROLE=guest], command: serve 81, network_mode: service:vpn}
         """;
 
-    const string Unusual = "7100-7200:7100-7200/udp, 53:80/udp";
+    const string Unusual = "7100-7370:7100-7370/udp, 53:80/udp";
 
     [Fact]
     public async Task Addresses_outlive_pods_and_pods_see_their_clients_on_every_runtime()

@@ -10,7 +10,8 @@ namespace Gossip.Kubernetes.Tests.Clients;
 public class HelmTests
 {
     /// <summary>Nothing listens in the pods of these nodes.</summary>
-    const string Values = "--set livenessProbe=null,readinessProbe=null,autoscaling.enabled=true,ingress.enabled=true";
+    const string Values = "--set livenessProbe=null,autoscaling.enabled=true,ingress.enabled=true,"
+        + "readinessProbe.httpGet=null,readinessProbe.exec.command[0]=ready,readinessProbe.periodSeconds=1";
 
     const string Definition = """
         apiVersion: apiextensions.k8s.io/v1
@@ -38,7 +39,7 @@ public class HelmTests
     public async Task A_release_with_hooks_and_kinds_of_its_own_lives_its_life_at_any_node(string program)
     {
         using var helm = new Helm(program);
-        await using var cluster = await RealCluster.StartAsync(3);
+        await using var cluster = await RealCluster.StartAsync(3, runtime => runtime.Exec = (_, _, _) => Task.FromResult(0));
         var turn = 0;
         async Task<string> OkAsync(string arguments)
         {

@@ -27,6 +27,7 @@ public class ComposeMappingTests
     [InlineData("user: app", "spec/nodeSelector", "{'gossip.dev/compose':'true'}")]
     [InlineData("group_add: [video, 5]", "metadata/annotations/groups.gossip.dev~web", "'video'")]
     [InlineData("devices: ['/dev/fuse', '/dev/sda:/dev/disk:r']", Notes + "devices", "'dev-fuse-0=rwm,dev-disk-1=r'")]
+    [InlineData("devices: [{source: /dev/a}, {source: /dev/b}]", Notes + "devices", "'dev-a-0=rwm,dev-b-1=rwm'")]
     [InlineData("deploy: {resources: {reservations: {devices: [{count: 2, capabilities: [gpu]}]}}}", Main + "resources",
         "{'limits':{'gossip.dev/gpu':2}}")]
     [InlineData("healthcheck: {test: a, disable: true}", Main + "readinessProbe", "")]

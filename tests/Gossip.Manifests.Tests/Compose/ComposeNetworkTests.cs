@@ -63,6 +63,13 @@ public class ComposeNetworkTests
         Assert.Contains("leaves out 1 of its ports, from 51820", Assert.Single(converted.Warnings), StringComparison.Ordinal);
     }
 
+    [Theory, InlineData("tcp"), InlineData("sctp")]
+    public void A_range_that_fits_is_listed_port_by_port(string protocol)
+    {
+        var published = Web($"ports: ['21100-21150:21100-21150/{protocol}']")["Service", "web-published"];
+        Assert.Equal(("21150", ""), (published.At("spec/ports/50/port"), published.At(Notes + "port-ranges")));
+    }
+
     [Fact]
     public void A_range_of_node_ports_is_listed_port_by_port()
     {

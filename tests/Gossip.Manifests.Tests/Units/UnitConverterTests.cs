@@ -161,6 +161,8 @@ public sealed class UnitConverterTests
     [InlineData("ProtectSystem=yes\nProtectHome=read-only\nReadOnlyPaths=/var /srv/a /b\nReadWritePaths=/var/c",
         "/etc /home:ro /mnt /opt /root:ro /run /srv /srv/a:ro /tmp /usr:ro /var:ro /var/c")]
     [InlineData("ProtectHome=yes\nReadOnlyPaths=/home /root/a", "/etc /home:empty /mnt /opt /root:empty /run /srv /tmp /usr /var")]
+    [InlineData("ReadWritePaths=/data\nReadOnlyPaths=/data/keys",
+        "/data /data/keys:ro /etc /home /mnt /opt /root /run /srv /tmp /usr /var")]
     public void A_unit_writes_to_its_machine_unless_it_asks_for_protection(string more, string expected)
     {
         var spec = Service(more)["Deployment", "web"].Template()["spec"]!;
@@ -176,6 +178,8 @@ public sealed class UnitConverterTests
     {
         var converted = Service(more).Valid();
         Assert.Null(converted["Deployment", "web"].Template().Below("spec", "hostNetwork"));
+        Assert.Equal(
+            "true", converted["Deployment", "web"].Template().Below("spec", "nodeSelector", "gossip.dev/network-policies").AsText());
         Assert.Equal(["Ingress", "Egress"], converted["NetworkPolicy", "web"]["spec"]!.Words("policyTypes"));
         Assert.Equal("Deployment", AppliedUnit.Of(converted.Inventories.Single())!.Workload.Kind);
     }

@@ -47,7 +47,8 @@ static class Merger
     static string IdentityOf(Entry item, string path) => path switch
     {
         "services.ports" => $"{item["host_ip"].Text} {item["published"].Text} {item["target"].Text} {item["protocol"].Text}",
-        "services.volumes" or "services.devices" => item["target"].ToString(),
+        "services.volumes" => item["target"].ToString(),
+        "services.devices" => item["target"].Or(item["source"]).ToString(),
         "services.secrets" or "services.configs" => item["target"].Or(item.AsText($"/{item["source"].Text}")).ToString(),
         "services.env_file" => item["path"].ToString(),
         _ => item.ToString(),

@@ -48,12 +48,14 @@ sealed class PublishedPorts(Target target)
                 : "has no effect with network_mode: host");
             written = [];
         }
+        // Nodes of release 0.2.0 know no ranges, so ports are listed one by one where they fit.
+        if (written.Sum(entry => RangeOf(entry)?.Count ?? 1) <= ComposeLimits.PortsPerService) written = [.. written.SelectMany(OneByOne)];
         if (written.Count > ComposeLimits.PortsPerService)
             diagnostics.Error(service["ports"], $"has more than {ComposeLimits.PortsPerService} ports: use network_mode: host");
         List<(Front Front, JsonObject Port)> fronts = [];
         List<PodPort> ports = [];
         foreach (var entry in written.Take(ComposeLimits.PortsPerService))
-            if (Scalars.PortRange(entry["target"].Text ?? "") is { First: > 0, Count: > 1 } range)
+            if (RangeOf(entry) is { } range)
                 ports.AddRange(OpenRange(entry, range.First, range.First + range.Count - 1, service, fronts));
             else if (Open(entry, service, fronts) is { } port) ports.Add(port);
         foreach (var front in fronts.GroupBy(each => each.Front, each => each.Port))
@@ -70,6 +72,15 @@ sealed class PublishedPorts(Target target)
         var exposed = Exposed(service).ExceptBy(ports.Select(port => (port.Number, port.Protocol)), port => (port.Number, port.Protocol));
         return [.. ports.Distinct().Concat(exposed).Take(ComposeLimits.PortsPerService)];
     }
+
+    static (int First, int Count)? RangeOf(Entry entry) =>
+        Scalars.PortRange(entry["target"].Text ?? "") is { First: > 0, Count: > 1 } range ? range : null;
+
+    static IEnumerable<Entry> OneByOne(Entry entry) =>
+        RangeOf(entry) is { } range && Scalars.PortRange(entry["published"].Text ?? "")?.First == range.First
+            ? Enumerable.Range(range.First, range.Count).Select(port => entry.AsText(Scalars.Format(port)))
+                .Select(port => entry.With("target", port).With("published", port))
+            : [entry];
 
     /// <summary>Opens the parts of a long range between the ports that no LoadBalancer gets.</summary>
     IEnumerable<PodPort> OpenRange(Entry entry, int first, int last, Service service, List<(Front, JsonObject)> fronts)

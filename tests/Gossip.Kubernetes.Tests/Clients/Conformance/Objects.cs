@@ -43,7 +43,8 @@ static class Objects
         new("diff after apply", "diff -f -", "^$", Web),
         new("apply --server-side", "apply --server-side --force-conflicts -f -", "serverside-applied", Web),
         new("explain", "explain deployment.spec.replicas", "Number of desired pods"),
-        new("expose", "expose deployment web --port=80", "exposed"),
+        // A rollout would wait for a TCP port, and these containers open none.
+        new("expose", "expose deployment web --port=80 --protocol=UDP", "exposed"),
         new("scale", "scale deployment web --replicas=3", "scaled"),
         new("autoscale", "autoscale deployment web --max=5", "autoscaled"),
         new("set image", "set image deployment/web c=nginx:2", "updated"),
