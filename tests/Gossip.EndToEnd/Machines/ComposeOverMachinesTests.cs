@@ -104,7 +104,12 @@ public sealed class ComposeOverMachinesTests
         async Task<JsonArray> ListAsync(string kind) =>
             (await cluster.GetAsync(0, $"api/v1/namespaces/details/{kind}"))["items"]!.AsArray();
         await LocalCluster.UntilAsync("the pods are gone", async () => (await ListAsync("pods")).Count == 0);
-        Assert.Equal(2, (await ListAsync("persistentvolumeclaims")).Count);
+        await LocalCluster.UntilAsync("only the named volumes have claims", async () =>
+            (await ListAsync("persistentvolumeclaims")).Select(claim => (string?)claim!["metadata"]!["name"]).Order().ToArray()
+                is ["details-settings", "details-shared"]);
+        await LocalCluster.UntilAsync("its node has released the anonymous volume", async () =>
+            (await cluster.GetAsync(0, "api/v1/persistentvolumes"))["items"]!.AsArray()
+                .Count(volume => (string?)volume!["status"]!["phase"] == "Released") == 1);
     });
 
     /// <summary>Waits until that many calls in a row succeed, each with a higher count from redis.</summary>
