@@ -78,12 +78,12 @@ static class ObjectUpdate
     }
 
     /// <summary>The cluster adds defaults and status, and others add labels. Neither is a difference.</summary>
-    /// <param name="mayLack">Whether a single value that the object lacks, and that may be a default, is no difference either.</param>
+    /// <param name="mayLack">Whether a missing value or list of values, which may be a default, is no difference either.</param>
     public static bool Contains(JsonNode? present, JsonNode? wanted, bool mayLack = false) => wanted switch
     {
         null => true,
-        JsonValue when present is null && mayLack => true,
-        JsonObject { Count: > 0 } when present is null && mayLack => false,
+        _ when present is null && mayLack => wanted is JsonValue or JsonObject { Count: 0 }
+            || wanted is JsonArray values && values.All(value => value is JsonValue),
         JsonObject fields => fields.All(field => Contains(present.Below(field.Key), field.Value, mayLack)),
         JsonArray items => present is JsonArray there
             ? there.Count == items.Count && there.Zip(items).All(pair => Contains(pair.First, pair.Second, mayLack))

@@ -83,6 +83,10 @@ public sealed class EveryCallerTests : IAsyncLifetime
         await PatchAsync(SettingsPath, """{ "data": { "stays": "2" } }""");
         await ApplyAsync(caller, Settings, Web);
         Assert.Equal("1", (await node.GetAsync(SettingsPath)).Below("data", "stays").AsText());
+
+        await PatchAsync(WebPath, """{ "spec": { "template": { "spec": { "containers": [{ "name": "web", "image": "nginx:1" }] } } } }""");
+        await ApplyAsync(caller, Settings, Web);
+        Assert.Contains("requests", (await node.GetAsync(WebPath))["spec"]!.ToJsonString());
     }
 
     [Theory, MemberData(nameof(Named))]
