@@ -27,8 +27,8 @@ sealed class DaemonSetKind : ReplicatedKind
     public override bool IsOnEveryNode => true;
 
     /// <summary>Node and template in one number, as Kubernetes' random letters are one.</summary>
-    public override string NameOf(ObjectName workload, PodId pod) => string.Create(
-        CultureInfo.InvariantCulture, $"{workload.Name}-{StableHash.Mix(pod.Key.Value, pod.Template) >> 24:x10}");
+    public override string NameOf(ObjectName workload, PodId pod) => NameGrammar.WithSuffix(
+        workload.Name, string.Create(CultureInfo.InvariantCulture, $"-{StableHash.Mix(pod.Key.Value, pod.Template) >> 24:x10}"));
 
     public override Labels SharedLabelsOf(ObjectName workload, PodId pod) =>
         Labels.Of(("controller-revision-hash", RevisionOf(pod.Template)));

@@ -81,7 +81,8 @@ sealed class BalancerPlanner
             let address = Ipv4.TryParse(one.Ip)
             where address is not null
             orderby address.Value
-            select new NamedHost(one.Hostname.Length > 0 ? one.Hostname : NamedHost.Generated(address.Value), address.Value)
+            let isNamed = one.Hostname.Length is > 0 and <= Wire.Limits.Label // A long set's name with an ordinal is no DNS label.
+            select new NamedHost(isNamed ? one.Hostname : NamedHost.Generated(address.Value), address.Value)
             {
                 Ports = spec.IsHeadless ? [.. spec.Ports.Select(port => one.On(port))] : [],
                 IsAvoided = !IsReachable(one),

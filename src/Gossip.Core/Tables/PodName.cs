@@ -11,7 +11,7 @@ namespace Gossip.Core.Tables;
 /// <param name="Template">Null for a name of another form, all of which is in <paramref name="Workload"/>.</param>
 readonly record struct PodName(string Namespace, string Workload, uint? Template, int Ordinal)
 {
-    const int HashDigits = 8;
+    const int HashDigits = 8, LongestSuffix = 20;
 
     public const string EndingMark = "-run";
 
@@ -20,7 +20,12 @@ readonly record struct PodName(string Namespace, string Workload, uint? Template
     public static PodName Of(ObjectName workload, PodId pod) => PodKind.IsOf(workload)
         ? Of(workload.Namespace, workload.Name)
         : ObjectKinds.WorkloadOf(workload)?.NameOf(workload, pod) is { } own ? Of(workload.Namespace, own)
-        : new PodName(workload.Namespace, workload.Name, (uint)(pod.Template >> 32), pod.Ordinal);
+        : new PodName(workload.Namespace, workload.Name, (uint)(pod.Template >> 32), pod.Ordinal).Shortened();
+
+    /// <summary>Within the limit of names, which the workload's own name may already reach.</summary>
+    PodName Shortened() => Workload.Length <= Wire.Limits.Name - LongestSuffix
+        ? this
+        : Of(Namespace, Templates.NameGrammar.WithSuffix(Workload, ToString()[Workload.Length..]));
 
     /// <summary>Two names are equal as texts exactly when their parts are.</summary>
     public static PodName Of(string @namespace, string name)

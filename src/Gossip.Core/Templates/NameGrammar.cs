@@ -1,4 +1,5 @@
 using System.Buffers;
+using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Templates;
@@ -16,22 +17,32 @@ static class NameGrammar
     static readonly SearchValues<char> OfValues = SearchValues.Create($"{LowerLetters}ABCDEFGHIJKLMNOPQRSTUVWXYZ{Digits}-_.");
 
     /// <summary>From 1 to 63 of a-z, 0-9 and '-', with none of these '-' at an end (RFC 1123).</summary>
-    public static bool IsDnsLabel(ReadOnlySpan<char> text) =>
-        text.Length is > 0 and <= Limits.Label && text[0] != '-' && text[^1] != '-' && !text.ContainsAnyExcept(OfDnsLabels);
+    public static bool IsDnsLabel(ReadOnlySpan<char> text) => text.Length <= Limits.Label && IsPart(text);
+
+    static bool IsPart(ReadOnlySpan<char> text) =>
+        text.Length > 0 && text[0] != '-' && text[^1] != '-' && !text.ContainsAnyExcept(OfDnsLabels);
 
     /// <summary>A DNS label that begins with a letter, as Services are called (RFC 1035).</summary>
     public static bool IsServiceName(ReadOnlySpan<char> text) => IsDnsLabel(text) && char.IsAsciiLetterLower(text[0]);
 
-    /// <summary>DNS labels with dots between, at most 253 together: what objects are called.</summary>
+    /// <summary>What objects are called: parts with dots between, at most 253 together. Unlike in DNS, a part may exceed 63.</summary>
     public static bool IsDnsName(ReadOnlySpan<char> text)
     {
         if (text.Length > Limits.Name) return false;
         for (var dot = text.IndexOf('.'); dot >= 0; dot = text.IndexOf('.'))
         {
-            if (!IsDnsLabel(text[..dot])) return false;
+            if (!IsPart(text[..dot])) return false;
             text = text[(dot + 1)..];
         }
-        return IsDnsLabel(text);
+        return IsPart(text);
+    }
+
+    /// <summary>A name with a suffix, within the limit of names. A name that must be cut ends in its hash, so that two stay apart.</summary>
+    public static string WithSuffix(string name, string suffix)
+    {
+        if (name.Length + suffix.Length <= Limits.Name) return name + suffix;
+        var end = FormattableString.Invariant($"-{StableHash.Of(name) >> 24:x10}{suffix}");
+        return name[..(Limits.Name - end.Length)].TrimEnd('.') + end;
     }
 
     /// <summary>At most 15 of a-z, 0-9 and single '-', with a letter, and no '-' at an end.</summary>

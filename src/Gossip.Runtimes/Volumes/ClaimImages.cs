@@ -19,6 +19,9 @@ static class ClaimImages
     public static bool Possible { get; } =
         MemoryMounts.Possible && File.Exists("/dev/loop-control") && VolumeTool.Find("mkfs.ext4") is not null;
 
+    /// <summary>A file's name has at most 255 bytes, which a retained claim's name with both endings may exceed.</summary>
+    public static bool Fits(string image) => Path.GetFileName(image + ".new").Length <= 255;
+
     /// <summary>Makes the image if it is not there, grows it if it is smaller, and mounts it.</summary>
     /// <exception cref="IOException">A tool failed.</exception>
     public static void Mount(string image, Bytes size, string folder)

@@ -189,7 +189,8 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         if (volume is ClaimVolume claim)
         {
             if (claim.MustExist && !LocalClaimExists(claim)) throw Lost(claim, folder.ClaimPath(claim.Claim));
-            var isBounded = ClaimImages.Possible && claim.Size.Value > 0 && !Directory.Exists(folder.ClaimPath(claim.Claim));
+            var isBounded = ClaimImages.Possible && claim.Size.Value > 0 && !Directory.Exists(folder.ClaimPath(claim.Claim))
+                && ClaimImages.Fits(ImageOf(claim));
             if (isBounded || File.Exists(ImageOf(claim))) ClaimImages.Mount(ImageOf(claim), claim.Size, path);
             CreateClaim(FilesOf(claim));
             GiveToGroup(claim, FilesOf(claim));
