@@ -24,6 +24,7 @@ sealed class ClusterAccess
     readonly Func<PodAccess?>? pods;
     readonly Func<ulong, CancellationToken, Task<ClusterView>>? changes;
     readonly Lazy<UpstreamClient> upstreams;
+    readonly UnshownWrites strongWrites = new();
     readonly Lock gate = new();
     ClusterIndex? latest;
     KindSet kinds = KindSet.BuiltIn;
@@ -59,7 +60,15 @@ sealed class ClusterAccess
     /// <exception cref="NodeAway">The node lets nobody look.</exception>
     public PodAccess Pods => pods?.Invoke() ?? throw new NodeAway("pod access is not available on this node, or the node is starting");
 
-    public Task<Reply> AskAsync(Request request, CancellationToken ct) => ask(request, ct);
+    public async Task<Reply> AskAsync(Request request, CancellationToken ct)
+    {
+        var reply = await ask(request, ct);
+        strongWrites.Note(reply);
+        return reply;
+    }
+
+    /// <summary>Waits until this node's copies of a kind's strong objects show the writes that this API has acknowledged.</summary>
+    public Task CatchUpAsync(ServedKind kind, CancellationToken ct) => strongWrites.UntilShownAsync(kind.TableKind, this, ct);
 
     /// <summary>Everything that the node knows now.</summary>
     /// <exception cref="NodeAway">The node does not answer.</exception>

@@ -107,6 +107,7 @@ sealed class Deleter(ClusterAccess node)
 
     async Task<ApiAnswer> DeleteManyAsync(ServedKind kind, Choice choice, DeleteOptions options, CancellationToken ct)
     {
+        await node.CatchUpAsync(kind, ct);
         foreach (var shown in (await node.ReadAsync(ct)).Choose(kind, choice))
         {
             var answer = await DeleteAsync(new ResourcePath(kind, shown.Name.Namespace, shown.Name.Name, ""), options, ct);

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
@@ -56,12 +58,13 @@ static class Discovery
         ["major"] = "1",
         ["minor"] = Minor,
         ["gitVersion"] = Version,
-        ["gitCommit"] = "",
+        // Builds are reproducible, so they hold no commit. Clients expect hexadecimal digits that differ between releases.
+        ["gitCommit"] = $"{StableHash.Of(Core.Membership.Releases.Current):x16}",
         ["gitTreeState"] = "clean",
         ["buildDate"] = "1970-01-01T00:00:00Z",
-        ["goVersion"] = "",
+        ["goVersion"] = $"dotnet{Environment.Version}",
         ["compiler"] = "dotnet",
-        ["platform"] = "linux/amd64",
+        ["platform"] = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? "linux/arm64" : "linux/amd64",
     };
 
     static JsonObject WithKind(JsonObject group)

@@ -114,6 +114,7 @@ sealed class KubernetesApi
         {
             WatchPaths.Rewrite(context.Request);
             var action = DashboardAction.Rewrite(context.Request);
+            if (module is null) QueryValues.KeepFirst(context);
             answer = await door.AnswerAsync(context);
             if (answer is null && action is not null) await dashboard.TranslateAsync(action, context);
             if (answer is null && module is not null)

@@ -21,6 +21,7 @@ static class Reads
         if (choice is null) return refused;
         var history = call.Cluster.Histories.Of(path.Kind);
         var isWatch = QueryValues.IsTrue(query["watch"]);
+        if (isWatch || path.Name.Length == 0) await call.Cluster.CatchUpAsync(path.Kind, call.Gone);
         var number = await NumberOfAsync(call, history, choice, isWatch);
         if (isWatch)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
@@ -17,6 +18,20 @@ static class StatusWrites
     {
         Discovered = new DiscoveredSubresource(kind.Group, kind.Version, kind.Kind, ["get", "patch", "update"]),
     };
+
+    /// <summary>In Kubernetes, a status write to a built-in kind also sets its labels and annotations.</summary>
+    public static bool TakesMetadata(ServedKind kind) => kind.Schema is null && kind is not CustomKinds.CustomResourceDefinitionKind;
+
+    /// <summary>Gives a document the labels and annotations that were sent with its status, if its kind takes them.</summary>
+    public static JsonObject WithMetadata(JsonObject document, JsonObject sent, ServedKind kind)
+    {
+        if (!TakesMetadata(kind)) return document;
+        var metadata = document["metadata"]!.AsObject();
+        foreach (var field in (ReadOnlySpan<string>)["labels", "annotations"])
+            if (sent["metadata"]?[field] is { } value) metadata[field] = value.DeepClone();
+            else metadata.Remove(field);
+        return document;
+    }
 
     /// <summary>Of the other kinds: it can be read at the same path.</summary>
     public static async Task<ApiAnswer?> AnswerComputedAsync(ApiCall call) => call.Request.Method == "GET"

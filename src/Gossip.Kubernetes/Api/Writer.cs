@@ -105,12 +105,13 @@ sealed class Writer(ClusterAccess node)
         if (found.StoredApart is { } apart) return await WritePodMetadataAsync(submission, apart, found, present, ct);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
-        var wanted = submission.OfStatus ? WithStatus(present, root["status"]) : kind.AsShown(root);
+        var wanted = submission.OfStatus
+            ? StatusWrites.WithMetadata(WithStatus(present, root["status"]), root, kind) : kind.AsShown(root);
         if (kind.ForbiddenChanges(present, wanted).Concat(Terminating.NewFinalizers(present, wanted)).ToArray() is { Length: > 0 } changes)
             return Statuses.Invalid(
                 kind, name.Name,
                 [.. changes.Select(change => new ManifestFault("", 1, default, "", change.Field, change.Reason, change.Message))]);
-        if (!kind.IsStrong && !submission.OfStatus && held is not null
+        if (!kind.IsStrong && (!submission.OfStatus || StatusWrites.TakesMetadata(kind)) && held is not null
             && StrongWrites.Asks(held.Fields) != StrongWrites.Asks(submission.Manifest.Fields))
             return Statuses.InvalidOptions(kind.Kind, "metadata.annotations",
                 $"{StrongWrites.Annotation} cannot be changed: delete the object and create it again");

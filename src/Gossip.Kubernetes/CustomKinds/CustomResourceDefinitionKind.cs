@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
-using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -19,12 +18,7 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
 {
     public static readonly CustomResourceDefinitionKind Instance = new();
 
-    public override StatusRole StatusIs => StatusRole.Computed;
-
     public override IReadOnlyList<string> ShortNames => [ShortName, "crds"];
-
-    /// <summary>Storage migrators end by writing <c>storedVersions</c>. It is computed here, so the write only has to succeed.</summary>
-    public override IReadOnlyList<Subresource> Subresources => [StatusWrites.Of(this) with { AnswerAsync = Reads.AnswerAsync }];
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {
@@ -84,10 +78,13 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
         return cluster.View.Objects.Where(one => kinds.Contains(one.Name.Kind) && !one.Deleting).Select(one => one.Name).Distinct();
     }
 
+    /// <summary>Of a written status only other conditions count. The rest is computed, also <c>storedVersions</c>.</summary>
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
         var versions = (root.Below("spec", "versions") as JsonArray ?? []).Where(one => one.Below("storage")?.ToJsonString() == "true");
+        var written = (root.Below("status", "conditions") as JsonArray ?? []).OfType<JsonObject>()
+            .Where(one => one["type"].AsText() is not ("NamesAccepted" or "Established" or "Terminating"));
         root["status"] = new JsonObject
         {
             ["acceptedNames"] = root.Below("spec", "names") is JsonObject names
@@ -95,8 +92,8 @@ sealed class CustomResourceDefinitionKind() : StoredKind(typeof(V1CustomResource
                 : null,
             ["storedVersions"] = new JsonArray(
                 [.. VersionsInUse(held, cluster).Union(versions.Select(one => one.Below("name").AsText())).Select(one => (JsonNode)one)]),
-            ["conditions"] = new JsonArray(Condition("NamesAccepted", "NoConflicts", held),
-                Condition("Established", "InitialNamesAccepted", held)),
+            ["conditions"] = new JsonArray([Condition("NamesAccepted", "NoConflicts", held),
+                Condition("Established", "InitialNamesAccepted", held), .. written.Select(one => one.DeepClone())]),
         };
         if (held.Deleting)
             ((JsonArray)root["status"]!["conditions"]!).Add((JsonNode)Condition("Terminating", "InstanceDeletionInProgress", held));

@@ -32,7 +32,7 @@ sealed class EventKind : ServedKind
     [
         "involvedObject.kind", "involvedObject.namespace", "involvedObject.name", "involvedObject.uid", "involvedObject.apiVersion",
         "involvedObject.resourceVersion", "involvedObject.fieldPath", "reason", "reportingComponent",
-        new("source", At: "source.component"), "type",
+        new("source", At: "source.component") { Otherwise = "reportingComponent" }, "type",
     ];
 
     public override IReadOnlyList<Column> Columns { get; } =
@@ -74,8 +74,17 @@ sealed class EventKind : ServedKind
     }
 
     /// <summary>Events of what belongs to no namespace lie in the default one, as Kubernetes has it.</summary>
-    ObjectName NameOf(EventView seen) =>
-        Name(seen.About.Namespace.Length == 0 ? NamespaceKind.Default : seen.About.Namespace, $"{seen.About.Name}.{seen.Number:x}");
+    ObjectName NameOf(EventView seen) => Name(
+        seen.About.Namespace.Length == 0 ? NamespaceKind.Default : seen.About.Namespace,
+        Core.Templates.NameGrammar.WithSuffix(seen.About.Name, $".{seen.Number:x}"));
+
+    /// <summary>Clients compare a posted event with what they read back, and Kubernetes gives it no generation.</summary>
+    protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
+    {
+        var root = base.Show(held, cluster);
+        root["metadata"]!.AsObject().Remove("generation");
+        return root;
+    }
 
     JsonObject Show(EventView seen, ClusterIndex cluster)
     {

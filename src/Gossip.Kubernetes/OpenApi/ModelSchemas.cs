@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Models;
 using Gossip.Kubernetes.Patching;
 using k8s.Models;
@@ -12,7 +13,7 @@ namespace Gossip.Kubernetes.OpenApi;
 /// <summary>The schemas of models, made of their types: what <c>kubectl explain</c> shows, and clients merge by.</summary>
 static partial class ModelSchemas
 {
-    const string Reference = "#/components/schemas/";
+    const string Reference = "#/components/schemas/", KeepsUnknown = "x-kubernetes-preserve-unknown-fields";
 
     /// <summary>Such as <c>io.k8s.v1.PodSpec</c>.</summary>
     public static string NameOf(Type model) =>
@@ -41,15 +42,51 @@ static partial class ModelSchemas
     }
 
     /// <summary>Adds the schema of a kind that somebody defined, with what every object has.</summary>
-    public static JsonObject Add(ServedKind kind, JsonObject schemas)
+    /// <param name="isV2">Leave out what version 2 cannot say.</param>
+    public static JsonObject Add(ServedKind kind, JsonObject schemas, bool isV2)
     {
-        var schema = (JsonObject)kind.Schema!.DeepClone();
-        if (schema["properties"] is not JsonObject properties) schema["properties"] = properties = [];
-        foreach (var name in (string[])["apiVersion", "kind"]) properties[name] = Plain("string");
-        properties["metadata"] = Value(typeof(V1ObjectMeta), schemas);
+        var isOpen = isV2 && Says(kind.Schema, KeepsUnknown);
+        var schema = isOpen ? Plain("object") : (JsonObject)kind.Schema!.DeepClone();
+        if (isV2) Loosen(schema, schemas);
+        if (!isOpen) AddObjectFields(schema, schemas);
         schemas[$"{string.Join('.', kind.Group.Split('.').Reverse())}.{kind.Version}.{kind.Kind}"] = schema;
         return schema;
     }
+
+    static void AddObjectFields(JsonObject schema, JsonObject schemas)
+    {
+        if (schema["properties"] is not JsonObject properties) schema["properties"] = properties = [];
+        foreach (var (field, property) in ModelFields.Of(typeof(V1Pod)))
+        {
+            if (field is not ("apiVersion" or "kind" or "metadata")) continue;
+            properties[field] = Value(property.PropertyType, schemas);
+            properties[field]!["description"] = Descriptions.Of($"{nameof(V1Pod)}.{property.Name}");
+        }
+    }
+
+    /// <summary>Older kubectl validates by version 2. It must not reject null or an unknown field where the server takes them.</summary>
+    static void Loosen(JsonNode? node, JsonObject schemas)
+    {
+        if (node is not JsonObject schema) return;
+        if (Says(schema, "nullable") || Says(schema, KeepsUnknown))
+        {
+            if (Says(schema, "nullable") || schema["type"].AsText() is "object" or "array") schema.Remove("type");
+            schema.Remove("items");
+            schema.Remove("properties");
+        }
+        // The server fills in a default, so a client need not send that field.
+        (schema["required"] as JsonArray)?.RemoveAll(name =>
+            schema.Below("properties", name.AsText()) is var field && (Says(field, "nullable") || field.Below("default") is not null));
+        foreach (var keyword in (ReadOnlySpan<string>)["allOf", "anyOf", "oneOf", "not", "nullable", "default"]) schema.Remove(keyword);
+        foreach (var (_, field) in schema["properties"] as JsonObject ?? []) Loosen(field, schemas);
+        Loosen(schema["items"], schemas);
+        Loosen(schema["additionalProperties"], schemas);
+        if (schema["type"].AsText() == "array" && schema["items"] is not JsonObject) schema.Remove("type");
+        if (schema["properties"] is not JsonObject { Count: > 0 }) schema.Remove("properties");
+        else if (Says(schema, "x-kubernetes-embedded-resource")) AddObjectFields(schema, schemas);
+    }
+
+    static bool Says(JsonNode? schema, string keyword) => schema.Below(keyword)?.ToJsonString() == "true";
 
     static JsonObject Value(Type type, JsonObject schemas)
     {

@@ -14,13 +14,13 @@ static class OpenApiDocuments
     static readonly ConditionalWeakTable<ServedKind, byte[]> Made = [];
 
     /// <summary>The whole of version 2, by the list of kinds.</summary>
-    static readonly ConditionalWeakTable<IReadOnlyList<ServedKind>, byte[]> All = [];
+    static readonly ConditionalWeakTable<IReadOnlyList<ServedKind>, byte[]> All = [], AllAsJson = [];
 
-    /// <param name="accept">Protobuf is served unless it asks for JSON.</param>
+    /// <param name="accept">JSON is served unless it asks for protobuf first.</param>
     public static ApiAnswer Version2(IReadOnlyList<ServedKind> all, string accept) =>
-        accept.StartsWith(MediaTypes.Json, StringComparison.Ordinal)
-            ? new(200, OpenApiV2.ToJson(Documents(all)))
-            : new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) };
+        accept.Split(',')[0].Contains("protobuf", StringComparison.Ordinal)
+            ? new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) }
+            : new(200, []) { Raw = AllAsJson.GetValue(all, kinds => JsonBytes.Of(OpenApiV2.ToJson(Documents(kinds)))) };
 
     /// <summary>Null for a group and version that is not served.</summary>
     /// <param name="root">Such as <c>apis/apps/v1</c>; empty for the list of all.</param>
@@ -40,7 +40,7 @@ static class OpenApiDocuments
     static byte[] WriteV2(IReadOnlyList<ServedKind> all) => OpenApiV2.Write(Documents(all));
 
     static IEnumerable<JsonObject> Documents(IReadOnlyList<ServedKind> all) =>
-        all.GroupBy(kind => kind.Root).Select(group => Document([.. group]));
+        all.GroupBy(kind => kind.Root).Select(group => Document([.. group], isV2: true));
 
     static byte[]? Find(string root, IReadOnlyList<ServedKind> all)
     {
@@ -48,7 +48,7 @@ static class OpenApiDocuments
         return kinds.Length == 0 ? null : Made.GetValue(kinds[0], _ => JsonBytes.Of(Document(kinds)));
     }
 
-    static JsonObject Document(IReadOnlyList<ServedKind> kinds)
+    static JsonObject Document(IReadOnlyList<ServedKind> kinds, bool isV2 = false)
     {
         var (paths, schemas) = (new JsonObject(), new JsonObject());
         foreach (var kind in kinds)
@@ -63,7 +63,7 @@ static class OpenApiDocuments
                 ["put"] = Operation(kind, "put"),
                 ["patch"] = Operation(kind, "patch"),
             };
-            var schema = kind.Schema is null ? ModelSchemas.Add(kind.Model, schemas) : ModelSchemas.Add(kind, schemas);
+            var schema = kind.Schema is null ? ModelSchemas.Add(kind.Model, schemas) : ModelSchemas.Add(kind, schemas, isV2);
             schema["x-kubernetes-group-version-kind"] = new JsonArray(GroupVersionKind(kind));
         }
         return new JsonObject

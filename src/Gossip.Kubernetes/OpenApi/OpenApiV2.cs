@@ -90,7 +90,7 @@ static class OpenApiV2
             if (name.StartsWith(Extension, StringComparison.Ordinal)) extensions.Add(Extended(name, value!));
             else if (name == "allOf" && (value as JsonArray)?[0]?["$ref"] is { } reference)
                 made["_ref"] = reference.GetValue<string>().Replace("#/components/schemas/", "#/definitions/", StringComparison.Ordinal);
-            else if (name is "description" or "format") made[name] = value!.DeepClone();
+            else if (name is "description" or "format" or "required") made[name] = value!.DeepClone();
             else if (name == "type") made[name] = new JsonObject { ["value"] = new JsonArray(value!.DeepClone()) };
             else if (name == "items" && value is JsonObject item) made[name] =
                 new JsonObject { ["schema"] = new JsonArray(SchemaOf(item)) };

@@ -23,6 +23,9 @@ sealed class Forwarder(Upstream upstream, string pathAndQuery) : HttpTransformer
 
     public Action<IHeaderDictionary>? OnResponse { get; init; }
 
+    /// <summary>Rewrites the links in an HTML response; null to leave them.</summary>
+    public Func<string, string>? OnLink { get; init; }
+
     /// <summary>Null if the upstream's response was sent.</summary>
     public async Task<ApiAnswer?> SendAsync(HttpContext context, UpstreamClient client) =>
         await ForwardAsync(context, client.Invoker, this) is { } cause
@@ -61,6 +64,11 @@ sealed class Forwarder(Upstream upstream, string pathAndQuery) : HttpTransformer
         var hasBody = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         if (proxyResponse is null) return hasBody;
         OnResponse?.Invoke(httpContext.Response.Headers);
+        if (OnLink is not null && HtmlLinks.CanRewrite(httpContext.Request, proxyResponse))
+        {
+            await HtmlLinks.SendAsync(proxyResponse.Content, httpContext.Response, OnLink, cancellationToken);
+            return false;
+        }
         // A client's call to watch returns when the headers arrive, which may be long before the first event.
         if (proxyResponse is { StatusCode: HttpStatusCode.OK, Content.Headers.ContentLength: null })
             await httpContext.Response.Body.FlushAsync(cancellationToken);

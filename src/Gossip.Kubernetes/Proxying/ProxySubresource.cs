@@ -44,17 +44,20 @@ static class ProxySubresource
         return await new Forwarder(upstream, TargetBelow(prefix, request))
         {
             OnRequest = headers => headers.TryAddWithoutValidation("X-Forwarded-Uri", request.Path.ToUriComponent()),
+            OnLink = ThroughProxy,
             OnResponse = headers =>
             {
-                var location = headers.Location.ToString();
-                if (location.StartsWith($"{scheme}://{authority}/", StringComparison.Ordinal))
-                    location = location[$"{scheme}://{authority}".Length..];
-                if (location is ['/', ..] and not [_, '/', ..] && !location.StartsWith(prefix, StringComparison.Ordinal))
-                    headers.Location = prefix + location;
+                if (headers.Location.Count > 0) headers.Location = ThroughProxy(headers.Location.ToString());
                 // An API without users obeys every page of its own origin, so a pod's pages must not get that origin.
                 if (call.Context.Features.Get<ApiSecurity>() is null) headers.Append("Content-Security-Policy", "sandbox");
             },
         }.SendAsync(call.Context, call.Cluster.Upstreams);
+
+        string ThroughProxy(string link)
+        {
+            if (link.StartsWith($"{scheme}://{authority}/", StringComparison.Ordinal)) link = link[$"{scheme}://{authority}".Length..];
+            return link is ['/', ..] and not [_, '/', ..] && !link.StartsWith(prefix, StringComparison.Ordinal) ? prefix + link : link;
+        }
     }
 
     /// <summary>The rest of the path and the query, escaped as the client sent them.</summary>

@@ -77,7 +77,8 @@ sealed class UpstreamClient
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw new UpstreamFailure($"{upstream.Authority}: context deadline exceeded: no response in {timeout.TotalSeconds:0} s");
+            throw new UpstreamFailure(
+                $"{upstream.Authority}{path}: context deadline exceeded: no response in {timeout.TotalSeconds:0} s");
         }
         catch (Exception error) when (error is HttpRequestException or IOException or JsonException)
         {

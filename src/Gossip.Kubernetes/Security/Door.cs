@@ -33,7 +33,11 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     {
         if (context.Features.Get<HostedCaller>() is { } hosted) return Enter(context, hosted.Caller);
         var hasRoom = connections.TryBegin(context);
-        if (guard.Refuse(context, takesAnyType: context.Features.Get<ModuleRequest>() is not null) is { } refused) return refused;
+        var takesAnyType = context.Features.Get<ModuleRequest>() is not null;
+        var refused = guard.Refuse(context, takesAnyType);
+        if (refused is not null && hasRoom && await IsAuthenticatedAsync(context))
+            refused = guard.Refuse(context, takesAnyType, isAuthenticated: true);
+        if (refused is not null) return refused;
         var request = context.Request;
         if (IsPublic(request.Path)) return Enter(context, Caller.Anonymous);
         if (!hasRoom) return TooMany(context, "this node has reached its limit of concurrent requests");
@@ -56,6 +60,14 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
         Enter(context, caller);
         return await ShareAsync(context, caller)
             ?? (AccessReviews.IsOne(request) ? await AccessReviews.AnswerAsync(context, caller, table, Tokens) : null);
+    }
+
+    async ValueTask<bool> IsAuthenticatedAsync(HttpContext context)
+    {
+        if (identities is null) return false;
+        var (caller, _) = await identities.IdentifyAsync(context);
+        if (caller is null) audit?.Follow(context, Caller.Anonymous); // Wrong credentials are logged, whatever the Host.
+        return caller is { IsAnonymous: false };
     }
 
     ApiAnswer? Enter(HttpContext context, Caller caller)

@@ -89,6 +89,18 @@ public sealed class ExtensionPodTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_proxy_rewrites_the_links_of_a_page()
+    {
+        server.Otherwise = context =>
+        {
+            (context.Response.ContentType, context.Response.ContentLength) = ("text/html; charset=utf-8", 34);
+            return context.Response.WriteAsync("<a href=\"/x\">é</a><a href=y>y</a>");
+        };
+        const string Proxy = $"{Core}/services/https:hook:tls/proxy";
+        Assert.Equal($"<a href=\"{Proxy}/x\">é</a><a href=y>y</a>", await http.GetStringAsync($"{Proxy}/"));
+    }
+
+    [Fact]
     public async Task An_APIService_is_discovered_and_proxied_as_the_caller_while_it_is_available()
     {
         var shown = await cluster.SendAsync(

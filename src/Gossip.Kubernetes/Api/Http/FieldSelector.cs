@@ -28,7 +28,8 @@ sealed partial class FieldSelector
 
     /// <summary>What an object has in those fields.</summary>
     public static string[] ValuesOf(ServedKind kind, JsonObject shown) =>
-        [.. FieldsOf(kind).Select(field => Text(shown.Below((field.At ?? field.Name).Split('.')), field.Default))];
+        [.. FieldsOf(kind).Select(field => Text(
+            shown.Below((field.At ?? field.Name).Split('.')) ?? (field.Otherwise is { } other ? shown[other] : null), field.Default))];
 
     static string Text(JsonNode? node, string missing) => node?.GetValueKind() switch
     {

@@ -21,14 +21,19 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
 
     /// <summary>Why the request goes no further; null when it may.</summary>
     /// <param name="takesAnyType">The path reads bodies of types that the API itself does not.</param>
-    public ApiAnswer? Refuse(HttpContext context, bool takesAnyType = false)
+    /// <param name="isAuthenticated">
+    /// The caller has a valid token or certificate, and may call the server by any name. A browser's Origin still counts, because a browser
+    /// shows a certificate unasked, and <c>kubectl proxy</c> adds credentials to a page's requests.
+    /// </param>
+    public ApiAnswer? Refuse(HttpContext context, bool takesAnyType = false, bool isAuthenticated = false)
     {
         var request = context.Request;
-        if (!IsOwn(request.Host, context))
+        if (!isAuthenticated && !IsOwn(request.Host, context))
             return Statuses.Forbidden(
                 $"Host: '{Short(request.Host.Value)}' is not a name of this server: "
                 + $"use localhost:{context.Connection.LocalPort} or its address");
-        if (request.Headers.Origin is { Count: > 0 } origin && !IsOwnOrigin(origin.ToString(), request))
+        if (request.Headers.Origin is { Count: > 0 } origin && !IsOwnOrigin(origin.ToString(), request)
+            && (!isAuthenticated || IsBrowser(request)))
             return Statuses.Forbidden($"Origin: requests from web pages at '{Short(origin.ToString())}' are not allowed");
         if (request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "none" or "same-origin"))
             return Statuses.Forbidden("Sec-Fetch-Site: cross-site requests from web pages are not allowed");
@@ -60,8 +65,9 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
     static bool HasToken(HttpRequest request) =>
         request.Headers.Authorization.ToString().StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
 
-    static bool IsProgram(HttpRequest request) =>
-        request.Headers.UserAgent.ToString() is { Length: > 0 } agent && !agent.StartsWith("Mozilla/", StringComparison.Ordinal);
+    static bool IsProgram(HttpRequest request) => request.Headers.UserAgent.ToString().Length > 0 && !IsBrowser(request);
+
+    static bool IsBrowser(HttpRequest request) => request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);
 
     bool IsOwn(HostString host, HttpContext context)
     {

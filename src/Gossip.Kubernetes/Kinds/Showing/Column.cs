@@ -38,6 +38,9 @@ sealed record Column(
 /// <param name="Default">What it is where it is absent.</param>
 sealed record SelectableField(string Name, string? At = null, string Default = "")
 {
+    /// <summary>The field that counts where this one is absent.</summary>
+    public string? Otherwise { get; init; }
+
     public static implicit operator SelectableField(string name) => new(name);
 }
 

@@ -30,6 +30,8 @@ static class AccessReviews
             _ => ("", ""),
         };
         if (what.Length == 0) return Statuses.NotFoundPath(context.Request.Path);
+        if (Accepts.Negotiate(context.Request, AnswerForm.Json) == AnswerForm.None)
+            return Statuses.NotAcceptable("a review is served only as application/json: it has no table form");
         // Its body says nothing, and cannot be read in every form.
         if (what == Myself) return new ApiAnswer(201, WhoAmI(caller, version: parts[2]));
         var (body, refused) = await Body.ReadAsync(context.Request);

@@ -50,7 +50,7 @@ sealed class Pods : IDisposable
         new("port-forward", $"port-forward pod/web :{Port.Number}", "^hello$") { Ask = EchoAsync },
         new("proxy", "proxy --port=0", "\"name\": ?\"web\"")
         {
-            Ask = ReadWebAsync, Note = "1.20 forwards the client's Host header, which the protection against web pages rejects",
+            Ask = ReadWebAsync, Note = "1.20 forwards the client's Host header, which only `--insecure-api` rejects, as in this test",
         },
         new("top pods", "top pods", @"web\s+\d+m\s+3Mi"),
         new("top nodes", "top nodes", @"n\d\s+\d+m\s+\d+%\s+\d{2,}Mi"),
