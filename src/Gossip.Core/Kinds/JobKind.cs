@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Kinds;
@@ -7,7 +8,7 @@ namespace Gossip.Core.Kinds;
 /// <summary>Pods that run to their end, so many times.</summary>
 sealed class JobKind : ReplicatedKind
 {
-    public const string Kind = "Job";
+    public const string Kind = "Job", UidLabel = "batch.kubernetes.io/controller-uid";
 
     /// <summary>Of a pod of an indexed Job: its variable, its annotation.</summary>
     const string IndexVariable = "JOB_COMPLETION_INDEX";
@@ -22,7 +23,7 @@ sealed class JobKind : ReplicatedKind
         template.IsIndexed ? string.Create(CultureInfo.InvariantCulture, $"{workload.Name}-{pod.Ordinal}") : null;
 
     public override Labels SharedLabelsOf(ObjectName workload, PodId pod) => Labels.Of(
-        ("batch.kubernetes.io/controller-uid", pod.Workload.ToString()), ("batch.kubernetes.io/job-name", workload.Name),
+        (UidLabel, pod.Workload.ToString()), ("batch.kubernetes.io/job-name", workload.Name),
         ("controller-uid", pod.Workload.ToString()), ("job-name", workload.Name));
 
     public override Labels OwnLabelsOf(ObjectName workload, PodId pod, PodTemplate template) =>
@@ -31,9 +32,9 @@ sealed class JobKind : ReplicatedKind
     protected override TemplateProblem? CountProblem(Func<string, ReadOnlyMemory<byte>> json) =>
         OutOfRange(json, JobTerms.CompletionsField, 1) ?? OutOfRange(json, JobTerms.ParallelismField, 1);
 
-    /// <summary>One for each completion.</summary>
+    /// <summary>One for each completion. The ordinals of released pods are skipped.</summary>
     protected override List<SlotKey> KeysOf(Func<string, ReadOnlyMemory<byte>> json) =>
-        OrdinalRanges.None.Smallest(JobTerms.Read(json).Completions);
+        OrdinalRanges.Read(json(Fields.Skip)).Smallest(JobTerms.Read(json).Completions);
 
     public override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json)
     {

@@ -31,6 +31,7 @@ static class Protocol
     public const ProtocolLevel Nacks = ProtocolLevel.V2;
     public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
     public const ProtocolLevel PausedSchedules = ProtocolLevel.V3;
+    public const ProtocolLevel PodOwners = ProtocolLevel.V3;
     public const ProtocolLevel ProvisionalObjects = ProtocolLevel.V3;
     public const ProtocolLevel QueueOffers = ProtocolLevel.V3;
     public const ProtocolLevel Queues = ProtocolLevel.V2;

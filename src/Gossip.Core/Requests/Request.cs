@@ -53,6 +53,9 @@ public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
 
     /// <summary>The object stays until the dependents that block its deletion are gone.</summary>
     internal bool InForeground { get; init; }
+
+    /// <summary>A workload's pods keep running.</summary>
+    internal bool Orphans { get; init; }
 }
 
 /// <summary>

@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Owners;
 using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
@@ -36,9 +37,10 @@ sealed class RequestHandler(
     readonly Dictionary<ObjectName, NameQueue> busy = [];
     readonly List<Finished> finished = [];
     readonly Finalizers finalizers = new(slots);
+    readonly OwnershipWrites owners = new(slots);
 
     public ReadOnlySpan<Type> Questions =>
-        new[] { typeof(Look), typeof(CheckWrite), typeof(CreateObject), typeof(ReplaceObject), typeof(DeleteObject) };
+        new[] { typeof(Look), typeof(CheckWrite), typeof(CreateObject), typeof(ReplaceObject), typeof(DeleteObject), typeof(SetPodOwners) };
 
     public void OnQuestion(RequestId id, Request request, Turn turn)
     {
@@ -50,6 +52,11 @@ sealed class RequestHandler(
         if (request is CheckWrite check)
         {
             turn.Reply(id, Check(check.Name, check.Fields, slots.Objects.Find(check.Name), null, out _) ?? (Reply)new WriteChecked());
+            return;
+        }
+        if (request is SetPodOwners set && owners.CellsFor(set) is [])
+        {
+            turn.Reply(id, new WriteChecked());
             return;
         }
         var name = NameOf(request);
@@ -107,6 +114,7 @@ sealed class RequestHandler(
         CreateObject create => create.Name,
         ReplaceObject replace => replace.Name,
         DeleteObject delete => delete.Name,
+        SetPodOwners set => set.Name,
         _ => throw new InvariantBroken($"no rule for {request.GetType().Name}"),
     };
 
@@ -116,6 +124,7 @@ sealed class RequestHandler(
         {
             CreateObject create => Create(id, create, turn),
             ReplaceObject replace => Replace(id, replace, turn),
+            SetPodOwners set => EditOwners(id, set.Name, set.Pod.Workload, owners.CellsFor(set), turn),
             DeleteObject { IsRetirement: true } when order is { MayRetire: false } =>
                 new Refused(RefusedBecause.Unavailable, "a node that is out of reach may still use it: retry when the node is back"),
             _ => Delete(id, (DeleteObject)request, turn),
@@ -129,23 +138,28 @@ sealed class RequestHandler(
         if (Check(create.Name, create.Fields, null, create.Template, out var fields) is { } refused) return refused;
         if (create.Parent != Uid.None && tables.Find(create.Parent) is null)
             return new Refused(RefusedBecause.NotFound, $"the namespace {create.Name.Namespace} has been deleted");
+        if (owners.Predecessor(create) is { } earlier)
+            return owners.Check(earlier, [])
+                ?? Replace(id, new ReplaceObject(create.Name, 0, create.Fields) { Template = create.Template }, turn, earlier);
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
         var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent, IsProvisional = order?.IsUnjoined == true };
         List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes())];
         foreach (var field in fields)
             if (!ObjectRules.IsNull(field)) cells.Add((field.Path, field.Json));
+        if (owners.Complete(create, cells) is { } inTheWay) return inTheWay;
         workloads.Expect(create.Template);
         writer.Create(RowKind.Object, [.. cells], turn, Finish(id, create.Name));
         return null;
     }
 
-    Reply? Replace(RequestId id, ReplaceObject replace, Turn turn)
+    /// <param name="continued">A deleted workload that is created again around its pods.</param>
+    Reply? Replace(RequestId id, ReplaceObject replace, Turn turn, CatalogObject? continued = null)
     {
         var kind = ObjectKinds.Of(replace.Name);
         if (kind.NeedsConsent) return Guarded(replace.Name);
         // Who is to do something before an object goes says in it that it is done.
-        var held = slots.Objects.FindEvenTerminating(replace.Name);
+        var held = continued ?? slots.Objects.FindEvenTerminating(replace.Name);
         if (held is null) return NotFound(replace.Name);
         if (replace.IfVersion != 0 && replace.IfVersion != held.Version) return Changed(replace.Name, replace.IfVersion);
         if (Check(replace.Name, replace.Fields, held, replace.Template, out var fields) is { } refused) return refused;
@@ -153,11 +167,20 @@ sealed class RequestHandler(
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
         var replicas = WorkloadSpec.ReadReplicas(ObjectRules.Json(replace.Fields, Fields.Replicas));
         cells.AddRange(ScaleChoice.CellsFor(held, replicas, slots, turn.Monotonic));
+        if (continued is not null) owners.Continue(continued, fields, cells);
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
         if (tables.CellToForget(held.Uid, path => ObjectRules.MayForget(held.Name, path), ElementMerge.NamesIn(held)) is { } forgotten)
             cells.Add(forgotten);
         workloads.Expect(replace.Template);
         writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
+        return null;
+    }
+
+    Reply? EditOwners(RequestId id, ObjectName name, Uid workload, List<(string, ReadOnlyMemory<byte>)> cells, Turn turn)
+    {
+        if (cells.Count == 0) return new WriteChecked();
+        if (owners.Check(slots.Objects.Find(workload)!, cells) is { } refused) return refused;
+        writer.Edit(workload, [.. cells], turn, Finish(id, name));
         return null;
     }
 
@@ -212,10 +235,15 @@ sealed class RequestHandler(
     {
         if (ObjectKinds.Of(delete.Name).NeedsConsent) return Guarded(delete.Name);
         var every = slots.Objects.Every(delete.Name).Where(found => delete.Only == Uid.None || delete.Only == found.Uid).ToArray();
+        if (every.All(found => found.IsDeleting) && owners.PodsOfReplicaSet(delete.Name) is [_, ..] pods)
+            return DeleteReplicaSet(id, delete, pods, turn);
         if (every.Length == 0) return PodKind.IsOf(delete.Name) ? DeleteDerived(id, delete, turn) : NotFound(delete.Name);
         if (delete.IfVersion != 0 && every.All(found => found.Version != delete.IfVersion)) return Changed(delete.Name, delete.IfVersion);
         var concerned = every.Where(found => found.Deletion is not { } begun || delete.Grace < begun.Grace).ToArray();
         if (concerned.Length == 0) return new Deleted(delete.Name);
+        foreach (var found in delete.Orphans ? concerned : [])
+            if (PodOwnership.CellsAtDeletion(found, orphans: true) is [_, ..] cells && owners.Check(found, cells) is { } refused)
+                return refused;
         var left = concerned.Length;
         void Then(Uid row, Turn later)
         {
@@ -224,8 +252,24 @@ sealed class RequestHandler(
         foreach (var found in concerned)
         {
             var waitsFor = found.IsDeleting ? found.Finalizers : finalizers.AtDeletion(found, delete.InForeground, turn.Monotonic);
-            ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor);
+            ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor, delete.Orphans);
         }
+        return null;
+    }
+
+    /// <summary>What an orphaned Deployment leaves has no row: it is only its pods.</summary>
+    Reply? DeleteReplicaSet(RequestId id, DeleteObject delete, Slot[] pods, Turn turn)
+    {
+        var workload = slots.Objects.Find(pods[0].Id.Workload)!;
+        var orphaned = pods.Where(slot => slot.Id.Workload == workload.Uid)
+            .Select(slot => slot.Ownership! with { Control = PodControl.None });
+        if (delete.Orphans) return EditOwners(id, delete.Name, workload.Uid, [PodOwnership.CellWith(workload, orphaned)], turn);
+        var left = pods.Length;
+        void Then(Uid row, Turn later)
+        {
+            if (--left == 0) finished.Add(new Finished(id, delete.Name, Uid.None));
+        }
+        foreach (var slot in pods) RunEnds.Remove(slot, tables, writer, turn, Then, delete.Grace);
         return null;
     }
 
@@ -234,6 +278,11 @@ sealed class RequestHandler(
     {
         if (slots.Find(delete.Name.Namespace, delete.Name.Name) is not { } slot) return DeleteEnding(id, delete, turn);
         if (!slot.IsDesired && delete.Grace is null) return new Deleted(delete.Name);
+        if (slot.Ownership is { Control: PodControl.None })
+        {
+            RunEnds.Remove(slot, tables, writer, turn, (_, _) => finished.Add(new Finished(id, delete.Name, Uid.None)), delete.Grace);
+            return null;
+        }
         var shown = slots.Standing(slot, turn.Monotonic)?.Run.Epoch ?? slot.NextEpoch;
         var least = Epoch.Max(slot.GreatestEpoch, shown).Next;
         RunEnds.Raise(

@@ -4,6 +4,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables.Jobs;
+using Gossip.Core.Tables.Owners;
 using Gossip.Core.Tables.Rollouts;
 
 namespace Gossip.Core.Tables;
@@ -42,6 +43,12 @@ sealed class CatalogObject
 
     /// <summary>How far its pods are on their way to its present template; null while nobody has led them anywhere.</summary>
     public Rollout? Rollout { get; private set; }
+
+    /// <summary>Of a workload: its pods that have other owners, or none. Written by <see cref="OwnershipBook"/>.</summary>
+    public ImmutableSortedDictionary<PodId, PodOwnership> Ownerships { get; internal set; } = PodOwnership.Empty;
+
+    /// <summary>Null unless it is a workload that has adopted something. Written by <see cref="OwnershipBook"/>.</summary>
+    public AdoptedSet? Adopted { get; internal set; }
 
     /// <summary>Of a Job: that it is over; null while it is not.</summary>
     public JobEnd? End { get; private set; }

@@ -1,6 +1,7 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables.Owners;
 
 namespace Gossip.Core.Tables;
 
@@ -9,7 +10,7 @@ namespace Gossip.Core.Tables;
 /// whatever is left of pods whose object is gone; and what somebody put into a namespace that was removed meanwhile. Dead nodes are not
 /// waited for: when one returns, the object's birth dot is covered and its row is not there, so the node ends the pod itself.
 /// </summary>
-sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners pods)
+sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners pods, OwnershipBook ownership)
 {
     readonly SortedSet<Uid> deleting = [];
     readonly SortedSet<PodId> strays = []; // without a slot: a workload knows those of its own
@@ -31,8 +32,8 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
         NoteParent(workload, gone);
         Owners.Note(workload, gone);
         Contents.Note(workload, gone);
-        if (gone) deleting.Remove(workload.Uid);
-        else if (workload.IsDeleting) deleting.Add(workload.Uid);
+        if (gone || !workload.IsDeleting) deleting.Remove(workload.Uid);
+        else deleting.Add(workload.Uid);
         if (!gone) return;
         foreach (var (pod, known) in PodsOf(workload.Uid, workload))
             if (!known.IsEmpty) orphans.Add(pod);
@@ -72,6 +73,7 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
         foreach (var uid in deleting)
         {
             var held = catalog.Find(uid);
+            if (held is not null && ownership.Needs(held)) continue;
             if (held is not { HasFinalizers: true } && !PodsOf(uid, held).Any(pod => pod.Facts.Admissions.Any(answers))) yield return uid;
         }
         foreach (var pod in orphans)

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables.Owners;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Tables;
@@ -12,8 +13,10 @@ static class ObjectEnd
 {
     /// <param name="grace">For its pods; null for their own.</param>
     /// <param name="finalizers">Null for those that it has.</param>
+    /// <param name="orphans">Its pods stay.</param>
     public static void Begin(
-        CatalogObject held, TimeSpan? grace, IRowWriter writer, Turn turn, WriteDone then, ImmutableArray<string>? finalizers = null)
+        CatalogObject held, TimeSpan? grace, IRowWriter writer, Turn turn, WriteDone then, ImmutableArray<string>? finalizers = null,
+        bool orphans = false)
     {
         var wanted = finalizers ?? held.Finalizers;
         if (IsOver(held, wanted))
@@ -22,7 +25,8 @@ static class ObjectEnd
             return;
         }
         var given = grace ?? held.Spec?.Template?.TerminationGrace ?? TimeSpan.Zero;
-        writer.Edit(held.Uid, [(Fields.Deleting, Deletion.WriteGrace(given)), .. CellsFor(held, wanted)], turn, then);
+        var staying = PodOwnership.CellsAtDeletion(held, orphans);
+        writer.Edit(held.Uid, [(Fields.Deleting, Deletion.WriteGrace(given)), .. CellsFor(held, wanted), .. staying], turn, then);
     }
 
     /// <summary>An object that is being deleted keeps only some of its finalizers.</summary>

@@ -19,9 +19,16 @@ static class ScaleChoice
     {
         if (ObjectKinds.WorkloadOf(workload.Name) is not { IsScaled: true }) return [];
         var skip = SkipFor(workload, replicas, slots, now);
+        if (!slots.Ownership.IsEmpty) skip = OrdinalRanges.Of(skip.Ordinals().Union(OfReleased(workload, slots)).Order());
         ReadOnlyMemory<byte> json = skip.IsEmpty ? default : skip.ToJson();
         return workload.Json(Fields.Skip).Span.SequenceEqual(json.Span) ? [] : [(Fields.Skip, json)];
     }
+
+    /// <summary>Released pods keep their ordinals, because their names have them.</summary>
+    static IEnumerable<int> OfReleased(CatalogObject workload, SlotTable slots) =>
+        from slot in slots.Objects.Every(workload.Name).SelectMany(namesake => namesake.Slots)
+        where slot is { IsDesired: true, Ownership.IsReleased: true } && workload.Spec?.Keys.BinarySearch(slot.Id.Key) < 0
+        select slot.Id.Ordinal;
 
     public static OrdinalRanges SkipFor(CatalogObject workload, int replicas, SlotTable slots, Instant now)
     {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Tables.Owners;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 
@@ -21,7 +22,10 @@ sealed class Slot
     public required PodTemplate Template { get; init; }
 
     /// <summary>The template's labels with those that its kind adds. Written by <see cref="PodLabels"/>.</summary>
-    internal Labels InitialLabels { get => field ?? Template.Labels; set; }
+    internal Labels InitialLabels { get => Ownership?.Labels ?? field ?? Template.Labels; set; }
+
+    /// <summary>Null while its workload is its only owner. Written by <see cref="OwnershipBook"/>.</summary>
+    internal PodOwnership? Ownership { get; set; }
 
     /// <summary>What users wrote to its instances; null for nothing. Written by <see cref="PodLabels"/>.</summary>
     internal ImmutableSortedDictionary<Epoch, PodMetadata>? Edits { get; set; }

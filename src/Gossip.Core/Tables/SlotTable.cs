@@ -2,6 +2,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables.Owners;
 using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
@@ -43,18 +44,17 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         nodes = new NodeBook(catalog, members, timings);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
-        garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members));
+        Ownership = new OwnershipBook(tables, catalog, slots, facts, members);
+        garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members), Ownership);
     }
 
-    /// <summary>
-    /// Takes what the store gave back, once, before the first input and before any clock was read.
-    /// </summary>
+    /// <summary>Takes what the store gave back, once, before the first input and before any clock was read.</summary>
     /// <param name="told">Told of it, and of every change from now on, in this order.</param>
     /// <returns>Itself.</returns>
     public SlotTable Load(params ITableObserver[] told)
     {
         Check.That(loading);
-        observers = [new PodLabels(slots), garbage.Owners, .. told];
+        observers = [new PodLabels(slots), Ownership, garbage.Owners, .. told];
         Version = tables.Version;
         foreach (var member in members.All) Place(member.Id, default);
         foreach (var kind in (RowKind[])[RowKind.Object, RowKind.Slot, RowKind.Admission, RowKind.Summary])
@@ -62,6 +62,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 Apply(new RowChange(row.Uid, kind, null, row), default);
         foreach (var job in catalog.OfRole(KindRole.Workload))
             if (ObjectKinds.WorkloadOf(job.Name) is { RunsToEnd: true } or { IsOnEveryNode: true }) Derive(job, gone: false, default);
+        foreach (var workload in Ownership.Workloads) Derive(workload, gone: false, default);
         loading = false;
         return this;
     }
@@ -75,9 +76,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Grows with every change applied, of rows and members alike: what resource versions count.</summary>
     public ulong Version { get; private set; }
 
-    /// <summary>
-    /// What the last change of an admission's row was about, before and after: so that those who look on need not read the row again.
-    /// </summary>
+    /// <summary>The last change of an admission's row, before and after, so that observers need not read the row again.</summary>
     internal (Admission? Before, Admission? After) LastAdmission { get; private set; }
 
     /// <summary>The desired objects behind the slots.</summary>
@@ -124,6 +123,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Rows that nobody needs any more, for any node to remove.</summary>
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
     internal Garbage Garbage => garbage;
+    internal OwnershipBook Ownership { get; }
 
     /// <summary>The operator's side of a node (labels, taints, cordon), laid over its card.</summary>
     public NodeSettings SettingsOf(NodeId node) => nodes.SettingsOf(node);
@@ -169,7 +169,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 Touch(pod, now);
                 if (change.Kind != RowKind.Slot || catalog.Find(pod.Workload) is not { } moved) break;
                 if (pod.Key == SlotKey.Whole) moved.Take(FactsOf(moved.Uid));
-                else if (loading || ObjectKinds.WorkloadOf(moved.Name) is not { RunsToEnd: true }) break;
+                else if (loading || ObjectKinds.WorkloadOf(moved.Name) is not { RunsToEnd: true } && moved.Ownerships.IsEmpty) break;
                 moved.Version = Version;
                 Derive(moved, gone: false, now);
                 break;
@@ -213,10 +213,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Readers see another slot, though nothing of its own changed: its owner's grace is over, its gang stands.</summary>
     internal void Turned(Slot slot) => slot.Version = ++Version;
 
-    /// <summary>
-    /// Desired, not succeeded, not gated, of a known priority, with voters if it needs them, and nobody's. Notes since when: the mere
-    /// passing of time may have opened it.
-    /// </summary>
+    /// <summary>Desired, unfinished, not gated, with its class and voters, and unplaced. Notes since when: time may open it.</summary>
     public bool IsOpen(Slot slot, Instant now)
     {
         var open = slot.IsDesired && !slot.Succeeded && !slot.IsGated && !LacksClass(slot) && !slot.LacksVoters
@@ -246,7 +243,9 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         garbage.Note(changed, gone: change.After is null);
         if (kind is WorkloadKind workload) derives |= workloads.Read(workload, changed, change);
         else Hear(kind.Role, changed, gone: change.After is null, now);
-        if (kind.Role == KindRole.Workload && derives) Derive(changed, change.After is null, now);
+        var reowned = kind is WorkloadKind ? Ownership.Note(changed, change) : null;
+        if (kind.Role == KindRole.Workload && (derives || reowned is not null)) Derive(changed, change.After is null, now);
+        foreach (var pod in reowned ?? Enumerable.Empty<PodId>()) Touch(pod, now);
         if (change.Before?[Fields.Deleting] is { IsNull: false })
             foreach (var slot in changed.Slots) Dirty.Add(slot.Id); // their end may be more urgent now
     }
@@ -299,7 +298,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     {
         if (ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } && workload.Spec is { Template: { } daemon } spec)
             workload.Spec = spec with { Keys = nodes.AdmittedBy(workload.Uid, daemon, facts) };
-        var cohorts = gone || workload.IsDeleting || workload.NameConflict ? [] : Cohorts.Of(workload, facts);
+        var cohorts = Ownership.Complete(workload, gone || workload.IsDeleting || workload.NameConflict ? [] : Cohorts.Of(workload, facts));
         var waiting = gone ? null : OrderedScaleDown.Waiting(workload, members);
         foreach (var slot in workload.Slots.ToArray())
         {

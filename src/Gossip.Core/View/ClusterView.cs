@@ -4,6 +4,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Owners;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.View;
@@ -82,6 +83,12 @@ public sealed record ObjectView(
     /// <summary>Of a workload: how far its pods are on their way to another template; null when nobody leads them anywhere.</summary>
     public RolloutView? Rollout { get; init; }
 
+    /// <summary>Of a workload: what it adopted when it was created; null for nothing.</summary>
+    internal AdoptedSet? Adopted { get; init; }
+
+    /// <summary>Of a ReplicaSet or a bare pod: the workload that has adopted it; null for none.</summary>
+    internal Adopter? Adopter { get; init; }
+
     /// <summary>Of a Job: how it does; null for other kinds.</summary>
     public JobView? Job { get; init; }
 
@@ -107,6 +114,12 @@ public sealed record ObjectView(
             return null;
         }
     }
+}
+
+/// <summary>A workload that controls what it did not create.</summary>
+sealed record Adopter(ObjectName Name, Uid Uid)
+{
+    public static Adopter? Of(CatalogObject? workload) => workload is null ? null : new(workload.Name, workload.Uid);
 }
 
 /// <summary>How a Job does, beside what its pods show.</summary>
@@ -172,6 +185,15 @@ public sealed record PodView(
 
     /// <summary>The template's ephemeral containers as they were sent; see <see cref="EphemeralReader"/>.</summary>
     internal ImmutableArray<ReadOnlyMemory<byte>> Added { get; init; } = [];
+
+    /// <inheritdoc cref="Slot.Ownership"/>
+    internal PodOwnership? Ownership { get; init; }
+
+    /// <summary>The workload that has adopted it or its ReplicaSet; null for none.</summary>
+    internal Adopter? Adopter { get; init; }
+
+    /// <summary>It no longer belongs to <see cref="Owner"/>, which may be gone.</summary>
+    internal bool IsReleased => Ownership is { IsReleased: true };
 
     /// <summary>The instance that it shows.</summary>
     internal PodRun Run => new(Id, Standing?.Run.Epoch ?? NextEpoch);

@@ -13,6 +13,7 @@ sealed class ObjectViews(SlotTable slots)
     readonly Catalog catalog = slots.Objects;
     ObjectIndex index = ObjectIndex.Empty;
     HashSet<ObjectName>? changed; // null: any may have
+    ObjectName[] adopted = []; // at the last build; their owner changes without a write to them
 
     /// <summary>An object's row changed.</summary>
     public void Note(in RowChange change)
@@ -30,6 +31,9 @@ sealed class ObjectViews(SlotTable slots)
     public ObjectIndex Build()
     {
         List<ObjectView> removed = [], added = [];
+        changed?.UnionWith(adopted);
+        adopted = [.. slots.Ownership.Sources.Select(held => held.Name)];
+        changed?.UnionWith(adopted);
         foreach (var name in changed ?? [.. index.All.Select(view => view.Name), .. catalog.All.Select(held => held.Name)])
             Renew(name, removed, added);
         changed = [];
@@ -48,7 +52,7 @@ sealed class ObjectViews(SlotTable slots)
         List<ObjectView> before = [.. index.Named(name)];
         foreach (var held in catalog.Every(name))
         {
-            if (!ViewBuilder.IsShown(held)) continue;
+            if (!ViewBuilder.IsShown(held) || slots.Ownership.IsHidden(held)) continue;
             var view = ViewBuilder.View(held, slots);
             if (before.RemoveAll(known => IsSame(known, view)) == 0) added.Add(view);
         }
@@ -58,5 +62,5 @@ sealed class ObjectViews(SlotTable slots)
     static bool IsSame(ObjectView before, ObjectView now) =>
         before.Uid == now.Uid && before.Version == now.Version && before.NameConflict == now.NameConflict
         && before.Job == now.Job && before.Rollout == now.Rollout && before.LastTick == now.LastTick
-        && before.LastSuccess == now.LastSuccess;
+        && before.LastSuccess == now.LastSuccess && before.Adopter == now.Adopter;
 }

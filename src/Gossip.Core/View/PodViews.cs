@@ -148,6 +148,8 @@ sealed class PodViews(SlotTable slots, IMemberList members)
             NextEpoch = epoch,
             InitialLabels = slot.InitialLabels,
             Edits = slot.Edits,
+            Ownership = slot.Ownership,
+            Adopter = Adopter.Of(slots.Ownership.AdopterOf(slot)),
             Added = slot.Facts?.AddedTo(epoch) ?? [],
         };
     }

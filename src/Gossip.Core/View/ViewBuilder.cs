@@ -103,7 +103,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     {
         if (held.Strong is { } strong) return View(held.Name, strong, held.Count, held.Version) with { NameConflict = held.NameConflict };
         var fields = ImmutableArray.CreateBuilder<ObjectField>(held.Row.Count);
-        var generation = 0UL;
+        var generation = held.IsDeleting ? 1UL : 0UL; // controllers that skip other changes must see a deletion
         var forgotten = 0U;
         foreach (var cell in held.Row)
         {
@@ -127,6 +127,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
                 ? []
                 : [.. held.Revisions.Select(one => new RevisionView(one.Number, one.Template.Hash, one.Json, one.Cause))],
             Job = ObjectKinds.WorkloadOf(held.Name) is { RunsToEnd: true } ? JobViews.Of(held, slots) : null,
+            Adopted = held.Adopted,
+            Adopter = Adopter.Of(slots?.Ownership.AdopterOf(held)),
             Volume = ClaimBook.VolumeOf(held),
             WhyLost = ClaimFiles.WhyLost(held),
             LastTick = held.LastTick,

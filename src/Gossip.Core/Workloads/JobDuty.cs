@@ -58,7 +58,7 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
     {
         if (!members.Authority.MayDecideOn(job.CreatedAt)) return null;
         writing.Add(job.Uid);
-        writer.Edit(job.Uid, [(Fields.Deleting, Deletion.WriteGrace(TimeSpan.Zero))], turn, (_, _) => writing.Remove(job.Uid));
+        ObjectEnd.Begin(job, TimeSpan.Zero, writer, turn, (_, _) => writing.Remove(job.Uid));
         return null;
     }
 }

@@ -9,7 +9,8 @@ namespace Gossip.Core.Workloads;
 
 /// <summary>
 /// Some pods are desired only because they run: a StatefulSet's surplus (<see cref="OrderedScaleDown"/>), and a daemon's pod on a node
-/// that was tainted later. So every node derives such a workload again when one of its pods changes.
+/// that was tainted later. So every node derives such a workload again when one of its pods changes, and an adopter when
+/// a pod that it counts does.
 /// </summary>
 sealed class LingeringPods(SlotTable slots, IMemberList members) : INodePart, ISlotObserver
 {
@@ -22,6 +23,8 @@ sealed class LingeringPods(SlotTable slots, IMemberList members) : INodePart, IS
             if (isNext) workload = slots.Objects.Find(pod.Workload);
             if (workload is not null && (isNext && OrderedScaleDown.HasSurplus(workload) || IsOnTaintedNode(workload, pod)))
                 slots.Derive(workload, gone: false, turn.Now);
+            if (!isNext || slots.Ownership.IsEmpty) continue;
+            foreach (var adopter in slots.Ownership.AdoptersFrom(pod.Workload)) slots.Derive(adopter, gone: false, turn.Now);
         }
     }
 

@@ -13,7 +13,8 @@ namespace Gossip.Core.Workloads;
 /// Leads the pods of workloads to their present templates: looks at what is available by this node's own tables, asks
 /// <see cref="RolloutPlan"/> for the next step, and writes it as a fact. (ALGORITHM.md, Workloads.)
 /// </summary>
-sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter writer, WorkloadFacts facts) : IDuty
+sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter writer, WorkloadFacts facts, OwnershipKeeper ownership)
+    : IDuty
 {
     /// <summary>By then everybody who waits for a rollout has seen that it failed: only then it turns back.</summary>
     static readonly TimeSpan FailureShown = TimeSpan.FromSeconds(3);
@@ -48,13 +49,14 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         if (!authority.MayDecideOn(changedAt)) rules = rules with { Deadline = null };
         var mayTurnBack = rules.TurnsBack && ((authority.HasMajority && authority.MayDecide) || authority.IsUnshared(changedAt));
         watch.Note(rules.IsPaused, now);
-        var seen = RolloutSight.Of(workload, wish.Hash, rules.MinReady, watch, keepership, members, now);
-        if (workload.Rollout is null && workload.Revisions.IsEmpty && seen.IsWhole && rules.MinReady == TimeSpan.Zero)
+        var seen = RolloutSight.Of(workload, wish.Hash, rules.MinReady, watch, keepership, members, now, ownership.PodsAdoptedBy(workload));
+        if (workload is { Rollout: null, Revisions.IsEmpty: true, Adopted: null } && seen.IsWhole && rules.MinReady == TimeSpan.Zero)
         {
             watches.Remove(uid); // its first pods came by themselves, and everybody sees that they are ready
             return null;
         }
         var step = rules.IsPaused ? Hold(workload, seen, rules) : Advance(workload, wish, seen, rules, watch, now);
+        if (step is not null && workload.Adopted is not null) ownership.Follow(workload, step, turn);
         if (step is not null && !step.Equals(workload.Rollout)) Write(workload, step, seen, watch, turn);
         else if (!rules.IsPaused && workload.Rollout is { } failed && failed.Failed == wish.Hash && mayTurnBack)
         {
@@ -73,7 +75,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         CatalogObject workload, PodTemplate wish, RolloutSight seen, RolloutRules rules, RolloutWatch watch, Instant now)
     {
         var last = workload.Rollout;
-        var isFirst = last is null && workload.Revisions.IsEmpty;
+        var isFirst = last is null && workload.Revisions.IsEmpty && workload.Adopted is null;
         var proven = last switch
         {
             { IsWhole: true } => last.Target,

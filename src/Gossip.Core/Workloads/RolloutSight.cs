@@ -22,16 +22,19 @@ sealed record RolloutSight(
 
     /// <param name="wish">Hash of the workload's present template.</param>
     /// <param name="minReady">For how long a pod must be ready before it is available.</param>
+    /// <param name="adopted">They count as pods of old templates.</param>
     public static RolloutSight Of(
-        CatalogObject workload, ulong wish, TimeSpan minReady, RolloutWatch watch, Keepership keepership, IMemberList members, Instant now)
+        CatalogObject workload, ulong wish, TimeSpan minReady, RolloutWatch watch, Keepership keepership, IMemberList members, Instant now,
+        IEnumerable<Slot> adopted)
     {
         var pods = new List<RolledPod>(workload.Slots.Count);
         var (fresh, freshAvailable, oldRuns, why) = (0, 0, false, "");
         Instant? changesAt = null;
         var changedAt = workload.Row[Fields.Template]?.Stamp ?? Stamp.Zero;
         var surplus = OrderedScaleDown.Waiting(workload, members);
-        foreach (var slot in workload.Slots)
+        foreach (var slot in workload.Slots.Where(own => own.Ownership is not { IsReleased: true }).Concat(adopted))
         {
+            var template = slot.Id.Workload == workload.Uid ? slot.Id.Template : OwnershipKeeper.CohortOf(slot.Id);
             if (!slot.IsDesired || surplus?.Contains(slot.Id) == true)
             {
                 oldRuns |= RunsAnywhere(slot, members);
@@ -40,7 +43,7 @@ sealed record RolloutSight(
             }
             var standing = PodJudge.First(slot, members);
             var exitCode = RemainingExitCode(slot, standing);
-            if (exitCode is not null && slot.Id.Template != wish)
+            if (exitCode is not null && template != wish)
             {
                 oldRuns = true; // it serves nobody, so it goes with this step
                 continue;
@@ -57,8 +60,8 @@ sealed record RolloutSight(
             }
             var isVacant = standing is null || standing.AdmittedAt.CompareTo(changedAt) > 0;
             var isUnproven = !isAvailable && standing is { Status.Ready: true };
-            pods.Add(new RolledPod(slot.Id.Key, slot.Id.Template, isAvailable, isVacant, isUnproven));
-            if (slot.Id.Template != wish) continue;
+            pods.Add(new RolledPod(slot.Id.Key, template, isAvailable, isVacant, isUnproven));
+            if (template != wish) continue;
             fresh++;
             if (isAvailable) freshAvailable++;
             else if (why.Length == 0) why = WhyOf(slot, standing);

@@ -26,6 +26,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     readonly SlotTable slots;
     readonly IMemberList members;
     readonly Keepership keepership;
+    readonly OwnershipKeeper ownership;
     readonly IDuty[] duties;
     readonly Dictionary<Uid, Instant> due = []; // objects of this node, and when to look at them; looked up only
     readonly SortedSet<(Instant At, Uid Uid)> queue = []; // the same, the earliest first
@@ -38,10 +39,12 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
         this.members = members;
         keepership = new Keepership(config, members);
         var facts = new WorkloadFacts(slots, tables, writer);
+        ownership = new OwnershipKeeper(slots, members, keepership, tables, writer);
         duties =
         [
-            new RolloutDuty(members, keepership, writer, facts), new JobDuty(slots, members, tables, writer, facts),
+            new RolloutDuty(members, keepership, writer, facts, ownership), new JobDuty(slots, members, tables, writer, facts),
             new CronDuty(slots, members, writer, facts), new ClaimDuty(slots.Objects, members, writer),
+            new RejectedPodDuty(members, tables, writer),
         ];
     }
 
@@ -68,6 +71,8 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     {
         var workload = slots.Objects.Find(pod.Workload);
         Touch(workload, turn);
+        if (!slots.Ownership.IsEmpty)
+            foreach (var adopter in slots.Ownership.AdoptersFrom(pod.Workload)) Touch(adopter, turn);
         // A CronJob may be waiting for this Job to end.
         if (workload is { End: not null } or { IsDeleting: true } && CronOwner.Of(workload) is { } cron)
             Touch(slots.Objects.Find(cron), turn);
@@ -91,6 +96,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
         // What a duty had to put off may be allowed now.
         if (authority != members.Authority.State) TouchAll(turn);
         authority = members.Authority.State;
+        ownership.Look(turn);
         if (queue.Count == 0) return;
         if (queue.Min.At <= turn.Monotonic)
             foreach (var (_, uid) in queue.TakeWhile(one => one.At <= turn.Monotonic).ToArray()) Schedule(uid, Look(uid, turn));

@@ -3,6 +3,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
+using Gossip.Core.Tables.Owners;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -49,16 +50,14 @@ sealed class Deleter(ClusterAccess node)
         if (kind.WhyNotDeleted(path.Name) is { } kept) return Statuses.Forbidden(kind, path.Name, kept);
         if (kind is NodeKind && NodeKind.IsRunning(path.Name, cluster)) return Statuses.NotAllowed(kind.WhyNotWritten(path.Name, shown));
         // Kubernetes would create it again at once. Without a uid in the response, kubectl does not wait for it to disappear.
-        if (found.Held is null && !kind.DeletesDerived)
+        if (found.Held is null && !kind.DeletesDerived && !IsOrphanedSet(kind, name, cluster))
             return Statuses.Success(kind, path.Name, "") with { Warnings = [$"it will stay: {kind.WhyNotWritten(path.Name, shown)}"] };
-        if (options.Orphans && kind.HasDerived)
-            return Statuses.InvalidOptions(
-                "DeleteOptions", "propagationPolicy",
-                $"pods cannot be orphaned from their {kind.Kind}: delete them with it (--cascade=background), or keep it");
+        var orphans = options.Orphans || Terminating.FinalizersOf(shown).Contains("orphan");
+        if (orphans && kind.HasDerived && OwnershipBook.WhyNotSupported(cluster.View.Nodes.Select(one => one.Member)) is { } why)
+            return Statuses.InvalidOptions("DeleteOptions", "propagationPolicy", $"pods cannot be orphaned, because {why}");
         var review = new AdmissionRequest(cluster, Operation.Delete, kind, name) { OldObject = shown, DryRun = options.DryRun };
         if (path.Subresource.Length == 0) await node.Admission.ReviewAsync(review, ct); // An eviction has had its own.
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
-        var orphans = options.Orphans || Terminating.FinalizersOf(shown).Contains("orphan");
         if (orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
         foreach (var first in kind.DeletedWith(name, cluster).Concat(orphans ? [] : UncollectedDependents(found, uid)))
             if (await node.AskAsync(new DeleteObject(first, options.Grace), ct) is Refused { Because: not RefusedBecause.NotFound } stays)
@@ -68,6 +67,7 @@ sealed class Deleter(ClusterAccess node)
         {
             IfVersion = seen,
             InForeground = options.IsForeground,
+            Orphans = orphans,
         };
         var reply = await node.AskAsync(request, ct);
         if (reply is Refused refused) return Statuses.From(refused, kind, path.Name);
@@ -81,6 +81,9 @@ sealed class Deleter(ClusterAccess node)
         return reply is Deleted { Warning: { Length: > 0 } warning } ? answer with { Warnings = [warning] } : answer;
     }
 
+    static bool IsOrphanedSet(ServedKind kind, ObjectName name, ClusterIndex cluster) =>
+        kind is ReplicaSetKind && OrphanedReplicaSets.Find(name, cluster) is not null;
+
     /// <summary>The core collects what rows and pods own. The uid of a node or of a strong object is neither's.</summary>
     static IEnumerable<ObjectName> UncollectedDependents(Found owner, string uid) =>
         owner.Held is { Count: > 0 } || owner.Shown.Name.Kind == NodeKind.Instance.Kind
@@ -93,6 +96,7 @@ sealed class Deleter(ClusterAccess node)
     {
         foreach (var held in cluster.View.Objects)
         {
+            if (held.Name.Kind == Core.Kinds.ImageKinds.Pin) continue; // it goes with the last pod
             if (held[Fields.OwnerReferences] is not { } json || JsonNode.Parse(json.Span) is not JsonArray owners) continue;
             if (owners.RemoveAll(owner => owner.Below("uid").AsText() == uid) == 0) continue;
             var others = held.Fields.Where(field => field.Path != Fields.OwnerReferences);
@@ -101,6 +105,14 @@ sealed class Deleter(ClusterAccess node)
             var version = held.Count > 0 ? held.Count : held.Version;
             if (await node.AskAsync(new ReplaceObject(held.Name, version, [.. others]), ct) is Refused refused)
                 return Statuses.Unavailable($"{held.Name} could not be kept: {refused.Message}; try again");
+        }
+        foreach (var pod in cluster.View.PodIndex.All)
+        {
+            if (pod.Ownership is not { Owners.IsEmpty: false } record) continue;
+            var others = OwnerReferences.Without(JsonNode.Parse(record.Owners.Span), uid);
+            if (others.Length != record.Owners.Length
+                && await node.AskAsync(new SetPodOwners(pod.Owner, pod.Id, pod.Labels, others), ct) is Refused refused)
+                return Statuses.Unavailable($"pod {pod.Name} could not be kept: {refused.Message}; try again");
         }
         return null;
     }

@@ -74,7 +74,7 @@ static class Evictions
         while (clock.GetElapsedTime(until) < (most < WaitMost ? most : WaitMost))
         {
             var cluster = await node.LookAsync(ct);
-            var runs = cluster.PodsOf(pod.OwnerUid).SelectMany(shown => shown.Admissions).Where(held => held.Run == run);
+            var runs = cluster.View.PodIndex.OfOwner(pod.OwnerUid).SelectMany(shown => shown.Admissions).Where(held => held.Run == run);
             if (!runs.Any(held => cluster.Node(held.Node) is { Member.IsLive: true })) break;
             await Task.Delay(Look, clock, ct);
         }

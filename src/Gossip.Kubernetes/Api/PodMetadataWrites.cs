@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
 using PodMetadataKind = Gossip.Core.Kinds.PodMetadataKind;
@@ -15,8 +16,23 @@ static class PodMetadataWrites
     /// <summary>Everything else follows from the pod's workload.</summary>
     public static bool ChangesOnlyMetadata(JsonObject present, JsonObject wanted) =>
         JsonNode.DeepEquals(present["spec"], wanted["spec"])
-        && ((string[])["ownerReferences", "finalizers"]).All(field =>
-            JsonNode.DeepEquals(present.Below("metadata", field) ?? new JsonArray(), wanted.Below("metadata", field) ?? new JsonArray()));
+        && Terminating.FinalizersOf(present).SequenceEqual(Terminating.FinalizersOf(wanted));
+
+    /// <summary>
+    /// Follows the write of the labels, which may release the pod. Removing only its controller changes nothing, because that would adopt
+    /// it again. If the node may not change owners now, new labels stand with a warning, and new owners fail the request.
+    /// </summary>
+    public static async Task<Reply> SetOwnersAsync(
+        ClusterAccess node, Found found, JsonObject wanted, ObjectStored stored, CancellationToken ct)
+    {
+        var pod = PodInstances.Find(found.Shown.Name, found.Cluster)!;
+        if (pod.Deleting) return stored;
+        var controller = OwnerReferences.ControllerOf(pod).Below("uid").AsText();
+        var owners = OwnerReferences.Without(wanted.Below("metadata", "ownerReferences"), controller);
+        var request = new SetPodOwners(pod.Owner, pod.Id, Labels.Of(wanted.Below("metadata", "labels").AsTexts()), owners);
+        if (await node.AskAsync(request, ct) is not Refused refused) return stored;
+        return owners.Span.SequenceEqual((pod.Ownership?.Owners ?? default).Span) ? stored with { Warning = refused.Message } : refused;
+    }
 
     /// <summary>Fails with 409 if somebody else has written since the pod was read.</summary>
     public static Request Of(ObjectName name, Found pod, JsonObject wanted, JsonArray managers)

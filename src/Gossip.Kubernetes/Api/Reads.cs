@@ -46,7 +46,7 @@ static class Reads
         var cluster = await (only is { } one ? call.Cluster.RefreshAsync(one, call.Gone) : call.Cluster.LookAsync(call.Gone));
         var state = history.Advance(cluster);
         var isNotOlder = !isWatch && call.Query["resourceVersionMatch"] != "Exact" && (only is not null || !history.HasPeers);
-        return isNotOlder ? state.Number : history.NumberOf(version, only);
+        return isNotOlder ? state.Number : history.NumberOf(version, only, Watch.ClientOf(call));
     }
 
     static async Task<ApiAnswer> ListAsync(ApiCall call, KindHistory history, Choice choice, ShownForm form, ReadOptions options)

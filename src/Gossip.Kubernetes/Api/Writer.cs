@@ -104,6 +104,7 @@ sealed class Writer(ClusterAccess node)
         if (IsOnlyEnding(kind, held)) return Statuses.NotFound(kind, name.Name);
         if (found.StoredApart is { } apart) return await WritePodMetadataAsync(submission, apart, found, present, ct);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
+        if (submission.OfStatus && kind is WorkloadKind) return await WorkloadStatusWrites.WriteAsync(node, submission, found, ct);
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
         var wanted = submission.OfStatus
             ? StatusWrites.WithMetadata(WithStatus(present, root["status"]), root, kind) : kind.AsShown(root);
@@ -162,6 +163,7 @@ sealed class Writer(ClusterAccess node)
         await WriteAdmission.ValidateAsync(submission, Result, present, node, found.Cluster, ct);
         if (submission.DryRun) return submission.Answer(200, Result());
         var reply = await node.AskAsync(PodMetadataWrites.Of(apart, found, wanted, managers), ct);
+        if (reply is ObjectStored stored) reply = await PodMetadataWrites.SetOwnersAsync(node, found, wanted, stored, ct);
         return reply is Refused { Because: RefusedBecause.AlreadyExists }
             ? Statuses.Conflict(kind, name.Name)
             : await ShowAsync(reply, 200, submission, ct);

@@ -41,6 +41,7 @@ static class NamespaceBounds
     {
         if (name.Namespace.Length == 0 || NamespaceUsage.LimitsOf(cluster.View, name.Namespace) is not { IsEmpty: false } limits)
             return null;
+        if (kind is ConfigMapKind && name.Name == ApiAccess.AuthorityMap) return null; // it counts before it is stored
         var problem = kind is PodKind
             ? JudgePod(TemplateOf(root, kind), present is null ? null : TemplateOf(present, kind), limits, cluster.UsageOf(name.Namespace))
             : JudgeObject(root, present, kind, limits, cluster.UsageOf(name.Namespace));

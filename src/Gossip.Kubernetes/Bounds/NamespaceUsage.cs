@@ -16,10 +16,13 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
             .Select(alike => (alike.First().Template, alike.Sum(pod => RunsOf(pod, view)))),
     ];
 
+    /// <summary>The namespace shows the ConfigMap <c>kube-root-ca.crt</c>, which counts although it need not be stored.</summary>
+    public bool HasRootCertificates { get; init; }
+
     /// <summary>Of objects other than pods. One that is being deleted counts until it is gone.</summary>
     public ResourceList Objects => field ??= view.ObjectIndex.InNamespace(@namespace)
         .Where(held => !held.NameConflict && held.Name.Kind != PodKind.Instance.Kind)
-        .Aggregate(new ResourceList(), (sum, held) => sum.Add(Of(held.Name.Kind, ResourceOf(held, view), Fields(held))));
+        .Aggregate(BuiltIn(), (sum, held) => sum.Add(Of(held.Name.Kind, ResourceOf(held, view), Fields(held))));
 
     readonly string? defaultClass = view.ObjectIndex.OfKind(StorageClassKind.Instance.Kind)
         .Where(held => Core.Kinds.StorageClassKind.IsDefault(Fields(held))).MaxBy(held => held.CreatedAt)?.Name.Name;
@@ -40,6 +43,11 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
 
     public ResourceList Of(Quota quota) => pods.Where(alike => quota.Selects(alike.Template)).Aggregate(
         new ResourceList().Add(Objects, quota.Scopes.IsEmpty ? 1 : 0), (sum, alike) => sum.Add(Usage.Of(alike.Template), alike.Runs));
+
+    ResourceList BuiltIn() =>
+        HasRootCertificates && view.ObjectIndex.Find(ConfigMapKind.Instance.Name(@namespace, ApiAccess.AuthorityMap)) is null
+            ? Of(ConfigMapKind.Instance.Kind, ConfigMapKind.Instance.Resource, _ => default)
+            : new ResourceList();
 
     /// <summary>The pod itself, and its earlier runs that are still terminating.</summary>
     static int RunsOf(PodView pod, ClusterView view)

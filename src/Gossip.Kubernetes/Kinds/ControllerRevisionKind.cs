@@ -59,9 +59,27 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
             metadata["annotations"] = new JsonObject { [Revisions.CauseAnnotation] = cause };
         metadata["ownerReferences"] = new JsonArray(
             ShownObject.OwnerReference(kind.ApiVersion, kind.Kind, workload.Name.Name, workload.Uid.ToString()));
+        if (kind is DaemonSetKind) template = AsClientsWrite(template);
         template["$patch"] = "replace"; // going back to it is to send this as a patch
-        root["data"] = new JsonObject { ["spec"] = new JsonObject { ["template"] = template } };
+        root["data"] = new JsonObject { ["spec"] = new JsonObject { ["template"] = Sorted(template) } };
         root["revision"] = revision.Number;
         return root;
     }
+
+    /// <summary>Go clients find the current revision by comparing its bytes with their own JSON of the template.</summary>
+    static JsonObject AsClientsWrite(JsonObject template)
+    {
+        Defaults.FillIn(template, typeof(V1PodTemplateSpec));
+        (template["metadata"] ??= new JsonObject())["creationTimestamp"] = null;
+        foreach (var container in PodResources.ContainersOf(template["spec"])) container["resources"] ??= new JsonObject();
+        return template;
+    }
+
+    static JsonNode? Sorted(JsonNode? node) => node switch
+    {
+        JsonObject fields => new JsonObject(fields.OrderBy(field => field.Key, StringComparer.Ordinal)
+            .Select(field => KeyValuePair.Create(field.Key, Sorted(field.Value)))),
+        JsonArray items => new JsonArray([.. items.Select(Sorted)]),
+        _ => node?.DeepClone(),
+    };
 }

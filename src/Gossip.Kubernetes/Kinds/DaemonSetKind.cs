@@ -21,7 +21,7 @@ sealed class DaemonSetKind : WorkloadKind
         Model = typeof(V1DaemonSet),
     };
 
-    public override IReadOnlyList<Subresource> Subresources => [];
+    public override IReadOnlyList<Subresource> Subresources => [StatusWrites.Of(this)];
 
     public override IReadOnlyList<Column> Columns { get; } =
     [
@@ -40,6 +40,9 @@ sealed class DaemonSetKind : WorkloadKind
         ["one pod on each matching node, including nodes that join later"];
 
     protected override bool IsRolledOut => true;
+
+    /// <summary>A rollback sends an old template with its defaults.</summary>
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) => Revisions.RestoreKnown(root, this, cluster);
 
     /// <summary>kubectl asks for the strategy before it waits for a rollout.</summary>
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)

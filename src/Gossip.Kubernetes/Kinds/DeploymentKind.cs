@@ -32,12 +32,14 @@ sealed class DeploymentKind : WorkloadKind
 
     protected override bool IsRolledOut => true;
 
+    protected override string[] OwnConditions => ["Available", "Progressing", .. base.OwnConditions];
+
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
         var metadata = (JsonObject)root["metadata"]!;
         if (metadata["annotations"] is not JsonObject annotations) metadata["annotations"] = annotations = [];
-        annotations[Revisions.Annotation] = $"{Revisions.NumberOf(held)}";
+        annotations[Revisions.Annotation] = Revisions.Shown(held, Revisions.NumberOf(held));
         return root;
     }
 
@@ -51,11 +53,7 @@ sealed class DeploymentKind : WorkloadKind
             isChanged = true;
             if (annotations.Count == 0) ((JsonObject)metadata).Remove("annotations");
         }
-        var name = Name(metadata.Below("namespace").AsText(), metadata.Below("name").AsText());
-        if (cluster.Find(name) is not { } held || root["spec"] is not JsonObject spec) return isChanged;
-        if (Revisions.SameAs(spec["template"], held) is not { } same || JsonNode.DeepEquals(same, spec["template"])) return isChanged;
-        spec["template"] = same;
-        return true;
+        return isChanged | Revisions.RestoreKnown(root, this, cluster);
     }
 
     public override JsonObject OwnerOf(PodView pod) => ReplicaSetKind.Instance.RevisionOf(pod);
@@ -64,7 +62,7 @@ sealed class DeploymentKind : WorkloadKind
     {
         var hash = cluster.TemplateHash(held.Uid);
         var available = (int)Cells.Number(status["availableReplicas"]);
-        var updated = pods.Count(pod => pod.Id.Template == hash);
+        var updated = pods.Count(pod => pod.Id.Template == hash && pod.OwnerUid == held.Uid);
         status["updatedReplicas"] = updated;
         var desired = cluster.PodsOf(held.Uid).Count(pod => !pod.Deleting);
         if (desired > available) status["unavailableReplicas"] = desired - available;

@@ -13,7 +13,7 @@ namespace Gossip.Kubernetes.Kinds;
 /// <summary>Jobs: each with its completions counted, and how it ended.</summary>
 sealed class JobKind : WorkloadKind
 {
-    const string UidLabel = "batch.kubernetes.io/controller-uid";
+    const string UidLabel = Core.Kinds.JobKind.UidLabel;
 
     static readonly string[] FixedFields =
         ["template", "completions", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "successPolicy"];
@@ -29,7 +29,11 @@ sealed class JobKind : WorkloadKind
 
     public override bool NeedsSelector => false;
 
-    public override IReadOnlyList<Subresource> Subresources => [];
+    public override IReadOnlyList<Subresource> Subresources => [StatusWrites.Of(this)];
+
+    protected override string[] OwnConditions => ["Suspended", "FailureTarget", "SuccessCriteriaMet", "Failed", "Complete"];
+
+    public override JsonObject Normalize(JsonObject root) => JobLabels.AreIn(root) ? JobLabels.Remove((JsonObject)root.DeepClone()) : root;
 
     public override IReadOnlyList<ManifestRule> Rules { get; } =
         [new SpecPresentRule(), new TemplatePresentRule(), .. PodRules.All, new RunsToEndRule(), new JobPoliciesRule()];
@@ -57,6 +61,7 @@ sealed class JobKind : WorkloadKind
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {
+        (present, wanted) = (Comparable(present), Comparable(wanted));
         var isElastic = present.Below("spec", "completionMode").AsText() == "Indexed"
             && JsonNode.DeepEquals(wanted.Below("spec", "completions"), wanted.Below("spec", "parallelism"));
         // A queue, such as Kueue, says where a suspended Job is to run before it lets it start.
@@ -71,6 +76,14 @@ sealed class JobKind : WorkloadKind
             yield return new ForbiddenChange(
                 $"spec.{field}", FaultReason.Invalid, "field is immutable: delete the Job and create it again");
         }
+    }
+
+    /// <summary>Without the labels that are only shown, it cannot be told whether a template had empty metadata or none.</summary>
+    JsonObject Comparable(JsonObject job)
+    {
+        var copy = AsShown(job);
+        if (copy.Below("spec", "template") is JsonObject template) template["metadata"] ??= new JsonObject();
+        return copy;
     }
 
     static JsonNode? WithoutScheduling(JsonNode? template)
@@ -96,11 +109,24 @@ sealed class JobKind : WorkloadKind
         var root = base.Show(held, cluster);
         if (root["spec"] is JsonObject spec && spec["selector"] is null)
             spec["selector"] = new JsonObject { ["matchLabels"] = new JsonObject { [UidLabel] = held.Uid.ToString() } };
+        JobLabels.Add(root);
         return root;
     }
 
-    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) =>
-        root["spec"] is JsonObject spec && spec.Below("selector", "matchLabels", UidLabel) is not null && spec.Remove("selector");
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
+    {
+        if (root["spec"] is not JsonObject spec) return false;
+        var isChanged = JobLabels.AreIn(root) | (spec.Below("selector", "matchLabels", UidLabel) is not null && spec.Remove("selector"));
+        JobLabels.Remove(root);
+        var held = cluster.Find(Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText()));
+        if (held?[Core.Replication.Fields.Template] is not { } stored || spec["template"] is not JsonObject template
+            || template["metadata"] is JsonObject { Count: > 0 }) return isChanged;
+        // Empty metadata is part of the template's hash, so it stays as it is stored.
+        template.Remove("metadata");
+        if (OriginalTemplate.AsWritten(stored).IndexOf("metadata") is >= 0 and var at)
+            template.Insert(Math.Min(at, template.Count), "metadata", new JsonObject());
+        return true;
+    }
 
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {

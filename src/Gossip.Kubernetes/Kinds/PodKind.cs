@@ -152,8 +152,10 @@ sealed class PodKind : ServedKind
     public override string WhyNotWritten(string name, JsonObject shown)
     {
         var owner = (shown.Below("metadata", "ownerReferences") as JsonArray)?.FirstOrDefault();
-        return $"pod {name} is managed by {owner.Below("kind").AsText()} {owner.Below("name").AsText()}, so only its labels and "
-            + "annotations can be written: change its template";
+        return owner is null
+            ? $"pod {name} was made from a workload's template, so only its labels, annotations and owners can be written"
+            : $"pod {name} is managed by {owner.Below("kind").AsText()} {owner.Below("name").AsText()}, so only its labels and "
+                + "annotations can be written: change its template";
     }
 
     /// <summary>
@@ -167,6 +169,7 @@ sealed class PodKind : ServedKind
         var metadata = root["metadata"];
         var name = Name(metadata.Below("namespace").AsText(), metadata.Below("name").AsText());
         if (cluster.Find(name) is not { } held) return isChanged;
+        isChanged |= OwnerReferences.TakeOut(root, held.Adopter);
         if (held["spec.nodeName"] is null) isChanged |= spec.Remove("nodeName");
         return isChanged | PodResources.TakeOut(spec, held);
     }
@@ -189,11 +192,11 @@ sealed class PodKind : ServedKind
         if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (!isBare && ServedKinds.Of(pod.Owner.Kind) is WorkloadKind owner)
         {
-            metadata["ownerReferences"] = new JsonArray(owner.OwnerOf(pod));
             if (pod.Labels.Count > 0) metadata["labels"] = PodSpecOf.Map(pod.Labels);
             owner.CompletePod(metadata, spec, pod);
             if (MetadataOf(pod, cluster) is { } written) Overlay(metadata, written);
         }
+        OwnerReferences.Show(metadata, pod);
         if (pod.NodeName.Length > 0) spec["nodeName"] = pod.NodeName;
         spec["priority"] = pod.Priority;
         PodResources.Show(spec, pod.Template);

@@ -26,8 +26,14 @@ sealed class ReplicaSetKind : WorkloadKind
 
     public override IReadOnlyList<Column> Columns => SetColumns;
 
+    protected override bool AdoptsPods => true;
+
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) => OwnerReferences.TakeOut(
+        root, cluster.Find(Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText()))?.Adopter);
+
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)));
+        base.List(cluster).Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)))
+            .Concat(OrphanedReplicaSets.Among(cluster.View.PodIndex.All));
 
     /// <summary>The same list, where a revision has only its owner, age and numbers of pods. Its template is costly to render.</summary>
     public IEnumerable<Entry> ListCounts(ClusterIndex cluster) => base.List(cluster).Concat(
@@ -39,23 +45,26 @@ sealed class ReplicaSetKind : WorkloadKind
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
         ?? RevisionsOf(cluster.Find(DeploymentKind.Instance.Name(name.Namespace, DerivedName.OwnerOf(name))), cluster)
-            .Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
+            .Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault()
+        ?? OrphanedReplicaSets.Find(name, cluster);
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => base.Changed(change)!.Concat(
         from deployment in DeploymentKind.Instance.Changed(change)!.Distinct()
         from cluster in (ClusterIndex[])[change.Before, change.After]
         from entry in RevisionsOf(cluster.Find(deployment), cluster)
-        select entry.Name);
+        select entry.Name).Concat(change.Pods.Select(OrphanedReplicaSets.NameOf).OfType<ObjectName>());
 
-    IEnumerable<Entry> RevisionsOf(ObjectView? deployment, ClusterIndex cluster) => deployment is null
+    IEnumerable<Entry> RevisionsOf(ObjectView? deployment, ClusterIndex cluster) =>
+        deployment is null || deployment.Deleting && OrphanedReplicaSets.Among(cluster.View.PodIndex.OfOwner(deployment.Uid)).Any()
         ? []
         : Revisions.Of(deployment, cluster).Select(revision => new Entry(
             Name(deployment.Name.Namespace, Revisions.NameOf(deployment.Name, revision.Template)),
             () => Show(deployment, revision, cluster)));
 
-    public override string WhyNotWritten(string name, JsonObject shown) =>
-        $"replicaset {name} is a revision of a Deployment, which manages its pods: change or scale that, or roll back to this revision "
-        + "with `kubectl rollout undo`";
+    public override string WhyNotWritten(string name, JsonObject shown) => shown.Below("metadata", "ownerReferences") is null
+        ? $"replicaset {name} was left by a deleted Deployment: create that again to change or scale its pods, or delete the replicaset"
+        : $"replicaset {name} is a revision of a Deployment, which manages its pods: change or scale that, or roll back to this revision "
+            + "with `kubectl rollout undo`";
 
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
@@ -69,7 +78,7 @@ sealed class ReplicaSetKind : WorkloadKind
             ApiVersion, Kind, Revisions.NameOf(pod.Owner, pod.Id.Template), Revisions.UidOf(pod.OwnerUid, pod.Id.Template));
 
     static PodView[] DesiredOf(ObjectView deployment, RevisionView revision, ClusterIndex cluster) =>
-        [.. cluster.PodsOf(deployment.Uid).Where(pod => !pod.Deleting && pod.Id.Template == revision.Template)];
+        [.. cluster.PodsOf(deployment.Uid).Where(pod => !pod.Deleting && pod.Id.IsLike(new(deployment.Uid, 0, revision.Template)))];
 
     static JsonObject Counts(ObjectView deployment, RevisionView revision, ClusterIndex cluster)
     {
@@ -133,7 +142,7 @@ sealed class ReplicaSetKind : WorkloadKind
         annotations.Remove(Revisions.LastApplied);
         annotations.Remove(Revisions.CauseAnnotation);
         if (Revisions.CauseOf(deployment, revision) is { Length: > 0 } cause) annotations[Revisions.CauseAnnotation] = cause;
-        annotations[Revisions.Annotation] = $"{revision.Number}";
+        annotations[Revisions.Annotation] = Revisions.Shown(deployment, revision.Number);
         annotations["deployment.kubernetes.io/max-replicas"] = $"{DeploymentKind.BoundsOf(deployment, (int)Wanted(sent)).Max}";
         annotations[Revisions.DesiredAnnotation] = $"{Wanted(sent)}";
         return annotations;

@@ -19,6 +19,8 @@ sealed class ReplicationControllerKind : WorkloadKind
 
     public override bool NeedsSelector => false;
 
+    protected override bool AdoptsPods => true;
+
     public override IReadOnlyList<SelectableField> SelectableFields { get; } = ["status.replicas"];
 
     public override IReadOnlyList<Column> Columns => SetColumns;

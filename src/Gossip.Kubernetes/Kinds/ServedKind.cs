@@ -208,7 +208,7 @@ abstract class ServedKind
     /// <summary>Why what is shown without an object of its own is not written.</summary>
     public virtual string WhyNotWritten(string name, JsonObject shown) => $"{Singular} {name} is maintained by the cluster";
 
-    /// <summary>Others derive from it, and cannot be without it: no deletion leaves them.</summary>
+    /// <summary>Pods derive from it.</summary>
     public virtual bool HasDerived => false;
 
     /// <summary>Why one of a name is never deleted, or null.</summary>

@@ -71,9 +71,11 @@ sealed class StatefulSetKind : WorkloadKind
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         var template = cluster.TemplateHash(held.Uid) ?? 0;
+        pods = Array.FindAll(pods, pod => !PodInstances.AwaitsItsTurn(pod, cluster));
         var updated = pods.Count(pod => pod.Id.Template == template);
         var old = pods.FirstOrDefault(pod => pod.Id.Template != template)?.Id.Template ?? template;
-        status["replicas"] = cluster.PodsOf(held.Uid).Count(pod => !pod.IsForbidden); // a terminating pod still has its ordinal
+        // A terminating pod still has its ordinal.
+        status["replicas"] = cluster.PodsOf(held.Uid).Count(pod => !pod.IsForbidden && !PodInstances.AwaitsItsTurn(pod, cluster));
         status["collisionCount"] = 0;
         status["updatedReplicas"] = updated;
         status["currentReplicas"] = pods.Count(pod => pod.Id.Template == old);

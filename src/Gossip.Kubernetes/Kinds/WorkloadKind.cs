@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Owners;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -39,7 +40,16 @@ abstract class WorkloadKind : ServedKind
 
     public override ScalePaths Scale { get; } = new(["spec", "replicas"], ["status", "replicas"], null);
 
-    public override IReadOnlyList<Subresource> Subresources { get; } = [Scales.Subresource];
+    public override IReadOnlyList<Subresource> Subresources => [Scales.Subresource, StatusWrites.Of(this)];
+
+    /// <summary>Only the conditions of other controllers are stored: see <see cref="WorkloadStatusWrites"/>.</summary>
+    public override StatusRole StatusIs => StatusRole.WrittenApart;
+
+    /// <summary>The types of the conditions that are computed.</summary>
+    protected virtual string[] OwnConditions => ["ReplicaFailure"];
+
+    /// <summary>Whether it adopts the bare pods that it selects when it is created.</summary>
+    protected virtual bool AdoptsPods => false;
 
     public override IReadOnlyList<ManifestRule> Rules { get; } =
     [
@@ -77,9 +87,14 @@ abstract class WorkloadKind : ServedKind
             yield return $"spec.template has changed: all pods of the old template stop at once. A Deployment changes them step by step";
     }
 
-    /// <summary>Kubernetes adopts pods without an owner that the selector chooses. Here a pod derives from one object for life.</summary>
+    /// <summary>Copies of the conditions in a status that are not computed.</summary>
+    public IEnumerable<JsonNode> OthersConditions(JsonNode? status) => (status.Below("conditions") as JsonArray ?? []).OfType<JsonObject>()
+        .Where(condition => !OwnConditions.Contains(condition["type"].AsText())).Select(condition => condition.DeepClone());
+
+    /// <summary>Names a pod that matches the selector, and that this kind or this cluster does not adopt.</summary>
     public override string CaveatOf(JsonObject root, ClusterView cluster) =>
-        LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector
+        !(AdoptsPods && OwnershipBook.WhyNotSupported(cluster.Nodes.Select(node => node.Member)) is null)
+        && LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector
         && cluster.ObjectIndex.OfKind(PodKind.Instance.Kind, root.Below("metadata", "namespace").AsText())
             .SelectMany(held => cluster.PodIndex.OfOwner(held.Uid)).FirstOrDefault(pod => selector.Matches(pod.Template.Labels)) is { } bare
             ? $"pod {bare.Name} matches the selector and is not adopted: it runs beside the pods of this {Kind} until you delete it"
@@ -99,7 +114,9 @@ abstract class WorkloadKind : ServedKind
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.Names(Kind).Concat(change.Pods.Select(pod => pod.Owner).Where(owner => owner.Kind == Kind));
+        change.Names(Kind).Concat(change.Pods.SelectMany(OwnersOf).Where(owner => owner.Kind == Kind));
+
+    static ObjectName[] OwnersOf(PodView pod) => pod.Adopter is { } adopter ? [pod.Owner, adopter.Name] : [pod.Owner];
 
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
@@ -113,7 +130,9 @@ abstract class WorkloadKind : ServedKind
             ["availableReplicas"] = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At)),
         };
         Complete(status, held, pods, (int)Wanted(root), cluster);
+        foreach (var condition in OthersConditions(root["status"])) ((JsonArray)(status["conditions"] ??= new JsonArray())).Add(condition);
         root["status"] = status;
+        OwnerReferences.Show((JsonObject)root["metadata"]!, held.Adopter);
         return root;
     }
 

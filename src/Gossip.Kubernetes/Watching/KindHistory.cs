@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
@@ -25,6 +26,7 @@ sealed class KindHistory(ServedKind kind)
     readonly Change?[] ring = new Change?[ChangesMax];
     readonly Queue<KindSnapshot> kept = new();
     readonly ShownCache cache = new();
+    readonly HashSet<Watch> open = [];
     KindSnapshot? now;
     TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     ulong first = 2, number = 1;
@@ -131,9 +133,45 @@ sealed class KindHistory(ServedKind kind)
         }
     }
 
+    public void Open(Watch watch)
+    {
+        lock (gate) open.Add(watch);
+    }
+
+    public void Close(Watch watch)
+    {
+        lock (gate) open.Remove(watch);
+    }
+
+    /// <summary>Adds two changes: to a status that a client wrote, and back to the computed one. Returns the first.</summary>
+    public Shown? Interpose(ObjectName name, JsonNode status, ClusterIndex cluster)
+    {
+        lock (gate)
+        {
+            var before = Follow(cluster);
+            if (kind.Find(name, before.Cluster) is not { } entry) return null;
+            var computed = Show(entry, before);
+            var root = computed.Parse();
+            if (JsonNode.DeepEquals(root["status"], status)) return computed;
+            root["status"] = status.DeepClone();
+            var version = ObjectVersions.Next(kind, entry, before.Cluster, VersionOf(entry, before), seenAt);
+            var written = Shown.Of(kind, new Entry(name, () => root), null, ShownObject.Text(version));
+            version = ObjectVersions.Next(kind, entry, before.Cluster, version, seenAt);
+            var restored = computed.At(kind, ShownObject.Text(version));
+            Add(computed, written, isEnd: false);
+            Add(written, restored, isEnd: false);
+            cache.Put(restored);
+            now = before with { Number = number, Changes = before.Changes.With([], [new LastChange(name, version)]) };
+            sweepsSinceChange = 0;
+            Announce();
+            return written;
+        }
+    }
+
     /// <summary>After which change a watch from an object's version continues. Null if it might miss one.</summary>
     /// <param name="only">The one object that is watched; null for more.</param>
-    public ulong? NumberOf(ulong version, ObjectName? only)
+    /// <param name="client">As <see cref="Watch.ClientOf"/> names it.</param>
+    public ulong? NumberOf(ulong version, ObjectName? only, string? client = null)
     {
         lock (gate)
         {
@@ -147,6 +185,7 @@ sealed class KindHistory(ServedKind kind)
                 if (change.After.Version == text) found = at;
                 else if (change.WrittenAt > time) beforeLater ??= at - 1;
             }
+            if (found is { } sent && open.Any(watch => watch.HasSent(sent, client))) return found;
             // The client may come from another node, which saw the changes in another order. So it gets all that were written later.
             return found is null || !HasPeers ? found : forgottenUntil > time ? null : beforeLater ?? found;
         }

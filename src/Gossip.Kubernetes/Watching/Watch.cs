@@ -19,8 +19,14 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
     const int FlushAt = 32 << 10;
 
     readonly PipeWriter body = call.Context.Response.BodyWriter;
-    ulong told;
+    readonly string client = ClientOf(call);
+    ulong begun, told;
     long marked = call.Cluster.Clock.GetTimestamp();
+
+    public static string ClientOf(ApiCall call) => $"{call.Context.Connection.RemoteIpAddress} {call.Request.Headers.UserAgent}";
+
+    /// <summary>If so, that client has the changes up to this one in this node's order, and a further watch need repeat none.</summary>
+    public bool HasSent(ulong change, string? to) => to == client && begun < change && change <= Volatile.Read(ref told);
 
     /// <summary>Always null: what refuses it is an event, too.</summary>
     public async Task<ApiAnswer?> AnswerAsync()
@@ -46,6 +52,7 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
         }
         finally
         {
+            history.Close(this);
             call.Cluster.Histories.Leave(history);
         }
         return null;
@@ -66,7 +73,8 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
 
     async Task BeginAsync(KindSnapshot state, ulong version, CancellationToken ct)
     {
-        told = options.TellsState || version == 0 ? state.Number : version;
+        begun = told = options.TellsState || version == 0 ? state.Number : version;
+        history.Open(this);
         if (options.TellsState)
             foreach (var shown in await call.Cluster.Conversions.ShowAsync(form.Kind, state.Choose(choice), ct))
                 await WriteAsync("ADDED", form.Alone(shown, call.Cluster.Clock.GetUtcNow()), ct);

@@ -131,6 +131,7 @@ public class ApiTests
     [InlineData("?propagationPolicy=Later", "")]
     public async Task A_deletion_that_cannot_be_done_as_asked_changes_nothing(string query, string body)
     {
+        // The fake's node reports no release, so it counts as one that would stop orphaned pods.
         await using var served = await ServedCluster.StartAsync();
         const string sets = "/apis/apps/v1/namespaces/default/replicasets";
         await served.PostAsync(sets, """

@@ -40,19 +40,19 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
         return ($"/api/v1/namespaces/{name}", $"/apis/apps/v1/namespaces/{name}");
     }
 
-    public async Task<Response> SendAsync(string method, string path, string? body = null, int node = 0)
+    public async Task<Response> SendAsync(string method, string path, string? body = null, int node = 0, bool isStrategic = false)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(Cluster.UrlOf(node), path));
-        var type = method == "PATCH" ? "application/merge-patch+json" : "application/json";
+        var type = method != "PATCH" ? "application/json" : $"application/{(isStrategic ? "strategic-" : "")}merge-patch+json";
         if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, type);
         using var response = await http.SendAsync(request);
         var warnings = response.Headers.TryGetValues("Warning", out var all) ? string.Join('\n', all) : "";
         return new Response(response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync())!, warnings);
     }
 
-    public async Task<Response> OkAsync(string method, string path, string? body = null, int node = 0)
+    public async Task<Response> OkAsync(string method, string path, string? body = null, int node = 0, bool isStrategic = false)
     {
-        var response = await SendAsync(method, path, body, node);
+        var response = await SendAsync(method, path, body, node, isStrategic);
         Assert.True(response.Code is HttpStatusCode.OK or HttpStatusCode.Created, $"{method} {path}: {response.Body}");
         return response;
     }
@@ -68,6 +68,9 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
             await Task.Delay(25);
         }
     }
+
+    internal Task<Watching.OpenWatch> WatchAsync(string path) =>
+        Watching.OpenWatch.StartAsync(http, new Uri(Cluster.UrlOf(0), path).AbsoluteUri);
 
     public Task UntilGoneAsync(string path) => UntilAsync(path, response => response.Code == HttpStatusCode.NotFound);
 

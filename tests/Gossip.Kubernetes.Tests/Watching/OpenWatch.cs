@@ -12,11 +12,14 @@ sealed class OpenWatch : IDisposable
 
     OpenWatch(HttpResponseMessage response, Stream body) => (this.response, lines) = (response, new StreamReader(body));
 
-    public static async Task<OpenWatch> StartAsync(ServedCluster served, string path, string? accept = null)
+    public static Task<OpenWatch> StartAsync(ServedCluster served, string path, string? accept = null) =>
+        StartAsync(served.Http, path, accept);
+
+    public static async Task<OpenWatch> StartAsync(HttpClient http, string path, string? accept = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
         if (accept is not null) request.Headers.TryAddWithoutValidation("Accept", accept);
-        var response = await served.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal(200, (int)response.StatusCode);
         return new OpenWatch(response, await response.Content.ReadAsStreamAsync());
     }

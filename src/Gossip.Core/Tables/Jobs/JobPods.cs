@@ -59,7 +59,12 @@ static class JobPods
         Find(slots, run) is { } job && FailuresOf(job, slots) + restarts > JobTerms.Read(job.Json).BackoffLimit;
 
     static CatalogObject? Find(SlotTable slots, PodRun run) =>
-        slots.Objects.Find(run.Pod.Workload) is { End: null } job && ObjectKinds.WorkloadOf(job.Name) is { RunsToEnd: true } ? job : null;
+        slots.Objects.Find(run.Pod.Workload) is { End: null } job && ObjectKinds.WorkloadOf(job.Name) is { RunsToEnd: true }
+        && !HasLeft(slots.Find(run.Pod), job) ? job : null;
+
+    /// <summary>It was released, and no completion depends on it any more.</summary>
+    static bool HasLeft(Slot? slot, CatalogObject job) =>
+        slot is { Ownership.IsReleased: true } && (job.IsDeleting || job.Spec?.Keys.BinarySearch(slot.Id.Key) < 0);
 
     /// <summary>Runs that failed, were followed by others, and count. Also those of pods that are gone, as after a suspension.</summary>
     public static int FailuresOf(CatalogObject job, SlotTable slots) => FactsOf(job, slots).Sum(pod => pod.Facts.Failures);

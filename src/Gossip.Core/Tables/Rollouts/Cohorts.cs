@@ -24,8 +24,9 @@ static class Cohorts
         var kind = ObjectKinds.WorkloadOf(workload.Name)!;
         if (kind.RunsToEnd && facts is not null) return [new Cohort(wish, JobPods.Of(workload, facts))];
         // Its template never changed; or its pods are a gang, which starts together or not at all, and so changes together.
-        if (workload.Revisions.IsEmpty || wish.Gang is not null) return [new Cohort(wish, spec.Keys)];
-        if (workload.Rollout is not { } rollout) return [new Cohort(First(workload.Revisions), spec.Keys)];
+        var startsFromAdopted = kind.IsRolledOut && workload.Adopted is not null;
+        if (workload.Revisions.IsEmpty && !startsFromAdopted || wish.Gang is not null) return [new Cohort(wish, spec.Keys)];
+        if (workload.Rollout is not { } rollout) return startsFromAdopted ? [] : [new Cohort(First(workload.Revisions), spec.Keys)];
         PodTemplate? Find(ulong template) => template == wish.Hash ? wish : Revisions.Find(workload.Revisions, template)?.Template;
         if (rollout.IsWhole) return [new Cohort(Find(rollout.Target) ?? wish, spec.Keys)];
         if (kind.HasPlaces) return Places(rollout, spec.Keys, RolloutRules.Of(workload).Partition, Find(rollout.Target) ?? wish, Find);

@@ -20,14 +20,21 @@ static class OrderedScaleDown
         var spec = workload.Spec!;
         var ready = workload.Slots.Count(slot => !IsSurplus(slot, spec) && PodJudge.First(slot, members) is { Status.Ready: true });
         var isBlocked = ready < spec.Keys.Count;
+        var firstUnready = workload.Slots.FirstOrDefault(slot => slot.IsDesired && IsUnready(slot, members));
         HashSet<PodId> waiting = [];
         foreach (var slot in workload.Slots.Where(slot => IsSurplus(slot, spec)).OrderByDescending(slot => slot.Id.Key))
         {
+            // An unready pod goes only if no lower one is unready too.
+            isBlocked |= slot != firstUnready && IsUnready(slot, members);
             if (isBlocked && PodJudge.First(slot, members) is not null) waiting.Add(slot.Id);
             isBlocked |= slot.Admissions.Any(run => !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true });
         }
         return waiting;
     }
 
-    static bool IsSurplus(Slot slot, WorkloadSpec spec) => spec.Keys.BinarySearch(slot.Id.Key) < 0;
+    static bool IsUnready(Slot slot, IMemberList members) =>
+        PodJudge.First(slot, members) is { Status: { Ready: false, Phase: PodPhase.Running } };
+
+    static bool IsSurplus(Slot slot, WorkloadSpec spec) =>
+        slot.Ownership is not { IsReleased: true } && spec.Keys.BinarySearch(slot.Id.Key) < 0;
 }

@@ -114,7 +114,8 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
 
     ScaledPod[] PodsOf(CatalogObject? target) => target is null ? [] :
     [
-        .. target.Slots.Where(slot => slot is { IsDesired: true, Forbidden: null })
+        .. target.Slots.Where(slot => slot.Ownership is not { IsReleased: true }).Concat(slots.Ownership.PodsAdoptedBy(target))
+            .Where(slot => slot is { IsDesired: true, Forbidden: null })
             .Select(slot => new ScaledPod(slot, PodJudge.First(slot, members))).Where(pod => pod.Placed is not { Status.HasEnded: true }),
     ];
 

@@ -48,9 +48,14 @@ sealed class ClusterIndex(ClusterView view)
     public PodView? Pod(ObjectName name) =>
         name.Kind == PodKind.Instance.Kind ? view.PodIndex.Named(name.Namespace, name.Name).LastOrDefault() : null;
 
-    public IEnumerable<PodView> PodsOf(Uid owner) => view.PodIndex.OfOwner(owner);
+    /// <summary>The pods that a workload controls: without those that it has released, and with those that it has adopted.</summary>
+    public IEnumerable<PodView> PodsOf(Uid owner) => view.PodIndex.OfOwner(owner).Where(pod => !pod.IsReleased).Concat(
+        (Object(owner)?.Adopted?.Sources ?? []).SelectMany(view.PodIndex.OfOwner).Where(pod => pod.Adopter?.Uid == owner));
 
-    public NamespaceUsage UsageOf(string @namespace) => usages.GetOrAdd(@namespace, _ => new NamespaceUsage(view, @namespace));
+    public NamespaceUsage UsageOf(string @namespace) => usages.GetOrAdd(@namespace, _ => new NamespaceUsage(view, @namespace)
+    {
+        HasRootCertificates = Credentials is not null,
+    });
 
     /// <summary>As <see cref="LoadBalancers.Judge"/> says; null for a service of another type.</summary>
     public string? WhyNotBalanced(ObjectView service) =>
@@ -86,6 +91,7 @@ sealed class ClusterIndex(ClusterView view)
         Template(pod.OwnerUid) is { } found && found.Hash == pod.Id.Template ? found.Template
             : Object(pod.OwnerUid)?.Revisions.FirstOrDefault(revision => revision.Template == pod.Id.Template) is { } old
             ? JsonNode.Parse(old.Json.Span) as JsonObject
+            : pod.Ownership is { } record ? JsonNode.Parse(record.TemplateJson.Span) as JsonObject
             : null;
 
     /// <summary>The hash of a workload's present template, to tell updated pods from old ones; null when it cannot be read.</summary>

@@ -18,7 +18,7 @@ static class PodChanges
         let owner = (pair.Before ?? pair.After)!
         where ObjectKinds.RoleOf(owner.Name) == KindRole.Workload
             && (owner.Name.Kind == PodKind.Instance.Kind || pair is not ({ } before, { } after) || !HasSameTemplates(before, after))
-        from pod in change.After.PodsOf(owner.Uid)
+        from pod in change.After.View.PodIndex.OfOwner(owner.Uid)
         select pod;
 
     static bool HasSameTemplates(ObjectView before, ObjectView after) => before.Deletion == after.Deletion

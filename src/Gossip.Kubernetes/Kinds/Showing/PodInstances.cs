@@ -20,7 +20,7 @@ static class PodInstances
             last = pod;
             var awaited = AwaitedBy(pod, cluster);
             if (awaited is not null) yield return awaited with { Name = pod.Name };
-            else if (!pod.IsForbidden && !IsAwaited(pod, cluster)) yield return pod;
+            else if (!pod.IsForbidden && !IsAwaited(pod, cluster) && !AwaitsItsTurn(pod, cluster)) yield return pod;
             if (pod.Admissions.IsEmpty || pod.Admissions is [var only] && ReferenceEquals(only, pod.Standing)) continue;
             foreach (var ending in EndingOf(pod, cluster).DistinctBy(one => one.Name))
                 if (ending.Uid != awaited?.Uid) yield return ending;
@@ -38,8 +38,22 @@ static class PodInstances
     public static IEnumerable<string> NamesOf(PodView pod, ClusterIndex cluster)
     {
         var names = pod.Admissions.Select(held => PodName.OfEnding(pod.Name, held.Run.Epoch)).Prepend(pod.Name);
-        return IsOfSet(pod) ? names.Append(OwnName(pod)).Concat(PredecessorsOf(pod, cluster).Select(other => other.Name)) : names;
+        return IsOfSet(pod)
+            ? names.Concat([OwnName(pod), NameAt(pod, 1)]).Concat(PredecessorsOf(pod, cluster).Select(other => other.Name))
+            : names;
     }
+
+    /// <summary>With <c>OrderedReady</c>, Kubernetes creates a pod once the one below it is ready. Until then it is hidden.</summary>
+    public static bool AwaitsItsTurn(PodView pod, ClusterIndex cluster) =>
+        pod is { Phase: PodPhase.Pending, Id.Ordinal: > 0 } && IsOfSet(pod)
+        && (pod.Standing is { Status.Containers: var containers }
+            ? containers.IsDefaultOrEmpty || containers.All(container => container.Reason == PodReasons.WaitingForHandover)
+            : pod.Admissions.IsEmpty)
+        && cluster.Object(pod.OwnerUid) is { } set
+        && Core.Kinds.ObjectKinds.WorkloadOf(set.Name)!.StartsInOrder(path => set[path] ?? default)
+        && cluster.View.PodIndex.Named(pod.Namespace, NameAt(pod, -1)).Any(below => !below.Ready);
+
+    static string NameAt(PodView pod, int offset) => PodName.Of(pod.Owner, pod.Id with { Key = pod.Id.Ordinal + offset }).ToString();
 
     static PodView? AwaitedBy(PodView pod, ClusterIndex cluster) => pod is { Deleting: false, Phase: PodPhase.Pending } && IsOfSet(pod)
         ? EndingOf(pod, cluster).Concat(PredecessorsOf(pod, cluster)).FirstOrDefault()

@@ -46,6 +46,19 @@ static class Revisions
     /// <summary>The number of the present template's.</summary>
     public static uint NumberOf(ObjectView workload) => workload.Revisions.IsEmpty ? 1 : workload.Revisions[^1].Number;
 
+    /// <summary>A Deployment's numbers continue after those of the ReplicaSets that it adopted.</summary>
+    public static string Shown(ObjectView deployment, uint number) => ShownObject.Text((deployment.Adopted?.LastRevision ?? 0) + number);
+
+    /// <summary>Replaces a document's template by a kept one that says the same; whether that changed it.</summary>
+    public static bool RestoreKnown(JsonObject root, ServedKind kind, ClusterIndex cluster)
+    {
+        var name = kind.Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText());
+        if (cluster.Find(name) is not { } held || root["spec"] is not JsonObject spec) return false;
+        if (SameAs(spec["template"], held) is not { } same || JsonNode.DeepEquals(same, spec["template"])) return false;
+        spec["template"] = same;
+        return true;
+    }
+
     /// <summary>
     /// It has been ready for as long as its workload asks for. Once the rollout is whole it was, by the clock of its keeper, which this
     /// node's need not agree with.
@@ -54,6 +67,7 @@ static class Revisions
     {
         if (!pod.Ready) return false;
         if (workload["spec.minReadySeconds"] is not { } json) return true;
+        if (pod.OwnerUid != workload.Uid && workload.Name.Kind == DeploymentKind.Instance.Kind) return true; // of an adopted ReplicaSet
         if (workload.Rollout is { IsWhole: true } whole && whole.Target == pod.Id.Template) return true;
         return JsonNode.Parse(json.Span).AsInteger() is not { } seconds
             || now.UnixMilliseconds - pod.Standing!.Status.ReadySince.UnixMilliseconds >= 1000 * seconds;

@@ -49,7 +49,7 @@ readonly record struct PodRow(PodView Pod, byte[] Labels, byte[] ObjectLabels, P
             yield return last = new PodRow(
                 pod, MetricsText.Encode(("namespace", pod.Namespace), ("pod", pod.Name), ("uid", pod.Uid)),
                 ReferenceEquals(labels, lastLabels) || labels.Equals(lastLabels) ? last.ObjectLabels : StateLabels.Of(labels),
-                last.Pod?.OwnerUid == pod.OwnerUid && last.Pod.Id.Template == pod.Id.Template ? last.From : OriginOf(pod, bare), host)
+                last.Pod?.Id.IsLike(pod.Id) == true && !last.Pod.IsReleased && !pod.IsReleased ? last.From : OriginOf(pod, bare), host)
             {
                 DeletedAt = !pod.Deleting ? 0
                     : (cluster.Object(pod.OwnerUid)?.Deletion ?? new Deletion(cluster.View.At, pod.Template.TerminationGrace))
@@ -61,9 +61,8 @@ readonly record struct PodRow(PodView Pod, byte[] Labels, byte[] ObjectLabels, P
 
     static Origin OriginOf(PodView pod, ObjectView? bare)
     {
-        var owner = ServedKinds.Of(pod.Owner.Kind) is WorkloadKind workload ? workload.OwnerOf(pod)
-            : bare?[Fields.OwnerReferences] is { } json ? StateLabels.OwnerIn(JsonNode.Parse(json.Span))
-            : null;
+        var owner = OwnerReferences.ControllerOf(pod)
+            ?? (bare?[Fields.OwnerReferences] is { } json ? StateLabels.OwnerIn(JsonNode.Parse(json.Span)) : null);
         var info = MetricsText.Encode(
             ("created_by_kind", owner.Below("kind").AsText()), ("created_by_name", owner.Below("name").AsText()),
             ("host_network", pod.Template.HostNetwork ? "true" : "false"), ("priority_class", pod.Template.PriorityClassName));

@@ -1,0 +1,51 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Tables.Owners;
+using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Kubernetes.Kinds.Showing;
+
+/// <summary>The controller of a derived pod, and of anything adopted, is computed. Only their other owners are stored.</summary>
+static class OwnerReferences
+{
+    const string Field = "ownerReferences";
+
+    /// <summary>Null for a pod that no workload controls.</summary>
+    public static JsonObject? ControllerOf(PodView pod) =>
+        pod.Ownership is not { Control: PodControl.None } && ServedKinds.Of(pod.Owner.Kind) is WorkloadKind workload
+            ? workload.OwnerOf(pod)
+            : Of(pod.Adopter);
+
+    public static void Show(JsonObject metadata, PodView pod)
+    {
+        if (pod.Owner.Kind != PodKind.Instance.Kind) metadata.Remove(Field); // a template's are not its pods'
+        if (pod.Ownership is { Owners.IsEmpty: false } record) metadata[Field] = JsonNode.Parse(record.Owners.Span);
+        Add(metadata, ControllerOf(pod));
+    }
+
+    public static void Show(JsonObject metadata, Adopter? adopter) => Add(metadata, Of(adopter));
+
+    /// <summary>Takes the adopter out of an object that was read and is written back.</summary>
+    public static bool TakeOut(JsonObject root, Adopter? adopter)
+    {
+        if (adopter is null || root["metadata"] is not JsonObject metadata || metadata[Field] is not JsonArray owners) return false;
+        var isChanged = owners.RemoveAll(owner => owner.Below("uid").AsText() == adopter.Uid.ToString()) > 0;
+        if (owners.Count == 0) metadata.Remove(Field);
+        return isChanged;
+    }
+
+    /// <summary>The owners in a list except one, as they are stored for a derived pod.</summary>
+    public static ReadOnlyMemory<byte> Without(JsonNode? owners, string uid) =>
+        (owners as JsonArray ?? []).Where(owner => owner.Below("uid").AsText() != uid).Select(owner => owner?.DeepClone()).ToArray() is
+            [_, ..] others
+            ? JsonBytes.Plain(new JsonArray(others))
+            : default(ReadOnlyMemory<byte>);
+
+    static JsonObject? Of(Adopter? adopter) => adopter is null ? null
+        : ShownObject.OwnerReference(ServedKinds.Of(adopter.Name.Kind)!.ApiVersion, adopter.Name.Kind, adopter.Name.Name, $"{adopter.Uid}");
+
+    static void Add(JsonObject metadata, JsonObject? controller)
+    {
+        if (controller is not null) ((JsonArray)(metadata[Field] ??= new JsonArray())).Insert(0, controller);
+    }
+}

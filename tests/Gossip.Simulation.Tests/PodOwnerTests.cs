@@ -1,0 +1,142 @@
+using System.Text;
+using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Requests;
+using Gossip.Simulation.Time;
+
+namespace Gossip.Simulation.Tests;
+
+/// <summary>A pod that changes its owner runs on, whatever happens to the nodes.</summary>
+[SystemTest]
+public sealed class PodOwnerTests
+{
+    const string Web = """{"app":"web"}""";
+
+    static string Spec(int replicas, string image = "i", string more = "", string pod = "", string container = "") => $$$"""
+        { {{{more}}} "replicas":{{{replicas}}},"selector":{"matchLabels":{{{Web}}} },"template":{"metadata":{"labels":{{{Web}}} },
+          "spec":{ {{{pod}}} "runtimeClassName":"process","containers":[{ {{{container}}} "name":"main","image":"{{{image}}}"}]} } }
+        """;
+
+    static ObjectField Labels => new(Fields.Labels, Encoding.UTF8.GetBytes(Web));
+
+    static DeleteObject Orphan(string name) => new(Workloads.NameOf(name), null) { Orphans = true };
+
+    static HashSet<PodRun> Runs(Cluster cluster) => [.. cluster.Launches().Select(pod => pod.Pod)];
+
+    static Cluster Keeps(Cluster cluster, HashSet<PodRun> runs, int seconds = 30) =>
+        cluster.Watch(seconds.Seconds(), pods => Assert.Equal(runs, pods.Select(pod => pod.Pod).ToHashSet()));
+
+    static Cluster Running(Cluster cluster, int pods) => cluster.Until(() => cluster.Launches().Count() == pods).For(10.Seconds());
+
+    [Theory]
+    [InlineData("StatefulSet/web")]
+    [InlineData("Deployment/web")]
+    [InlineData("ReplicaSet/web")]
+    public void Orphans_survive_loss_and_restarts_and_are_taken_over(string name)
+    {
+        var cluster = Running(Sides.Connected(3).Apply(name, Spec(4)), 4);
+        var runs = Runs(cluster);
+
+        cluster.Loss(0.1).Send<Deleted>(1, Orphan(name));
+        Keeps(cluster, runs).Loss(0);
+        for (var node = 0; node < 3; node++) Keeps(cluster.Kill(node).Restart(node), runs, 10);
+        Assert.Null(cluster.Object(name));
+
+        Keeps(cluster.ApplyOn(2, name, Spec(4)), runs);
+        for (var node = 0; node < 3; node++) Keeps(cluster.Kill(node).Restart(node), runs, 10);
+        cluster.Send<Deleted>(0, new DeleteObject(Workloads.NameOf(name), null));
+        cluster.Until(() => !cluster.Launches().Any() && !cluster.ObjectsOn(0).Every(Workloads.NameOf(name)).Any());
+    }
+
+    [Fact]
+    public void A_minority_neither_orphans_nor_undoes_what_the_majority_created_again()
+    {
+        const string name = "Deployment/web";
+        var cluster = Running(Sides.Connected(3).Apply(name, Spec(1)), 1).Partition(2..3).For(20.Seconds());
+        Assert.Contains("majority", cluster.Send<Refused>(2, Orphan(name)).Message, StringComparison.Ordinal);
+        cluster.Heal().ExpectAllMembersAgree().For(30.Seconds()).Send<Deleted>(0, Orphan(name));
+        var set = new ObjectName(ReplicaSetKind.Kind, "default", cluster.View().Pods[0].Name[..^2]);
+
+        cluster.For(5.Seconds()).Partition(2..3).For(20.Seconds()).Send<Deleted>(2, new DeleteObject(set, null));
+        cluster.ApplyOn(0, name, Spec(2)).For(60.Seconds()).Heal().ExpectAllMembersAgree();
+
+        Running(cluster.For(30.Seconds()), 2);
+        Assert.All([0, 1, 2], node => Assert.NotNull(cluster.ObjectOn(node, name)));
+    }
+
+    [Fact]
+    public void Beside_an_older_node_nothing_is_orphaned_or_adopted_and_its_upgrade_changes_nothing()
+    {
+        const string bare = """{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}""";
+        var cluster = Sides.Connected(3);
+        var (node, config) = (cluster.World.Nodes[2], cluster.World.Nodes[2].Config);
+        node.Config = config with { Release = "0.2.0" };
+        cluster.Kill(2).Restart(2).For(20.Seconds()).ApplyOn(0, "Pod/bare", bare, Labels).ApplyOn(0, "ReplicaSet/web", Spec(1));
+        var runs = Runs(Running(cluster, 2));
+
+        Assert.Contains("before 0.3", cluster.Send<Refused>(0, Orphan("ReplicaSet/web")).Message, StringComparison.Ordinal);
+
+        node.Config = config;
+        Keeps(cluster.Kill(2).Restart(2), runs, 60);
+    }
+
+    [Fact]
+    public void A_rollover_from_an_adopted_replica_set_keeps_its_bounds()
+    {
+        const string strategy = """ "minReadySeconds":10,"strategy":{"rollingUpdate":{"maxSurge":1,"maxUnavailable":0}}, """;
+        var cluster = Running(Sides.Connected(3).ApplyOn(0, "ReplicaSet/old", Spec(3), Labels), 3);
+        void HoldsBounds(PodLaunch[] running)
+        {
+            var pods = cluster.View().Pods.Where(pod => !pod.Deleting).ToArray();
+            Assert.InRange(pods.Count(pod => pod.Ready), 3, 5);
+            Assert.InRange(pods.Count(pod => pod.Owner.Kind == DeploymentKind.Kind) + Replicas(), 3, 5);
+        }
+        int Replicas() => cluster.ObjectOn(0, "ReplicaSet/old")!.Spec!.Keys.Count;
+
+        cluster.Apply("Deployment/web", Spec(3, "bad", strategy, """ "nodeSelector":{"no":"where"}, """)).Watch(30.Seconds(), HoldsBounds);
+        Assert.Equal((3, 4), (Replicas(), cluster.View().Pods.Length));
+        cluster.Apply("Deployment/web", Spec(3, "good", strategy)).Watch(90.Seconds(), HoldsBounds);
+
+        Assert.Equal(["good", "good", "good"], cluster.Launches().Select(pod => pod.Template.Containers[0].Image));
+        cluster.Send<Deleted>(1, new DeleteObject(Workloads.NameOf("Deployment/web"), null));
+        cluster.Until(() => cluster.Object("ReplicaSet/old") is null);
+    }
+
+    [Fact]
+    public void A_set_replaces_a_pod_that_its_node_rejects_ever_less_often()
+    {
+        const string port = """ "ports":[{"containerPort":21017,"hostPort":21017}], """;
+        var cluster = Sides.Connected(3);
+        var node = $"\"nodeName\":\"{cluster.View().Nodes[1].Member.Name}\",";
+        Running(cluster.Apply("ReplicaSet/first", Spec(1, pod: node, container: port)), 1);
+        cluster.Apply("StatefulSet/db", Spec(1, pod: node, container: port));
+
+        HashSet<string> uids = [];
+        cluster.Watch(100.Seconds(), _ => uids.Add(cluster.View().Pods.Single(pod => pod.Name == "db-0").Uid));
+
+        Assert.Equal(4, uids.Count);
+        cluster.Send<Deleted>(0, new DeleteObject(Workloads.NameOf("ReplicaSet/first"), null));
+        cluster.Until(() => cluster.Launches().Any(pod => pod.Name == "db-0"));
+        Keeps(cluster, Runs(cluster), 200);
+    }
+
+    [Fact]
+    public void An_ordered_scale_down_halts_while_a_lower_pod_is_unready_too()
+    {
+        const string probe = """ "readinessProbe":{"exec":{"command":["true"]},"periodSeconds":1}, """;
+        var cluster = Running(Sides.Connected(3).Apply("StatefulSet/db", Spec(3, container: probe)), 3);
+        void FailProbes(double share)
+        {
+            foreach (var node in cluster.World.Nodes) node.Runtime.Faults = node.Runtime.Faults with { ActionFails = share };
+        }
+        FailProbes(1);
+        cluster.Until(() => cluster.View().Pods.All(pod => !pod.Ready)).For(2.Seconds());
+
+        Keeps(cluster.Apply("StatefulSet/db", """{"replicas":0}"""), Runs(cluster));
+
+        FailProbes(0);
+        cluster.Until(() => !cluster.Launches().Any());
+    }
+}
