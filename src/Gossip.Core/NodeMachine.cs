@@ -136,6 +136,7 @@ sealed class NodeMachine
             new RangeKeeper(config, Ranges, slots.Objects, swim, replicator),
             new ServiceKeeper(services, slots.Objects, swim, replicator),
             .. RequestParts(services, workloads), .. Library.All, new ContainerAdder(slots, replicator, replicator),
+            new PodStatusWriter(slots, replicator, replicator),
             new Sweeper(slots, swim, replicator), router, new LinkMonitor(config, swim, swim.Links, router, random.For("links")),
         ]);
         memberObservers = parts.That<IMemberObserver>();

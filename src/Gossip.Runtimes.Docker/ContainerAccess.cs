@@ -54,7 +54,8 @@ sealed class ContainerAccess(Engine engine)
         }
     }
 
-    public async Task AttachAsync(string id, PodConsole console, CancellationToken cancel)
+    /// <param name="endsInput">The end of this client's input is the end of the container's.</param>
+    public async Task AttachAsync(string id, bool endsInput, PodConsole console, CancellationToken cancel)
     {
         using var stream = await engine.AskAsync(token => engine.Client.Containers.AttachContainerAsync(id, new ContainerAttachParameters
         {
@@ -62,7 +63,7 @@ sealed class ContainerAccess(Engine engine)
         }, token), cancel).ConfigureAwait(false);
         // Who has nothing more to say may go on listening; the engine would take a closed side for leaving.
         Task Resize(ContainerResizeParameters size) => engine.Client.Containers.ResizeContainerTtyAsync(id, size, cancel);
-        await JoinAsync(stream, console, () => { }, Resize, cancel).ConfigureAwait(false);
+        await JoinAsync(stream, console, endsInput ? stream.CloseWrite : () => { }, Resize, cancel).ConfigureAwait(false);
     }
 
     public async Task<ContainerUsage> UsageAsync(string id, string name, CancellationToken cancel) =>

@@ -29,13 +29,13 @@ sealed class DockerPod(PodLaunch launch, string run, PodFolder folder, PodPolicy
     /// <summary>Being taken apart, or reported as failed: what happens to its containers now is no news.</summary>
     public bool IsEnding { get; set; }
 
-    /// <summary>One more container than it was prepared with; a later life of the node finds it too.</summary>
-    public void Add(ContainerSpec container)
+    /// <summary>Takes in a container that it was not prepared with, or another image. A later life of the node finds it too.</summary>
+    public void Follow(ContainerStart start)
     {
         lock (attempts)
         {
-            if (Launch.Template.Find(container.Name) is not null) return;
-            Launch = Launch with { Template = Launch.Template.With(container) };
+            if (start.ApplyTo(Launch.Template) is not { } changed) return;
+            Launch = Launch with { Template = changed };
             folder.Write(new PodFile(Ip, Launch));
         }
     }

@@ -155,7 +155,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
             reports.Report(NeverRan(run, name, attempt, "the pod is not prepared on this node"));
             return;
         }
-        if (asked.Added is { } added) pod.Add(added);
+        pod.Follow(asked);
         if (pod.Launch.Template.Find(name) is not { } spec)
         {
             reports.Report(NeverRan(run, name, attempt, $"the pod has no container '{name}'"));

@@ -26,7 +26,8 @@ sealed class PodAccess(ConcurrentDictionary<PodRun, DockerPod> pods, ContainerAc
     }
 
     public Task AttachAsync(PodRun pod, string container, PodConsole console, CancellationToken cancel) =>
-        AnswerAsync(() => access.AttachAsync(FindRunning(pod, container).Id, console, cancel));
+        AnswerAsync(() => access.AttachAsync(
+            FindRunning(pod, container).Id, FindPod(pod).Launch.Template.Find(container) is { StdinOnce: true }, console, cancel));
 
     public async Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun pod, CancellationToken cancel)
     {

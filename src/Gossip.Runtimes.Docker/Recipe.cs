@@ -102,6 +102,7 @@ static class Recipe
             User = User(security, image, ContainerAnnotations.User(launch.Template.Annotations, container.Name)),
             Tty = container.Terminal,
             OpenStdin = container.Stdin,
+            StdinOnce = container.StdinOnce,
             StopSignal = container.StopSignal.Length > 0 ? container.StopSignal : null!, // the image's
             HostConfig = new HostConfig
             {
@@ -109,7 +110,7 @@ static class Recipe
                 IpcMode = launch.Template.HostIpc ? "host" : $"container:{pause}",
                 // Docker gives a container the host name of the one whose network it joins, and Podman does not.
                 UTSMode = options.Name == RuntimeNames.Podman && !launch.Template.HostNetwork ? $"container:{pause}" : "",
-                PidMode = launch.Template.HostProcesses ? "host" : "",
+                PidMode = launch.Template.HostProcesses ? "host" : launch.Template.SharesProcesses ? $"container:{pause}" : "",
                 Mounts = mounts,
                 Binds = binds,
                 // Not NanoCPUs, which Docker rejects above the machine's core count.

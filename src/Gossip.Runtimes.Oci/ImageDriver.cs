@@ -52,7 +52,8 @@ sealed class ImageDriver(ProcessContext context, IImageSource? images) : IContai
     {
         var started = new ImageContainer(context, pod, container);
         var (imageId, stopSignal, _) = ImageBundle.Read(started.Folder);
-        var sharesPids = pod.Launch.Template.HostProcesses || pod.Launch.Template.Find(container)!.Target.Length > 0;
+        var template = pod.Launch.Template;
+        var sharesPids = template.HostProcesses || template.SharesProcesses || template.Find(container)!.Target.Length > 0;
         return new ImageProcess(imageId, stopSignal, sharesPids, started.FindInit);
     }
 

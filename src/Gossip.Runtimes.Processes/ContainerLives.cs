@@ -3,6 +3,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
+using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Logs;
 using Gossip.Runtimes.Volumes;
 
@@ -19,7 +20,7 @@ sealed class ContainerLives(ProcessContext context, IContainerDriver driver)
         {
             if (!context.Pods.TryGetValue(run, out var pod))
                 throw new StartError(StartError.Invalid, "the pod is not prepared on this node");
-            if (asked.Added is { } added) pod.Add(added);
+            pod.Follow(asked);
             var spec = pod.Launch.Template.Find(container)
                 ?? throw new StartError(StartError.Invalid, $"the pod has no container '{container}'");
             if (pod.Find(container) is { } last && (last.Exit is null || last.Attempt >= attempt))
@@ -35,6 +36,7 @@ sealed class ContainerLives(ProcessContext context, IContainerDriver driver)
                 return;
             }
             spec = PodVolumes.Expand(spec, asked);
+            await SharedProcesses.EnsureAsync(context, pod).ConfigureAwait(false);
             var start = await driver.PrepareAsync(pod, spec, asked, cancel).ConfigureAwait(false);
             pod.Put(await StartInTurnAsync(pod, spec, attempt, start).ConfigureAwait(false));
             context.Reports.Report(StartOf(run, pod.Find(container)!));

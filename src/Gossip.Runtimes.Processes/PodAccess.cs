@@ -49,7 +49,7 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
         // first, to miss no answer
         var reading = ReadLogsAsync(run, container, new LogQuery(Follow: true, Tail: 0), output, cancel);
         var pipe = running.Folder.InputPath;
-        var typing = console.Input is { } input && File.Exists(pipe) ? TypeAsync(input, pipe, done.Token) : Task.CompletedTask;
+        var typing = console.Input is { } input && File.Exists(pipe) ? TypeAsync(input, running.Folder, done.Token) : Task.CompletedTask;
         try
         {
             await reading.ConfigureAwait(false);
@@ -114,15 +114,22 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
         new Bytes(family.Sum(process => ProcessTable.OwnMemory(process.Pid))),
         family.Count);
 
-    static async Task TypeAsync(Stream input, string pipe, CancellationToken cancel)
+    static async Task TypeAsync(Stream input, ContainerFolder folder, CancellationToken cancel)
     {
         try
         {
             // Not a FileStream, whose write to a full pipe cannot be cancelled.
-            using var handle = Libc.OpenPipeToWrite(pipe);
+            using var handle = Libc.OpenPipeToWrite(folder.InputPath);
             if (handle.IsInvalid) return; // the container has ended
             await using var into = new AnonymousPipeClientStream(PipeDirection.Out, handle);
-            await input.CopyToAsync(into, cancel).ConfigureAwait(false);
+            try
+            {
+                await input.CopyToAsync(into, cancel).ConfigureAwait(false);
+            }
+            finally
+            {
+                await folder.EndInputAsync().ConfigureAwait(false);
+            }
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException)
         {

@@ -22,16 +22,22 @@ sealed class ProcessPod(PodLaunch launch, string ip, PodFolder folder, PodSandbo
     public PodPolicy Policy => policy;
     public PodVolumes Volumes { get; } = new(folder, launch.Template, policy);
 
+    /// <summary>Held while <see cref="SharedProcesses"/> starts its process.</summary>
+    public SemaphoreSlim? SharingTurn { get; } = launch.Template.SharesProcesses && sandbox is not null ? new(1) : null;
+
+    /// <summary>The first process of the namespace that its containers share; null if each has its own.</summary>
+    public int? SharedInit { get; set; }
+
     /// <summary>Null before they are open.</summary>
     public HostPorts? HostPorts { get; set; }
 
-    /// <summary>One more container than it was prepared with; a later life of the node finds it too.</summary>
-    public void Add(ContainerSpec container)
+    /// <summary>Takes in a container that it was not prepared with, or another image. A later life of the node finds it too.</summary>
+    public void Follow(ContainerStart start)
     {
         lock (containers)
         {
-            if (Launch.Template.Find(container.Name) is not null) return;
-            Launch = Launch with { Template = Launch.Template.With(container) };
+            if (start.ApplyTo(Launch.Template) is not { } changed) return;
+            Launch = Launch with { Template = changed };
             folder.Write(new PodFile(ip, Launch));
         }
     }

@@ -22,6 +22,42 @@ public abstract class PodProcessContract : PodAccessContract
     protected override Task UntilReadyAsync(PodRun pod, string container) => UntilSaidAsync(pod, container, "ready\n");
 
     [Fact]
+    public async Task With_stdinOnce_a_container_reads_the_end_of_its_input_also_after_a_restart_of_the_node()
+    {
+        var launch = Launch(Shell("main", "echo ready; cat; echo end") with { Stdin = true, StdinOnce = true });
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        await UntilReadyAsync(launch.Pod, "main");
+        await RestartRuntimeAsync();
+        var output = new Said();
+
+        await Runtime.AttachAsync(launch.Pod, "main", new PodConsole(new MemoryStream("one\n"u8.ToArray()), output, output, null), default)
+            .WaitAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Equal("one\nend\n", output.Text);
+        Assert.Equal(0, (await Reports.Await<ContainerExited>()).ExitCode);
+    }
+
+    [Fact]
+    public async Task Containers_that_share_processes_can_signal_each_other_and_end_one_by_one()
+    {
+        var launch = Launch(
+            Shell("one", "trap 'echo reloaded' HUP; echo $$; echo ready; while :; do sleep 0.05; done"),
+            Container("two", Behaviour.RunsUntilAsked));
+        launch = launch with { Template = launch.Template with { SharesProcesses = true } };
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        var pid = (await UntilSaidAsync(launch.Pod, "one", "ready\n")).Split('\n')[0];
+        await UntilReadyAsync(launch.Pod, "two");
+
+        Assert.Equal(0, await RunInAsync(launch.Pod, "two", $"kill -HUP {pid}"));
+        await UntilSaidAsync(launch.Pod, "one", "reloaded\n");
+        await Runtime.StopContainerAsync(launch.Pod, "two", attempt: 0, Long, default);
+        Assert.Equal("two", (await Reports.Await<ContainerExited>()).Container);
+        Assert.Equal(0, await RunInAsync(launch.Pod, "one", $"kill -0 {pid}"));
+    }
+
+    [Fact]
     public async Task One_container_is_stopped_and_the_others_run_on()
     {
         var launch = Launch(Container("one", Behaviour.RunsUntilAsked), Container("two", Behaviour.RunsUntilAsked));

@@ -27,6 +27,7 @@ static class ObjectKinds
         [SecretKind.Kind] = new SecretKind(),
         [ServiceAccountKind.Kind] = new ServiceAccountKind(),
         [NodeKind.Kind] = new NodeKind(),
+        [NodeStatusKind.Kind] = new NodeStatusKind(),
         [DeletedNodeKind.Kind] = new DeletedNodeKind(),
         [NamespaceKind.Kind] = new NamespaceKind(),
         [PodDisruptionBudgetKind.Kind] = new PodDisruptionBudgetKind(),

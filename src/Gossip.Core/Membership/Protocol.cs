@@ -32,12 +32,14 @@ static class Protocol
     public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
     public const ProtocolLevel PausedSchedules = ProtocolLevel.V3;
     public const ProtocolLevel PodOwners = ProtocolLevel.V3;
+    public const ProtocolLevel PodUpdates = ProtocolLevel.V3;
     public const ProtocolLevel ProvisionalObjects = ProtocolLevel.V3;
     public const ProtocolLevel QueueOffers = ProtocolLevel.V3;
     public const ProtocolLevel Queues = ProtocolLevel.V2;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
+    public const ProtocolLevel StatusWrites = ProtocolLevel.V3;
     public const ProtocolLevel UsageHistory = ProtocolLevel.V3;
     public const ProtocolLevel VoteCounts = ProtocolLevel.V3;
     public const ProtocolLevel VoterLeaving = ProtocolLevel.V3;

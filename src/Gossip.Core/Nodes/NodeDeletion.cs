@@ -28,7 +28,7 @@ sealed class NodeDeletion(Swim members, Catalog objects, IRowWriter writer) : IN
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
         var name = ((DeleteObject)question).Name;
-        string[] kinds = [NodeKind.Kind, PodRangeKind.Kind, NodeKind.ConditionsKind];
+        string[] kinds = [NodeKind.Kind, PodRangeKind.Kind, NodeKind.ConditionsKind, NodeStatusKind.Kind];
         foreach (var held in kinds.SelectMany(kind => objects.Every(name with { Kind = kind })).ToArray())
             if (!held.IsDeleting) ObjectEnd.Begin(held, grace: null, writer, turn, (_, _) => { });
         var birth = new ObjectBirth(DeletedNodeKind.NameOf(name.Name), "gossip.dev/v1");

@@ -45,4 +45,13 @@ public enum LegacyBehaviors
 
     /// <summary>Queue items, results and state silently lose the members that System.Text.Json does not restore.</summary>
     UncheckedPayloads = 1 << 12,
+
+    /// <summary>A pod that names no service account gets no token.</summary>
+    NoDefaultToken = 1 << 13,
+
+    /// <summary>A pod is ready without regard to its readiness gates.</summary>
+    NoReadinessGates = 1 << 14,
+
+    /// <summary>A bare Pod that is preempted is not deleted, and waits for another node.</summary>
+    PreemptedPodsWait = 1 << 15,
 }

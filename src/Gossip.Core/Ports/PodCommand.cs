@@ -89,11 +89,19 @@ public sealed record ContainerStart(
     /// <summary>What it is, for a container that came to the pod after it was prepared; null for those of its template.</summary>
     public ContainerSpec? Added { get; init; }
 
+    /// <summary>Null for the one that the pod was prepared with. A bare Pod's images can change.</summary>
+    internal string? Image { get; init; }
+
     /// <summary>For a host app's code: its replica number, and its workload's desired count as of this start.</summary>
     internal (int Ordinal, int Count)? Replica { get; init; }
 
     /// <summary>The devices that the container may use; null on a node that declares none. Nothing in a manifest can add one.</summary>
     internal ImmutableArray<NodeDevice>? Devices { get; init; }
+
+    /// <summary>The template with the added container or the changed image; null if it has that already.</summary>
+    internal PodTemplate? ApplyTo(PodTemplate pod) =>
+        pod.Find(Container) is not { } known ? Added is null ? null : pod.With(Added)
+        : Image is not null && Image != known.Image ? pod.WithImage(Container, Image) : null;
 
     /// <summary>A start that needs neither variables nor secrets.</summary>
     public static ContainerStart Bare(string container, int attempt) => new(container, attempt, [], []);

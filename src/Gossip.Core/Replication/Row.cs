@@ -139,6 +139,12 @@ static class Fields
     public const string Succeeded = "succeeded";
     /// <summary>Of a slot: a container that was added to one of its runs, <c>debug.3.NAME</c>; see <c>EphemeralReader</c>.</summary>
     public const string DebugPrefix = "debug.";
+    /// <summary>Of a slot: a part of the status that a client wrote to one of its runs; see <c>WrittenStatus</c>.</summary>
+    public const string WrittenPrefix = "written.";
+    /// <summary>Of a slot: from the epoch that is its generation on, the pod has another name.</summary>
+    public const string Renamed = "renamed";
+    /// <summary>Of a bare Pod that was updated in place: the hash that it was created with, and that of its present spec.</summary>
+    public const string Identity = "gossip.identity";
     /// <summary>Of a slot of a Job: its completion failed for good.</summary>
     public const string Lost = "lost";
     /// <summary>Of a workload's own facts: how far its rollout is. The generation is the number of pods that were moved so far.</summary>

@@ -31,6 +31,9 @@ public sealed record ReplaceObject(ObjectName Name, ulong IfVersion, ImmutableAr
 {
     /// <inheritdoc cref="CreateObject.Template"/>
     public ParsedTemplate? Template { get; init; }
+
+    /// <summary>Of a bare Pod: only fields change that its node can follow, so it is not replaced.</summary>
+    internal bool KeepsPod { get; init; }
 }
 
 /// <summary>

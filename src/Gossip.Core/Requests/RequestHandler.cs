@@ -169,6 +169,8 @@ sealed class RequestHandler(
         cells.AddRange(ScaleChoice.CellsFor(held, replicas, slots, turn.Monotonic));
         if (continued is not null) owners.Continue(continued, fields, cells);
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
+        if (replace.KeepsPod && held.Spec?.Template is { } pod && WorkloadSpec.ReadTemplate(PodKind.Kind, fields)?.Template is { } next)
+            cells.Add((Fields.Identity, PodKind.IdentityOf(pod.Hash, next.Hash)));
         if (tables.CellToForget(held.Uid, path => ObjectRules.MayForget(held.Name, path), ElementMerge.NamesIn(held)) is { } forgotten)
             cells.Add(forgotten);
         workloads.Expect(replace.Template);

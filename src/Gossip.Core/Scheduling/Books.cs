@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables.Topology;
@@ -32,6 +33,15 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
 
     /// <summary>What would be free if every reservation were let go.</summary>
     public Resources FreeOfBids => Free.GivenBack(reserved) with { Devices = settledDevices };
+
+    /// <summary>Sets the node's extended resources. Pods keep what they have, even if that is more than there is now.</summary>
+    public void SetExtended(ImmutableArray<ExtendedResource> all) => allocatable = allocatable with { Extended = all };
+
+    /// <summary>Without the resources that the node no longer has, whose names would pile up in its announcements.</summary>
+    public Resources Announced => Free is { Extended.IsDefaultOrEmpty: false } free
+        ? free with { Extended = free.Extended.RemoveAll(part => !Has(part.Name)) } : Free;
+
+    bool Has(string resource) => !allocatable.Extended.IsDefault && allocatable.Extended.Any(one => one.Name == resource);
 
     public HashSet<HostPort> Ports => ports.Taken;
 

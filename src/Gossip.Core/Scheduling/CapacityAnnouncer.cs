@@ -142,7 +142,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     public void Announce(Now now)
     {
         announcedAt = now.Monotonic;
-        members.Announce(new Capacity(0, 0, books.Free, Unready)
+        members.Announce(new Capacity(0, 0, books.Announced, Unready)
         {
             LostRuntimes = LostRuntimes,
             HostFault = hostFault,

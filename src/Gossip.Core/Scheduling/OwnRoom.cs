@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Scheduling.Preemption;
+using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
@@ -17,9 +19,12 @@ sealed class OwnRoom
     const int HeldBackMost = 4096;
 
     readonly Dictionary<PodId, Instant> heldBack = []; // looked up only
+    readonly ImmutableArray<ExtendedResource> declared;
+    ImmutableArray<ExtendedResource>? written;
 
     public OwnRoom(NodeConfig config, PlacedPods placed, Swim members)
     {
+        declared = config.Card.Allocatable.Extended;
         Books = new Books(config.Card.Allocatable, placed, config.Card.Id);
         Capacity = new CapacityAnnouncer(config.Card.Name, members, Books);
     }
@@ -31,6 +36,15 @@ sealed class OwnRoom
 
     /// <summary>Room that others are to make.</summary>
     public PreemptionCommands Preemptions { get; } = new();
+
+    /// <summary>Takes in the extended resources that clients wrote to this node's status.</summary>
+    public void Follow(NodeSettings settings, Turn turn)
+    {
+        if (settings.Extended == written) return;
+        written = settings.Extended;
+        Books.SetExtended(written ?? declared);
+        Capacity.Changed(turn);
+    }
 
     public bool Has(PodRun run) => Books.Find(run) is { IsFirm: true };
 

@@ -65,7 +65,11 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
                 taints = [.. taints.Concat(TaintReader.Read(operators.Json("spec.taints"))).Distinct()];
             unschedulable = operators.Json("spec.unschedulable").Span.SequenceEqual("true"u8);
         }
-        return new NodeSettings(labels, taints.IsDefault ? [] : taints, unschedulable);
+        return new NodeSettings(labels, taints.IsDefault ? [] : taints, unschedulable)
+        {
+            Extended = catalog.Find(WrittenNodeStatus.NameOf(member.Name)) is { } status
+                ? WrittenNodeStatus.Merge(member.Card, status.Json(WrittenNodeStatus.CapacityField)) : null,
+        };
     }
 
     /// <summary>
@@ -146,4 +150,8 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
 
 /// <param name="Labels">Card and operator together.</param>
 /// <param name="Unschedulable">Cordoned.</param>
-sealed record NodeSettings(Labels Labels, ImmutableArray<Taint> Taints, bool Unschedulable);
+sealed record NodeSettings(Labels Labels, ImmutableArray<Taint> Taints, bool Unschedulable)
+{
+    /// <summary>The card's extended resources with those that clients wrote; null if the card's are all.</summary>
+    public ImmutableArray<ExtendedResource>? Extended { get; init; }
+}

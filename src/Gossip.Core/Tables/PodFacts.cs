@@ -125,6 +125,13 @@ sealed class PodFacts
             .Select(cell => cell.Value)];
     }
 
+    /// <summary>See <see cref="Fields.Renamed"/>; 0 if it has its first name.</summary>
+    public uint Renamed => Greatest(Fields.Renamed)?.Generation ?? 0;
+
+    /// <summary>The cells that count among those whose fields start so, removed ones too.</summary>
+    public IEnumerable<Cell> StartingWith(string prefix) => slotRows.SelectMany(row => row.Cells)
+        .Where(cell => cell.Field.StartsWith(prefix, StringComparison.Ordinal) && Greatest(cell.Field)?.Dot == cell.Dot);
+
     public static string EphemeralField(Epoch run, string container) =>
         string.Create(CultureInfo.InvariantCulture, $"{Fields.DebugPrefix}{run.Value}.{container}");
 

@@ -11,21 +11,27 @@ namespace Gossip.Core.Tables;
 /// <param name="Template">Null for a name of another form, all of which is in <paramref name="Workload"/>.</param>
 readonly record struct PodName(string Namespace, string Workload, uint? Template, int Ordinal)
 {
-    const int HashDigits = 8, LongestSuffix = 20;
+    const int HashDigits = 8;
 
     public const string EndingMark = "-run";
 
-    public static PodName Of(Slot slot) => Of(slot.Workload, slot.Id);
+    public static PodName Of(Slot slot) =>
+        Of(slot.Workload, slot.Renamed == 0 ? slot.Id : slot.Id with { Template = StableHash.Mix(slot.Id.Template, slot.Renamed) });
 
     public static PodName Of(ObjectName workload, PodId pod) => PodKind.IsOf(workload)
         ? Of(workload.Namespace, workload.Name)
         : ObjectKinds.WorkloadOf(workload)?.NameOf(workload, pod) is { } own ? Of(workload.Namespace, own)
-        : new PodName(workload.Namespace, workload.Name, (uint)(pod.Template >> 32), pod.Ordinal).Shortened();
+        : new PodName(workload.Namespace, Shorten(workload.Name, pod.Ordinal), (uint)(pod.Template >> 32), pod.Ordinal);
 
-    /// <summary>Within the limit of names, which the workload's own name may already reach.</summary>
-    PodName Shortened() => Workload.Length <= Wire.Limits.Name - LongestSuffix
-        ? this
-        : Of(Namespace, Templates.NameGrammar.WithSuffix(Workload, ToString()[Workload.Length..]));
+    /// <summary>The pod's name must fit a host name, as in Kubernetes. A name that is cut ends in its hash, so two stay apart.</summary>
+    static string Shorten(string workload, int ordinal)
+    {
+        var max = Wire.Limits.Label - HashDigits - "--0".Length;
+        for (; ordinal >= 10; ordinal /= 10) max--;
+        if (workload.Length <= max) return workload;
+        var end = string.Create(CultureInfo.InvariantCulture, $"-{(uint)StableHash.Of(workload):x8}");
+        return workload[..(max - end.Length)].TrimEnd('.') + end;
+    }
 
     /// <summary>Two names are equal as texts exactly when their parts are.</summary>
     public static PodName Of(string @namespace, string name)

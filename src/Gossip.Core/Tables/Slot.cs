@@ -19,6 +19,9 @@ sealed class Slot
 
     /// <summary>The pod's own name: of a bare Pod the object's, else <c>WORKLOAD-HASH-ORDINAL</c>.</summary>
     public string Name => PodName.Of(this).ToString();
+    /// <inheritdoc cref="PodFacts.Renamed"/>
+    internal uint Renamed { get; set; }
+
     public required PodTemplate Template { get; init; }
 
     /// <summary>The template's labels with those that its kind adds. Written by <see cref="PodLabels"/>.</summary>

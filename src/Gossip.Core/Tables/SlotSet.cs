@@ -36,6 +36,14 @@ sealed class SlotSet<TKey> : IReadOnlyCollection<Slot> where TKey : struct, IEqu
         if (Find(keyOf(slot)) == slot) slots.Remove(slot);
     }
 
+    /// <summary>Makes a change that gives the slot another key.</summary>
+    public void Rekey<T>(Slot slot, T value, Action<Slot, T> change)
+    {
+        Remove(slot);
+        change(slot, value);
+        Put(slot);
+    }
+
     public HashSet<Slot>.Enumerator GetEnumerator() => slots.GetEnumerator();
     IEnumerator<Slot> IEnumerable<Slot>.GetEnumerator() => GetEnumerator();
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

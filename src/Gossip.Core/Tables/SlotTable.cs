@@ -93,7 +93,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
 
     /// <summary>What people call a pod, also one whose slot is gone; null once its object is.</summary>
     public ObjectName? NameOf(PodId pod) => catalog.Find(pod.Workload) is { } workload
-        ? new ObjectName(PodKind.Kind, workload.Name.Namespace, PodName.Of(workload.Name, pod).ToString())
+        ? new ObjectName(PodKind.Kind, workload.Name.Namespace, Find(pod)?.Name ?? PodName.Of(workload.Name, pod).ToString())
         : null;
 
     /// <summary>All of them. The order is the same wherever the same changes came in the same order.</summary>
@@ -377,6 +377,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (slot is null && known is { IsEmpty: true }) facts.Drop(pod);
         if (slot is null) return;
         known?.CopyTo(slot);
+        if (known is not null && known.Renamed != slot.Renamed) byName.Rekey(slot, known.Renamed, static (one, to) => one.Renamed = to);
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;
         if (!slot.IsDesired && slot.Admissions.IsEmpty) Drop(slot);

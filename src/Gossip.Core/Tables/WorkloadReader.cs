@@ -49,5 +49,5 @@ sealed class WorkloadReader
 
     static bool IsSpec(Cell cell) =>
         cell.Field.StartsWith("spec.", StringComparison.Ordinal) || cell.Field.StartsWith(Revisions.Prefix, StringComparison.Ordinal)
-        || (Fields.FieldOfElement(cell.Field) ?? cell.Field) is Fields.Skip or Fields.Labels or Fields.Annotations;
+        || (Fields.FieldOfElement(cell.Field) ?? cell.Field) is Fields.Skip or Fields.Identity or Fields.Labels or Fields.Annotations;
 }

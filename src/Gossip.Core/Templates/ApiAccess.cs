@@ -6,7 +6,7 @@ namespace Gossip.Core.Templates;
 
 /// <summary>
 /// The volume by which clients in a pod find the API: token, authority and namespace, where every client of Kubernetes looks for them.
-/// A pod has it that names a service account, or asks for it; one that does neither has nothing to show and nothing to lose.
+/// It is part of the template of a pod that names a service account or asks for a token. Other pods get it from their node.
 /// </summary>
 static class ApiAccess
 {
@@ -31,12 +31,45 @@ static class ApiAccess
         return AccountOf(spec).Length > 0;
     }
 
-    public static Volume Volume { get; } = new FilesVolume(VolumeName, Mode, InMemory: true,
+    public static FilesVolume Volume { get; } = new(VolumeName, Mode, InMemory: true,
     [
         new TokenSource("token", null, "", TokenSource.Usual),
         new ConfigSource(new ConfigRef(IsSecret: false, AuthorityMap, Optional: true), [new ConfigItem(AuthorityKey, AuthorityKey, null)]),
         new FieldSource("namespace", null, "metadata.namespace", null),
     ]);
+
+    /// <summary>
+    /// No manifest can have this name. It is no tmpfs, which would slow down every pod's start, and which not every node may mount.
+    /// </summary>
+    static readonly FilesVolume DefaultVolume = Volume with { Name = $"{VolumeName}.default", InMemory = false };
+
+    public static bool IsLeftToNode(JsonElement spec, string runtime) =>
+        runtime != RuntimeNames.InProcess && !IsWanted(spec, runtime)
+        && JsonTexts.Member(spec, "automountServiceAccountToken", JsonValueKind.False) is null;
+
+    /// <summary>The pod did not ask for a token, so a container in which the mount could fail does without it.</summary>
+    public static PodTemplate WithDefaultToken(PodTemplate pod)
+    {
+        var token = new VolumeMount(DefaultVolume.Name, MountPath, "", ReadOnly: true);
+        ContainerSpec Mounted(ContainerSpec container) =>
+            container.Mounts.Any(mount => IsInTheWay(mount, pod)) ? container : container with { Mounts = container.Mounts.Add(token) };
+        return pod with
+        {
+            Volumes = pod.Volumes.Add(DefaultVolume),
+            InitContainers = [.. pod.InitContainers.Select(Mounted)],
+            Containers = [.. pod.Containers.Select(Mounted)],
+        };
+    }
+
+    /// <summary>Only in a writable emptyDir can the mount point be created without leaving a trace.</summary>
+    static bool IsInTheWay(VolumeMount mount, PodTemplate pod)
+    {
+        var path = mount.Path.TrimEnd('/') + "/";
+        if (path.StartsWith("/run/", StringComparison.Ordinal)) path = "/var" + path; // /var/run is a link to /run
+        if (path.StartsWith(MountPath + "/", StringComparison.Ordinal)) return true;
+        return MountPath.StartsWith(path, StringComparison.Ordinal)
+            && (mount.ReadOnly || !pod.Volumes.Any(volume => volume is EmptyDirVolume && volume.Name == mount.Volume));
+    }
 
     /// <summary>The containers with the volume mounted, but for those that have something there already.</summary>
     public static ImmutableArray<ContainerSpec> Mount(ImmutableArray<ContainerSpec> containers) =>

@@ -61,6 +61,7 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
             MessagePath = ReadMessagePath(item, path),
             LogIsMessage = ReadMessagePolicy(item, path),
             Stdin = JsonTexts.IsTrue(item, "stdin"),
+            StdinOnce = JsonTexts.IsTrue(item, "stdin") && JsonTexts.IsTrue(item, "stdinOnce"),
             Terminal = JsonTexts.IsTrue(item, "tty"),
         };
     }

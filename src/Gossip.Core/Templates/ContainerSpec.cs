@@ -210,6 +210,10 @@ public sealed record ContainerSpec(
     /// <summary>Standard input stays open for those who attach.</summary>
     public bool Stdin { get; init; }
 
+    /// <summary>Standard input is closed when the first client that attached has ended its input.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StdinOnce { get; init; }
+
     /// <summary>It runs on a terminal; its output and errors are one stream.</summary>
     public bool Terminal { get; init; }
 

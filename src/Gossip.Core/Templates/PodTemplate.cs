@@ -35,7 +35,20 @@ public enum PortProtocol : byte
 
 /// <summary>A port of the host that at most one pod on a node may have.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HostPort(ushort Number, PortProtocol Protocol);
+public readonly record struct HostPort(ushort Number, PortProtocol Protocol)
+{
+    /// <summary>The only address of the host on which the pod has it; null for all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Ip { get; init; }
+
+    /// <summary>Whether it cannot be on one node with any of these.</summary>
+    internal bool ConflictsWith(IEnumerable<HostPort> others)
+    {
+        foreach (var other in others)
+            if (other.Number == Number && other.Protocol == Protocol && (Ip is null || other.Ip is null || other.Ip == Ip)) return true;
+        return false;
+    }
+}
 
 /// <summary>
 /// The typed view of a pod template: what the core decides by. The manifest's own JSON stays in the object's cells,
@@ -74,6 +87,17 @@ public sealed record PodTemplate(
 
     /// <summary>It gets a token even if its account has <c>automountServiceAccountToken: false</c>.</summary>
     internal bool InsistsOnToken { get; init; }
+
+    /// <summary>It neither names an account nor says whether it wants a token. See <see cref="ApiAccess.WithDefaultToken"/>.</summary>
+    internal bool LeavesTokenToNode { get; init; }
+
+    /// <summary>Types of conditions that others must set to True before it is ready. A default array for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<string> ReadinessGates { get; init; }
+
+    /// <summary><c>shareProcessNamespace</c>: its containers see each other's processes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SharesProcesses { get; init; }
 
     /// <summary>The volumes that its containers mount.</summary>
     public ImmutableArray<Volume> Volumes { get; init; } = [];
@@ -243,6 +267,13 @@ public sealed record PodTemplate(
         foreach (var spec in EphemeralContainers)
             if (string.Equals(spec.Name, container, StringComparison.Ordinal)) return spec;
         return null;
+    }
+
+    /// <summary>With another image in one container.</summary>
+    internal PodTemplate WithImage(string container, string image)
+    {
+        ContainerSpec Changed(ContainerSpec spec) => spec.Name == container ? spec with { Image = image } : spec;
+        return this with { InitContainers = [.. InitContainers.Select(Changed)], Containers = [.. Containers.Select(Changed)] };
     }
 
     /// <summary>With one more ephemeral container; itself when it has one of the name.</summary>

@@ -127,8 +127,17 @@ public sealed class PodTemplateReader
             ActiveDeadline = ReadActiveDeadline(spec),
             PullSecrets = ReadPullSecrets(spec),
         };
-        return WithAnnotations(template, gossips);
+        return WithAnnotations(WithOptions(template, spec), gossips);
     }
+
+    /// <summary>Release 0.2.0 stored these fields unread, so nothing in them may make a template invalid.</summary>
+    static PodTemplate WithOptions(PodTemplate template, JsonElement spec) => template with
+    {
+        LeavesTokenToNode = ApiAccess.IsLeftToNode(spec, template.RuntimeClass),
+        SharesProcesses = !template.HostProcesses && JsonTexts.IsTrue(spec, "shareProcessNamespace"),
+        ReadinessGates = JsonTexts.Member(spec, "readinessGates", JsonValueKind.Array) is { } gates && gates.GetArrayLength() > 0
+            ? [.. gates.EnumerateArray().Select(gate => JsonTexts.Text(gate, "conditionType")).OfType<string>()] : default,
+    };
 
     void CheckAnnotations(Labels annotations, ImmutableArray<Volume> volumes)
     {
@@ -184,7 +193,7 @@ public sealed class PodTemplateReader
     [
         .. init.Concat(main).SelectMany(container => container.Ports)
             .Where(port => port.HostPort != 0)
-            .Select(port => new HostPort(port.HostPort, port.Protocol))
+            .Select(port => new HostPort(port.HostPort, port.Protocol) { Ip = port.HostIp is "::" ? null : port.HostIp })
             .Distinct()
             .OrderBy(port => port.Number).ThenBy(port => port.Protocol),
     ];

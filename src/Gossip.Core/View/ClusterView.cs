@@ -56,7 +56,16 @@ public readonly record struct BudgetView(Uid Uid, BudgetStatus Status, string Pr
 /// <param name="Settings">The operator's Node object, when there is one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeView(
-    Member Member, Labels Labels, ImmutableArray<Taint> Taints, bool Unschedulable, ObjectView? Settings, ulong Version);
+    Member Member, Labels Labels, ImmutableArray<Taint> Taints, bool Unschedulable, ObjectView? Settings, ulong Version)
+{
+    /// <inheritdoc cref="NodeSettings.Extended"/>
+    internal ImmutableArray<ExtendedResource>? Extended { get; init; }
+
+    internal Resources Allocatable => Extended is { } all ? Member.Card.Allocatable with { Extended = all } : Member.Card.Allocatable;
+
+    /// <summary>When this node last saw it go down, come back or change its readiness; null if it never did.</summary>
+    internal WallTime? ChangedAt { get; init; }
+}
 
 /// <summary>A desired object with its cells as the user sent them.</summary>
 /// <param name="Generation">Sum over the spec cells.</param>
@@ -88,6 +97,9 @@ public sealed record ObjectView(
 
     /// <summary>Of a ReplicaSet or a bare pod: the workload that has adopted it; null for none.</summary>
     internal Adopter? Adopter { get; init; }
+
+    /// <summary>Of a workload: the hash in the ids of its present template's pods.</summary>
+    internal ulong? TemplateHash { get; init; }
 
     /// <summary>Of a Job: how it does; null for other kinds.</summary>
     public JobView? Job { get; init; }
@@ -195,6 +207,9 @@ public sealed record PodView(
     /// <summary>It no longer belongs to <see cref="Owner"/>, which may be gone.</summary>
     internal bool IsReleased => Ownership is { IsReleased: true };
 
+    /// <summary>What clients wrote to its status; null for nothing.</summary>
+    internal WrittenStatus? Written { get; init; }
+
     /// <summary>The instance that it shows.</summary>
     internal PodRun Run => new(Id, Standing?.Run.Epoch ?? NextEpoch);
 
@@ -257,4 +272,11 @@ public readonly record struct EndpointView(string Ip, string PodName, string Nod
 /// <summary>Something that happened to an object, as this node saw it. Every node derives its own from the rows it sees change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EventView(
-    ulong Number, ObjectName About, string AboutUid, bool Warning, string Reason, string Message, WallTime First, WallTime Last, int Count);
+    ulong Number, ObjectName About, string AboutUid, bool Warning, string Reason, string Message, WallTime First, WallTime Last, int Count)
+{
+    /// <summary>Of what a pod's own node reports: that node. Null for other events.</summary>
+    internal string? Node { get; init; }
+
+    /// <summary>The container that it is about; empty for none.</summary>
+    internal string Container { get; init; } = "";
+}

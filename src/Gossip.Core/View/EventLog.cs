@@ -15,11 +15,13 @@ sealed class EventLog
     ulong numbers;
     ImmutableArray<EventView> latest; // default once it is out of date
 
-    public void Note(ObjectName about, string uid, bool warning, string reason, string message, WallTime at, int times = 1)
+    public void Note(
+        ObjectName about, string uid, bool warning, string reason, string message, WallTime at, int times = 1, string? node = null,
+        string container = "")
     {
         latest = default;
         var key = new Key(about, uid, reason, message);
-        var noted = new EventView(++numbers, about, uid, warning, reason, message, at, at, times);
+        var noted = new EventView(++numbers, about, uid, warning, reason, message, at, at, times) { Node = node, Container = container };
         if (known.TryGetValue(key, out var before))
         {
             noted = before.Value with { Number = numbers, Last = at, Count = before.Value.Count + times };

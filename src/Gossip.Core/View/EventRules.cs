@@ -103,7 +103,7 @@ static class EventRules
                 new WallTime(admission.AdmittedAt.UnixMilliseconds));
         if (after is null)
         {
-            events.Note(about, uid, false, "Killing", $"Removed from {node}", at);
+            events.Note(about, uid, false, "Killing", $"Removed from {node}", at, node: node);
             return;
         }
         if (after.Status.Draining && before is not { Status.Draining: true })
@@ -112,9 +112,11 @@ static class EventRules
                 is PodReasons.TopologyConflict or PodReasons.TaintedOut or PodReasons.Preempted or PodReasons.OutgrewNode
                 or PodReasons.DependencyLost;
             events.Note(
-                about, uid, false, "Killing", $"Draining on {node}: {(tells ? after.Status.Message : "an older replica is running")}", at);
+                about, uid, false, "Killing", $"Draining on {node}: {(tells ? after.Status.Message : "an older replica is running")}", at,
+                node: node);
         }
-        new PodEvents((warning, reason, message, times) => events.Note(about, uid, warning, reason, message, at, times))
+        new PodEvents((warning, reason, message, times, container) =>
+                events.Note(about, uid, warning, reason, message, at, times, node, container))
             .Compare(before?.Status, after.Status);
     }
 

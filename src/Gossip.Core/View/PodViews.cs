@@ -133,8 +133,10 @@ sealed class PodViews(SlotTable slots, IMemberList members)
         var created = standing?.AdmittedAt ?? workload?.Row[Fields.Replicas]?.Stamp ?? workload?.CreatedAt ?? Stamp.Zero;
         var gang = slot.Gang is null ? default(GangState?) : StateOf(slot.Gang, now);
         var error = FailedOnce.ErrorOf(slot);
+        var written = WrittenStatus.Of(slot, epoch);
+        var hasFailed = error is not null || written?.Failure is not null;
         var phase = standing?.Status.Phase
-            ?? (error is not null ? PodPhase.Failed : slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
+            ?? (hasFailed ? PodPhase.Failed : slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
         return new PodView(
             slot.Id, name, slot.Workload.Namespace, new PodRun(slot.Id, epoch).Uid, slot.Workload, slot.Id.Workload,
             slot.TemplateOf(epoch), new WallTime(created.UnixMilliseconds), slot.Version, !slot.IsDesired, standing,
@@ -150,6 +152,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
             Edits = slot.Edits,
             Ownership = slot.Ownership,
             Adopter = Adopter.Of(slots.Ownership.AdopterOf(slot)),
+            Written = written,
             Added = slot.Facts?.AddedTo(epoch) ?? [],
         };
     }

@@ -8,18 +8,25 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.View;
 
+/// <summary>A node's system, as people name it.</summary>
+sealed record MachineInfo(string OsImage, string Kernel);
+
 /// <summary>
 /// The <see cref="NodeCondition"/>s of a node, stored in an object of the node's name. They do not fit its member record, which must fit
-/// a datagram. Only that node writes the object, and only while it has such conditions.
+/// a datagram. Only that node writes the object, and only while it has such conditions or serves the API.
 /// </summary>
 static class ReportedConditions
 {
-    const string Field = "report";
+    const string Field = "report", MachineField = "machine";
 
     public static ObjectName NameOf(string node) => new(NodeKind.ConditionsKind, "", node);
 
     public static IEnumerable<NodeCondition> Of(string node, ClusterView view) =>
         view.ObjectIndex.Find(NameOf(node))?[Field] is { } json ? Read(json) : [];
+
+    public static MachineInfo? MachineOf(string node, ClusterView view) =>
+        JsonTexts.TryParse(view.ObjectIndex.Find(NameOf(node))?[MachineField] ?? default) is { } json
+            ? new(Text(json, "osImage"), Text(json, "kernel")) : null;
 
     static IEnumerable<NodeCondition> Read(ReadOnlyMemory<byte> json) =>
         from item in JsonTexts.ItemsOf(json, "conditions")
@@ -28,7 +35,7 @@ static class ReportedConditions
             MissingRuntime = Text(item, "missingRuntime"),
         };
 
-    public static ImmutableArray<ObjectField> Fields(IEnumerable<NodeCondition> conditions)
+    public static ImmutableArray<ObjectField> Fields(IEnumerable<NodeCondition> conditions, MachineInfo? machine)
     {
         var items = new JsonArray([.. conditions.Select(condition => new JsonObject
         {
@@ -38,7 +45,10 @@ static class ReportedConditions
             ["message"] = condition.Message,
             ["missingRuntime"] = condition.MissingRuntime,
         })]);
-        return [new ObjectField(Field, Encoding.UTF8.GetBytes(new JsonObject { ["conditions"] = items }.ToJsonString()))];
+        var report = new ObjectField(Field, Encoding.UTF8.GetBytes(new JsonObject { ["conditions"] = items }.ToJsonString()));
+        if (machine is null) return [report];
+        var info = new JsonObject { ["osImage"] = machine.OsImage, ["kernel"] = machine.Kernel };
+        return [new ObjectField(MachineField, Encoding.UTF8.GetBytes(info.ToJsonString())), report];
     }
 
     static string Text(JsonElement item, string name) => JsonTexts.Text(item, name) ?? "";

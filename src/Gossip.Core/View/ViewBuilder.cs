@@ -18,6 +18,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     readonly ObjectViews objects = new(slots);
     readonly PodViews pods = new(slots, members);
     readonly EndpointViews endpoints = new(members);
+    readonly Dictionary<NodeId, WallTime> nodeChanges = []; // looked up only
     ClusterView? built;
 
     WorkloadEvents WorkloadEvents => field ??= new(slots, events);
@@ -43,6 +44,9 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (change.Before?.Incarnation != change.After?.Incarnation || change.Before?.Since != change.After?.Since)
             pods.Note(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
         if (notesEvents) EventRules.Note(change, events, turn.Wall);
+        if (change.After is null) nodeChanges.Remove(change.Node);
+        else if (notesEvents && change.Before is { } before
+            && (change.ChangesLiveness || before.Capacity.Unready != change.After.Capacity.Unready)) nodeChanges[change.Node] = turn.Wall;
     }
 
     public void OnSlot(PodId pod, Turn turn)
@@ -129,6 +133,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             Job = ObjectKinds.WorkloadOf(held.Name) is { RunsToEnd: true } ? JobViews.Of(held, slots) : null,
             Adopted = held.Adopted,
             Adopter = Adopter.Of(slots?.Ownership.AdopterOf(held)),
+            TemplateHash = held.Spec?.Template?.Hash,
             Volume = ClaimBook.VolumeOf(held),
             WhyLost = ClaimFiles.WhyLost(held),
             LastTick = held.LastTick,
@@ -149,7 +154,11 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             var operators = slots.Objects.Find(new ObjectName(NodeKind.Kind, "", member.Name));
             nodes.Add(new NodeView(
                 member, settings.Labels, settings.Taints, settings.Unschedulable, operators is null ? null : View(operators),
-                slots.Nodes.Versions.GetValueOrDefault(member.Id)));
+                slots.Nodes.Versions.GetValueOrDefault(member.Id))
+            {
+                Extended = settings.Extended,
+                ChangedAt = nodeChanges.TryGetValue(member.Id, out var at) ? at : null,
+            });
         }
         return [.. nodes.OrderBy(node => node.Member.Name, StringComparer.Ordinal)];
     }

@@ -8,6 +8,7 @@ using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds;
@@ -128,6 +129,9 @@ sealed class Writer(ClusterAccess node)
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
         if (held is not null && Respelled(held, kind, fields) is { } same) (fields, template) = (same, null);
+        var update = BarePodUpdate.Of(submission, held, fields, cluster);
+        if (update.Rejection is { } rejection) return rejection;
+        submission = submission with { Warnings = [.. submission.Warnings, .. update.Warnings] };
         // What a document does not say is not taken out by it: a status is written apart, and managers have entries of their own.
         fields = [.. fields, .. ManifestMapper.StatusToFields(StatusAfter(submission, held, wanted)),
             .. ManifestMapper.ManagedToFields(managers)];
@@ -136,7 +140,8 @@ sealed class Writer(ClusterAccess node)
         // The version shown may be that of the pod or node; the object's own, as of the same view, is what must not have moved.
         Request request = held is null
             ? new CreateObject(name, kind.StoredApiVersion, fields) { Template = template }
-            : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields) { Template = template };
+            : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields)
+            { Template = template, KeepsPod = update.KeepsPod };
         return await ShowAsync(await node.AskAsync(request, ct), 200, submission, ct);
     }
 

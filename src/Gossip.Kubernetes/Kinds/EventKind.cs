@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -108,9 +110,28 @@ sealed class EventKind : ServedKind
         root["count"] = seen.Count;
         root["firstTimestamp"] = ShownTime.Of(seen.First.UnixMilliseconds);
         root["lastTimestamp"] = ShownTime.Of(seen.Last.UnixMilliseconds);
-        root["source"] = new JsonObject { ["component"] = "gossip" };
-        root["reportingComponent"] = "gossip";
+        AddSource(root, seen, cluster);
         return root;
+    }
+
+    /// <summary>Tools tell events apart by the component of Kubernetes that would have reported them.</summary>
+    static void AddSource(JsonObject root, EventView seen, ClusterIndex cluster)
+    {
+        var component = seen.Reason is "Scheduled" or EventRules.FailedScheduling or PodReasons.Preempted ? "default-scheduler"
+            : seen.Node is null ? "gossip" : "kubelet";
+        root["source"] = new JsonObject { ["component"] = component };
+        root["reportingComponent"] = component;
+        if (component != "kubelet") return;
+        root["source"]!["host"] = seen.Node;
+        root["reportingInstance"] = seen.Node;
+        if (seen.Container.Length == 0) return;
+        var list = cluster.Pod(seen.About)?.Template.Find(seen.Container)?.Role switch
+        {
+            ContainerRole.Init or ContainerRole.Sidecar => "initContainers",
+            ContainerRole.Ephemeral => "ephemeralContainers",
+            _ => "containers",
+        };
+        root["involvedObject"]!["fieldPath"] = $"spec.{list}{{{seen.Container}}}";
     }
 
     /// <summary>

@@ -33,7 +33,8 @@ sealed class NodeKind : ServedKind
 
     public override IReadOnlyList<SelectableField> SelectableFields { get; } = [new("spec.unschedulable", Default: "false")];
 
-    public override IReadOnlyList<Subresource> Subresources { get; } = [NodeProxy.Subresource];
+    public override IReadOnlyList<Subresource> Subresources { get; } =
+        [NodeProxy.Subresource, new Api.NodeStatusWrites().SubresourceOf("Node")];
 
     public override string? NameProblem(string name) => Names.Label(name);
 
@@ -154,10 +155,11 @@ sealed class NodeKind : ServedKind
         if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (node.Taints.Length > 0) spec["taints"] = new JsonArray([.. node.Taints.Select(ToJson)]);
         if (node.Unschedulable) spec["unschedulable"] = true;
+        var machine = ReportedConditions.MachineOf(card.Name, cluster.View);
         root["status"] = new JsonObject
         {
-            ["capacity"] = AmountsOf(card.Allocatable),
-            ["allocatable"] = AmountsOf(card.Allocatable),
+            ["capacity"] = AmountsOf(node.Allocatable),
+            ["allocatable"] = AmountsOf(node.Allocatable),
             ["conditions"] = NodeConditions.Of(node, cluster),
             ["addresses"] = new JsonArray(
                 new JsonObject { ["type"] = "InternalIP", ["address"] = IpOf(node) },
@@ -167,8 +169,8 @@ sealed class NodeKind : ServedKind
                 ["machineID"] = "",
                 ["systemUUID"] = "",
                 ["bootID"] = node.Member.Incarnation.ToString(),
-                ["kernelVersion"] = "",
-                ["osImage"] = "",
+                ["kernelVersion"] = machine?.Kernel ?? "",
+                ["osImage"] = machine?.OsImage ?? "",
                 ["containerRuntimeVersion"] = string.Join(",", card.Runtimes),
                 ["kubeletVersion"] = VersionOf(node),
                 ["kubeProxyVersion"] = "",
@@ -190,7 +192,7 @@ sealed class NodeKind : ServedKind
         return json;
     }
 
-    static JsonObject AmountsOf(in Resources resources)
+    public static JsonObject AmountsOf(in Resources resources)
     {
         var amounts = new JsonObject
         {

@@ -38,6 +38,7 @@ sealed class PodKind : ServedKind
         Stream("portforward", "PodPortForwardOptions", PortForward.AnswerAsync),
         DebugContainers.Subresource,
         Bindings.Subresource,
+        new PodStatusWrites().SubresourceOf("Pod"),
         ProxySubresource.Of("Pod"),
         new("eviction", ["POST"], Evictions.EvictAsync) { Discovered = new DiscoveredSubresource("policy", "v1", "Eviction", ["create"]) },
     ];
@@ -71,7 +72,7 @@ sealed class PodKind : ServedKind
         new("IP", (pod, _) => Cells.OrNone(pod.Below("status", "podIP").AsText()), Wide: true),
         new("Node", (pod, _) => Cells.OrNone(pod.Below("spec", "nodeName").AsText()), Wide: true),
         new("Nominated Node", (_, _) => "<none>", Wide: true),
-        new("Readiness Gates", (_, _) => "<none>", Wide: true),
+        new("Readiness Gates", (pod, _) => PodConditions.GatesOf(pod), Wide: true),
     ];
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
@@ -121,8 +122,8 @@ sealed class PodKind : ServedKind
     static JsonObject ShowEnded(ObjectView held)
     {
         var root = ShownObject.Of(held);
-        if (Core.Kinds.WorkloadSpec.ReadTemplate(held.Name.Kind, held.Fields)?.Template is { } template)
-            root["metadata"]!["uid"] = new PodRun(new PodId(held.Uid, 0, template.Hash), Epoch.First).Uid;
+        if ((held.TemplateHash ?? Core.Kinds.WorkloadSpec.ReadTemplate(held.Name.Kind, held.Fields)?.Template?.Hash) is { } template)
+            root["metadata"]!["uid"] = new PodRun(new PodId(held.Uid, 0, template), Epoch.First).Uid;
         root["status"] = new JsonObject { ["phase"] = "Failed", ["reason"] = "Terminating", ["message"] = "it waits for its finalizers" };
         return root;
     }

@@ -42,7 +42,7 @@ static class PodOutlook
         if (pod["nodeName"].AsText() is { Length: > 0 } name && Narrow(ref nodes, node => node.Member.Name == name) is false)
             yield return $"needs the node '{name}', which could not run it: pods will be pending";
         bool IsBig(Resources whole) => cpu <= whole.Cpu.Value && memory <= whole.Memory.Value;
-        if (Narrow(ref nodes, node => IsBig(node.Member.Card.Allocatable)) is false)
+        if (Narrow(ref nodes, node => IsBig(node.Allocatable)) is false)
             yield return $"no eligible node is large enough: pods will be pending";
         if (pod["priorityClassName"].AsText() is { Length: > 0 } priority && !PriorityClassKind.IsThere(priority, view)
             && !all.Any(other => other.Kind == PriorityClassKind.Instance.Kind && other.Name == priority))

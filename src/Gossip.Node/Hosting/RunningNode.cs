@@ -207,6 +207,7 @@ sealed class RunningNode
         if (node.driver is { } driver)
             node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.TellTroubleAsync(node.Name, stop)));
         if (node.Images is { } images) node.Begin(images.RunAsync);
+        if (options.ApiUrl.Length > 0) node.conditions.Machine = MachineReport.Read();
         node.Begin(stop => node.conditions.RunAsync(node.Name, node.Loop, stop));
         if (node.inProcess is not null)
             node.Begin(new WorkloadDeclarer(
@@ -370,6 +371,7 @@ sealed class RunningNode
             Network = network?.Terms,
             Ranges = ranges.Propose(network),
             Credentials = options.Credentials,
+            Legacy = options.Legacy,
         };
     }
 

@@ -25,6 +25,9 @@ sealed class ConditionPublisher
     TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile bool isStored;
 
+    /// <summary>Published too. Null on a node without an API, which then stores nothing while all is well.</summary>
+    public MachineInfo? Machine { get; set; }
+
     /// <summary>Thread-safe, and may be called before the node runs.</summary>
     public void Set(NodeCondition condition)
     {
@@ -39,6 +42,7 @@ sealed class ConditionPublisher
 
     public async Task RunAsync(string node, NodeLoop loop, CancellationToken stop)
     {
+        using var memory = Machine is null ? null : MachineReport.WatchMemory(Set, loop.Time);
         try
         {
             while (true)
@@ -69,12 +73,13 @@ sealed class ConditionPublisher
     async Task<bool> StoreAsync(string node, NodeCondition[] desired, NodeLoop loop, CancellationToken stop)
     {
         if (await loop.AskAsync(Look.Around, stop).ConfigureAwait(false) is not Seen { View: var view }) return false;
-        isStored = desired.Length > 0;
-        if (ReportedConditions.Of(node, view).SequenceEqual(desired)) return true;
+        isStored = desired.Length > 0 || Machine is not null;
+        if (ReportedConditions.Of(node, view).SequenceEqual(desired) && ReportedConditions.MachineOf(node, view) == Machine) return true;
         var name = ReportedConditions.NameOf(node);
-        Request write = desired.Length == 0 ? new DeleteObject(name, Grace: null)
-            : view.ObjectIndex.Find(name) is { } stored ? new ReplaceObject(name, stored.Version, ReportedConditions.Fields(desired))
-            : new CreateObject(name, "gossip.dev/v1", ReportedConditions.Fields(desired));
+        var fields = ReportedConditions.Fields(desired, Machine);
+        Request write = !isStored ? new DeleteObject(name, Grace: null)
+            : view.ObjectIndex.Find(name) is { } stored ? new ReplaceObject(name, stored.Version, fields)
+            : new CreateObject(name, "gossip.dev/v1", fields);
         return await loop.AskAsync(write, stop).ConfigureAwait(false) is ObjectStored or Deleted;
     }
 }

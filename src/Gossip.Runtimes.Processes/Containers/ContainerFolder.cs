@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Pipes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
@@ -28,6 +29,7 @@ sealed class ContainerFolder(string path)
     public string PreviousLogPath => LogPath + Previous;
     public string PreviousTimesPath => TimesPath + Previous;
     public string InputPath => System.IO.Path.Combine(path, "stdin");
+    string InputEndPath => InputPath + ".end";
     public string WorkPath => System.IO.Path.Combine(path, "work");
     string PidPath => System.IO.Path.Combine(path, "pid");
     string ExitPath => System.IO.Path.Combine(path, "exit");
@@ -36,8 +38,22 @@ sealed class ContainerFolder(string path)
     public string Input(ContainerSpec spec)
     {
         if (!spec.Stdin) return "/dev/null";
-        File.Delete(InputPath);
-        return Libc.MakePipe(InputPath) ? InputPath : throw new IOException($"cannot create the pipe {InputPath}");
+        foreach (var pipe in spec.StdinOnce ? [InputPath, InputEndPath] : (string[])[InputPath])
+        {
+            File.Delete(pipe);
+            if (!Libc.MakePipe(pipe)) throw new IOException($"cannot create the pipe {pipe}");
+        }
+        return InputPath;
+    }
+
+    /// <summary>With <c>stdinOnce</c>, lets the container read the end of its input. Otherwise does nothing.</summary>
+    public async Task EndInputAsync()
+    {
+        using var handle = Libc.OpenPipeToWrite(InputEndPath);
+        if (handle.IsInvalid) return;
+        File.Delete(InputPath); // later clients only listen
+        await using var pipe = new AnonymousPipeClientStream(PipeDirection.Out, handle);
+        await pipe.WriteAsync("\n"u8.ToArray()).ConfigureAwait(false);
     }
 
     /// <summary>The attempt that is recorded, whether or not it still runs; null when none ever began.</summary>

@@ -31,6 +31,18 @@ static class ContainerShell
 
         """;
 
+    // With stdinOnce the command only reads the pipe. The end for writing is held by a copy of the shell, until a line arrives in a second
+    // pipe: from the node when the first client has ended its input, or from this shell when the container has ended.
+    const string InputOnce = """
+        if [ -p "$input.end" ]; then
+          exec 6<>"$input" 7<>"$input.end" <"$input"
+          ( exec >/dev/null 2>&1 3>&-; read -r _ <&7 ) &
+          exec 6>&- 7>&-
+          trap '[ ! -p "$input.end" ] || echo 1<>"$input.end"' EXIT
+        fi
+
+        """;
+
     // Of a singleton: a process beside the command that goes by the machine's clock and kills all of the container when its lease
     // is over, also while the node is paused or gone. It is deaf to SIGTERM, and holds none of the shell's outputs open. SIGUSR2 ends it.
     const string Guard = """
@@ -165,7 +177,7 @@ static class ContainerShell
             RedirectStandardError = true,
             ArgumentList =
             {
-                ShellPath, "-c", Record + (lease.Length > 0 ? Guard : "") + run + Conclude,
+                ShellPath, "-c", Record + InputOnce + (lease.Length > 0 ? Guard : "") + run + Conclude,
                 "gossip-container",
                 folder.Path, attempt.ToString(CultureInfo.InvariantCulture), input, lease,
             },

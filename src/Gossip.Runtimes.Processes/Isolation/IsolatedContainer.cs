@@ -114,7 +114,7 @@ static class IsolatedContainer
         var own = string.Create(CultureInfo.InvariantCulture, $"/proc/{Environment.ProcessId}/ns/");
         foreach (var (type, path) in pod.Sandbox!.Namespaces) yield return (type, type == "ipc" && template.HostIpc ? own + type : path);
         if (template.HostProcesses) yield return ("pid", own + "pid");
-        else if (pod.Find(spec.Target) is { Exit: null, Group.First: { } target })
+        else if ((pod.SharedInit ?? (pod.Find(spec.Target) is { Exit: null } other ? other.Group?.First : null)) is { } target)
             yield return ("pid", string.Create(CultureInfo.InvariantCulture, $"/proc/{target}/ns/pid"));
     }
 

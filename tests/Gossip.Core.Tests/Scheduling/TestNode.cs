@@ -34,7 +34,7 @@ sealed class TestNode : NodeEffects, IMemberList
 
     public TestNode(
         int rank = 0, int replicas = 1, string template = TestCluster.Template, NodeTimings? timings = null, SchedulingRules? rules =
-            null, Devices? devices = null, int nodes = 5)
+            null, Devices? devices = null, int nodes = 5, Func<NodeConfig, NodeConfig>? configure = null)
     {
         Timings = timings ?? NodeTimings.Lan;
         for (var i = 0; i < nodes; i++)
@@ -55,6 +55,7 @@ sealed class TestNode : NodeEffects, IMemberList
         point = derived.First(slot => slot.Id == Pods[0]).Point;
         Self = Ring[rank];
         var config = new NodeConfig(members[Self].Card, [], Timings, 1, 1);
+        config = configure?.Invoke(config) ?? config;
         outbox = new Outbox(Self) { Boot = 1, Address = config.Card.Address };
         swim = new Swim(config, 1, new RandomStream(1), outbox);
         Slots = new SlotTable(Tables, this, Timings);

@@ -14,7 +14,7 @@ public class ObjectEndpointsTests
     [InlineData("GET", $"{Default}/secrets", 200), InlineData("GET", "/api/v1/nodes/n1/status", 200)]
     [InlineData("GET", "/API/v1/secrets", 404), InlineData("GET", "/api/v1/Namespaces/default/secrets", 404)]
     [InlineData("GET", "/gossip/v1/Members", 404), InlineData("GET", $"{Default}/nodes", 404), InlineData("GET", "/nothing", 404)]
-    [InlineData("PUT", "/api/v1/nodes", 405), InlineData("PUT", "/api/v1/nodes/n1/status", 405)]
+    [InlineData("PUT", "/api/v1/nodes", 405), InlineData("POST", "/api/v1/nodes/n1/status", 405)]
     public async Task A_path_leads_to_objects_only_as_roles_read_it(string method, string path, int code)
     {
         await using var served = await ServedCluster.StartAsync();

@@ -162,7 +162,7 @@ public class ManifestValidatorTests
             "image: nginx:1", $"image: nginx:1\n    resources: {{requests: {{{amount}}}}}", StringComparison.Ordinal)).Faults.Length == 0);
 
     [Theory]
-    [InlineData("volumes:", "shareProcessNamespace: true\n  volumes:", "spec.shareProcessNamespace")]
+    [InlineData("volumes:", "hostUsers: false\n  volumes:", "spec.hostUsers")]
     [InlineData(
         "image: nginx:1", "image: nginx:1\n    securityContext: {seccompProfile: {type: Localhost, localhostProfile: x}}",
         "spec.containers[0].securityContext.seccompProfile.localhostProfile")]
@@ -171,7 +171,7 @@ public class ManifestValidatorTests
 
     [Fact]
     public void What_is_switched_off_needs_no_warning() =>
-        Assert.Empty(Check(Pod.Replace("volumes:", "shareProcessNamespace: false\n  volumes:", StringComparison.Ordinal)).Warnings);
+        Assert.Empty(Check(Pod.Replace("volumes:", "hostUsers: true\n  volumes:", StringComparison.Ordinal)).Warnings);
 
     [Fact]
     public void A_name_twice_in_one_input_is_refused()

@@ -11,7 +11,7 @@ sealed class HostPortFilter : IFilter
     {
         if (node.Taken is not { Count: > 0 } taken || pod.HostPorts.IsDefaultOrEmpty) return FilterVerdict.Yes;
         foreach (var port in pod.HostPorts)
-            if (taken.Contains(port))
+            if (port.ConflictsWith(taken))
             {
                 var named = $"host port {port.Number}/{Of(port.Protocol)}";
                 return FilterVerdict.No($"{named} is in use", $"have {named} in use");

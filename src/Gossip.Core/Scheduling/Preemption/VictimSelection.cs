@@ -99,7 +99,7 @@ static class VictimSelection
             this.pod = pod;
             free = node.Free;
             foreach (var port in pod.HostPorts)
-                if (node.Taken?.Contains(port) == true) portsTaken += Math.Max(1, Holders(port, tenants));
+                if (node.Taken is { } taken && port.ConflictsWith(taken)) portsTaken += Math.Max(1, Holders(port, tenants));
             departures = node.Around.Rules is { IsHard: true } rules ? new Departures(id, rules, node.Labels) : null;
             this.node = node with { Taken = null, Around = node.Around with { Without = departures } };
         }
@@ -126,7 +126,7 @@ static class VictimSelection
         {
             var holders = 0;
             for (var i = 0; i < tenants.Count; i++)
-                if (tenants[i].Template.HostPorts.Contains(port)) holders++;
+                if (port.ConflictsWith(tenants[i].Template.HostPorts)) holders++;
             return holders;
         }
 
@@ -136,7 +136,7 @@ static class VictimSelection
             if (pod.Device is not null && tenant is { Devices: { } grant, Template.Device: { } request })
                 free = free with { Devices = leaves ? free.Devices.Give(grant, request.Milli) : free.Devices.Take(grant, request.Milli) };
             foreach (var port in pod.HostPorts)
-                if (tenant.Template.HostPorts.Contains(port)) portsTaken += leaves ? -1 : 1;
+                if (port.ConflictsWith(tenant.Template.HostPorts)) portsTaken += leaves ? -1 : 1;
             departures?.Count(tenant, leaves ? 1 : -1);
         }
     }

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
+using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 
@@ -10,7 +11,31 @@ namespace Gossip.Kubernetes.Kinds.Showing;
 /// <summary>A node's conditions: whether it answers, and how its runtimes, its host's rules, its disk and its isolation are.</summary>
 static class NodeConditions
 {
-    public static JsonArray Of(NodeView node, ClusterIndex cluster) => new([.. ListOf(node, cluster).Select(ToJson)]);
+    /// <summary>The node's own, then those that clients wrote.</summary>
+    public static JsonArray Of(NodeView node, ClusterIndex cluster)
+    {
+        var own = ListOf(node, cluster);
+        var all = new JsonArray([.. own.Select(condition => WithTimes(condition, node, cluster))]);
+        if (cluster.Find(WrittenNodeStatus.NameOf(node.Member.Name))?[WrittenNodeStatus.ConditionsField] is { } json)
+            foreach (var written in (JsonNode.Parse(json.Span) as JsonArray ?? []).OfType<JsonObject>())
+                if (!own.Exists(condition => condition.Type == written["type"].AsText())) all.Add(written.DeepClone());
+        return all;
+    }
+
+    /// <summary>
+    /// Nodes send no heartbeats to be stored, so that time is the last change of the node's readiness. It is also when the conditions
+    /// changed that decide on readiness; the others date from the node's start.
+    /// </summary>
+    static JsonObject WithTimes(NodeCondition condition, NodeView node, ClusterIndex cluster)
+    {
+        var json = ToJson(condition);
+        if (NodeKind.CreatedAt(node, cluster) is not { } boot) return json;
+        var changed = Math.Max(boot, node.ChangedAt?.UnixMilliseconds ?? 0);
+        var decides = condition is { Type: "Ready" } or { Type: "DiskPressure" or "PIDPressure", Status: "True" };
+        json["lastHeartbeatTime"] = ShownTime.Of(changed);
+        json["lastTransitionTime"] = ShownTime.Of(decides ? changed : boot);
+        return json;
+    }
 
     public static List<NodeCondition> ListOf(NodeView node, ClusterIndex cluster)
     {
@@ -22,6 +47,8 @@ static class NodeConditions
                 : Condition("RuntimeReady", "True", "RuntimesAnswer", $"available: {string.Join(", ", node.Member.Card.Runtimes)}"));
         if (node.Member.Capacity.HostFault is { Length: > 0 } fault)
             conditions.Add(Condition("HostRulesAnswer", "False", "HostRuleFailed", fault));
+        if (node.Labels[NodeBook.OsLabel] == "linux" && ReportedConditions.MachineOf(node.Member.Name, cluster.View) is not null)
+            conditions.Add(Condition("MemoryPressure", "False", "MemoryAmple", "the machine has memory available"));
         conditions.Add(DiskCondition(node.Member.Capacity));
         conditions.Add(node.Member.Capacity.Pressures.HasFlag(Pressures.Processes)
             ? Condition("PIDPressure", "True", "ProcessesFew", node.Member.Capacity.Unready)

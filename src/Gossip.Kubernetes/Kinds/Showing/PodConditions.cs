@@ -3,13 +3,33 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
 
 /// <summary>A pod's conditions, with Kubernetes' reasons, and when each last changed as far as the admission tells.</summary>
 static class PodConditions
 {
+    /// <summary>The types that a pod's node reports. Clients own the others.</summary>
+    public static readonly string[] Reported = ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled"];
+
     public static JsonArray Of(PodView pod, ClusterIndex cluster)
+    {
+        var all = OfNode(pod, cluster);
+        foreach (var written in pod.Written?.Conditions ?? []) all.Add(JsonNode.Parse(written.GetRawText()));
+        return all;
+    }
+
+    /// <summary>How many readiness gates of a shown pod are True, as kubectl prints it.</summary>
+    public static string GatesOf(JsonObject pod)
+    {
+        if (pod.Below("spec", "readinessGates") is not JsonArray { Count: > 0 } gates) return "<none>";
+        var met = (pod.Below("status", "conditions") as JsonArray ?? []).Where(one => one.Below("status").AsText() == "True")
+            .Select(one => one.Below("type").AsText()).ToHashSet(StringComparer.Ordinal);
+        return $"{gates.Count(gate => met.Contains(gate.Below("conditionType").AsText()))}/{gates.Count}";
+    }
+
+    static JsonArray OfNode(PodView pod, ClusterIndex cluster)
     {
         if (pod.Standing is not { } standing)
         {
@@ -26,11 +46,16 @@ static class PodConditions
             .Where(spec => spec.Role != ContainerRole.Init && PodStatus.StateOf(spec, status) is not { Ready: true });
         var waits = Names(unready);
         var since = status.ReadySince.UnixMilliseconds > 0 ? status.ReadySince : prepared;
+        var closed = pod.Template.ReadinessGates.AsSpan().ToArray().Where(gate => pod.Written?.IsTrue(gate) != true).ToArray();
+        var isGated = closed.Length > 0 && pod.Phase == PodPhase.Running && !unready.Any();
+        var message = $"containers with unready status: {waits}";
         return new JsonArray(
             Condition("PodReadyToStartContainers", pod.Ip.Length > 0 && !hasEnded, prepared),
             Initialized(pod, status, prepared),
-            Because(Condition("Ready", pod.Ready, since), why, $"containers with unready status: {waits}", hasEnded),
-            Because(Condition("ContainersReady", pod.Ready, since), why, $"containers with unready status: {waits}", hasEnded),
+            Because(
+                Condition("Ready", pod.Ready, since), isGated ? "ReadinessGatesNotReady" : why,
+                isGated ? $"readiness gates that are not True: [{string.Join(' ', closed)}]" : message, hasEnded),
+            Because(Condition("ContainersReady", pod.Ready || isGated, since), why, message, hasEnded),
             Condition("PodScheduled", true, admitted));
     }
 
@@ -51,7 +76,8 @@ static class PodConditions
             else missing.Add(spec);
         }
         var mainRan = pod.Template.Containers
-            .Any(spec => PodStatus.StateOf(spec, status) is { } state && (state.Stage != ContainerStage.Waiting || state.Restarts > 0));
+            .Any(spec => PodStatus.StateOf(spec, status) is { } state
+                && (state.Stage != ContainerStage.Waiting || state.Restarts > 0 || state.Last is not null));
         var condition = Condition("Initialized", missing.Count == 0 || mainRan, missing.Count == 0 ? since : prepared);
         if (pod.Phase == PodPhase.Succeeded) condition["reason"] = "PodCompleted";
         return Because(

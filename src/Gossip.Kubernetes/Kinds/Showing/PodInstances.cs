@@ -55,9 +55,13 @@ static class PodInstances
 
     static string NameAt(PodView pod, int offset) => PodName.Of(pod.Owner, pod.Id with { Key = pod.Id.Ordinal + offset }).ToString();
 
-    static PodView? AwaitedBy(PodView pod, ClusterIndex cluster) => pod is { Deleting: false, Phase: PodPhase.Pending } && IsOfSet(pod)
-        ? EndingOf(pod, cluster).Concat(PredecessorsOf(pod, cluster)).FirstOrDefault()
-        : null;
+    /// <summary>A preempted instance also keeps the name while the next has no node, so that a watch sees one pod go and one come.</summary>
+    static PodView? AwaitedBy(PodView pod, ClusterIndex cluster) =>
+        pod is not { Deleting: false, Phase: PodPhase.Pending } ? null
+        : IsOfSet(pod) ? EndingOf(pod, cluster).Concat(PredecessorsOf(pod, cluster)).FirstOrDefault()
+        : pod is { Standing: null, Admissions.IsEmpty: false }
+            ? EndingOf(pod, cluster).FirstOrDefault(ending => ending.Standing!.Status.Reason == PodReasons.Preempted)
+            : null;
 
     static bool IsAwaited(PodView pod, ClusterIndex cluster) => pod.Deleting && IsOfSet(pod)
         && cluster.View.PodIndex.Named(pod.Namespace, OwnName(pod)).Any(next => AwaitedBy(next, cluster)?.Uid == pod.Uid);
@@ -84,6 +88,7 @@ static class PodInstances
                     Phase = held.Status.Phase,
                     PendingBecause = "",
                     Deleting = true,
+                    Written = null,
                 };
     }
 

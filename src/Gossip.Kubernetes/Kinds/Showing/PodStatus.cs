@@ -17,6 +17,7 @@ static class PodStatus
         {
             if (pod.PendingBecause.Length > 0)
                 (status["reason"], status["message"]) = (PodConditions.Unplaced(pod), cluster.WhyPending(pod));
+            if (pod.Written?.Failure is { } failure) (status["reason"], status["message"]) = (failure.Reason, failure.Message);
             if (pod.Error is { } error) (status["reason"], status["message"]) = ("Error", error);
             return status;
         }

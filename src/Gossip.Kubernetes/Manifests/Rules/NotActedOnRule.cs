@@ -14,10 +14,10 @@ sealed class NotActedOnRule : ManifestRule
     static readonly Dictionary<Type, Dictionary<string, string>> Idle = new()
     {
         [typeof(V1PodSpec)] = Of(
-            "shareProcessNamespace", "readinessGates", "hostUsers=true", "hostnameOverride", "evictionResponders", "schedulingGroup",
+            "hostUsers=true", "hostnameOverride", "evictionResponders", "schedulingGroup",
             "schedulerName=default-scheduler", "resourceClaims", "resources"),
         [typeof(V1PodOS)] = Of("name=linux"),
-        [typeof(V1Container)] = Of("resizePolicy", "stdinOnce"),
+        [typeof(V1Container)] = Of("resizePolicy"),
         [typeof(V1PodSecurityContext)] = Of("seLinuxOptions", "windowsOptions", "seLinuxChangePolicy", "supplementalGroupsPolicy=Merge"),
         [typeof(V1SecurityContext)] = Of("seLinuxOptions", "windowsOptions", "procMount=Default"),
         [typeof(V1SeccompProfile)] = Of("localhostProfile"),

@@ -49,7 +49,7 @@ static class NodeSeries
 
     static void WriteAllocatable(MetricsText text, Row row)
     {
-        var offered = row.Node.Member.Card.Allocatable;
+        var offered = row.Node.Allocatable;
         StateLabels.WriteAmounts(text, offered, row.Labels, [], []);
         text.Series(row.Labels, "resource=\"pods\",unit=\"integer\""u8).Value(offered.Pods);
         foreach (var kind in offered.Devices.Groups.Select(group => group.Kind).Distinct())

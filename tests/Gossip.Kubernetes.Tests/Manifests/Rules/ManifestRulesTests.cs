@@ -129,7 +129,7 @@ public class ManifestRulesTests
             + "jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}}}",
             "spec.concurrencyPolicy"),
         ("Definition", "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x}}", "spec"),
-        ("NotActedOn", Pod($"shareProcessNamespace: true, containers: [{Container}]"), "spec.shareProcessNamespace"),
+        ("NotActedOn", Pod($"schedulerName: other, containers: [{Container}]"), "spec.schedulerName"),
         ("NotActedOn", Pod("containers: [{name: c, image: i, securityContext: {procMount: Unmasked}}]"),
             "spec.containers[0].securityContext.procMount"),
         ("PodTemplate", Pod("containers: [{name: c, image: i, volumeMounts: [{name: v, mountPath: /v}]}]"),

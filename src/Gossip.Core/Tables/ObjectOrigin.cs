@@ -1,0 +1,15 @@
+using Gossip.Core.Replication;
+
+namespace Gossip.Core.Tables;
+
+/// <summary>Where an object comes from, by the annotations that <c>gossip apply</c> gives it. Searching spares a parse per pod.</summary>
+static class ObjectOrigin
+{
+    /// <summary>From a Compose file, a unit or a Score file.</summary>
+    public static bool IsConverted(CatalogObject held) => Has(held, "\"gossip.dev/checksum\""u8);
+
+    /// <summary>From any file, by <c>gossip apply</c> or a host app.</summary>
+    public static bool IsApplied(CatalogObject held) => IsConverted(held) || Has(held, "\"gossip.dev/applied\""u8);
+
+    static bool Has(CatalogObject held, ReadOnlySpan<byte> key) => held.Json(Fields.Annotations).Span.IndexOf(key) >= 0;
+}
