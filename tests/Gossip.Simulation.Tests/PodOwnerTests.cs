@@ -105,6 +105,19 @@ public sealed class PodOwnerTests
     }
 
     [Fact]
+    public void A_job_that_was_taken_from_its_cron_job_outlives_it()
+    {
+        var cron = $$"""{"schedule":"* * * * *","jobTemplate":{"spec":{{Workloads.Job("sleep", "\"completions\":1")}} } }""";
+        var cluster = Sides.Connected(3).Apply("CronJob/tick", cron);
+        var job = cluster.Until(() => cluster.Launches().Any()).View().ObjectIndex.OfKind(JobKind.Kind).Single();
+
+        cluster.Send<ObjectStored>(0, new ReplaceObject(job.Name, 0, job.Fields.RemoveAll(field => field.Path == Fields.OwnerReferences)));
+        cluster.Send<Deleted>(0, new DeleteObject(Workloads.NameOf("CronJob/tick"), null));
+
+        Assert.False(cluster.For(30.Seconds()).Kill(0).Restart(0).For(30.Seconds()).View().ObjectIndex.Find(job.Name)!.Deleting);
+    }
+
+    [Fact]
     public void A_set_replaces_a_pod_that_its_node_rejects_ever_less_often()
     {
         const string port = """ "ports":[{"containerPort":21017,"hostPort":21017}], """;

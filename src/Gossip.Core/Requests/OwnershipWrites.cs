@@ -154,5 +154,7 @@ sealed class OwnershipWrites(SlotTable slots)
         workload.Ownerships.IsEmpty ? [] : workload.Slots.Where(slot => slot is { IsDesired: true, Ownership.IsReleased: true });
 
     static (string, ReadOnlyMemory<byte>) SkipCell(IEnumerable<int> ordinals) =>
-        (Fields.Skip, OrdinalRanges.Of(ordinals.Order()) is { IsEmpty: false } skip ? skip.ToJson() : default(ReadOnlyMemory<byte>));
+        OrdinalRanges.Of(ordinals.OrderBy(ordinal => ordinal)) is { IsEmpty: false } skip
+            ? (Fields.Skip, skip.ToJson())
+            : (Fields.Skip, default(ReadOnlyMemory<byte>));
 }

@@ -19,7 +19,8 @@ static class ScaleChoice
     {
         if (ObjectKinds.WorkloadOf(workload.Name) is not { IsScaled: true }) return [];
         var skip = SkipFor(workload, replicas, slots, now);
-        if (!slots.Ownership.IsEmpty) skip = OrdinalRanges.Of(skip.Ordinals().Union(OfReleased(workload, slots)).Order());
+        if (!slots.Ownership.IsEmpty)
+            skip = OrdinalRanges.Of(skip.Ordinals().Union(OfReleased(workload, slots)).OrderBy(ordinal => ordinal));
         ReadOnlyMemory<byte> json = skip.IsEmpty ? default : skip.ToJson();
         return workload.Json(Fields.Skip).Span.SequenceEqual(json.Span) ? [] : [(Fields.Skip, json)];
     }

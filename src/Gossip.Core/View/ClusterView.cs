@@ -39,6 +39,10 @@ public sealed record ClusterView(
     internal PodIndex PodIndex { get; init; } = PodIndex.Of(Pods);
     internal EndpointIndex EndpointIndex { get; init; } = EndpointIndex.Of(Endpoints);
 
+    /// <summary>The pods that a workload controls: without those that it has released, and with those that it has adopted.</summary>
+    internal IEnumerable<PodView> PodsOf(Uid workload) => PodIndex.OfOwner(workload).Where(pod => !pod.IsReleased).Concat(
+        (ObjectIndex.Find(workload)?.Adopted?.Sources ?? []).SelectMany(PodIndex.OfOwner).Where(pod => pod.Adopter?.Uid == workload));
+
     /// <summary>How each disruption budget stands.</summary>
     public ImmutableArray<BudgetView> Budgets { get; init; } = [];
 

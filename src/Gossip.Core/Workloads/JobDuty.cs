@@ -28,7 +28,8 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
     public Instant? Look(CatalogObject job, Turn turn)
     {
         if (job.Spec?.Template is null || writing.Contains(job.Uid)) return null;
-        if (CronOwner.Of(job) is { } owner && tables.Covers(owner) && tables.Find(owner) is null) return Delete(job, turn);
+        if (CronOwner.Of(job) is { } owner && tables.Covers(owner) && tables.Find(owner) is null && IsOwnedBy(job, owner))
+            return Delete(job, turn);
         var terms = JobTerms.Read(job.Json);
         if (job.End is { } end)
             return terms.KeptFor is not { } kept ? null : Wait(job, end.At.UnixMilliseconds, kept, turn) ?? Delete(job, turn);
@@ -42,6 +43,10 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
         facts.Raise(job.Uid, Fields.Ended, RankOf(ended), ended.ToBytes(), turn, (_, _) => writing.Remove(job.Uid));
         return null;
     }
+
+    /// <summary>A deletion with orphaning takes the CronJob out of the Job's owners.</summary>
+    static bool IsOwnedBy(CatalogObject job, Uid cron) =>
+        OwnerReference.Read(job.Json(Fields.OwnerReferences)).Any(owner => owner.Uid == cron);
 
     /// <summary>If both sides of a partition end a Job, the majority's verdict counts. Between two halves, a success does.</summary>
     uint RankOf(JobEnd end) => members.Authority.HasMajority ? 3u : end.Failure.Length == 0 ? 2u : 1u;

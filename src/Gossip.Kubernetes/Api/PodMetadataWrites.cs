@@ -15,8 +15,17 @@ static class PodMetadataWrites
 {
     /// <summary>Everything else follows from the pod's workload.</summary>
     public static bool ChangesOnlyMetadata(JsonObject present, JsonObject wanted) =>
-        JsonNode.DeepEquals(present["spec"], wanted["spec"])
+        JsonNode.DeepEquals(present["spec"], WithNodeOf(present, wanted["spec"]))
         && Terminating.FinalizersOf(present).SequenceEqual(Terminating.FinalizersOf(wanted));
+
+    /// <summary>A client may have read the pod before it got its node, which its version does not reveal.</summary>
+    static JsonNode? WithNodeOf(JsonObject present, JsonNode? spec)
+    {
+        if (spec is not JsonObject || spec["nodeName"] is not null || present.Below("spec", "nodeName") is not { } node) return spec;
+        var placed = spec.DeepClone();
+        placed["nodeName"] = node.DeepClone();
+        return placed;
+    }
 
     /// <summary>
     /// Follows the write of the labels, which may release the pod. Removing only its controller changes nothing, because that would adopt

@@ -95,10 +95,19 @@ abstract class WorkloadKind : ServedKind
     public override string CaveatOf(JsonObject root, ClusterView cluster) =>
         !(AdoptsPods && OwnershipBook.WhyNotSupported(cluster.Nodes.Select(node => node.Member)) is null)
         && LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector
-        && cluster.ObjectIndex.OfKind(PodKind.Instance.Kind, root.Below("metadata", "namespace").AsText())
-            .SelectMany(held => cluster.PodIndex.OfOwner(held.Uid)).FirstOrDefault(pod => selector.Matches(pod.Template.Labels)) is { } bare
+        && Unadopted(root, cluster).FirstOrDefault(pod => selector.Matches(pod.Labels)) is { } bare
             ? $"pod {bare.Name} matches the selector and is not adopted: it runs beside the pods of this {Kind} until you delete it"
             : "";
+
+    /// <summary>Bare pods, and for a kind without replicas the orphans that it does not continue.</summary>
+    IEnumerable<PodView> Unadopted(JsonObject root, ClusterView cluster)
+    {
+        var name = Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText());
+        var bare = cluster.ObjectIndex.OfKind(PodKind.Instance.Kind, name.Namespace).SelectMany(held => cluster.PodIndex.OfOwner(held.Uid));
+        return Core.Kinds.ObjectKinds.WorkloadOf(name) is { HasReplicas: true } ? bare : bare.Concat(
+            cluster.PodIndex.InNamespace(name.Namespace)
+                .Where(pod => pod is { IsReleased: true, Deleting: false, HasEnded: false } && !(IsRolledOut && pod.Owner == name)));
+    }
 
     /// <summary>Whom a pod of it names as its owner.</summary>
     public virtual JsonObject OwnerOf(PodView pod) =>

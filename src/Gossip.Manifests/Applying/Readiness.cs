@@ -66,9 +66,12 @@ sealed record Readiness(ReadyState State, string Message)
     public static Readiness Of(ObjectName name, ClusterView view)
     {
         if (view.ObjectIndex.Find(name) is not { Deleting: false } held) return new(ReadyState.Waiting, "does not exist");
-        PodView[] pods = [.. view.PodIndex.OfOwner(held.Uid).Where(pod => !pod.Deleting)];
+        PodView[] pods = [.. view.PodsOf(held.Uid).Where(pod => !pod.Deleting)];
         var template = held[Fields.Template] is { } json ? PodTemplateReader.TryRead(json, out _)?.Hash : null;
-        var current = name.Kind is "Job" or "Pod" || !RollsOutFully(held) ? pods : Array.FindAll(pods, pod => pod.Id.Template == template);
+        // A Deployment replaces the pods that it has adopted, and other kinds keep them.
+        var current = name.Kind is "Job" or "Pod" || !RollsOutFully(held)
+            ? pods
+            : Array.FindAll(pods, pod => pod.OwnerUid == held.Uid ? pod.Id.Template == template : name.Kind != "Deployment");
         var readiness = name.Kind switch
         {
             "Service" => LoadBalancers.Judge(view).GetValueOrDefault(name) is { Length: > 0 } taken

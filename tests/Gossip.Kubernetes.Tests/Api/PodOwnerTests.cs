@@ -43,6 +43,53 @@ public sealed class PodOwnerTests(TwoNodes nodes)
     }
 
     [Fact]
+    public async Task A_set_with_larger_claim_templates_keeps_its_pod_and_owns_its_claim_again()
+    {
+        var client = await StartAsync(nodes);
+        var claim = $"{client.Core}/persistentvolumeclaims/data-db-0";
+        static string Spec(string size) => $$$$$"""
+            {{{{{Selector}}}}},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},
+            "volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{"resources":{"requests":{"storage":"{{{{{size}}}}}"}}}}]
+            """;
+        await client.CreateAsync("statefulsets", "db", Spec("1Mi"));
+        var pods = await client.PodsAsync(1);
+        var before = await nodes.UntilAsync(claim, shown => OwnersOf(shown.Body) == "db");
+
+        await nodes.OkAsync("DELETE", $"{client.Apps}/statefulsets/db{Orphan}");
+        Assert.Equal("", OwnersOf((await nodes.OkAsync("GET", claim)).Body));
+        await client.CreateAsync("statefulsets", "db", Spec("2Mi"));
+
+        Assert.Equal(before["metadata", "uid"], (await nodes.UntilAsync(claim, shown => OwnersOf(shown.Body) == "db"))["metadata", "uid"]);
+        Assert.Equal(Uids(pods), Uids(await client.PodsAsync(1)));
+        await nodes.OkAsync("DELETE", $"{client.Apps}/statefulsets/db");
+        await nodes.UntilGoneAsync(claim);
+    }
+
+    [Fact]
+    public async Task A_pod_that_was_read_before_it_had_a_node_can_be_written_back()
+    {
+        var client = await StartAsync(nodes);
+        await client.CreateAsync("replicationcontrollers", "web", "\"replicas\":1");
+        var pod = (await client.PodsAsync(1))[0];
+        pod["spec"]!.AsObject().Remove("nodeName");
+        pod["metadata"]!["labels"] = new JsonObject { ["app"] = "other" };
+
+        Assert.Equal("", OwnersOf((await nodes.OkAsync("PUT", $"{client.Core}/pods/{NameOf(pod)}", pod.ToJsonString())).Body));
+    }
+
+    [Fact]
+    public async Task A_daemon_set_of_another_name_warns_of_the_orphans_beside_it()
+    {
+        var client = await StartAsync(nodes);
+        await client.CreateAsync("daemonsets", "web", Selector);
+        await client.PodsAsync(2);
+        await nodes.OkAsync("DELETE", $"{client.Apps}/daemonsets/web{Orphan}");
+
+        Assert.Contains("is not adopted", (await client.CreateAsync("daemonsets", "other", Selector)).Warnings, StringComparison.Ordinal);
+        Assert.Equal("", (await client.CreateAsync("daemonsets", "web", Selector)).Warnings);
+    }
+
+    [Fact]
     public async Task Orphans_are_deleted_one_by_one_or_with_their_namespace()
     {
         var client = await StartAsync(nodes);

@@ -40,7 +40,7 @@ internal static class TableMutants
         new("of two objects of one name a delete takes one", "Requests/RequestHandler.Delete",
             "every.Where(found => found.Deletion is not { } begun || delete.Grace < begun.Grace).ToArray()", "every.Take(1).ToArray()"),
         new("a delete is acknowledged and not done", "Requests/RequestHandler.Delete",
-            "ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor);", "Then(found.Uid, turn);"),
+            "ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor, delete.Orphans);", "Then(found.Uid, turn);"),
         new("a namespace does not wait for its objects", "Tables/Finalizers.IsInUse",
             "slots.Garbage.Contents.Of(held).Any()", "false", "DeletionTests"),
         new("a node that is cut off collects what other pods own", "Tables/PodOwners.IsConnected",

@@ -34,7 +34,7 @@ internal static class WorkloadMutants
             "Greatest(Fields.Succeeded) is { IsNull: false }", "Greatest(Fields.Succeeded) is null"),
         new("a daemon goes where its rules keep it away", "Tables/NodeBook.Admits", "daemon.Tolerates(taint)", "true"),
         new("a template that changed takes its pods with it", "Tables/Rollouts/Cohorts.Of",
-            "workload.Revisions.IsEmpty || wish.Gang is not null", "true"),
+            "workload.Revisions.IsEmpty && !startsFromAdopted || wish.Gang is not null", "true"),
         new("a keeper that has just begun decides at once", "Tables/Keepership.HasSettled",
             "now < begunAt + Patience || !hasSynced && live.Length > 1", "false"),
         new("an index that failed for good runs again", "Tables/Jobs/JobPods.Of", "IsStillShown(known)", "true"),

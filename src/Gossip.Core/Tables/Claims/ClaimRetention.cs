@@ -15,19 +15,28 @@ namespace Gossip.Core.Tables.Claims;
 /// <param name="Sized">How often the set's ordinals had changed. A node that has heard of fewer changes must not judge the claim.</param>
 readonly record struct ClaimRetention(Uid Set, bool GoesWithSet, bool GoesWithOrdinal, ulong Sized)
 {
+    /// <summary>Grows when the set is created again around its orphaned pods. It then owns their claims again.</summary>
+    public uint Creation { get; init; }
+
     public static ClaimRetention Of(CatalogObject set)
     {
         var policy = JsonTexts.TryParse(set.Json("spec.persistentVolumeClaimRetentionPolicy")) ?? default;
         return new ClaimRetention(
             set.Uid, JsonTexts.Text(policy, "whenDeleted") == "Delete", JsonTexts.Text(policy, "whenScaled") == "Delete",
-            (ulong)(set.Row[Fields.Replicas]?.Generation ?? 0) + (set.Row[StatefulSetKind.OrdinalsField]?.Generation ?? 0));
+            (ulong)(set.Row[Fields.Replicas]?.Generation ?? 0) + (set.Row[StatefulSetKind.OrdinalsField]?.Generation ?? 0))
+        {
+            Creation = set.Row[Fields.Deleting]?.Generation ?? 0,
+        };
     }
 
     /// <summary>The copy that a claim has of this set's policy; null for none.</summary>
     public ClaimRetention? CopyIn(CatalogObject claim) =>
-        Encoding.UTF8.GetString(claim.Json(Fields.Retention).Span).Split(' ') is [var set, var deleted, var scaled, var sized]
+        Encoding.UTF8.GetString(claim.Json(Fields.Retention).Span).Split(' ') is [var set, var deleted, var scaled, var sized, .. var more]
         && Uid.TryParse(set) == Set && ulong.TryParse(sized, NumberStyles.None, CultureInfo.InvariantCulture, out var generation)
             ? new ClaimRetention(Set, deleted == bool.TrueString, scaled == bool.TrueString, generation)
+            {
+                Creation = more is [var text, ..] && uint.TryParse(text, CultureInfo.InvariantCulture, out var creation) ? creation : 0,
+            }
             : null;
 
     /// <summary>
@@ -37,10 +46,12 @@ readonly record struct ClaimRetention(Uid Set, bool GoesWithSet, bool GoesWithOr
     /// <param name="claim">Null for one that is being made.</param>
     public IEnumerable<(string, ReadOnlyMemory<byte>)> ChangesTo(CatalogObject? claim, CatalogObject set)
     {
+        if (set.IsDeleting) yield break; // the claims of orphaned pods have no owner
         var had = (claim is null ? null : CopyIn(claim)) ?? default;
+        if (had.Creation < Creation) had = had with { GoesWithSet = false };
         if ((had.GoesWithSet, had.GoesWithOrdinal) == (GoesWithSet, GoesWithOrdinal)) yield break;
-        yield return (Fields.Retention, Encoding.UTF8.GetBytes(
-            string.Create(CultureInfo.InvariantCulture, $"{Set} {GoesWithSet} {GoesWithOrdinal} {Sized}")));
+        yield return (Fields.Retention, Encoding.UTF8.GetBytes(string.Create(
+            CultureInfo.InvariantCulture, $"{Set} {GoesWithSet} {GoesWithOrdinal} {Sized}{(Creation > 0 ? $" {Creation}" : "")}")));
         if (had.GoesWithSet != GoesWithSet) yield return (Fields.OwnerReferences, OwnersOf(claim, set));
     }
 

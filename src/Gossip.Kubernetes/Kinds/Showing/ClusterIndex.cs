@@ -48,9 +48,7 @@ sealed class ClusterIndex(ClusterView view)
     public PodView? Pod(ObjectName name) =>
         name.Kind == PodKind.Instance.Kind ? view.PodIndex.Named(name.Namespace, name.Name).LastOrDefault() : null;
 
-    /// <summary>The pods that a workload controls: without those that it has released, and with those that it has adopted.</summary>
-    public IEnumerable<PodView> PodsOf(Uid owner) => view.PodIndex.OfOwner(owner).Where(pod => !pod.IsReleased).Concat(
-        (Object(owner)?.Adopted?.Sources ?? []).SelectMany(view.PodIndex.OfOwner).Where(pod => pod.Adopter?.Uid == owner));
+    public IEnumerable<PodView> PodsOf(Uid owner) => view.PodsOf(owner);
 
     public NamespaceUsage UsageOf(string @namespace) => usages.GetOrAdd(@namespace, _ => new NamespaceUsage(view, @namespace)
     {
