@@ -194,10 +194,11 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
         {
             var volume = faults.Name(item, "name", field, Wire.Limits.Label);
             var at = JsonTexts.Text(item, "mountPath") ?? "";
-            if (!at.StartsWith('/') || at.AsSpan().ContainsAny(':', '\0') || VolumeReader.HasParent(at))
+            // As in Kubernetes, a relative path starts at the root.
+            if (at.Length == 0 || at.AsSpan().ContainsAny(':', '\0') || VolumeReader.HasParent(at))
                 faults.Refuse($"{field}.mountPath", $"\"{at}\" is not an absolute path without ':' and \"..\"");
             var whole = "/" + string.Join('/', at.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(part => part != "."));
-            faults.RefuseIf(whole == "/" && at.StartsWith('/'), $"{field}.mountPath", "must not be the root directory");
+            faults.RefuseIf(whole == "/" && at.Length > 0, $"{field}.mountPath", "must not be the root directory");
             if (!taken.TryAdd(whole, volume))
                 faults.Refuse($"{field}.mountPath", $"\"{whole}\" is where \"{taken[whole]}\" is mounted already");
             var part = JsonTexts.Text(item, "subPath") ?? "";

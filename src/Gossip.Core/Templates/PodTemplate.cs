@@ -151,6 +151,9 @@ public sealed record PodTemplate(
     /// <summary>Settings of the kernel for its own network and memory, as <c>net.core.somaxconn</c>.</summary>
     public ImmutableArray<KeyValuePair<string, string>> Sysctls { get; init; } = [];
 
+    /// <summary>Why its pods cannot start; mostly empty.</summary>
+    internal ImmutableArray<TemplateProblem> Obstacles { get; init; } = [];
+
     /// <summary>Group that owns the volumes.</summary>
     public long? FsGroup { get; init; }
 

@@ -23,7 +23,7 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
         var field = $"{path}.{name}";
         var action = ReadAction(probe, field, Use.Probe);
         var successes = Count(probe, "successThreshold", field, 1);
-        var grace = faults.Number(probe, "terminationGracePeriodSeconds", field, 1, SecondsMax);
+        var grace = AtMost(SecondsMax, probe, "terminationGracePeriodSeconds", field, 1);
         var isReadiness = name == "readinessProbe";
         faults.RefuseIf(!isReadiness && successes != 1, $"{field}.successThreshold", "must be 1: only readiness probes allow more");
         faults.RefuseIf(
@@ -116,16 +116,19 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
             if (port.Name.Length > 0 && string.Equals(port.Name, text, StringComparison.Ordinal)) return port.Number;
         if (ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number != 0) return number;
         var names = string.Join(", ", ports.Where(port => port.Name.Length > 0).Select(port => port.Name));
-        faults.Refuse($"{path}.port", value.ValueKind == JsonValueKind.Number
-            ? $"{text} is not a port"
-            : $"\"{text}\" names no port of the container ({(names.Length == 0 ? "it names none" : names)})");
+        if (!NameGrammar.IsPortName(text)) faults.Refuse($"{path}.port", $"{text} is not a port");
+        else faults.Obstruct($"{path}.port", $"\"{text}\" names no port of the container ({(names.Length == 0 ? "it names none" : names)})");
         return 0;
     }
 
     /// <summary>Zero means the default, as clients write it for "not set".</summary>
     TimeSpan Seconds(JsonElement of, string name, string path, int otherwise) =>
-        TimeSpan.FromSeconds(faults.Number(of, name, path, 0, SecondsMax) is { } given and > 0 ? given : otherwise);
+        TimeSpan.FromSeconds(AtMost(SecondsMax, of, name, path, 0) is { } given and > 0 ? given : otherwise);
 
     int Count(JsonElement of, string name, string path, int otherwise) =>
-        faults.Number(of, name, path, 0, CountMax) is { } given and > 0 ? (int)given : otherwise;
+        AtMost(CountMax, of, name, path, 0) is { } given and > 0 ? (int)given : otherwise;
+
+    /// <summary>A greater number means "never" just as well.</summary>
+    long? AtMost(int most, JsonElement of, string name, string path, int least) =>
+        faults.Number(of, name, path, least, int.MaxValue) is { } given ? Math.Min(given, most) : null;
 }

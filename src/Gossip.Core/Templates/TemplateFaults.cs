@@ -32,6 +32,14 @@ sealed class TemplateFaults
         if (found.Count < Max) found.Add(new TemplateProblem(field, message));
     }
 
+    /// <summary>What Kubernetes accepts, but no pod can run with here. The template is taken, and its pods wait.</summary>
+    public ImmutableArray<TemplateProblem> Obstacles { get; private set; } = [];
+
+    public void Obstruct(string field, string message)
+    {
+        if (Obstacles.Length < Max) Obstacles = Obstacles.Add(new TemplateProblem(field, message));
+    }
+
     public void RefuseIf(bool wrong, string field, string message)
     {
         if (wrong) Refuse(field, message);

@@ -4,7 +4,7 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 
-/// <summary>The volumes of a pod template. A kind that this version does not have is refused: the pod would run wrong.</summary>
+/// <summary>The volumes of a pod template. With a kind that this version does not have, the pod waits: it would run wrong.</summary>
 sealed class VolumeReader(TemplateFaults faults)
 {
     const int VolumesMax = 256;
@@ -52,31 +52,50 @@ sealed class VolumeReader(TemplateFaults faults)
                 "secret" => Files(name, Mode(of, "defaultMode", field), [ReadConfig(of, isSecret: true, "secretName", field)]),
                 "downwardAPI" => Files(name, Mode(of, "defaultMode", field), ReadFields(of, field)) with { IsProjected = true },
                 "projected" => Files(name, Mode(of, "defaultMode", field), ReadProjected(of, field)) with { IsProjected = true },
-                _ => read,
+                "ephemeral" => ReadEphemeral(of, name, field),
+                _ => Unsupported(name, field),
             };
-            if (member.Name is not ("emptyDir" or "hostPath" or "nfs" or "configMap" or "secret" or "downwardAPI" or "projected"
-                or "persistentVolumeClaim"))
-                faults.Refuse(
-                    field,
-                    "is not a supported volume type: use emptyDir, hostPath, nfs, persistentVolumeClaim, configMap, secret, downwardAPI "
-                    + "or projected");
         }
         faults.RefuseIf(kinds > 1, path, $"has {kinds} volume types: set only one");
         return read;
     }
 
+    /// <returns>A placeholder, so that its mounts can be checked.</returns>
+    EmptyDirVolume Unsupported(string name, string path)
+    {
+        faults.Obstruct(
+            path,
+            "is not a supported volume type: use emptyDir, hostPath, nfs, persistentVolumeClaim, ephemeral, configMap, secret, downwardAPI "
+            + "or projected");
+        return new EmptyDirVolume(name, false, null);
+    }
+
+    /// <summary>A claim that lives as long as its pod would get a directory on the pod's node, which is what an emptyDir is.</summary>
+    EmptyDirVolume ReadEphemeral(JsonElement of, string name, string path)
+    {
+        var (claim, field) = (Below(Below(of, "volumeClaimTemplate"), "spec"), $"{path}.volumeClaimTemplate.spec");
+        if (JsonTexts.Text(claim, "volumeMode") == "Block" || Below(claim, "dataSource").ValueKind == JsonValueKind.Object
+            || Below(claim, "dataSourceRef").ValueKind == JsonValueKind.Object)
+            faults.Obstruct(field, "must ask for an empty file system: block volumes and data sources are not supported");
+        return new EmptyDirVolume(name, false, Size(Below(Below(claim, "resources"), "requests"), "storage", $"{field}.resources.requests"));
+
+        static JsonElement Below(JsonElement parent, string member) => JsonTexts.Member(parent, member, JsonValueKind.Object) ?? default;
+    }
+
     EmptyDirVolume ReadEmptyDir(JsonElement of, string name, string path)
     {
         var medium = JsonTexts.Text(of, "medium");
-        faults.RefuseIf(medium is not (null or "" or "Memory"), $"{path}.medium", $"\"{medium}\" is neither Memory nor empty");
-        Bytes? limit = null;
-        if (of.ValueKind == JsonValueKind.Object && of.TryGetProperty("sizeLimit", out var size)
-            && size.ValueKind is JsonValueKind.String or JsonValueKind.Number)
-        {
-            if (!Quantity.TryReadWhole(JsonTexts.Scalar(size), out var bytes, out var why)) faults.Refuse($"{path}.sizeLimit", why);
-            else if (bytes > 0) limit = new Bytes(bytes);
-        }
-        return new EmptyDirVolume(name, medium == "Memory", limit);
+        if (medium is not (null or "" or "Memory")) faults.Obstruct($"{path}.medium", $"\"{medium}\" is neither Memory nor empty");
+        return new EmptyDirVolume(name, medium == "Memory", Size(of, "sizeLimit", path));
+    }
+
+    Bytes? Size(JsonElement of, string name, string path)
+    {
+        if (of.ValueKind != JsonValueKind.Object || !of.TryGetProperty(name, out var size)
+            || size.ValueKind is not (JsonValueKind.String or JsonValueKind.Number)) return null;
+        if (Quantity.TryReadWhole(JsonTexts.Scalar(size), out var bytes, out var why)) return bytes > 0 ? new Bytes(bytes) : null;
+        faults.Refuse($"{path}.{name}", why);
+        return null;
     }
 
     /// <summary>What a PersistentVolume is, by the name of its kind; null for a kind that is not there in this version.</summary>
@@ -118,10 +137,9 @@ sealed class VolumeReader(TemplateFaults faults)
         var items = ImmutableArray.CreateBuilder<ConfigItem>();
         foreach (var (item, field) in faults.Items(of, "items", path, ItemsMax))
             items.Add(new ConfigItem(faults.Name(item, "key", field, Wire.Limits.Name), FilePath(item, field), Mode(item, "mode", field)));
-        Distinct(items.Select(item => item.Path), $"{path}.items");
         return new ConfigSource(
             new ConfigRef(isSecret, faults.Name(of, nameField, path, Wire.Limits.Name), JsonTexts.IsTrue(of, "optional")),
-            items.DrainToImmutable());
+            LastOfEach(items, item => item.Path));
     }
 
     ImmutableArray<FileSource> ReadFields(JsonElement of, string path)
@@ -142,9 +160,11 @@ sealed class VolumeReader(TemplateFaults faults)
             else faults.Refuse(field, "must have fieldRef or resourceFieldRef");
             fields.Add(new FieldSource(FilePath(item, field), Mode(item, "mode", field), fieldPath, resource));
         }
-        Distinct(fields.Select(source => ((FieldSource)source).Path), $"{path}.items");
-        return fields.DrainToImmutable();
+        return LastOfEach(fields, source => ((FieldSource)source).Path);
     }
+
+    /// <summary>Of two items with one path, the kubelet writes the later.</summary>
+    static ImmutableArray<T> LastOfEach<T>(IEnumerable<T> items, Func<T, string> path) => [.. items.Reverse().DistinctBy(path).Reverse()];
 
     ImmutableArray<FileSource> ReadProjected(JsonElement of, string path)
     {

@@ -46,7 +46,10 @@ sealed record DeleteOptions(TimeSpan? Grace, string Uid, string Version, bool Dr
         var isOrphaning = policy == "Orphan" || (QueryValues.Bool(query["orphanDependents"]) is { } old
             ? old
             : root["orphanDependents"] is JsonValue said && said.GetValueKind() == JsonValueKind.True);
-        var isDry = query["dryRun"].ToString() == "All" || (root["dryRun"] as JsonArray)?.Any(one => one.AsText() == "All") == true;
+        string?[] dryRuns = [.. query["dryRun"].Where(one => one is not ""), .. (root["dryRun"] as JsonArray ?? []).Select(one => $"{one}")];
+        if (dryRuns.FirstOrDefault(one => one != "All") is { } unknown)
+            return (null, Statuses.InvalidOptions("DeleteOptions", "dryRun", $"is '{unknown}': must be All"));
+        var isDry = dryRuns.Length > 0;
         return (new DeleteOptions(
             seconds is { } grace ? TimeSpan.FromSeconds(grace) : null,
             root.Below("preconditions", "uid").AsText(),

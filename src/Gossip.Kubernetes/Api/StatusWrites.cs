@@ -19,8 +19,8 @@ static class StatusWrites
         Discovered = new DiscoveredSubresource(kind.Group, kind.Version, kind.Kind, ["get", "patch", "update"]),
     };
 
-    /// <summary>In Kubernetes, a status write to a built-in kind also sets its labels and annotations.</summary>
-    public static bool TakesMetadata(ServedKind kind) => kind.Schema is null && kind is not CustomKinds.CustomResourceDefinitionKind;
+    /// <summary>In Kubernetes, a status write to most built-in kinds also sets its labels and annotations.</summary>
+    public static bool TakesMetadata(ServedKind kind) => kind.Schema is null && kind is not InertKind { HasApproval: false };
 
     /// <summary>Gives a document the labels and annotations that were sent with its status, if its kind takes them.</summary>
     public static JsonObject WithMetadata(JsonObject document, JsonObject sent, ServedKind kind)

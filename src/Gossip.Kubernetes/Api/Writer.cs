@@ -14,6 +14,7 @@ using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Manifests.Rules;
 using Gossip.Kubernetes.Watching;
 using Gossip.Kubernetes.Webhooks;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
@@ -51,6 +52,7 @@ sealed class Writer(ClusterAccess node)
         var isCompleted = kind.CompleteNew(submission.Root, cluster);
         if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
+        isCompleted |= CertificateRequests.NameRequester(kind, submission.Root, null, node.Admission.Requester?.Caller);
         isCompleted |= NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
         submission = await TemplateAdmission.AdmitAsync(submission, null, node, cluster, ct);
         (submission, var refused) = Bound(submission, submission.Root, null, cluster);
@@ -107,6 +109,7 @@ sealed class Writer(ClusterAccess node)
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         if (submission.OfStatus && kind is WorkloadKind) return await WorkloadStatusWrites.WriteAsync(node, submission, found, ct);
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
+        isCompleted |= CertificateRequests.NameRequester(kind, root, present, node.Admission.Requester?.Caller);
         var wanted = submission.OfStatus
             ? StatusWrites.WithMetadata(WithStatus(present, root["status"]), root, kind) : kind.AsShown(root);
         if (kind.ForbiddenChanges(present, wanted).Concat(Terminating.NewFinalizers(present, wanted)).ToArray() is { Length: > 0 } changes)
@@ -122,7 +125,8 @@ sealed class Writer(ClusterAccess node)
             ? Bound(submission, wanted, present, cluster)
             : Bound(admitted, kind.AsShown(admitted.Root), kind.AsShown(ManifestMapper.ToJson(held!)), cluster);
         if (refused is not null) return refused;
-        submission = submission with { Warnings = [.. submission.Warnings, .. kind.ChangeWarnings(present, wanted, cluster.View)] };
+        var warnings = kind.ChangeWarnings(present, wanted, cluster.View).Concat(KubernetesLimitsRule.ChangeWarnings(kind, present, wanted));
+        submission = submission with { Warnings = [.. submission.Warnings, .. warnings] };
         var managers = ManagersAfter(submission, present, wanted);
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);

@@ -23,6 +23,8 @@ sealed class CronJobKind : ServedKind
 
     public override bool IsInAll => true;
 
+    public override string? NameProblem(string name) => Names.HostName(name);
+
     public override IReadOnlyList<ManifestRule> Rules { get; } =
         [new SpecPresentRule(), .. PodRules.All, new RunsToEndRule(), new JobPoliciesRule(), new CronJobRule()];
 

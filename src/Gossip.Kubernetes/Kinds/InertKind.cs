@@ -33,7 +33,7 @@ sealed class InertKind(Type model, string consequence, string shortName = "", bo
         new(typeof(V1VolumeAttachment), NoCsi),
     ];
 
-    bool HasApproval { get; init; }
+    public bool HasApproval { get; init; }
 
     public override string? NameProblem(string name) =>
         HasApproval ? RoleKind.Instance.NameProblem(name) : base.NameProblem(name.ToLowerInvariant());

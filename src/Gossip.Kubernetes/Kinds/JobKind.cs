@@ -35,6 +35,8 @@ sealed class JobKind : WorkloadKind
 
     public override JsonObject Normalize(JsonObject root) => JobLabels.AreIn(root) ? JobLabels.Remove((JsonObject)root.DeepClone()) : root;
 
+    public override string? NameProblem(string name) => Names.HostName(name);
+
     public override IReadOnlyList<ManifestRule> Rules { get; } =
         [new SpecPresentRule(), new TemplatePresentRule(), .. PodRules.All, new RunsToEndRule(), new JobPoliciesRule()];
 

@@ -22,6 +22,8 @@ sealed class PodDisruptionBudgetKind : ServedKind
         Model = typeof(V1PodDisruptionBudget),
     };
 
+    public override string? NameProblem(string name) => RoleKind.Instance.NameProblem(name);
+
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new BudgetShareRule(), new BudgetSelectorRule()];
 
     public override IReadOnlyList<Column> Columns { get; } =

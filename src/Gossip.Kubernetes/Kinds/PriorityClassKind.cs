@@ -27,6 +27,14 @@ sealed class PriorityClassKind : ServedKind
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new PriorityClassRule()];
 
+    /// <summary>An absent value is 0. It is stored, because nodes reject a class without one.</summary>
+    public override JsonObject Normalize(JsonObject root)
+    {
+        var stored = (JsonObject)root.DeepClone();
+        stored["value"] ??= 0;
+        return stored;
+    }
+
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,

@@ -21,6 +21,8 @@ sealed class StatefulSetKind : WorkloadKind
         Model = typeof(V1StatefulSet),
     };
 
+    public override string? NameProblem(string name) => Names.HostName(name);
+
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,

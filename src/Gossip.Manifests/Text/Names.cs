@@ -13,6 +13,9 @@ static class Names
         ? null
         : IsNot(name, "a DNS name", $"at most {Limits.Name} of a-z, 0-9, '-' and '.', with a letter or digit at each end of each part");
 
+    /// <summary>The name of a workload that becomes a label's value or a host name: no part of it is longer than a DNS label.</summary>
+    public static string? HostName(string name) => Subdomain(name) ?? name.Split('.').Select(Label).FirstOrDefault(one => one is not null);
+
     /// <summary>A namespace's or a container's name: a DNS label.</summary>
     public static string? Label(string name) => NameGrammar.IsDnsLabel(name)
         ? null

@@ -143,7 +143,6 @@ public class PodTemplatePartsTests
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x","subPathExpr":"../$(A)"}]}""", "volumeMounts[0].subPathExpr", "relative path")]
     [InlineData("""{"name":"a","livenessProbe":{}}""", "livenessProbe", "has no handler")]
     [InlineData("""{"name":"a","livenessProbe":{"tcpSocket":{"port":1},"grpc":{"port":1}}}""", "livenessProbe", "has 2 handlers")]
-    [InlineData("""{"name":"a","livenessProbe":{"httpGet":{"port":"web"}}}""", "livenessProbe.httpGet.port", "names no port")]
     [InlineData("""{"name":"a","livenessProbe":{"httpGet":{"port":0}}}""", "livenessProbe.httpGet.port", "not a port")]
     [InlineData("""{"name":"a","livenessProbe":{"httpGet":{"port":1,"path":"/a\r\nX: y"}}}""", "livenessProbe.httpGet.path", "white space")]
     [InlineData("""{"name":"a","livenessProbe":{"tcpSocket":{"port":1},"successThreshold":2}}""", "livenessProbe.successThreshold", "must be 1")]
@@ -151,7 +150,6 @@ public class PodTemplatePartsTests
     [InlineData("""{"name":"a","livenessProbe":{"tcpSocket":{"port":1},"timeoutSeconds":99999999999}}""", "livenessProbe.timeoutSeconds", "whole number")]
     [InlineData("""{"name":"a","readinessProbe":{"tcpSocket":{"port":1},"terminationGracePeriodSeconds":1}}""", "readinessProbe.terminationGracePeriodSeconds", "must not")]
     [InlineData("""{"name":"a","lifecycle":{"preStop":{"grpc":{"port":1}}}}""", "lifecycle.preStop.grpc", "probes only")]
-    [InlineData("""{"name":"a","lifecycle":{"postStart":{"httpGet":{"port":"web"}}}}""", "lifecycle.postStart.httpGet.port", "names no port")]
     [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{"fieldRef":{"fieldPath":"status.phase"}}}]}""",
         "env[0].valueFrom.fieldRef.fieldPath", "not supported")]
     [InlineData("""{"name":"a","env":[{"name":"A","valueFrom":{}}]}""", "env[0].valueFrom", "must have one of")]
@@ -172,15 +170,46 @@ public class PodTemplatePartsTests
     }
 
     [Theory]
-    [InlineData("""{"name":"v","cephfs":{"monitors":["x"]}}""", "cephfs", "not a supported volume type")]
+    [InlineData(""" "livenessProbe":{"httpGet":{"port":"web"}} """, """ "emptyDir":{} """, "names no port")]
+    [InlineData(""" "lifecycle":{"postStart":{"httpGet":{"port":"web"}}} """, """ "emptyDir":{} """, "names no port")]
+    [InlineData(""" "image":"i" """, """ "cephfs":{"monitors":["x"]} """, "not a supported volume type")]
+    [InlineData(""" "image":"i" """, """ "emptyDir":{"medium":"HugePages"} """, "neither")]
+    [InlineData(""" "image":"i" """, """ "ephemeral":{"volumeClaimTemplate":{"spec":{"volumeMode":"Block"}}} """, "block volumes")]
+    public void What_Kubernetes_accepts_but_cannot_run_here_is_an_obstacle(string container, string volume, string because)
+    {
+        var json = $$"""{"spec":{"containers":[{"name":"a",{{container}} }],"volumes":[{"name":"v",{{volume}} }]} }""";
+        Assert.Contains(because, Assert.Single(PodTemplateReader.TryRead(Encoding.UTF8.GetBytes(json), out _)!.Obstacles).Message);
+    }
+
+    [Fact]
+    public void Of_two_items_with_one_path_the_later_counts()
+    {
+        var template = PodTemplateReader.TryRead("""
+            {"spec":{"containers":[{"name":"a"}],
+             "volumes":[{"name":"v","configMap":{"name":"c","items":[{"key":"a","path":"p"},{"key":"b","path":"p"}]}}]}}
+            """u8.ToArray(), out _)!;
+        var source = Assert.IsType<ConfigSource>(Assert.IsType<FilesVolume>(template.Volumes[0]).Sources[0]);
+        Assert.Equal("b", Assert.Single(source.Items).Key);
+    }
+
+    [Fact]
+    public void A_generic_ephemeral_volume_is_an_emptyDir_and_a_relative_mount_starts_at_the_root()
+    {
+        var template = PodTemplateReader.TryRead("""
+            {"spec":{"containers":[{"name":"a","volumeMounts":[{"name":"v","mountPath":"data"}]}],
+             "volumes":[{"name":"v","ephemeral":{"volumeClaimTemplate":{"spec":{"resources":{"requests":{"storage":"1Ki"}}}}}}]}}
+            """u8.ToArray(), out _)!;
+        Assert.Equal(1024, Assert.IsType<EmptyDirVolume>(template.Volumes[0]).SizeLimit?.Value);
+        Assert.Equal("/data", template.Containers[0].Mounts[0].Path);
+    }
+
+    [Theory]
     [InlineData("""{"name":"v","emptyDir":{},"hostPath":{"path":"/x"}}""", "", "2 volume types")]
-    [InlineData("""{"name":"v","emptyDir":{"medium":"HugePages"}}""", "emptyDir.medium", "neither")]
     [InlineData("""{"name":"v","hostPath":{"path":"x"}}""", "hostPath.path", "absolute")]
     [InlineData("""{"name":"v","hostPath":{"path":"/x","type":"Dir"}}""", "hostPath.type", "is not one of")]
     [InlineData("""{"name":"v","configMap":{}}""", "configMap.name", "missing")]
     [InlineData("""{"name":"v","secret":{"secretName":"s","defaultMode":512}}""", "secret.defaultMode", "0 to 511")]
     [InlineData("""{"name":"v","configMap":{"name":"c","items":[{"key":"a","path":"../a"}]}}""", "configMap.items[0].path", "relative")]
-    [InlineData("""{"name":"v","configMap":{"name":"c","items":[{"key":"a","path":"p"},{"key":"b","path":"p"}]}}""", "configMap.items", "twice")]
     [InlineData("""{"name":"v","projected":{"sources":[{"clusterTrustBundle":{"path":"ca"}}]}}""",
         "projected.sources[0].clusterTrustBundle", "not a supported source")]
     [InlineData("""{"name":"v","downwardAPI":{"items":[{"path":"ip","fieldRef":{"fieldPath":"status.podIP"}}]}}""",

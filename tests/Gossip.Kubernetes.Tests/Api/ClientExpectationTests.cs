@@ -112,6 +112,45 @@ public sealed class ClientExpectationTests : ServedTest
     }
 
     [Fact, SystemTest]
+    public async Task A_pod_that_cannot_run_here_is_accepted_and_says_why()
+    {
+        const string Pods = "api/v1/namespaces/default/pods", Container = """ "containers": [{"name": "c", "image": "i"}] """;
+        await using var cluster = await RealCluster.StartAsync(1);
+        (string Name, string Field, string Why)[] cases =
+        [
+            ("csi", """ "volumes": [{"name": "v", "csi": {"driver": "d"}}] """, "spec.volumes[0].csi: is not a supported volume type"),
+            ("gpu", """ "runtimeClassName": "nvidia" """, "nvidia"),
+        ];
+        foreach (var (name, field, _) in cases)
+            await OkAsync(cluster.PostAsync(Pods, $$"""{"metadata": {"name": "{{name}}"}, "spec": { {{Container}}, {{field}} } }"""));
+
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        foreach (var (name, _, why) in cases)
+            while (!$"{(await cluster.GetAsync($"{Pods}/{name}")).Body["status"]}".Contains(why, StringComparison.Ordinal))
+                await Task.Delay(25, patience.Token);
+        Assert.DoesNotContain((await cluster[0].LookAsync()).Pods, pod => pod.Ready);
+    }
+
+    [Fact]
+    public async Task A_certificate_request_names_its_caller_whatever_it_claims()
+    {
+        const string Requests = "apis/certificates.k8s.io/v1/certificatesigningrequests";
+        var created = await CreateAsync(Requests, "metadata: {name: a}\nspec: {username: forged, extra: {a: [forged]}}");
+        var patched = await OkAsync(PatchAsync($"{Requests}/a", "{spec: {groups: [forged]}}"));
+
+        Assert.Equal(Kubernetes.Security.Caller.Unsecured.Name, $"{created["spec"]!["username"]}");
+        Assert.DoesNotContain("forged", $"{created}{patched}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_deletion_with_a_misspelled_dry_run_deletes_nothing()
+    {
+        await CreateAsync("api/v1/namespaces/default/configmaps", "metadata: {name: a}");
+        await FailsAsync(422, "must be All", SendAsync(HttpMethod.Delete, "api/v1/namespaces/default/configmaps/a?dryRun=true"));
+        await OkAsync(Served.GetAsync("api/v1/namespaces/default/configmaps/a"));
+    }
+
+    [Fact, SystemTest]
     public async Task A_list_of_Leases_shows_the_last_write_through_its_node()
     {
         const string Leases = "apis/coordination.k8s.io/v1/namespaces/default/leases";

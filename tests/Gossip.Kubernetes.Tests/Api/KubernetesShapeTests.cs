@@ -101,7 +101,7 @@ public sealed class KubernetesShapeTests : ServedTest
     {
         using var body = new StringContent("{metadata: {name: p}, spec: {validations: [{expression: 'false'}]}}", null, "application/yaml");
         using var response = await Served.Http.PostAsync("/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies", body);
-        Assert.Contains("NOT ENFORCED", response.Headers.Warning.Single().Text, StringComparison.Ordinal);
+        Assert.Single(response.Headers.Warning, warning => warning.Text.Contains("NOT ENFORCED", StringComparison.Ordinal));
     }
 
     [Fact]

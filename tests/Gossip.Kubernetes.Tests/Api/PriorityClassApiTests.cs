@@ -25,7 +25,6 @@ public class PriorityClassApiTests
 
     [Theory]
     [InlineData("high", """ "value":1000000001 """, "value")]
-    [InlineData("high", """ "description":"no value" """, "value")]
     [InlineData("system-mine", """ "value":1 """, "metadata.name")]
     [InlineData("high", """ "value":1,"preemptionPolicy":"Perhaps" """, "preemptionPolicy")]
     public async Task What_cannot_be_meant_is_refused_with_its_field(string name, string rest, string field)

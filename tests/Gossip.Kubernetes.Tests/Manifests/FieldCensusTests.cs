@@ -19,7 +19,7 @@ public class FieldCensusTests
 {
     const string Page = "docs/reference/fields.md";
 
-    static readonly string IdleRule = new NotActedOnRule().Name;
+    static readonly string IdleRule = new NotActedOnRule().Name, BlockingRule = new PodTemplateRule().Name;
 
     /// <summary>The least document of a kind; an empty one where none is named.</summary>
     static readonly Dictionary<string, string> Documents = new()
@@ -87,7 +87,7 @@ public class FieldCensusTests
             - **Has an effect**: accepted without a warning. This includes fields that are only a record for clients, such as an Event's.
               Some values or combinations may still be rejected.
             - **No effect**: stored and returned, with a warning.
-            - **Rejected**: a manifest that sets the field is not accepted.
+            - **Rejected**: a manifest that sets the field is not accepted. A volume's type gets a warning instead, and its pod waits.
 
             | Type | Has an effect | No effect | Rejected |
             |---|---|---|---|
@@ -173,7 +173,7 @@ public class FieldCensusTests
         var set = ManifestValidator.Check(ManifestReader.Read("test", root.ToJsonString()));
         return
         [
-            .. set.Warnings.Select(warning => (warning with { At = default }, false)),
+            .. set.Warnings.Select(warning => (warning with { At = default }, warning.Rule == BlockingRule)),
             .. set.Faults.Select(error => (error with { At = default }, true)),
         ];
     }

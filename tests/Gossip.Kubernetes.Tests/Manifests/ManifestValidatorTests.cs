@@ -121,24 +121,14 @@ public class ManifestValidatorTests
 
     [Theory]
     [InlineData(
-        "containers:\n  - name: c", "runtimeClassName: docket\n  containers:\n  - name: c", "spec.runtimeClassName",
-        "containers, docker, podman, oci, process, in-process", 14)]
-    [InlineData(
         "{name: v, mountPath: /v}", "{name: w, mountPath: /v}", "spec.containers[0].volumeMounts[0].name",
         "\"w\" is not among the pod's volumes (v)", 19)]
     [InlineData(
         "- {name: v, mountPath: /v}", "- {name: v, mountPath: /v}\n    - {name: v, mountPath: /v/}",
         "spec.containers[0].volumeMounts[1].mountPath", "mounted already", 20)]
-    [InlineData("mountPath: /v", "mountPath: v", "spec.containers[0].volumeMounts[0].mountPath", "absolute", 19)]
+    [InlineData("mountPath: /v", "mountPath: /v/..", "spec.containers[0].volumeMounts[0].mountPath", "absolute", 19)]
     [InlineData("mountPath: /v", "mountPath: /v, subPath: ../x", "spec.containers[0].volumeMounts[0].subPath", "relative", 19)]
-    [InlineData(
-        "livenessProbe: {httpGet: {port: http}}", "livenessProbe: {httpGet: {port: web}}", "spec.containers[0].livenessProbe.httpGet.port",
-        "\"web\" names no port of the container (http)", 20)]
-    [InlineData(
-        "preStop: {httpGet: {port: http}}", "preStop: {httpGet: {port: web}}", "spec.containers[0].lifecycle.preStop.httpGet.port",
-        "names no port", 21)]
     [InlineData("- name: v\n    emptyDir: {}", "- name: v\n  - name: v", "spec.volumes[1].name", "twice", 10)]
-    [InlineData("emptyDir: {}", "cephfs: {monitors: [x]}", "spec.volumes[0].cephfs", "not a supported volume type", 10)]
     [InlineData("svc/db", "\"svc/db\\tsvc/x\"", "metadata.annotations[gossip.dev/depends-on]", "not a service", 6)]
     [InlineData(
         "image: nginx:1", "image: nginx:1\n    resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}",
@@ -149,6 +139,26 @@ public class ManifestValidatorTests
         var fault = Assert.Single(Check(Pod.Replace(good, bad, StringComparison.Ordinal)).Faults);
         Assert.Equal((field, line), (fault.Field, fault.At.Line));
         Assert.Contains(message, fault.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(
+        "livenessProbe: {httpGet: {port: http}}", "livenessProbe: {httpGet: {port: web}}", "spec.containers[0].livenessProbe.httpGet.port",
+        "\"web\" names no port of the container (http)", 20)]
+    [InlineData(
+        "preStop: {httpGet: {port: http}}", "preStop: {httpGet: {port: web}}", "spec.containers[0].lifecycle.preStop.httpGet.port",
+        "names no port", 21)]
+    [InlineData("emptyDir: {}", "cephfs: {monitors: [x]}", "spec.volumes[0].cephfs", "not a supported volume type", 10)]
+    [InlineData(
+        "containers:\n  - name: c", "runtimeClassName: docket\n  containers:\n  - name: c", "spec.runtimeClassName",
+        "containers, docker, podman, oci, process, in-process", 14)]
+    public void What_only_keeps_a_pod_from_starting_gets_a_warning_at_its_line(string good, string bad, string field, string message, int line)
+    {
+        var set = Check(Pod.Replace(good, bad, StringComparison.Ordinal));
+        Assert.Empty(set.Faults);
+        var warning = Assert.Single(set.Warnings);
+        Assert.Equal((field, line), (warning.Field, warning.At.Line));
+        Assert.Contains(message, warning.Message, StringComparison.Ordinal);
     }
 
     [Theory]

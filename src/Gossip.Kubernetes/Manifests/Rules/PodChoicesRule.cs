@@ -1,4 +1,3 @@
-using Gossip.Core.Templates;
 using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Kubernetes.Manifests.Rules;
@@ -10,6 +9,5 @@ sealed class PodChoicesRule : PodRule
     {
         findings.OneOf($"{pod.Field}.restartPolicy", pod.Spec["restartPolicy"], "Always", "OnFailure", "Never");
         findings.OneOf($"{pod.Field}.preemptionPolicy", pod.Spec["preemptionPolicy"], "", "PreemptLowerPriority", "Never");
-        findings.OneOf($"{pod.Field}.runtimeClassName", pod.Spec["runtimeClassName"], [.. RuntimeNames.All]);
     }
 }

@@ -7,7 +7,7 @@ sealed class PodNamesRule : PodRule
 {
     protected override void Check(PodPart pod, Findings findings)
     {
-        foreach (var name in (ReadOnlySpan<string>)["priorityClassName", "nodeName"])
+        foreach (var name in (ReadOnlySpan<string>)["priorityClassName", "nodeName", "runtimeClassName"])
             if (pod.Spec[name].AsText() is { Length: > 0 } text)
                 findings.FaultIf(Names.Subdomain(text), $"{pod.Field}.{name}", pod.Spec[name]);
     }

@@ -8,6 +8,7 @@ static class PodRules
         new ContainersPresentRule(),
         new PodChoicesRule(),
         new PodNamesRule(),
+        new PodSupportRule(),
         new GracePeriodRule(),
         new NodeSelectorRule(),
         new TolerationsRule(),

@@ -19,6 +19,8 @@ sealed class PodTemplateRule : ManifestRule
         foreach (var problem in parsed.Problems)
             if (said.Add(Plain(pod.Prefix + problem.Field)))
                 findings.Fault(pod.Prefix + problem.Field, Find(pod.Template, problem.Field), FaultReason.Invalid, problem.Message);
+        foreach (var (field, message) in parsed.Template?.Obstacles ?? [])
+            findings.Warn(pod.Prefix + field, Find(pod.Template, field), FaultReason.Unsupported, $"{message}. The pod will not start");
     }
 
     /// <summary>Of a template for Jobs, which is none of the object itself.</summary>
