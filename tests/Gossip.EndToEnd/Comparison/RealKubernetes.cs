@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Gossip.EndToEnd.Machines;
 using Gossip.Tests.Images;
 
@@ -17,12 +19,12 @@ sealed class RealKubernetes : IAsyncDisposable
     readonly NetworkNamespace machine;
     readonly Process process;
 
-    /// <param name="registry">Gets the pause image. It must be forwarded to the machine.</param>
-    public RealKubernetes(NetworkNamespace machine, FakeRegistry registry)
+    /// <param name="registry">Gets the pause image. It must be forwarded to the machine. Null to run only the API server.</param>
+    public RealKubernetes(NetworkNamespace machine, FakeRegistry? registry)
     {
         this.machine = machine;
         var sleep = BuiltLayer.Of(new TarBuilder().File("sleep", File.ReadAllBytes("/bin/busybox"), "755"));
-        var pause = registry.Add("pause", "1", BuiltImage.Of([sleep], """{"Entrypoint": ["/sleep", "inf"]}"""));
+        var pause = registry?.Add("pause", "1", BuiltImage.Of([sleep], """{"Entrypoint": ["/sleep", "inf"]}""")) ?? "";
         string[] words =
         [
             "--pid", "--mount", "--uts", "--mount-proc", "--fork", "--kill-child",
@@ -45,6 +47,29 @@ sealed class RealKubernetes : IAsyncDisposable
         await LocalCluster.UntilAsync("the node takes pods", async () => await KubectlAsync(
             "get", "node/node-1", "serviceaccount/default", "configmap/kube-root-ca.crt", "-o", "jsonpath={..taints}") == "");
     }
+
+    /// <summary>A client with the administrator's token, once the API server is ready.</summary>
+    public async Task<HttpClient> ConnectAsync()
+    {
+        await LocalCluster.UntilAsync("the API server is ready", async () => await KubectlAsync("get", "--raw", "/readyz") == "ok");
+        var handler = HandlerFor(machine);
+        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile($"{state.FullName}/cert.pem") },
+        };
+        var client = new HttpClient(handler) { BaseAddress = new Uri($"https://{machine.Address}:6443") };
+        client.DefaultRequestHeaders.Authorization = new("Bearer", File.ReadAllText($"{state.FullName}/tokens.csv").Split(',')[0]);
+        return client;
+    }
+
+    /// <summary>Connects from inside a machine, and keeps its connections open.</summary>
+    public static SocketsHttpHandler HandlerFor(NetworkNamespace machine) => new()
+    {
+        UseProxy = false,
+        ConnectCallback = async (to, cancel) =>
+            new NetworkStream(await machine.ConnectAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancel: cancel), ownsSocket: true),
+    };
 
     public Task<string> KubectlAsync(params string[] words) =>
         machine.RunAsync(["kubectl", "--kubeconfig", $"{state.FullName}/kubeconfig", "--cache-dir", $"{state.FullName}/cache", .. words]);

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs a Kubernetes cluster of one node until its input closes. RealKubernetes starts it as PID 1 of new namespaces, so all ends with it.
-# Usage: kubernetes.sh PROGRAMS DIRECTORY ADDRESS CGROUP PAUSE_IMAGE
+# Usage: kubernetes.sh PROGRAMS DIRECTORY ADDRESS CGROUP PAUSE_IMAGE. Without an image, only the API server runs.
 set -eu
 PATH=$1:/usr/sbin:/usr/bin:/sbin:/bin
 state=$2 address=$3 cgroup=$4 pause=$5
@@ -63,12 +63,13 @@ volumePluginDir: $state/plugins
 END
 
 start etcd --data-dir etcd
-start containerd --config containerd.toml
+[ -z "$pause" ] || start containerd --config containerd.toml
 start kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address "$address" --allow-privileged --authorization-mode RBAC \
   --tls-cert-file cert.pem --tls-private-key-file key.pem --token-auth-file tokens.csv --service-cluster-ip-range 10.96.0.0/16 \
   --service-account-issuer https://kubernetes.default.svc --service-account-key-file key.pem --service-account-signing-key-file key.pem \
   --kubelet-preferred-address-types InternalIP
 until HOME=$state kubectl --kubeconfig kubeconfig get --raw /readyz >/dev/null 2>&1; do sleep 0.5; done
+[ -n "$pause" ] || { read -r _ || true; exit; }
 start kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 --root-ca-file cert.pem \
   --service-account-private-key-file key.pem --flex-volume-plugin-dir "$state/plugins"
 start kube-scheduler --kubeconfig kubeconfig --leader-elect=false --secure-port 0
