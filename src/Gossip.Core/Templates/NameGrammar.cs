@@ -37,7 +37,7 @@ static class NameGrammar
         return IsPart(text);
     }
 
-    /// <summary>A name with a suffix, within the limit of names. A name that must be cut ends in its hash, so that two stay apart.</summary>
+    /// <summary>A name with a suffix, within the limit of names. One that is cut gets its hash, so that two stay apart.</summary>
     public static string WithSuffix(string name, string suffix)
     {
         if (name.Length + suffix.Length <= Limits.Name) return name + suffix;

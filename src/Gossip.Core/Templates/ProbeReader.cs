@@ -115,9 +115,9 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
         foreach (var port in ports)
             if (port.Name.Length > 0 && string.Equals(port.Name, text, StringComparison.Ordinal)) return port.Number;
         if (ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number != 0) return number;
-        var names = string.Join(", ", ports.Where(port => port.Name.Length > 0).Select(port => port.Name));
+        var names = string.Join(", ", ports.Where(port => port.Name.Length > 0).Select(port => port.Name).DefaultIfEmpty("it names none"));
         if (!NameGrammar.IsPortName(text)) faults.Refuse($"{path}.port", $"{text} is not a port");
-        else faults.Obstruct($"{path}.port", $"\"{text}\" names no port of the container ({(names.Length == 0 ? "it names none" : names)})");
+        else faults.Obstruct($"{path}.port", $"\"{text}\" names no port of the container ({names})");
         return 0;
     }
 

@@ -77,7 +77,8 @@ sealed class VolumeReader(TemplateFaults faults)
         if (JsonTexts.Text(claim, "volumeMode") == "Block" || Below(claim, "dataSource").ValueKind == JsonValueKind.Object
             || Below(claim, "dataSourceRef").ValueKind == JsonValueKind.Object)
             faults.Obstruct(field, "must ask for an empty file system: block volumes and data sources are not supported");
-        return new EmptyDirVolume(name, false, Size(Below(Below(claim, "resources"), "requests"), "storage", $"{field}.resources.requests"));
+        var requests = Below(Below(claim, "resources"), "requests");
+        return new EmptyDirVolume(name, false, Size(requests, "storage", $"{field}.resources.requests"));
 
         static JsonElement Below(JsonElement parent, string member) => JsonTexts.Member(parent, member, JsonValueKind.Object) ?? default;
     }

@@ -46,7 +46,8 @@ sealed record DeleteOptions(TimeSpan? Grace, string Uid, string Version, bool Dr
         var isOrphaning = policy == "Orphan" || (QueryValues.Bool(query["orphanDependents"]) is { } old
             ? old
             : root["orphanDependents"] is JsonValue said && said.GetValueKind() == JsonValueKind.True);
-        string?[] dryRuns = [.. query["dryRun"].Where(one => one is not ""), .. (root["dryRun"] as JsonArray ?? []).Select(one => $"{one}")];
+        string?[] dryRuns =
+            [.. query["dryRun"].Where(one => one is not ""), .. (root["dryRun"] as JsonArray ?? []).Select(one => $"{one}")];
         if (dryRuns.FirstOrDefault(one => one != "All") is { } unknown)
             return (null, Statuses.InvalidOptions("DeleteOptions", "dryRun", $"is '{unknown}': must be All"));
         var isDry = dryRuns.Length > 0;

@@ -125,7 +125,8 @@ sealed class Writer(ClusterAccess node)
             ? Bound(submission, wanted, present, cluster)
             : Bound(admitted, kind.AsShown(admitted.Root), kind.AsShown(ManifestMapper.ToJson(held!)), cluster);
         if (refused is not null) return refused;
-        var warnings = kind.ChangeWarnings(present, wanted, cluster.View).Concat(KubernetesLimitsRule.ChangeWarnings(kind, present, wanted));
+        var warnings = kind.ChangeWarnings(present, wanted, cluster.View)
+            .Concat(KubernetesLimitsRule.ChangeWarnings(kind, present, wanted));
         submission = submission with { Warnings = [.. submission.Warnings, .. warnings] };
         var managers = ManagersAfter(submission, present, wanted);
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);

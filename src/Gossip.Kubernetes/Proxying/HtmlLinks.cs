@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
@@ -15,8 +14,7 @@ static partial class HtmlLinks
     public static bool CanRewrite(HttpRequest request, HttpResponseMessage response) =>
         string.Equals(response.Content.Headers.ContentType?.MediaType, "text/html", StringComparison.OrdinalIgnoreCase)
         && response.Content.Headers.ContentEncoding.ToArray() is [] or ["gzip"] && !HttpMethods.IsHead(request.Method)
-        && response.StatusCode is >= HttpStatusCode.OK
-            and not (HttpStatusCode.NoContent or HttpStatusCode.ResetContent or HttpStatusCode.PartialContent or HttpStatusCode.NotModified);
+        && (int)response.StatusCode is >= 200 and not (204 or 205 or 206 or 304); // These have no body, or only a part of one.
 
     public static async Task SendAsync(HttpContent content, HttpResponse response, Func<string, string> rewrite, CancellationToken ct)
     {
@@ -59,6 +57,7 @@ static partial class HtmlLinks
         $@"<!--.*?(?:-->|\z)|(?<tag><(?<raw>script|style|textarea)\b{RestOfTag}).*?(?:</\k<raw>|\z)|(?<tag><[a-z]{RestOfTag})", Options)]
     private static partial Regex Markup();
 
-    [GeneratedRegex("""(?<=[\s"'])(?<name>(?>[^\s"'=>]+))(?>\s*)=\s*(?:"(?<value>[^"]*)"?|'(?<value>[^']*)'?|(?<value>[^\s>]*))""", Options)]
+    [GeneratedRegex(
+        """(?<=[\s"'])(?<name>(?>[^\s"'=>]+))(?>\s*)=\s*(?:"(?<value>[^"]*)"?|'(?<value>[^']*)'?|(?<value>[^\s>]*))""", Options)]
     private static partial Regex Attribute();
 }

@@ -88,7 +88,7 @@ sealed class ApiComparison(HttpClient kubernetes, HttpClient gossip)
         [
             ("merge patch", "PATCH", "", """{"metadata": {"labels": {"one": "a", "two": "b"}}}""", Merge),
             ("strategic patch", "PATCH", "", """{"metadata": {"labels": {"one": null, "three": "c"}}}""", Strategic),
-            ("JSON patch", "PATCH", "", """[{"op": "move", "from": "/metadata/labels/two", "path": "/metadata/labels/four"}]""", Operations),
+            ("JSON patch", "PATCH", "", """[{"op": "move", "from": "/metadata/labels/two", "path": "/metadata/labels/2"}]""", Operations),
             ("apply", "PATCH", "?fieldManager=test", head + """, "labels": {"five": "e"}}}""", "application/apply-patch+yaml"),
             ("failing JSON patch", "PATCH", "", """[{"op": "test", "path": "/metadata/name", "value": "other"}]""", Operations),
             ("invalid patch", "PATCH", "", """{"metadata": {"labels": {"a": "Not valid!"}}}""", Merge),

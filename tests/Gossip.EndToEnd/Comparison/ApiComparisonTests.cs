@@ -9,7 +9,7 @@ using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.EndToEnd.Comparison;
 
-/// <summary>The same requests to a real kube-apiserver and to a node. docs/reference/conformance.md must list exactly what differs.</summary>
+/// <summary>The same requests to a real kube-apiserver and to a node. The conformance page must list exactly what differs.</summary>
 [SystemTest]
 public sealed class ApiComparisonTests
 {
@@ -33,7 +33,8 @@ public sealed class ApiComparisonTests
         using var theirs = await kubernetes.ConnectAsync();
         var comparison = new ApiComparison(theirs, ours);
         await comparison.PrepareAsync("api/v1/namespaces", $$"""{"metadata": {"name": "{{ApiComparison.Namespace}}"} }""");
-        await comparison.PrepareAsync($"api/v1/namespaces/{ApiComparison.Namespace}/serviceaccounts", """{"metadata": {"name": "default"}}""");
+        await comparison.PrepareAsync(
+            $"api/v1/namespaces/{ApiComparison.Namespace}/serviceaccounts", """{"metadata": {"name": "default"}}""");
         await comparison.PrepareAsync("apis/node.k8s.io/v1/runtimeclasses", """{"metadata": {"name": "nvidia"}, "handler": "nvidia"}""");
 
         foreach (var valid in objects) await comparison.CompareAsync(valid);
@@ -48,7 +49,8 @@ public sealed class ApiComparisonTests
                 .Select(row => $"no longer differs: {string.Join(", ", row.Kinds)} | {row.Subject} | {row.Outcome}"),
             .. from row in listed
                from kind in row.Kinds
-               where kind != "All" && !found.Any(one => one.Kind == kind && listed.Any(other => other.Kinds == row.Kinds && other.Covers(one)))
+               where kind != "All"
+                   && !found.Any(one => one.Kind == kind && listed.Any(other => other.Kinds == row.Kinds && other.Covers(one)))
                group row by (kind, row.Kinds) into unused
                select $"no longer differs: {unused.Key.kind} | {unused.First().Subject} | {unused.First().Outcome}",
         ];

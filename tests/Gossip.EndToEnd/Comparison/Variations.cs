@@ -61,7 +61,7 @@ static class Variations
     };
 
     static IEnumerable<(string Label, string Text)> Texts() =>
-        [("empty", ""), ("odd", "Not valid!"), .. ((int[])[63, 64, 253, 254]).Select(length => ($"{length} long", new string('x', length)))];
+        [("empty", ""), ("odd", "Not valid!"), .. ((int[])[63, 64, 253, 254]).Select(size => ($"{size} long", new string('x', size)))];
 
     static IEnumerable<(string Label, string Text)> Names() =>
     [

@@ -99,7 +99,7 @@ public sealed class ClientExpectationTests : ServedTest
     [InlineData(true, "Sec-Fetch-Site", "cross-site", "", 403)]
     [InlineData(false, "Host", "localhost:1", "", 403)]
     [InlineData(false, "Origin", "http://localhost", "Go-http-client/1.1", 403)]
-    public async Task Credentials_lift_the_guard_for_all_but_a_foreign_page(bool isKnown, string header, string value, string agent, int code)
+    public async Task Credentials_lift_the_guard_except_for_a_page(bool isKnown, string header, string value, string agent, int code)
     {
         await using var api = SecuredApi.Start();
         using var client = api.Client(api.Keyring, isKnown ? "ann" : null);

@@ -42,6 +42,7 @@ public sealed class LongNameTests
             Assert.True(code == HttpStatusCode.OK, body.ToJsonString());
         }
 
-        async Task CreateAsync(string path, string body) => Assert.Equal(HttpStatusCode.Created, (await cluster.PostAsync(path, body)).Code);
+        async Task CreateAsync(string path, string body) =>
+            Assert.Equal(HttpStatusCode.Created, (await cluster.PostAsync(path, body)).Code);
     }
 }

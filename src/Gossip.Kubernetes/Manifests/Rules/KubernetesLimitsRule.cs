@@ -14,6 +14,7 @@ namespace Gossip.Kubernetes.Manifests.Rules;
 sealed class KubernetesLimitsRule : ManifestRule
 {
     const string Immutable = "immutable", ImmutableSet = "immutable-set", Rejects = "Kubernetes rejects this";
+    const string Amount = "[-+]?[0-9.]+([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?";
 
     sealed record Limit(string[] Path, string[] Checks);
 
@@ -69,7 +70,7 @@ sealed class KubernetesLimitsRule : ManifestRule
         if (parent is not JsonObject fields) return;
         var (value, at) = (fields[limit.Path[step]], Findings.Key(path, limit.Path[step]));
         if (step + 1 < limit.Path.Length) Apply(limit, step + 1, value, at, findings);
-        else Warn(limit.Checks.Select(check => Problem(check, value)).FirstOrDefault(one => one is not null), at, value ?? fields, findings);
+        else Warn(First(limit.Checks.Select(check => Problem(check, value))), at, value ?? fields, findings);
     }
 
     static void Warn(string? problem, string field, JsonNode? near, Findings findings)
@@ -87,13 +88,15 @@ sealed class KubernetesLimitsRule : ManifestRule
         {
             JsonArray items when check.StartsWith("unique", StringComparison.Ordinal) =>
                 items.DistinctBy(item => KeyOf(item, check)).Count() < items.Count ? "an item appears twice" : null,
-            JsonArray items => items.Select(item => Problem(check, item)).FirstOrDefault(one => one is not null),
-            JsonObject pairs => pairs
-                .Select(pair => check == "keys" ? Names.Key(pair.Key.ToLowerInvariant()) : Names.Key(pair.Key) ?? Names.Value(pair.Value.AsText()))
-                .FirstOrDefault(one => one is not null),
-            _ => value.GetValueKind() == JsonValueKind.String ? TextProblem(check, value.AsText()) : NumberProblem(check, value.AsInteger()),
+            JsonArray items => First(items.Select(item => Problem(check, item))),
+            JsonObject pairs => First(pairs.Select(pair =>
+                check == "keys" ? Names.Key(pair.Key.ToLowerInvariant()) : Names.Key(pair.Key) ?? Names.Value(pair.Value.AsText()))),
+            _ when value.GetValueKind() == JsonValueKind.String => TextProblem(check, value.AsText()),
+            _ => NumberProblem(check, value.AsInteger()),
         };
     }
+
+    static string? First(IEnumerable<string?> problems) => problems.FirstOrDefault(problem => problem is not null);
 
     static string KeyOf(JsonNode? item, string check) =>
         check.Split(':') is [_, var fields] ? string.Join('\n', fields.Split(',').Select(field => item.Below(field))) : $"{item}";
@@ -106,8 +109,8 @@ sealed class KubernetesLimitsRule : ManifestRule
         "key" => Names.Key(text),
         "value" => Names.Value(text),
         "data-key" => Names.ConfigKey(text),
-        "time" => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out _) ? null : "it must be a time such as 2026-01-31T12:00:00Z",
-        "amount" => Matches(text.Trim(), @"[-+]?[0-9.]+([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?") ? null : "it must be an amount such as 64Mi",
+        "time" => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out _) ? null : "it must be an RFC 3339 time",
+        "amount" => Matches(text.Trim(), Amount) ? null : "it must be an amount such as 64Mi",
         ['~', .. var pattern] => Matches(text, pattern) ? null : $"it must match {pattern}",
         ['m', 'a', 'x', ':', .. var most] => text.Length <= Number(most) ? null : $"it may have at most {most} characters",
         _ when check.Contains('|') && check.Split('|', StringSplitOptions.RemoveEmptyEntries) is var allowed =>

@@ -12,7 +12,7 @@ sealed class PodSupportRule : PodRule
         if (pod.Spec["runtimeClassName"] is { } runtime && runtime.AsText().Length > 0 && !RuntimeNames.All.Contains(runtime.AsText()))
             findings.Warn(
                 $"{pod.Field}.runtimeClassName", runtime, FaultReason.Unsupported,
-                $"names no runtime of Gossip, so the pod will stay Pending: remove it, or use one of {string.Join(", ", RuntimeNames.All)}");
+                $"names no runtime of Gossip, so the pod stays Pending: remove it, or use one of {string.Join(", ", RuntimeNames.All)}");
         foreach (var (i, volume) in (pod.Spec["volumes"] as JsonArray ?? []).Index())
             if (volume.Below("ephemeral") is { } ephemeral)
                 findings.Warn(

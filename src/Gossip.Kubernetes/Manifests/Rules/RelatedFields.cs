@@ -31,11 +31,13 @@ static class RelatedFields
                 .Any(name => !ContainersOf(one.Below("template", "spec")).Contains(name.AsText()))),
         new(typeof(V1PodFailurePolicyOnExitCodesRequirement), "values", "the operator In cannot have 0", one =>
             one["operator"].AsText() == "In" && Items(one["values"]).Any(IsZero)),
-        new(typeof(V2MetricSpec), "resource", "the type Resource needs it", one => one["type"].AsText() == "Resource" && Lacks(one, "resource")),
+        new(typeof(V2MetricSpec), "resource", "the type Resource needs it", one =>
+            one["type"].AsText() == "Resource" && Lacks(one, "resource")),
         new(typeof(V2MetricTarget), "type", "the target needs a value", one => Lacks(one, "value", "averageValue", "averageUtilization")),
         new(typeof(V1ServiceSpec), "loadBalancerSourceRanges", "only a LoadBalancer can have them", one =>
             one["type"].AsText() != "LoadBalancer" && !Lacks(one, "loadBalancerSourceRanges")),
-        new(typeof(V1EndpointSubset), "addresses", "it or notReadyAddresses is required", one => Lacks(one, "addresses", "notReadyAddresses")),
+        new(typeof(V1EndpointSubset), "addresses", "it or notReadyAddresses is required", one =>
+            Lacks(one, "addresses", "notReadyAddresses")),
         new(typeof(V1IngressSpec), "rules", "it or defaultBackend is required", one => Lacks(one, "rules", "defaultBackend")),
         new(typeof(V1HTTPIngressPath), "path", "the types Exact and Prefix need it", one =>
             one["pathType"].AsText() is "Exact" or "Prefix" && one["path"].AsText().Length == 0),
