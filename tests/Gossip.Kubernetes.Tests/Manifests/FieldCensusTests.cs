@@ -155,7 +155,8 @@ public class FieldCensusTests
             holder = holder[step] ??= FieldSamples.IsList(property.PropertyType) ? new JsonArray() : new JsonObject();
             if (holder is JsonArray items)
             {
-                if (items.Count == 0) items.Add((JsonNode)new JsonObject());
+                // Only a template without errors is warned of its volumes' types.
+                if (items.Count == 0) items.Add((JsonNode)(step == "volumes" ? new JsonObject { ["name"] = "v" } : []));
                 holder = items[0]!;
             }
             owner = FieldTypesRule.ModelOf(owner, step)!;
