@@ -1,9 +1,13 @@
+using System.Collections.Immutable;
 using System.Text;
+using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
+using Gossip.Core.Tables.Owners;
+using Gossip.Core.View;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -12,7 +16,7 @@ namespace Gossip.Simulation.Tests;
 [SystemTest]
 public sealed class PodOwnerTests
 {
-    const string Web = """{"app":"web"}""";
+    const string Web = """{"app":"web"}""", Bare = """{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}""";
 
     static string Spec(int replicas, string image = "i", string more = "", string pod = "", string container = "") => $$$"""
         { {{{more}}} "replicas":{{{replicas}}},"selector":{"matchLabels":{{{Web}}} },"template":{"metadata":{"labels":{{{Web}}} },
@@ -51,6 +55,75 @@ public sealed class PodOwnerTests
     }
 
     [Fact]
+    public void An_adopter_can_go_before_what_it_adopted()
+    {
+        var cluster = Running(Sides.Connected(3).ApplyOn(0, "Pod/bare", Bare, Labels).ApplyOn(0, "ReplicaSet/web", Spec(1)), 1);
+        var runs = Runs(cluster);
+
+        cluster.Send<Deleted>(1, Orphan("ReplicaSet/web"));
+        cluster.ApplyOn(2, "ReplicaSet/next", Spec(1)).ApplyOn(2, "Pod/bare", "{}", new ObjectField(Fields.Labels, "{}"u8.ToArray()));
+        cluster.Send<Deleted>(2, new DeleteObject(Workloads.NameOf("ReplicaSet/next"), null));
+
+        Keeps(cluster.For(10.Seconds()), runs);
+        Assert.Empty(cluster.ObjectsOn(0).Every(Workloads.NameOf("ReplicaSet/next")));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void After_random_changes_of_owners_all_nodes_agree_and_everything_can_be_deleted(int seed)
+    {
+        var (cluster, random) = (Sides.Connected(3), new Random(seed));
+        for (var step = 0; step < 150; step++)
+        {
+            var node = random.Next(3);
+            if (random.Next(25) == 0) cluster.Kill(node).Restart(node).For(3.Seconds());
+            else if (RandomRequest(cluster, random) is { } request) cluster.World.Nodes[node].Ask(request, _ => { });
+            cluster.For(random.Next(1500).Milliseconds());
+        }
+
+        cluster.For(60.Seconds());
+        var shown = cluster.World.Nodes.Select(node => string.Join('\n', node.Machine!.View(node.Now).Pods
+            .Select(pod => $"{pod.Name} {pod.Uid} {pod.Deleting} {pod.Ownership?.Control} {pod.Adopter}"))).ToArray();
+        Assert.All(shown, pods => Assert.Equal(shown[0], pods));
+        for (var round = 0; round < 3; round++, cluster.For(10.Seconds()))
+            foreach (var name in cluster.View().ObjectIndex.OfRole(KindRole.Workload).Select(held => held.Name)
+                .Concat(cluster.View().Pods.Select(DeletedAs)))
+                cluster.World.Nodes[0].Ask(new DeleteObject(name, null), _ => { });
+        Assert.Empty(cluster.Launches());
+        Assert.DoesNotContain(cluster.ObjectsOn(1).All, held => ObjectKinds.RoleOf(held.Name) == KindRole.Workload);
+    }
+
+    static ObjectName DeletedAs(PodView pod) => pod.Ownership is { Control: PodControl.ReplicaSet }
+        ? new(ReplicaSetKind.Kind, pod.Namespace, pod.Name[..pod.Name.LastIndexOf('-')])
+        : new(PodKind.Kind, pod.Namespace, pod.Name);
+
+    static Request? RandomRequest(Cluster cluster, Random random)
+    {
+        string[] kinds = ["Pod", "ReplicaSet", "Deployment", "StatefulSet", "DaemonSet"];
+        var name = Workloads.NameOf($"{kinds[random.Next(kinds.Length)]}/{(char)('a' + random.Next(2))}");
+        name = name with { Name = $"{name.Kind.ToLowerInvariant()}-{name.Name}" };
+        ImmutableArray<ObjectField> fields =
+        [
+            Labels, .. JsonNode.Parse(name.Kind == "Pod" ? Bare : Spec(random.Next(4), $"i{random.Next(2)}"))!.AsObject()
+                .Select(field => new ObjectField($"spec.{field.Key}", Encoding.UTF8.GetBytes(field.Value!.ToJsonString()))),
+        ];
+        var pod = cluster.View().Pods is { IsEmpty: false } pods ? pods[random.Next(pods.Length)] : null;
+        return random.Next(9) switch
+        {
+            < 3 => new CreateObject(name, "v1", fields),
+            3 => new ReplaceObject(name, 0, fields),
+            4 or 5 => new DeleteObject(name, null) { Orphans = random.Next(3) > 0 },
+            _ when pod is null => null,
+            6 => new DeleteObject(DeletedAs(pod), null) { Orphans = random.Next(2) == 0 },
+            _ when pod.Owner.Kind == PodKind.Kind => null,
+            _ => new SetPodOwners(
+                pod.Owner, pod.Id, pod.Labels.With(Core.Primitives.Labels.Of(("app", random.Next(2) == 0 ? "web" : "other"))), default),
+        };
+    }
+
+    [Fact]
     public void A_minority_neither_orphans_nor_undoes_what_the_majority_created_again()
     {
         const string name = "Deployment/web";
@@ -69,11 +142,10 @@ public sealed class PodOwnerTests
     [Fact]
     public void Beside_an_older_node_nothing_is_orphaned_or_adopted_and_its_upgrade_changes_nothing()
     {
-        const string bare = """{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}""";
         var cluster = Sides.Connected(3);
         var (node, config) = (cluster.World.Nodes[2], cluster.World.Nodes[2].Config);
         node.Config = config with { Release = "0.2.0" };
-        cluster.Kill(2).Restart(2).For(20.Seconds()).ApplyOn(0, "Pod/bare", bare, Labels).ApplyOn(0, "ReplicaSet/web", Spec(1));
+        cluster.Kill(2).Restart(2).For(20.Seconds()).ApplyOn(0, "Pod/bare", Bare, Labels).ApplyOn(0, "ReplicaSet/web", Spec(1));
         var runs = Runs(Running(cluster, 2));
 
         Assert.Contains("before 0.3", cluster.Send<Refused>(0, Orphan("ReplicaSet/web")).Message, StringComparison.Ordinal);

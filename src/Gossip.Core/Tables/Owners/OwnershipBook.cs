@@ -43,7 +43,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
         var isGone = change.After is null;
         if (!rows.Contains(held.Uid) && !adopters.ContainsKey(held.Uid)
             && (isGone || (held.Json(PodOwnership.Field).IsEmpty && held.Json(AdoptedSet.Field).IsEmpty))) return null;
-        List<PodId> concerned = [.. held.Slots.Concat(PodsAdoptedBy(held)).Select(slot => slot.Id)];
+        List<PodId> concerned = [.. held.Slots.Select(slot => slot.Id), .. PodsOfSources(held)];
         foreach (var source in held.Adopted?.Sources ?? [])
             if (adopters[source].Remove(held.Uid) && adopters[source].Count == 0) adopters.Remove(source);
         if (change.Before?[PodOwnership.Field]?.Dot != change.After?[PodOwnership.Field]?.Dot && !isGone)
@@ -53,7 +53,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
             if (!adopters.TryAdd(source, [held.Uid])) adopters[source].Add(held.Uid);
         if (isGone || (held.Ownerships.IsEmpty && held.Adopted is null)) rows.Remove(held.Uid);
         else rows.Add(held.Uid);
-        concerned.AddRange(PodsAdoptedBy(held).Select(slot => slot.Id));
+        concerned.AddRange(PodsOfSources(held));
         return concerned;
     }
 
@@ -90,7 +90,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
 
     /// <summary>The workloads that may have adopted pods of a row.</summary>
     public IEnumerable<CatalogObject> AdoptersFrom(Uid source) =>
-        adopters.TryGetValue(source, out var all) ? all.Select(uid => catalog.Find(uid)!) : [];
+        adopters.TryGetValue(source, out var all) ? all.Select(catalog.Find).OfType<CatalogObject>() : [];
 
     /// <summary>For a pod of an adopted ReplicaSet, that is the Deployment.</summary>
     public CatalogObject? AdopterOf(Slot slot) => !adopters.ContainsKey(slot.Id.Workload) ? null
@@ -131,6 +131,9 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     public bool IsHidden(CatalogObject held) => held.IsDeleting && ObjectKinds.WorkloadOf(held.Name) is not (null or PodKind)
         && !held.HasFinalizers && !held.Slots.Any(slot => slot.Ownership is not { IsReleased: true }
             && slot.Admissions.Any(run => members.Find(run.Node) is { HasPods: true }));
+
+    IEnumerable<PodId> PodsOfSources(CatalogObject adopter) =>
+        (adopter.Adopted?.Sources ?? []).SelectMany(source => catalog.Find(source)?.Slots ?? []).Select(slot => slot.Id);
 
     IEnumerable<Slot> ReleasedPodsAdoptedBy(CatalogObject adopter) => (adopter.Adopted?.Entries ?? []).Select(slots.Find).OfType<Slot>()
         .Where(slot => slot.Ownership is { IsReleased: true } && AdopterOf(slot) == adopter);
