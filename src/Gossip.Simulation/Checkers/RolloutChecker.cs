@@ -1,6 +1,7 @@
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Rollouts;
+using Gossip.Core.Workloads;
 using Gossip.Simulation.Machines;
 using MessagePack;
 
@@ -34,12 +35,14 @@ internal sealed class RolloutChecker(World world) : CalmChecker(world, "W1")
         var (before, available, count, takes) = (0, 0, 0, "");
         foreach (var (_, keys) in step.Steps) count += keys.Length;
         var surplus = OrderedScaleDown.Waiting(workload, node.Machine.Members); // they go whatever the rollout does
-        foreach (var slot in workload.Slots)
+        var adopted = node.Machine.Slots.Ownership.PodsAdoptedBy(workload);
+        foreach (var slot in workload.Slots.Where(own => own.Ownership is not { IsReleased: true }).Concat(adopted))
         {
             if (!slot.IsDesired || surplus?.Contains(slot.Id) == true) continue;
             before++;
             if (!IsAvailable(slot)) continue;
-            if (step.Steps.Any(each => each.Template == slot.Id.Template && each.Keys.Contains(slot.Id.Key))) available++;
+            var template = slot.Id.Workload == workload.Uid ? slot.Id.Template : OwnershipKeeper.CohortOf(slot.Id);
+            if (step.Steps.Any(each => each.Template == template && each.Keys.Contains(slot.Id.Key))) available++;
             else takes = slot.Name;
         }
         if (!IsCalm) return;
