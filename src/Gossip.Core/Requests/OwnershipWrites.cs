@@ -88,12 +88,12 @@ sealed class OwnershipWrites(SlotTable slots)
         if ((create.Template ?? WorkloadSpec.ReadTemplate(create.Name.Kind, create.Fields))?.Template is not { } template) return null;
         var kind = ObjectKinds.WorkloadOf(create.Name)!;
         ReadOnlyMemory<byte> Json(string path) => ObjectRules.Json(create.Fields, path);
-        if (slots.Objects.Every(create.Name).SelectMany(Released).Where(slot => slot.Id.Template == template.Hash).ToArray() is
-            [var first, ..] namesakes)
+        // Of any template, because a later update may return to theirs.
+        if (slots.Objects.Every(create.Name).SelectMany(Released).ToArray() is [_, ..] namesakes)
         {
-            if (!HasSpareKeys(create.Name, kind.Complete(template, Json)))
-                return new Refused(RefusedBecause.Conflict, $"the orphaned pod {first.Name} has a name that it needs: delete that first");
-            cells.Add(SkipCell(namesakes.Select(slot => slot.Id.Ordinal)));
+            if (HasSpareKeys(create.Name, kind.Complete(template, Json))) cells.Add(SkipCell(namesakes.Select(slot => slot.Id.Ordinal)));
+            else if (namesakes.FirstOrDefault(slot => slot.Id.Template == template.Hash) is { } taken)
+                return new Refused(RefusedBecause.Conflict, $"the orphaned pod {taken.Name} has a name that it needs: delete that first");
         }
         if (kind.IsScaled && template.Gang is null && PodSelection.Of(Json, template) is { } selector
             && Adoptable(create.Name, kind.IsRolledOut, selector) is { Entries.IsEmpty: false } found
