@@ -30,6 +30,7 @@ public sealed class ApiComparisonTests
         await using var kubernetes = new RealKubernetes(link.Machines[0], registry: null);
         await using var gossip = await MachineCluster.StartAsync(link, network: "none");
         using var ours = new HttpClient(RealKubernetes.HandlerFor(link.Machines[0])) { BaseAddress = new Uri("http://127.0.0.1:8080") };
+        ours.DefaultRequestHeaders.UserAgent.ParseAdd("comparison"); // Without one, it is taken for an older CLI.
         using var theirs = await kubernetes.ConnectAsync();
         var comparison = new ApiComparison(theirs, ours);
         await comparison.PrepareAsync("api/v1/namespaces", $$"""{"metadata": {"name": "{{ApiComparison.Namespace}}"} }""");
