@@ -47,7 +47,7 @@ public class NameGrammarTests
     public void Lengths_are_bounded()
     {
         Assert.Equal("lsnkvc", Kinds(Label63));
-        Assert.Equal("c", Kinds($"{Label63}a"));
+        Assert.Equal("nc", Kinds($"{Label63}a"));
         Assert.Equal(253, Name253.Length);
         Assert.Equal("nc", Kinds(Name253));
         Assert.Equal("", Kinds($"{Name253}b"));
