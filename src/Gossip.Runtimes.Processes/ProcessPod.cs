@@ -1,5 +1,4 @@
 using Gossip.Core.Ports;
-using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;

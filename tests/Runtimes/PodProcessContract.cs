@@ -42,7 +42,7 @@ public abstract class PodProcessContract : PodAccessContract
     public async Task Containers_that_share_processes_can_signal_each_other_and_end_one_by_one()
     {
         var launch = Launch(
-            Shell("one", "trap 'echo reloaded' HUP; echo $$; echo ready; while :; do sleep 0.05; done"),
+            Shell("one", "trap 'echo reloaded' HUP; read pid _ </proc/self/stat; echo $pid; echo ready; while :; do sleep 0.05; done"),
             Container("two", Behaviour.RunsUntilAsked));
         launch = launch with { Template = launch.Template with { SharesProcesses = true } };
         await PrepareAsync(launch);

@@ -1,10 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
-using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
-using Gossip.Kubernetes.Kinds;
-using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Patching;
 using Gossip.Kubernetes.Watching;

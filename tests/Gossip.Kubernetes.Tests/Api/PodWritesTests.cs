@@ -171,6 +171,26 @@ public sealed class PodWritesTests(TwoNodes nodes)
         Assert.True(IsReady(await nodes.OkAsync("GET", high)));
     }
 
+    [Fact, SystemTest]
+    public async Task A_workloads_preempted_pod_keeps_its_name_until_it_has_ended()
+    {
+        const string Spec = """
+            "nodeSelector":{"kubernetes.io/hostname":"n1"},
+            "containers":[{"name":"a","image":"stubborn","ports":[{"containerPort":80,"hostPort":54400}]}]
+            """;
+        var space = await nodes.NamespaceAsync();
+        var victim = await StartWorkloadAsync("replicasets", "low", Spec, space);
+        var path = $"{space.Core}/pods/{victim["metadata", "name"]}";
+
+        await CreateAsync($""" "priorityClassName":"system-cluster-critical",{Spec} """, space.Core);
+
+        var ending = await nodes.UntilAsync(path, pod => pod["metadata", "deletionTimestamp"].Length > 0);
+        Assert.Equal(victim["metadata", "uid"], ending["metadata", "uid"]);
+        Assert.Single((await nodes.OkAsync("GET", $"{space.Core}/pods?labelSelector=app%3Dw")).Body["items"]!.AsArray());
+        await nodes.OkAsync("DELETE", $"{path}?gracePeriodSeconds=0");
+        await nodes.UntilAsync(path, pod => pod["status", "phase"] == "Pending" && pod["metadata", "uid"] != victim["metadata", "uid"]);
+    }
+
     [Fact]
     public async Task A_node_keeps_others_conditions_and_rejects_resources_that_it_cannot_announce()
     {
@@ -186,6 +206,19 @@ public sealed class PodWritesTests(TwoNodes nodes)
         foreach (var capacity in (string[])[many, """ "example.com/half":"500m" """, """ "example.com/debt":"-1" """])
             Assert.Equal(HttpStatusCode.UnprocessableEntity,
                 (await nodes.SendAsync("PATCH", Status, $$$"""{"status":{"capacity":{ {{{capacity}}} }} }""")).Code);
+    }
+
+    [Fact, SystemTest]
+    public async Task A_node_with_an_API_shows_its_system_and_the_times_of_its_conditions()
+    {
+        await using var cluster = await RealCluster.StartAsync(1, configure: options => options.ApiUrl = "http://127.0.0.1:1");
+        await cluster.UntilAsync("it has reported", views => Core.View.ReportedConditions.MachineOf("n1", views[0]) is not null);
+
+        var status = (await cluster.GetAsync("/api/v1/nodes/n1")).Body["status"];
+
+        Assert.Equal(System.Runtime.InteropServices.RuntimeInformation.OSDescription, status.Below("nodeInfo", "osImage").AsText());
+        Assert.NotEmpty(status.Below("nodeInfo", "kernelVersion").AsText());
+        Assert.All(status!["conditions"]!.AsArray(), condition => Assert.NotEmpty(condition.Below("lastTransitionTime").AsText()));
     }
 
     [Fact]

@@ -55,7 +55,7 @@ static class PodInstances
 
     static string NameAt(PodView pod, int offset) => PodName.Of(pod.Owner, pod.Id with { Key = pod.Id.Ordinal + offset }).ToString();
 
-    /// <summary>A preempted instance also keeps the name while the next has no node, so that a watch sees one pod go and one come.</summary>
+    /// <summary>A preempted instance also keeps the name while the next has no node, so a watch sees one pod go and one come.</summary>
     static PodView? AwaitedBy(PodView pod, ClusterIndex cluster) =>
         pod is not { Deleting: false, Phase: PodPhase.Pending } ? null
         : IsOfSet(pod) ? EndingOf(pod, cluster).Concat(PredecessorsOf(pod, cluster)).FirstOrDefault()
