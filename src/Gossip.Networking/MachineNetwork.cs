@@ -54,6 +54,8 @@ public sealed class MachineNetwork : IPodNetwork
     RuleSet? rules; // null while the machine's may be others
     string ipv6Rules = "";
     NameServer? names;
+    UnansweredConnections? unanswered;
+    volatile Action<PodsUnanswered>? onUnanswered;
     ClusterRanges? served; // by the name server
     volatile string told = "";
     IReadOnlyList<string> overlaps = [];
@@ -119,6 +121,8 @@ public sealed class MachineNetwork : IPodNetwork
         return order.Done.Task;
     }
 
+    void IPodNetwork.Watch(Action<PodsUnanswered> report) => onUnanswered = report;
+
     async Task<ImmutableArray<NetworkFinding>> IPodNetwork.CheckAsync(CancellationToken cancel)
     {
         var plan = wanted?.Plan ?? Nothing;
@@ -146,6 +150,7 @@ public sealed class MachineNetwork : IPodNetwork
         if (rules is null) return; // another node of this machine does it
         await nft.RunAsync(["delete", "table", "ip", "gossip"]).ConfigureAwait(false);
         await nft.RunAsync(["-f", "-"], Ipv6HostPorts.Script(Nothing)).ConfigureAwait(false);
+        await nft.RunAsync(["-f", "-"], UnansweredConnections.RemoveScript).ConfigureAwait(false);
         await forwarding.RemoveAsync().ConfigureAwait(false);
         await routes.RemoveAsync().ConfigureAwait(false);
         await links.RemoveAsync().ConfigureAwait(false);
@@ -158,6 +163,7 @@ public sealed class MachineNetwork : IPodNetwork
         await stop.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);
         names?.Dispose();
+        unanswered?.Dispose();
         loopback.Dispose();
         writer.Dispose();
     }
@@ -220,6 +226,7 @@ public sealed class MachineNetwork : IPodNetwork
         FindDnsServers(plan);
         if (await WriteAsync(RuleSet.Of(plan, rules, dnsServers), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
             return Tell("rules", refused);
+        if (!plan.Routes.IsEmpty && (isFresh || isCheck || applied.Routes.IsEmpty)) await WatchConnectionsAsync(plan).ConfigureAwait(false);
         if (Ipv6HostPorts.Script(plan) is var script && (script != ipv6Rules || isCheck && !plan.HostPorts.IsEmpty))
             await nft.RunAsync(["-f", "-"], ipv6Rules = script).ConfigureAwait(false); // fails on a kernel without IPv6
         if (conntrack is not null)
@@ -231,6 +238,16 @@ public sealed class MachineNetwork : IPodNetwork
         applied = plan;
         if (isWorthALook) looks.Release();
         return Tell("links", unopened);
+    }
+
+    /// <summary>Failures are ignored: the failure detector finds a dead machine anyway, a second or two later.</summary>
+    async Task WatchConnectionsAsync(NetworkPlan plan)
+    {
+        unanswered ??= UnansweredConnections.Listen(pod =>
+        {
+            foreach (var route in applied.Routes.Where(route => route.To.Contains(pod))) onUnanswered?.Invoke(new(route.Via));
+        });
+        if (unanswered is not null) await nft.RunAsync(["-f", "-"], UnansweredConnections.Script(plan.Ranges.Pods)).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -142,6 +142,12 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         Spread(node);
     }
 
+    /// <inheritdoc cref="Member.IsUnanswered"/>
+    public void SetUnanswered(NodeId node, bool isUnanswered)
+    {
+        if (Table.Find(node) is { } held && held.IsUnanswered != isUnanswered) Put(held, held with { IsUnanswered = isUnanswered });
+    }
+
     /// <summary>This node's own capacity, one version on.</summary>
     public void Announce(in Capacity capacity)
     {
@@ -245,6 +251,12 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         var capacity = before is not null && before.Capacity.IsNewerThan(record.Capacity) ? before.Capacity : record.Capacity;
         var after = new Member(record.Card, record.Incarnation, record.State, since, capacity)
         {
+            SilentSince = record.State switch
+            {
+                MemberState.Suspect => before?.Incarnation == record.Incarnation ? before.SilentSince ?? turn.Monotonic : turn.Monotonic,
+                MemberState.Dead => before?.SilentSince,
+                _ => null,
+            },
             LiveSince = isSameBoot && before!.IsLive ? before.LiveSince : since,
             Release = isSameBoot && !Releases.IsReported(record.Release) ? before!.Release : record.Release,
         };

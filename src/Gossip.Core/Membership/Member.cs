@@ -181,8 +181,14 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     /// <summary>The traffic that does not pass directly between this node and it. Messages take a detour; connections cannot.</summary>
     internal LinkPaths DownPaths { get; init; }
 
+    /// <summary>Since when this node has suspected it, also once it is dead. Null if it died without that, as by a refusal.</summary>
+    internal Instant? SilentSince { get; init; }
+
+    /// <summary>Neither its pods nor it responded to this node a moment ago. See <see cref="UnansweredPeers"/>.</summary>
+    internal bool IsUnanswered { get; init; }
+
     /// <summary>A connection to its machine is likely to work. Whoever has a choice of peers or endpoints prefers these.</summary>
-    internal bool IsReachable => State != MemberState.Suspect && (DownPaths & LinkPaths.Streams) == 0;
+    internal bool IsReachable => State != MemberState.Suspect && !IsUnanswered && (DownPaths & LinkPaths.Streams) == 0;
 
     /// <summary>The card's name.</summary>
     public string Name => Card.Name;

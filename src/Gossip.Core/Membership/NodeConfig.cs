@@ -118,6 +118,12 @@ public sealed record NodeTimings
     public TimeSpan LossGrace { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <summary>
+    /// Whether a suspect's pods may be replaced early (<see cref="Tables.SlotHolders"/>). Not for those who raised a timeout because
+    /// their hosts pause.
+    /// </summary>
+    internal bool ReplacesEarly { get => field && LossGrace <= Lan.LossGrace && SuspicionFactor <= Lan.SuspicionFactor; init; } = true;
+
+    /// <summary>
     /// How long the pods of a node are its own after its process was stopped on purpose and left them running: for a restart, or another
     /// version of the program.
     /// </summary>
@@ -176,6 +182,7 @@ public sealed record NodeTimings
         GossipInterval = TimeSpan.FromMilliseconds(100),
         JoinRetry = TimeSpan.FromMilliseconds(250),
         LossGrace = TimeSpan.FromMilliseconds(500),
+        ReplacesEarly = false, // it would gain a second, and mistake every short stall for a failure
         GangPatience = TimeSpan.FromSeconds(5),
         LeaseTerm = TimeSpan.FromSeconds(8),
         RebalancePeriod = TimeSpan.FromSeconds(2),

@@ -39,6 +39,13 @@ sealed class ProbeCycle(
         if (round.IndexOf(node, next) < 0) round.Insert(next + random.Below(round.Count - next + 1), node);
     }
 
+    /// <summary>Moves a member's turn to the next period.</summary>
+    public void TakeNext(NodeId node)
+    {
+        if (round.IndexOf(node, next) is >= 0 and var later) round.RemoveAt(later);
+        round.Insert(next, node);
+    }
+
     /// <summary>A period is over. False while a stretched probe goes on.</summary>
     public bool EndsPeriod() => --periodsLeft <= 0;
 

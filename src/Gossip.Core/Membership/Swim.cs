@@ -16,7 +16,7 @@ namespace Gossip.Core.Membership;
 /// <see cref="Beliefs"/> is what it knows, <see cref="ProbeCycle"/> how it asks, <see cref="FailureDetector"/> and <see cref="Refusals"/>
 /// how it judges, <see cref="Reunion"/> how it finds others; here is what one has to do with the other.
 /// </remarks>
-sealed class Swim : INodePart, IMemberList, IPiggyback
+sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver
 {
     /// <summary>Digests that must differ in a row before lists are exchanged: rumours under way explain one or two.</summary>
     const int MismatchesMost = 3;
@@ -35,6 +35,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     readonly FailureDetector detector;
     readonly Reunion reunion;
     readonly Refusals refusals;
+    readonly UnansweredPeers unanswered;
     readonly RandomPeers peers;
     readonly RandomStream random;
 
@@ -59,6 +60,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         relay = new ProbeRelay(config.Timings, beliefs.Table, Health, outbox);
         detector = new FailureDetector(config, beliefs, probe, Health, outbox);
         refusals = new Refusals(config, beliefs, probe, Health);
+        unanswered = new UnansweredPeers(config, beliefs, probe, Health, outbox);
         Clock = new ClusterClock(beliefs.Table);
         Gate = new ClusterGate(config, beliefs, Former);
         reunion = new Reunion(config, beliefs, Gate, Clock, random.For("reunion"), outbox);
@@ -116,7 +118,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
     public ReadOnlySpan<NodeTimerKind> Timers =>
     [
         NodeTimerKind.ProbePeriod, NodeTimerKind.ProbeTimeout, NodeTimerKind.SuspicionEnds, NodeTimerKind.RefusalEnds,
-        NodeTimerKind.GossipTick, NodeTimerKind.JoinRetry, NodeTimerKind.DeadRetry, NodeTimerKind.NackDue,
+        NodeTimerKind.GossipTick, NodeTimerKind.JoinRetry, NodeTimerKind.DeadRetry, NodeTimerKind.NackDue, NodeTimerKind.QuickPing,
     ];
 
     /// <inheritdoc cref="Beliefs.Recall"/>
@@ -257,6 +259,9 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
             case NodeTimerKind.NackDue:
                 relay.OnNackDue(timer, turn);
                 break;
+            case NodeTimerKind.QuickPing:
+                unanswered.OnTimer(timer, turn);
+                break;
             case NodeTimerKind.RefusalEnds:
                 refusals.OnEnds(timer, turn);
                 break;
@@ -273,6 +278,11 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
                 break;
         }
         Follow(known, turn);
+    }
+
+    public void OnReport(PodReport report, Turn turn)
+    {
+        if (report is PodsUnanswered pods && !beliefs.HasLeft) unanswered.OnReport(pods, turn);
     }
 
     /// <summary>Takes a refusal of a member's port as evidence; that somebody cannot be reached says nothing.</summary>
@@ -362,6 +372,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback
         }
         if (probe.OnAck(ack, turn) && ack.Wall.UnixMilliseconds > 0) Clock.OnAck(ack.Node, ack.Wall, probe.SentAt, turn.Now);
         refusals.OnAnswer(ack.Node);
+        unanswered.OnAck(ack.Node);
         mismatches = ack.Digest == beliefs.Table.Digest ? 0 : mismatches + 1;
         if (mismatches < MismatchesMost || Find(ack.Node) is not { } member) return;
         mismatches = 0;

@@ -29,12 +29,18 @@ public interface IPodNetwork : IAsyncDisposable
     /// </returns>
     internal Task Apply(NetworkPlan plan);
 
+    /// <summary>Has <paramref name="report"/> called, from any thread, when another machine's pods stop answering connections.</summary>
+    internal void Watch(Action<PodsUnanswered> report) { }
+
     /// <summary>Tries out from this machine what the last plan promises.</summary>
     internal Task<ImmutableArray<NetworkFinding>> CheckAsync(CancellationToken cancel);
 
     /// <summary>The node leaves the cluster: takes away all that it added to the machine. No plan comes after it.</summary>
     internal Task RemoveAsync();
 }
+
+/// <summary>Connections from this machine to the pods of another got no answer.</summary>
+sealed record PodsUnanswered(Ipv4 Machine) : PodReport;
 
 /// <summary>How pods of one machine see the cluster's network.</summary>
 /// <param name="Services">

@@ -27,6 +27,7 @@ sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, 
     {
         var round = rounds.Find(bid.Auction);
         var candidate = round?.Find(sender);
+        if (candidate is not { State: AnswerState.Silent }) context.Resend.OnLateBid();
         if (round is null || candidate is null || round.Lead != bid.Run || !round.IsAsking)
         {
             if (candidate?.State is AnswerState.Bid) return; // told twice, and still of use

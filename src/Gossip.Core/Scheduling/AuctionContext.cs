@@ -23,6 +23,7 @@ sealed class AuctionContext(
     public RandomStream Random => random;
     public Hearsay Hearsay { get; } = new(slots, typical, members);
     public Distrust Distrust { get; } = new(members, config.Timings);
+    public ResendTimeout Resend { get; } = new(members, config.Timings);
     public SiblingIndex Siblings { get; } = new(slots, members);
 
     /// <summary>What others said of epochs since the slot table last looked.</summary>
@@ -40,6 +41,9 @@ sealed class AuctionContext(
         Hearsay.Deduct(node, template);
         Expect(pod, node);
     }
+
+    /// <summary>Of an open slot: its node is silent, but still answers for it.</summary>
+    public bool IsEarly(Slot slot, Instant now) => slots.Standing(slot, now) is not null;
 
     /// <summary>Whether the pod may preempt, and the cluster has pods of lower priority.</summary>
     public bool HasVictims(Slot slot) => slots.LeastPriority < slots.PriorityOf(slot) && slots.MayPreempt(slot);

@@ -80,7 +80,7 @@ sealed class AuctionQueue(AuctionContext context)
         auction.Open(turn.Monotonic);
         if (RoundBackoff.Among(sleeping.Count, auction.EmptyRounds, context.Timings) is { } wait && auction.Gang is null
             && auction.LastRound + wait > auction.NextRound) auction.WaitUntil(auction.LastRound + wait);
-        if (TurnOf(auction, slot) is not { } at)
+        if (TurnOf(auction, slot, turn.Monotonic) is not { } at)
         {
             alike.Leave(auction); // only a change of its slot or of the ring makes it this node's
             return;
@@ -216,15 +216,26 @@ sealed class AuctionQueue(AuctionContext context)
     /// <summary>
     /// When this node is to call: at the next round when it is the auctioneer, after a silence for each node before it, else never.
     /// </summary>
-    Instant? TurnOf(Auction auction, Slot slot)
+    Instant? TurnOf(Auction auction, Slot slot, Instant now)
     {
         var rank = context.Members.RankOfSelf(auction.Point);
         if (rank < 0) return null;
+        if (rank > 0 && context.IsEarly(slot, now)) rank -= SilentAhead(auction.Point, rank);
         if (rank == 0) return auction.NextRound;
         if (IsAnothers(auction, slot)) return null;
         var sign = auction.LastSign > auction.OpenSince!.Value ? auction.LastSign : auction.OpenSince.Value;
         var silent = sign + rank * context.Timings.AuctioneerSilence;
         return silent > auction.NextRound ? silent : auction.NextRound;
+    }
+
+    /// <summary>The suspects that are next on the ring. The one whose pod is replaced may be its auctioneer.</summary>
+    int SilentAhead(ulong point, int rank)
+    {
+        var live = context.Members.Live;
+        var first = context.Members.Successor(point);
+        var silent = 0;
+        while (silent < rank && live[(first + silent) % live.Length].State == MemberState.Suspect) silent++;
+        return silent;
     }
 
     /// <summary>Pods that its rules speak of came or went since its last round, so that another domain may do.</summary>

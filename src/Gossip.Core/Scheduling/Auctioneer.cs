@@ -60,7 +60,8 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.Bid, MessageKind.Refusal, MessageKind.Unheard, MessageKind.Verdict];
 
-    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.AuctionRound, NodeTimerKind.AuctionWindow, NodeTimerKind.AwardDeadline];
+    public ReadOnlySpan<NodeTimerKind> Timers =>
+        [NodeTimerKind.AuctionRound, NodeTimerKind.AuctionWindow, NodeTimerKind.AuctionResend, NodeTimerKind.AwardDeadline];
 
     public void Start(Turn turn) => rounds.Start(context.Outbox.Boot);
 
@@ -90,6 +91,9 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
         {
             case NodeTimerKind.AuctionWindow:
                 answers.OnWindow(timer.Subject, turn);
+                break;
+            case NodeTimerKind.AuctionResend:
+                caller.Resend(timer.Subject, turn);
                 break;
             case NodeTimerKind.AwardDeadline:
                 awards.OnDeadline(timer, turn);
@@ -175,7 +179,8 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     {
         var slots = context.Slots;
         return !slot.IsDesired || slot.Succeeded || slot.IsGated || slots.LacksClass(slot) || slot.LacksVoters
-            || slots.Standing(slot, now.Monotonic) is { } standing && context.Members.Find(standing.Node) is { IsLive: true };
+            || slots.Holders.Holding(slot, now.Monotonic) is { } holder && context.Members.Find(holder.Node) is { IsLive: true }
+            && !slots.Holders.MayBeReplacedEarly(slot, holder);
     }
 
     Auction Open(Slot slot)
@@ -199,7 +204,7 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     /// <summary>The slot has its owner, or is not wanted any more.</summary>
     void Close(Auction auction, Turn turn)
     {
-        if (context.Slots.Find(auction.Pod) is { } slot && context.Slots.Standing(slot, turn.Monotonic) is { } admission)
+        if (context.Slots.Find(auction.Pod) is { } slot && context.Slots.Holders.Holding(slot, turn.Monotonic) is { } admission)
             OnAdmission(auction, admission, turn);
         Drop(auction, turn);
         if (auction.Gang is not { } gang) return;

@@ -109,7 +109,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         auction.Award();
         context.Expect(auction.Pod, best.Node, slot.Template);
         Send(auction, turn);
-        SetDeadline(auction, context.AuctionWindow, turn);
+        SetDeadline(auction, context.Resend.Current, turn);
     }
 
     /// <summary>Gives the pod another round if it may be placed already, or if that promises a node with fewer siblings.</summary>
@@ -198,7 +198,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         if (left > TimeSpan.Zero)
         {
             if (isLive || waited < context.BidValidity) Send(auction, turn);
-            var pause = 2 * context.AuctionWindow;
+            var pause = context.Resend.After(waited < 4 * context.AuctionWindow ? waited : 4 * context.AuctionWindow);
             SetDeadline(auction, left < pause ? left : pause, turn);
             return;
         }
@@ -215,6 +215,13 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         if (isTogether)
         {
             auction.Gang!.OnNoBid(auction, turn);
+            return;
+        }
+        if (context.Slots.Find(auction.Pod) is { } slot && context.IsEarly(slot, turn.Monotonic))
+        {
+            // It does not count, so nobody is preempted for a pause, and no back-off delays the replacement after the grace.
+            auction.PostponedRounds++;
+            CallAgain(auction, turn, context.Timings.RoundBackoffLeast);
             return;
         }
         var again = auction.Round.AskAgain();

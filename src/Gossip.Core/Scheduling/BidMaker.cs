@@ -45,7 +45,9 @@ sealed class BidMaker(
             Refuse(ask, from, objection, turn);
             return;
         }
-        if (held is not null && held.Auction == ask.Auction && held.Run == run && reservations.TryExtend(held, turn)) return;
+        // A gang's auctioneer asks again to renew the bid, and any other because the bid was lost.
+        var isRenewal = held is { Template.Gang: not null } && held.Auction == ask.Auction && held.Run == run;
+        if (isRenewal && reservations.TryExtend(held!, turn)) return;
         if (held is not null) room.Free(held.Run, turn);
         Judge(ask, sender, from, host, turn);
     }

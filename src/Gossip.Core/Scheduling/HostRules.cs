@@ -22,6 +22,7 @@ sealed class HostRules
     /// <summary>Has the host app asked. False when too many questions wait already.</summary>
     public bool TryAsk(in Ask ask, NodeId sender, NodeAddress from, PodTemplate template, in NodeFacts facts, Turn turn)
     {
+        if (waiting.TryGetValue(ask.Run.Pod, out var same) && same.Ask == ask && same.Sender == sender) return true; // it was resent
         if (waiting.Count >= WaitingMost && !waiting.ContainsKey(ask.Run.Pod)) return false;
         waiting[ask.Run.Pod] = new WaitingAsk(++questions, ask, sender, from);
         var copy = facts with { Taken = facts.Taken is null ? null : [.. facts.Taken], Around = default, Typical = null };

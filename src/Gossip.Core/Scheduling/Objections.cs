@@ -35,7 +35,7 @@ sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members,
         if (slot.Template.StopsAlone && members.Authority is { HasMajority: false } alone) return new(alone.ToString(), soon);
         if (run.Epoch < slot.NextEpoch)
             return new(string.Create(CultureInfo.InvariantCulture, $"stale: asked for epoch {run.Epoch}, {slot.NextEpoch} is next"), soon);
-        if (slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
+        if (slots.Holders.Holding(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
             return new(owner.Name + HasIt, soon);
         if (room.Has(run)) return new(AlreadyRuns, soon);
         if (room.HeldBackFor(run.Pod, now.Monotonic) is { } time) return new("it was evicted from here a moment ago", time);

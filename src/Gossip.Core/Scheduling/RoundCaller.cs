@@ -98,6 +98,18 @@ sealed class RoundCaller(
         foreach (var candidate in round.Asked) context.Outbox.Send(candidate.Address, ask, turn);
         var window = round.Asked.Count > 0 ? context.AuctionWindow : TimeSpan.Zero;
         turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), window);
+        context.Resend.OnRound();
+        if (round.Asked.Count > 0) turn.Wake(new NodeTimer(NodeTimerKind.AuctionResend, round.Number), context.Resend.Current);
+    }
+
+    /// <summary>Repeats a round's request to the nodes that have not responded.</summary>
+    public void Resend(ulong number, Turn turn)
+    {
+        if (rounds.Find(number) is not { IsAsking: true, Auctions: [var first, ..] } round) return;
+        foreach (var candidate in round.Asked)
+            if (candidate.State == AnswerState.Silent)
+                context.Outbox.Send(candidate.Address, new Ask(number, round.Lead, round.MayEvict), turn);
+        turn.Wake(new NodeTimer(NodeTimerKind.AuctionResend, number), context.Resend.After(turn.Monotonic - first.LastRound));
     }
 
     static Func<NodeId, string?>? Both(Func<NodeId, string?>? one, Func<NodeId, string?>? other) =>

@@ -31,6 +31,7 @@ static class PodJudge
             if (other.Uid == ours.Uid || !other.Status.Ready && !idle || !Stands(slot, other, members)) continue;
             if (!other.Precedes(ours)) continue;
             var member = members.Find(other.Node)!;
+            if (member.State == MemberState.Suspect) continue; // ours may be all that is left
             var isTold = other.Node == ours.Node || other.Status.ToldAs >= member.Incarnation;
             var believed = isTold ? default : member.Since + patience;
             if (first is null || believed < first) first = believed;

@@ -42,6 +42,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         this.members = members;
         admissions = new AdmissionBook(shared);
         nodes = new NodeBook(catalog, members, timings);
+        Holders = new SlotHolders(catalog, nodes, members, timings);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
         Ownership = new OwnershipBook(tables, catalog, slots, facts, members);
@@ -195,17 +196,10 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Touch(report.Pod, now);
     }
 
-    /// <summary>
-    /// The admission that counts: the first in order that is not draining, of the least epoch or later, not failed,
-    /// and whose node is live, or dead for less than the grace. One that has ended counts wherever its node is.
-    /// </summary>
-    public Admission? Standing(Slot slot, Instant now)
-    {
-        foreach (var admission in slot.Admissions)
-            if (slot.Counts(admission) && (admission.Status.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now)))
-                return admission;
-        return null;
-    }
+    /// <inheritdoc cref="SlotHolders.Shown"/>
+    public Admission? Standing(Slot slot, Instant now) => Holders.Shown(slot, now);
+
+    internal SlotHolders Holders { get; }
 
     /// <summary>Which nodes answer for their admissions, and until when.</summary>
     internal NodeBook Nodes => nodes;
@@ -217,7 +211,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public bool IsOpen(Slot slot, Instant now)
     {
         var open = slot.IsDesired && !slot.Succeeded && !slot.IsGated && !LacksClass(slot) && !slot.LacksVoters
-            && Standing(slot, now) is null;
+            && Holders.Holding(slot, now) is null;
         if (open == slot.OpenSince is not null) return open;
         slot.OpenSince = open ? now : null;
         slot.Version = ++Version;

@@ -49,6 +49,12 @@ enum NodeTimerKind : byte
 
     /// <summary>To stop waiting for the receivers of broadcasts.</summary>
     BroadcastDue,
+
+    /// <summary>To ping a peer again whose pods do not answer.</summary>
+    QuickPing,
+
+    /// <summary>To repeat the requests of an auction that got no response.</summary>
+    AuctionResend,
 }
 
 /// <summary>

@@ -35,6 +35,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
             Legacy = options.Legacy,
             RestrictsPods = options.RestrictsPods,
         };
+        network.Watch(loop.Report);
         var version = 0UL;
         var done = Task.CompletedTask;
         try

@@ -1,0 +1,67 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Rollouts;
+using Gossip.Core.Templates;
+
+namespace Gossip.Core.Tables;
+
+/// <summary>
+/// Which placement of a slot counts. A node that goes silent keeps its pods until it is dead and their grace is over. But a workload that
+/// has no ready replica elsewhere is down meanwhile, so those pods get a second placement while the node is only suspect. If the node
+/// returns, the two are ordinary duplicates, and the newer one drains.
+/// </summary>
+sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, NodeTimings timings)
+{
+    /// <summary>The placement that readers see: the first active one, unless its node is silent and another one is ready.</summary>
+    public Admission? Shown(Slot slot, Instant now)
+    {
+        foreach (var admission in slot.Admissions)
+        {
+            if (!IsActive(slot, admission, now)) continue;
+            return slot.Admissions.Length > 1 && IsSilent(admission.Node) ? Serving(slot) ?? admission : admission;
+        }
+        return null;
+    }
+
+    /// <summary>The placement that keeps the slot from being auctioned.</summary>
+    public Admission? Holding(Slot slot, Instant now)
+    {
+        foreach (var admission in slot.Admissions)
+            if (IsActive(slot, admission, now) && !IsReplacedEarly(slot, admission, now)) return admission;
+        return null;
+    }
+
+    /// <summary>Whether time alone may open the slot while the node is still suspect. Only for pods that may run twice.</summary>
+    public bool MayBeReplacedEarly(Slot slot, Admission admission) =>
+        IsSilent(admission.Node) && timings.ReplacesEarly && admission.Status.Ready
+        && slot is { Home: null, Claims: null, Gang: null }
+        && slot.Template is { LossGrace: null, IsSingleton: false, KeepsNewest: false, StopsAlone: false, StopsFirst: false }
+        && slot.Template.RuntimeClass != RuntimeNames.InProcess // the host app's code owns its ordinal
+        && ObjectKinds.WorkloadOf(slot.Workload) is DeploymentKind or ReplicaSetKind or ReplicationControllerKind;
+
+    /// <summary>It counts, and has ended or its node is live, or dead for less than the grace.</summary>
+    bool IsActive(Slot slot, Admission admission, Instant now) =>
+        slot.Counts(admission) && (admission.Status.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now));
+
+    bool IsReplacedEarly(Slot slot, Admission admission, Instant now)
+    {
+        if (!MayBeReplacedEarly(slot, admission) || catalog.Find(slot.Id.Workload) is not { } workload) return false;
+        // A suspect is told directly, so one that runs has refuted by now, and that has spread.
+        var wait = timings.ProbeInterval / 2 * Math.Max(1, Math.Log10(members.Live.Length));
+        if (now < members.Find(admission.Node)!.SilentSince + wait) return false;
+        foreach (var sibling in workload.Slots)
+            if (sibling != slot && sibling.IsDesired && Serving(sibling) is not null) return false;
+        return !RolloutRules.Of(workload).IsRecreate;
+    }
+
+    Admission? Serving(Slot slot)
+    {
+        foreach (var admission in slot.Admissions)
+            if (admission.Status.Ready && slot.Counts(admission) && members.Find(admission.Node) is { HasPods: true, SilentSince: null })
+                return admission;
+        return null;
+    }
+
+    bool IsSilent(NodeId node) => members.Find(node) is { SilentSince: not null };
+}
