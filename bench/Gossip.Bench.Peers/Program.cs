@@ -3,6 +3,7 @@ using Gossip.Bench.Peers;
 using Gossip.Bench.Peers.Convergence;
 using Gossip.Bench.Peers.Idle;
 using Gossip.Bench.Peers.Jobs;
+using Gossip.Bench.Peers.Kubernetes;
 using Gossip.Bench.Peers.Locks;
 using Gossip.Bench.Peers.Queues;
 using Gossip.Bench.Peers.Schedules;
@@ -60,6 +61,7 @@ if (args is ["host", var kind, .. var rest])
     return 0;
 }
 if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
+if (args is ["kubernetes", ..]) return await KubernetesCommand.RunAsync(args);
 if (BenchOptions.Parse(args) is not { } options) return 2;
 var (names, asTsv) = (options.Names, options.AsTsv);
 if (!names.All(benchmarks.ContainsKey))
@@ -69,6 +71,7 @@ if (!names.All(benchmarks.ContainsKey))
     Console.Error.WriteLine("--quick uses small counts, to check that a benchmark works. --tsv prints tab-separated values.");
     foreach (var line in BenchOptions.Help) Console.Error.WriteLine(line);
     Console.Error.WriteLine("For the gossip executable beside serf and Akka.DistributedData: Gossip.Bench.Peers convergence --help");
+    Console.Error.WriteLine("Beside Kubernetes: Gossip.Bench.Peers kubernetes --help");
     return names is ["--help"] ? 0 : 2;
 }
 

@@ -73,7 +73,7 @@ static class ConvergenceCommand
         }
     }
 
-    static Option<string[]> Choice(string name, string description, string[] all) => new Option<string[]>(name)
+    public static Option<string[]> Choice(string name, string description, string[] all) => new Option<string[]>(name)
     {
         Description = description,
         AllowMultipleArgumentsPerToken = true,

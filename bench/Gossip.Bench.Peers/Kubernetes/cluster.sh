@@ -1,0 +1,153 @@
+#!/bin/bash
+# Runs a cluster on the bridge bridge0 (10.0.0.254) until its input closes. The API is at 10.0.0.254:6443 or 10.0.0.1:6443.
+# Usage: cluster.sh gossip|kubernetes PROGRAMS DIRECTORY TOKEN machines|NODES
+# "machines" are three, each with its own network, mounts and processes, and with the image. A number gives nodes that run no containers.
+set -euo pipefail
+export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=$3
+system=$1 programs=$2 token=$4 nodes=$5 name=${3##*/}
+cd "$3"
+
+if [ $$ != 1 ]; then
+  unshare --pid --mount --fork --kill-child --mount-proc bash "$0" "$@" </dev/null &
+  disown
+  read -r _ || true
+  kill -KILL $! 2>/dev/null || true
+  # All ends with the namespaces, except files, control groups and, for a moment, devices.
+  groups=("$name" $(grep -rhoE --include='*.json' 'gossip/[0-9a-f]{16}' . | sort -u || true))
+  for _ in $(seq 100); do
+    sleep 0.2
+    left=$(ip -o link show master bridge0)
+    for group in "${groups[@]}"; do
+      for top in /sys/fs/cgroup{,/*}/"$group"; do [ ! -d "$top" ] || find "$top" -depth -type d -delete 2>/dev/null || left=$top; done
+    done
+    [ -n "$left" ] || break
+  done
+  exit
+fi
+
+wait_for() { # COMMAND...
+  local end=$((SECONDS + 180))
+  until "$@" >/dev/null 2>&1; do
+    ((SECONDS < end)) || { echo "timed out: $*"; tail -n 5 ./*.log; exit 1; }
+    sleep 0.2
+  done
+}
+start() { "${@:2}" >"$1.log" 2>&1 & }
+api() { curl -fsSk -m 10 -H "Authorization: Bearer $token" -H 'Content-Type: application/json' "${@:2}" "$server$1"; }
+zone() { echo "z$(($1 % 5))"; }
+
+declare -A init
+on() { nsenter --target "${init[$1]}" --net --mount --uts --pid --wd="$PWD" "${@:2}"; }
+machine() { # NUMBER
+  unshare --net --mount --uts --pid --fork --mount-proc bash -c "mount -t tmpfs none /run; hostname n$1; touch n$1.up; sleep inf & wait" &
+  wait_for test -e "n$1.up"
+  init[$1]=$(tr -d ' ' <"/proc/$!/task/$!/children")
+  ip link add "port$1" type veth peer name eth0 netns "${init[$1]}"
+  ip link set "port$1" master bridge0 up
+  on "$1" sh -ec "ip link set lo up; ip address add 10.0.0.$1/24 dev eth0; ip link set eth0 up; ip route add default via 10.0.0.254"
+}
+
+# Busybox alone. Its default command makes it Kubernetes' sandbox too.
+image=gossip.internal/web:1
+build_image() {
+  mkdir -p image/root/{bin,tmp}
+  cp /bin/busybox image/root/bin
+  for program in sh sleep httpd; do ln -s busybox "image/root/bin/$program"; done
+  tar -C image/root -cf image/layer.tar .
+  printf '{"os": "linux", "architecture": "%s", "config": {"Cmd": ["/bin/sleep", "inf"]}, "rootfs": {"type": "layers", "diff_ids": ["sha256:%s"]}}' \
+    "$(dpkg --print-architecture)" "$(sha256sum <image/layer.tar | cut -c1-64)" >image/config.json
+  printf '[{"Config": "config.json", "RepoTags": ["%s"], "Layers": ["layer.tar"]}]' "$image" >image/manifest.json
+  tar -C image -cf image.tar config.json manifest.json layer.tar
+}
+
+run_gossip() {
+  local node=("$programs" run --key-file key --token-file tokens --docker none --pods 110 --cpu 4 --memory 8Gi) join=()
+  "$programs" keygen >key
+  chmod 600 key tokens
+  if [ "$nodes" != machines ]; then
+    server=https://10.0.0.254:6443
+    for i in $(seq "$nodes"); do
+      start "n$i" "${node[@]}" --name "n$i" --data "$PWD/n$i" --bind 10.0.0.254 --port $((7000 + i)) --api "10.0.0.254:$((6442 + i))" \
+        --label "topology.kubernetes.io/zone=$(zone "$i")" --network none --oci off --process-isolation none "${join[@]}"
+      wait_for grep -q '^ready' "n$i.log"
+      join=(--join 10.0.0.254:7001)
+    done
+    return
+  fi
+  server=https://10.0.0.1:6443
+  for i in 1 2 3; do
+    start "n$i" on "$i" "${node[@]}" --name "n$i" --data "$PWD/n$i" --bind "10.0.0.$i" --api "10.0.0.$i:6443" "${join[@]}"
+    wait_for grep -q '^ready' "n$i.log"
+    join=(--join 10.0.0.1)
+  done
+  "$programs" kubeconfig --key-file key --server "$server" >kubeconfig
+  KUBECONFIG=kubeconfig wait_for "$programs" image push image.tar "${image#*/}"
+}
+
+run_kubelet() { # NUMBER
+  mkdir -p "n$1"/{lib,log,cni,settings}
+  for other in 1 2 3; do [ "$other" = "$1" ] || on "$1" ip route add "10.244.$other.0/24" via "10.0.0.$other"; done
+  printf '{"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.244.%s.0/24",
+    "routes": [{"dst": "0.0.0.0/0"}]}}]}' "$1" >"n$1/cni/pods.conflist"
+  printf '%s\n' 'version = 2' 'disabled_plugins = ["io.containerd.internal.v1.opt"]' '[plugins."io.containerd.grpc.v1.cri"]' \
+    "sandbox_image = '$image'" 'restrict_oom_score_adj = true' "cni = {bin_dir = '/usr/lib/cni', conf_dir = '$PWD/n$1/cni'}" >"n$1/containerd.toml"
+  echo "{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, cgroupRoot: /$name/n$1, failSwapOn: false, oomScoreAdj: 0,
+    kubeAPIQPS: 5000, kubeAPIBurst: 5000, protectKernelDefaults: true, volumePluginDir: $PWD/plugins, evictionHard: {memory.available: 1Mi},
+    imageGCHighThresholdPercent: 100, authentication: {webhook: {enabled: false}}, authorization: {mode: AlwaysAllow}}" | sed '1i ---' >"n$1/kubelet.yaml"
+  for top in $(findmnt -rno TARGET -t cgroup,cgroup2); do
+    mkdir -p "$top/$name/n$1"
+    for file in "$top"/cpuset.{cpus,mems}; do [ ! -f "$file" ] || tee "$top/$name"{,"/n$1"}/"${file##*/}" <"$file" >/dev/null; done
+  done
+  # The kubelet would change these settings of the whole machine. It sees files that already say what it wants.
+  for setting in vm/{overcommit_memory=1,panic_on_oom=0} kernel/{panic=10,panic_on_oops=1,keys/root_max{keys=1000000,bytes=25000000}}; do
+    echo "${setting#*=}" >"n$1/settings/${setting##*/}"
+    on "$1" mount --bind "n$1/settings/${setting##*/}" "/proc/sys/${setting%=*}"
+  done
+  on "$1" sh -ec "mount --bind n$1/lib /var/lib; mount --bind n$1/log /var/log; mount --make-rshared /"
+  start "containerd$1" on "$1" containerd --config "n$1/containerd.toml"
+  wait_for on "$1" ctr --namespace k8s.io images import image.tar
+  start "kubelet$1" on "$1" "$programs/kubelet" --kubeconfig kubeconfig --config "n$1/kubelet.yaml" --node-ip "10.0.0.$1"
+  start "proxy$1" on "$1" "$programs/kube-proxy" --kubeconfig kubeconfig --proxy-mode nftables --cluster-cidr 10.244.0.0/16 \
+    --conntrack-max-per-core 0 --oom-score-adj 0 --kube-api-qps 5000 --kube-api-burst 5000
+}
+
+run_kubernetes() {
+  server=https://10.0.0.254:6443
+  local client=(--kubeconfig kubeconfig --kube-api-qps 5000 --kube-api-burst 5000 --leader-elect=false --secure-port 0) admission=() controllers=()
+  # Nodes without a kubelet would be tainted as not ready.
+  [ "$nodes" = machines ] || admission=(--disable-admission-plugins TaintNodesByCondition) controllers=('--controllers=*,-nodelifecycle')
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bench -addext subjectAltName=IP:10.0.0.254 \
+    -keyout key.pem -out cert.pem 2>/dev/null
+  openssl ecparam -genkey -name prime256v1 -noout -out accounts.pem
+  printf '%s\n' 'current-context: c' 'contexts: [{name: c, context: {cluster: c, user: u}}]' "users: [{name: u, user: {token: '$token'}}]" \
+    "clusters: [{name: c, cluster: {server: '$server', certificate-authority: $PWD/cert.pem}}]" >kubeconfig
+  start etcd "$programs/etcd" --data-dir etcd
+  start apiserver "$programs/kube-apiserver" --etcd-servers http://127.0.0.1:2379 --advertise-address 10.0.0.254 --authorization-mode RBAC \
+    --tls-cert-file cert.pem --tls-private-key-file key.pem --token-auth-file tokens --service-cluster-ip-range 10.96.0.0/16 \
+    --service-account-issuer bench --service-account-key-file accounts.pem --service-account-signing-key-file accounts.pem "${admission[@]}"
+  wait_for api /readyz
+  start controllers "$programs/kube-controller-manager" "${client[@]}" "${controllers[@]}" --root-ca-file cert.pem \
+    --service-account-private-key-file accounts.pem --flex-volume-plugin-dir "$PWD/plugins"
+  start scheduler "$programs/kube-scheduler" "${client[@]}"
+  wait_for api /api/v1/namespaces/default/serviceaccounts/default
+  if [ "$nodes" = machines ]; then
+    for i in 1 2 3; do run_kubelet "$i"; done
+    return
+  fi
+  api /apis/node.k8s.io/v1/runtimeclasses -d '{"metadata": {"name": "process"}, "handler": "runc"}' >/dev/null
+  for i in $(seq "$nodes"); do
+    api /api/v1/nodes -d @- >/dev/null <<END
+{"metadata": {"name": "n$i", "labels": {"kubernetes.io/hostname": "n$i", "topology.kubernetes.io/zone": "$(zone "$i")"}},
+ "status": {"capacity": {"cpu": "4", "memory": "8Gi", "pods": "110"}, "conditions": [{"type": "Ready", "status": "True"}]}}
+END
+  done
+}
+
+echo "$token,bench,bench,system:masters" >tokens
+if [ "$nodes" = machines ]; then
+  build_image
+  for i in 1 2 3; do machine "$i"; done
+fi
+"run_$system"
+echo "ready $server"
+wait
