@@ -12,11 +12,12 @@ if [ $$ != 1 ]; then
   disown
   read -r _ || true
   kill -KILL $! 2>/dev/null || true
-  # All ends with the namespaces, except files, control groups and, for a moment, devices.
+  # All ends with the namespaces, except files, devices and control groups.
+  for i in 1 2 3; do ip link delete "port$i" 2>/dev/null || true; done
   groups=("$name" $(grep -rhoE --include='*.json' 'gossip/[0-9a-f]{16}' . | sort -u || true))
   for _ in $(seq 100); do
     sleep 0.2
-    left=$(ip -o link show master bridge0)
+    left=
     for group in "${groups[@]}"; do
       for top in /sys/fs/cgroup{,/*}/"$group"; do [ ! -d "$top" ] || find "$top" -depth -type d -delete 2>/dev/null || left=$top; done
     done
