@@ -50,6 +50,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver
     public Swim(NodeConfig config, ulong boot, RandomStream random, Outbox outbox)
     {
         CardCodec.Validate(config.Card);
+        Self = config.Card.Id;
         this.config = config;
         this.random = random;
         this.outbox = outbox;
@@ -79,7 +80,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver
 
     public Reunion Reunion => reunion;
 
-    public NodeId Self => config.Card.Id;
+    public NodeId Self { get; }
     public Member? Find(NodeId node) => beliefs.Table.Find(node);
     public ReadOnlySpan<Member> All => beliefs.Table.All;
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Replication;
@@ -18,16 +19,38 @@ sealed class PushLink(NodeId child)
     /// <summary>A child that is this far behind gets the rest from anti-entropy. The queue only refers to rows, at 100 B each.</summary>
     const int MaxQueued = 4096;
 
+    static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(20);
+
     OrderedDictionary<(Uid Row, NodeId End), QueuedUpdate>? queue;
+    Instant measuredAt;
 
     public NodeId Child => child;
     public List<SentBatch> Unacknowledged { get; } = [];
 
-    /// <summary>From the first send of the last acknowledged datagram to its acknowledgement.</summary>
-    public TimeSpan RoundTrip { get; set; }
+    /// <summary>How long the child has lately taken to acknowledge. It rises at once, and falls slowly.</summary>
+    public TimeSpan RoundTrip { get; private set; }
 
-    /// <summary>One frame is in flight at a time, so a slow child slows its link down and fills no buffer.</summary>
-    public bool CanSend => queue is not null && !Unacknowledged.Exists(static batch => batch.IsFrame);
+    /// <summary>
+    /// One frame is in flight at a time, and to a busy child one batch of any kind. So a slow child gets fewer and larger batches, and
+    /// fills no buffer.
+    /// </summary>
+    public bool CanSend =>
+        queue is not null && (RoundTrip > Busy ? Unacknowledged.Count == 0 : !Unacknowledged.Exists(static batch => batch.IsFrame));
+
+    public void Measure(TimeSpan sample, Instant now)
+    {
+        RoundTrip = TimeSpan.FromTicks(Math.Clamp(sample.Ticks, RoundTrip.Ticks * 3 / 4, RoundTripFilter.Max.Ticks));
+        measuredAt = now;
+    }
+
+    /// <summary>A batch was acknowledged twice, or after it was given up: the child was slow, and nothing was lost.</summary>
+    public void OnLateAck(Instant now) => Measure(2 * (RoundTrip > Busy ? RoundTrip : Busy), now);
+
+    /// <summary>Leaves do not acknowledge when it is quiet, so no sample would show that a load has ended.</summary>
+    public void ForgetOldSamples(Instant now)
+    {
+        if (now - measuredAt > 2 * RoundTripFilter.Max) RoundTrip = TimeSpan.Zero;
+    }
 
     /// <summary>A newer state of a row replaces the one that waits. An update that was sent before may be the older of the two.</summary>
     public void Add(in QueuedUpdate queued)

@@ -34,12 +34,16 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Batches that are remembered, so that one which is sent again is not forwarded again.</summary>
     const int MaxReceived = 256;
 
+    /// <summary>A buffer that a large frame has grown beyond this is not kept.</summary>
+    const int MaxKeptBytes = 64 * 1024;
+
     static readonly TimeSpan LossRememberedFor = TimeSpan.FromMinutes(1);
 
     readonly SortedList<NodeId, PushLink> links = [];
     readonly List<Branch> branches = [];
     readonly HashSet<(NodeId Sender, ulong Seq)> received = [];
     readonly Queue<(NodeId Sender, ulong Seq)> receivedInOrder = [];
+    WireBuffer scratch = new();
     ulong seq = random.Next() >> 34;
     Instant? sendsFrom, wakesAt, lossAt;
     bool hasWork, wasDelayed;
@@ -77,9 +81,14 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
 
     public void OnAck(RowPushAck ack, NodeId sender, Turn turn)
     {
-        if (!links.TryGetValue(sender, out var link) || link.Unacknowledged.Find(sent => sent.Seq == ack.Seq) is not { } batch) return;
+        if (!links.TryGetValue(sender, out var link)) return;
+        if (link.Unacknowledged.Find(sent => sent.Seq == ack.Seq) is not { } batch)
+        {
+            link.OnLateAck(turn.Monotonic);
+            return;
+        }
         link.Unacknowledged.Remove(batch);
-        if (!batch.IsFrame) link.RoundTrip = turn.Monotonic - batch.SentAt;
+        if (batch.Attempts == 1) link.Measure(turn.Monotonic - batch.SentAt, turn.Monotonic); // Karn's rule
         hasWork |= link.CanSend;
     }
 
@@ -142,7 +151,10 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     int SendQueue(PushLink link, bool leavesAcknowledge, Turn turn)
     {
         var updates = link.TakeAll();
-        var bytes = new WireBuffer(512);
+        link.ForgetOldSamples(turn.Monotonic);
+        if (scratch.Length > MaxKeptBytes) scratch = new WireBuffer();
+        var bytes = scratch;
+        bytes.Clear();
         var ends = new List<int>();
         var needsFrame = false;
         foreach (var queued in updates)
@@ -175,7 +187,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
             push = push with { Seq = ++seq };
             var batch = new SentBatch(push.Seq, updates, push.IsFrame, turn.Monotonic);
             link.Unacknowledged.Add(batch);
-            var frameTimeout = Timeouts.For(2 * members.RoundTrip(link.Child), timings.ProbeTimeout)
+            var frameTimeout = Timeouts.For(2 * members.RoundTrip(link.Child) + link.RoundTrip, timings.ProbeTimeout)
                 + TimeSpan.FromSeconds(bytes.Length / MinBytesPerSecond);
             Await(batch, push.IsFrame ? frameTimeout : Timeout(link), turn);
         }
@@ -215,8 +227,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     }
 
     /// <summary>40 ms on a local network.</summary>
-    TimeSpan Timeout(PushLink link) => members.Timeout(link.Child,
-        TimeSpan.FromTicks(Math.Max(timings.GossipInterval.Ticks / 5, Math.Min(2 * link.RoundTrip.Ticks, timings.ProbeTimeout.Ticks))));
+    TimeSpan Timeout(PushLink link) => members.Timeout(link.Child, Timeouts.For(link.RoundTrip, timings.GossipInterval / 5));
 
     void Await(SentBatch batch, TimeSpan timeout, Turn turn)
     {

@@ -23,12 +23,15 @@ sealed class AuctionQueue(AuctionContext context)
 
     static readonly TimeSpan TickInGrace = TimeSpan.FromMilliseconds(100);
 
+    static readonly Comparer<Auction> ByWakeTime = Comparer<Auction>.Create((one, other) =>
+        one.SleepsUntil == other.SleepsUntil ? one.Pod.CompareTo(other.Pod) : one.SleepsUntil < other.SleepsUntil ? -1 : 1);
+
     readonly Dictionary<PodId, Auction> auctions = [];
     readonly PriorityQueue<Auction, (long Priority, ulong Order)> due = new(); // the greater priority first, then who came first
     readonly HashSet<Auction> awake = []; // called and not yet considered again, or of a gang: every tick looks at them
-    readonly SortedSet<Auction> sleeping = new(Comparer<Auction>.Create((one, other) =>
-        one.SleepsUntil == other.SleepsUntil ? one.Pod.CompareTo(other.Pod) : one.SleepsUntil < other.SleepsUntil ? -1 : 1));
-    readonly HashSet<Auction> ruled = []; // those of the sleeping that other pods may let in
+    readonly SortedSet<Auction> sleeping = new(ByWakeTime);
+    readonly SortedSet<Auction> rejected = new(ByWakeTime); // those of the sleeping that new capacity may let in
+    readonly HashSet<Auction> ruled = []; // and those that other pods may
     readonly AlikeAuctions alike = new();
     readonly List<Auction> looked = [];
     readonly List<NodeId> moved = []; // nodes that may take more since the last tick
@@ -46,6 +49,9 @@ sealed class AuctionQueue(AuctionContext context)
 
     /// <summary>No auction waits to be called.</summary>
     public bool IsNoneDue => due.Count == 0;
+
+    /// <summary>About how many do.</summary>
+    public int Backlog => due.Count;
 
     /// <summary>Some node may take more than before, since the last tick.</summary>
     public bool AnyMoved => moved.Count > 0;
@@ -85,7 +91,7 @@ sealed class AuctionQueue(AuctionContext context)
             alike.Leave(auction); // only a change of its slot or of the ring makes it this node's
             return;
         }
-        if (auction.Gang is null && alike.TryPark(auction, slot, context.HasVictims(slot))) return;
+        if (auction.Gang is null && alike.TryPark(auction, slot, auction.FruitlessRounds > 0 && context.HasVictims(slot))) return;
         if (at > turn.Monotonic)
         {
             Sleep(auction, slot, at, turn);
@@ -163,10 +169,10 @@ sealed class AuctionQueue(AuctionContext context)
             looked.AddRange(awake);
             foreach (var auction in sleeping)
             {
-                if (!AnyMoved && auction.SleepsUntil > turn.Monotonic) break;
+                if (auction.SleepsUntil > turn.Monotonic) break;
                 looked.Add(auction);
             }
-            if (!AnyMoved) looked.AddRange(ruled.Where(NeighboursMoved));
+            looked.AddRange(AnyMoved ? rejected.Where(auction => auction.SleepsUntil > turn.Monotonic) : ruled.Where(NeighboursMoved));
         }
         foreach (var auction in looked) Look(auction, turn);
         looked.Clear();
@@ -192,13 +198,16 @@ sealed class AuctionQueue(AuctionContext context)
         if (auction.Gang is not null) return; // it stays awake
         auction.SleepUntil(until);
         sleeping.Add(auction);
-        if (auction.EmptyRounds > 0 && slot.Rules is { IsHard: true }) ruled.Add(auction);
+        if (auction.EmptyRounds == 0) return;
+        rejected.Add(auction);
+        if (slot.Rules is { IsHard: true }) ruled.Add(auction);
     }
 
     void Unlist(Auction auction)
     {
         awake.Remove(auction);
         sleeping.Remove(auction);
+        rejected.Remove(auction);
         ruled.Remove(auction);
     }
 

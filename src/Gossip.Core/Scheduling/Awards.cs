@@ -225,6 +225,8 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
             return;
         }
         var again = auction.Round.AskAgain();
+        // Silence says that the nodes are busy. Telling them all of each pod that it delayed would make that worse.
+        if (again == TimeSpan.Zero && auction.Round is { IsBatch: true, AreMostSilent: true }) again = context.Timings.GossipInterval;
         var passes = again > TimeSpan.Zero; // reservations of others, news on its way
         auction.CountEmptyRound(passes);
         var wait = RoundBackoff.Of(auction.EmptyRounds, context.Timings);

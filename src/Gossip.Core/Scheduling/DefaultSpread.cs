@@ -81,6 +81,16 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
         return awaits;
     }
 
+    /// <summary>Whether all live nodes suit the pod's preferences equally.</summary>
+    public bool PrefersNoNode(Slot slot)
+    {
+        var around = context.Placed.Around(slot);
+        long? first = null;
+        foreach (var member in context.Members.Live)
+            if (rules.Preference(slot.Template, context.Hearsay.Of(member, around)) is var its && its != (first ??= its)) return false;
+        return true;
+    }
+
     /// <summary>The node bid in time, or is no member any more.</summary>
     public void Forget(NodeId node) => missingSince.Remove(node);
 

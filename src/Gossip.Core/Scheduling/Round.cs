@@ -67,6 +67,8 @@ sealed class Round(ulong number, PodRun lead)
 
     public bool EverybodyAnswered => Silent == 0;
 
+    public bool AreMostSilent => Silent * 2 > Asked.Count;
+
     /// <summary>How many of those asked have not said anything yet.</summary>
     int Silent
     {
@@ -96,7 +98,7 @@ sealed class Round(ulong number, PodRun lead)
     /// <param name="awaitsBetterNode">An exact round knows whether a silent node has fewer siblings.</param>
     public bool TryExtendWindow(bool awaitsBetterNode = false)
     {
-        var isWorthIt = Silent * 2 > Asked.Count || (IsExact ? awaitsBetterNode : SpreadsFirst) && Silent > 0;
+        var isWorthIt = AreMostSilent || (IsExact ? awaitsBetterNode : SpreadsFirst) && Silent > 0;
         if (!isWorthIt || windows >= WindowsMost) return false;
         windows++;
         return true;

@@ -73,7 +73,8 @@ sealed class RoundCaller(
         var isExact = round.Siblings is not null && live <= DefaultSpread.MaxExactNodes;
         // Invitations follow a soft constraint, so a whole batch would go to its emptiest domain.
         var mayBatch = !isExact || SpreadCount.Constraints(slot.Rules) == 0;
-        if (mayBatch && auction.Gang is null && slot.Home is null && slot.Claims is null) AddAlike(round, auction, turn.Now);
+        if (mayBatch && auction.Gang is null && slot.Home is null && slot.Claims is null)
+            AddAlike(round, auction, BatchSize(slot, isExact), turn.Now);
         foreach (var one in round.Auctions) context.ExpectNoMore(one.Pod);
         var width = Math.Min(Candidates.Width(live, auction.EmptyRounds) + AskedPerPod * (round.Auctions.Count - 1), live);
         width = Math.Max(width, Math.Min(handover.MinWidth(turn.Monotonic), live));
@@ -115,11 +116,22 @@ sealed class RoundCaller(
     static Func<NodeId, string?>? Both(Func<NodeId, string?>? one, Func<NodeId, string?>? other) =>
         one is null ? other : other is null ? one : node => one(node) ?? other(node);
 
+    /// <summary>
+    /// A long backlog of pods that are spread evenly and prefer no node will give each node several anyway. So every node gets one in a
+    /// round, and no bid is wasted.
+    /// </summary>
+    int BatchSize(Slot slot, bool isExact)
+    {
+        var live = context.Members.Live.Length;
+        return isExact && live >= 2 * NodesPerPod && queue.Backlog >= 2 * live && spread.PrefersNoNode(slot)
+            ? Math.Min(live, Chunk.Size)
+            : Math.Clamp(live / NodesPerPod, 1, BatchMost);
+    }
+
     /// <summary>Finds those that are due as well, alike, and as far in their back-off: they would be asked about next.</summary>
-    void AddAlike(Round round, Auction lead, Now now)
+    void AddAlike(Round round, Auction lead, int most, Now now)
     {
         if (queue.IsNoneDue || !context.Hearsay.Placement.CallsBatches) return;
-        var most = Math.Clamp(context.Members.Live.Length / NodesPerPod, 1, BatchMost);
         for (var nth = 1; nth < Chunk.Size && round.Auctions.Count < most; nth++)
             if (queue.Find(Chunk.Neighbour(lead.Pod, nth)) is { IsQueued: true, Gang: null } one
                 && one.EmptyRounds == lead.EmptyRounds && one.FruitlessRounds == lead.FruitlessRounds
