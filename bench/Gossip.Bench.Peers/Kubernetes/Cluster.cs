@@ -31,7 +31,8 @@ sealed class Cluster : IAsyncDisposable
         var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
         handler.SslOptions.CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust };
-        http = new HttpClient(handler) { DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", token) } };
+        http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
     }
 
     /// <param name="emptyNodes">So many nodes that run no containers; null for three machines.</param>
@@ -69,14 +70,14 @@ sealed class Cluster : IAsyncDisposable
         using var request = new HttpRequestMessage(method, path);
         var type = method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json";
         if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, type);
-        using var response = await http.SendAsync(request);
+        using var response = await http.SendAsync(request).WaitAsync(MaxWait);
         var body = await response.Content.ReadAsStringAsync();
         return response.IsSuccessStatusCode ? JsonNode.Parse(body)! : throw new IOException($"{method} {path}: {body}");
     }
 
     public async Task<JsonArray> ListAsync(string path) => (await SendAsync(HttpMethod.Get, path))["items"]!.AsArray();
 
-    public async Task<StreamReader> WatchAsync(string query) => new(await http.GetStreamAsync(query));
+    public async Task<StreamReader> WatchAsync(string query) => new(await http.GetStreamAsync(query).WaitAsync(MaxWait));
 
     /// <summary>Takes a machine off the bridge, so that nothing even refuses a connection.</summary>
     public static async Task UnplugAsync(int machine)

@@ -30,9 +30,9 @@ static class KubernetesCommand
         {
             gossip.AcceptExistingOnly(), programs.AcceptExistingOnly(), rows, systems, runs, quick,
         };
-        command.SetAction(async (parsed, _) =>
+        command.SetAction(async (parsed, cancel) =>
         {
-            if (Environment.GetEnvironmentVariable(IsInside) is null) return await EnterNamespaceAsync(args);
+            if (Environment.GetEnvironmentVariable(IsInside) is null) return await EnterNamespaceAsync(args, cancel);
             List<(string What, string Unit, string System, double Value)> samples = [];
             foreach (var row in parsed.GetValue(rows)!)
                 foreach (var system in Enumerable.Repeat(parsed.GetValue(systems)!, parsed.GetValue(runs)).SelectMany(all => all))
@@ -63,7 +63,7 @@ static class KubernetesCommand
         }
     }
 
-    static async Task<int> EnterNamespaceAsync(string[] args)
+    static async Task<int> EnterNamespaceAsync(string[] args, CancellationToken cancel)
     {
         if (!Environment.IsPrivilegedProcess)
         {
@@ -74,7 +74,8 @@ static class KubernetesCommand
             "unshare", ["--net", "--pid", "--kill-child", "--mount-proc", "bash", "-c", Setup + "; exit", "bash", .. HostProcess.Self, .. args]);
         start.Environment[IsInside] = "1";
         using var inner = Process.Start(start)!;
-        await inner.WaitForExitAsync();
+        using var interrupt = cancel.Register(inner.Kill);
+        await inner.WaitForExitAsync(CancellationToken.None);
         return inner.ExitCode;
     }
 }
