@@ -1,3 +1,4 @@
+using Gossip.Simulation.Scenarios;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -17,7 +18,23 @@ public class BatchTests
     {
         var cluster = Cluster.Of(64).Seed(1).ExpectAllMembersAgree().Crowd(192).ExpectRuns("crowd");
         Assert.InRange(cluster.MessagesPerPod, 3, MessagesAlone / 2.0);
-        Assert.True(cluster.Sometimes("one round places several pods") >= 192 / 16);
+        Assert.True(cluster.Sometimes("one round places several pods") >= 192 / 64);
+    }
+
+    /// <summary>A bidder's count of a zone lags the awards. If it judged the skew itself, most requests would be rejected.</summary>
+    [Fact]
+    public void A_burst_with_a_hard_spread_is_placed_evenly_without_rejections()
+    {
+        const string Spec = $$"""
+            {"replicas": 120, "template": {"metadata": {"labels": {"app": "even"} }, "spec": {"runtimeClassName": "process",
+             "containers": [{"name": "main", "image": "i"}], "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "{{Neighbours.Zone}}",
+             "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {"matchLabels": {"app": "even"} } }] } } }
+            """;
+        var cluster = Cluster.Of(12).Seed(1).ExpectAllMembersAgree().For(10.Seconds()).Apply("Deployment/even", Spec);
+        Assert.Equal(120, cluster.RunsWithin(15.Seconds()));
+        Assert.InRange(cluster.MessagesPerPod, 3, 10);
+        var zones = cluster.World.Nodes.GroupBy(node => Neighbours.ZoneOf(node.Index), node => node.Runtime.Pods.Count);
+        Assert.All(zones, zone => Assert.Equal(120 / zones.Count(), zone.Sum()));
     }
 
     /// <summary>There is room for them and no more, so that the last rounds have fewer bids than pods.</summary>

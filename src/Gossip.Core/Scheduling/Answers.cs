@@ -112,7 +112,7 @@ sealed class Answers(AuctionContext context, OpenRounds rounds, ITables tables, 
 
     /// <summary>By the stream, as what it was told: that keeps them in order.</summary>
     void AskAgain(Round round, Candidate candidate, Turn turn) =>
-        context.Outbox.SendFrame(candidate.Address, new Ask(round.Number, round.Lead, round.MayEvict), turn);
+        context.Outbox.SendFrame(candidate.Address, round.Request, turn);
 
     void AwardIfAllAnswered(Round round, Turn turn)
     {

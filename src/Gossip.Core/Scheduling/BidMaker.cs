@@ -59,7 +59,7 @@ sealed class BidMaker(
         var template = slots.Find(pod)!.Template;
         var facts = node.Facts(pod);
         PreemptionPlan? plan = null;
-        if (!Filtering.Passes(template, facts)) // a refusal's words cost more than the look
+        if (!Filtering.Passes(template, OwnNode.ToFilter(facts, ask.ChecksSpread))) // a refusal's words cost more than the look
         {
             var waits = FitsWithoutBids(pod, template);
             plan = ask.MayEvict && !waits ? preemptions.Plan(pod, facts) : null;
@@ -100,6 +100,7 @@ sealed class BidMaker(
             Auctioneer = sender,
             Expires = turn.Monotonic + reservations.Validity,
             Evicts = plan?.Cost,
+            IsSpreadChecked = ask.ChecksSpread,
         }, turn);
         outbox.Send(from, new Bid(ask.Auction, ask.Run, score, host?.Why ?? "", plan?.Cost, parts), turn);
     }

@@ -40,6 +40,9 @@ sealed class Claim
     /// <summary>Those whose room it was promised, as long as anything of them is left: until then it must not start.</summary>
     internal List<PodRun>? WaitsFor { get; set; }
 
+    /// <inheritdoc cref="Ask.ChecksSpread"/>
+    public bool IsSpreadChecked { get; init; }
+
     internal bool HoldsRoom => Evicts is null;
 
     /// <summary>The same reservation with another end.</summary>

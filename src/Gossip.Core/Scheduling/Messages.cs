@@ -10,14 +10,19 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>Auctioneer to candidate: would you run it? The candidate reads the pod from its own tables.</summary>
 /// <param name="MayEvict">It fits nowhere as things are: bid also if pods of lower priority would have to go.</param>
-readonly record struct Ask(ulong Auction, PodRun Run, bool MayEvict = false) : IWireMessage<Ask>
+/// <param name="ChecksSpread">
+/// The auctioneer enforces hard spread itself. It counts a whole batch's awards, which the candidate has not heard of.
+/// </param>
+readonly record struct Ask(ulong Auction, PodRun Run, bool MayEvict = false, bool ChecksSpread = false) : IWireMessage<Ask>
 {
     public static MessageKind Kind => MessageKind.Ask;
 
     public static void Write(ref MessagePackWriter writer, in Ask message)
     {
-        PodCodec.WriteHead(ref writer, message.MayEvict ? 3 : 2, message.Auction, message.Run);
-        if (message.MayEvict) writer.Write(true);
+        var fields = message.ChecksSpread ? 4 : message.MayEvict ? 3 : 2;
+        PodCodec.WriteHead(ref writer, fields, message.Auction, message.Run);
+        if (fields > 2) writer.Write(message.MayEvict);
+        if (fields > 3) writer.Write(true);
     }
 
     public static Ask Read(ref MessagePackReader reader)
@@ -25,8 +30,9 @@ readonly record struct Ask(ulong Auction, PodRun Run, bool MayEvict = false) : I
         var fields = PodCodec.ReadHead(ref reader, 2, "ask", out var auction, out var run);
         if (fields == 2) return new Ask(auction, run);
         var mayEvict = reader.ReadBoolean();
-        Codec.SkipRest(ref reader, fields - 3);
-        return new Ask(auction, run, mayEvict);
+        var checksSpread = fields > 3 && reader.ReadBoolean();
+        Codec.SkipRest(ref reader, Math.Max(0, fields - 4));
+        return new Ask(auction, run, mayEvict, checksSpread);
     }
 }
 

@@ -15,6 +15,10 @@ sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, Typi
     /// <summary>As things are.</summary>
     public NodeFacts Facts(PodId pod) => Facts(pod, room.Books.Free, room.Books.Ports);
 
+    /// <summary>The facts for the filters: without other pods, if all that they decide is a spread that the auctioneer checks.</summary>
+    public static NodeFacts ToFilter(in NodeFacts facts, bool isSpreadChecked) =>
+        isSpreadChecked && facts.Around.Rules is { IsHardOnlyBySpread: true } ? facts with { Around = default } : facts;
+
     /// <summary>As if every reservation were let go.</summary>
     public NodeFacts FactsWithoutBids(PodId pod) => Facts(pod, room.Books.FreeOfBids, room.Books.FirmPorts);
 

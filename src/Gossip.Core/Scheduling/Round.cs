@@ -48,6 +48,11 @@ sealed class Round(ulong number, PodRun lead)
     /// <summary>Those asked may bid at the cost of others.</summary>
     public bool MayEvict { get; private set; }
 
+    /// <inheritdoc cref="Scheduling.Ask.ChecksSpread"/>
+    public bool ChecksSpread { get; set; }
+
+    public Ask Request => new(number, lead, MayEvict, ChecksSpread);
+
     /// <summary>Its pods spread first: who is late may have the fewest, and is waited for.</summary>
     public bool SpreadsFirst { get; set; }
 

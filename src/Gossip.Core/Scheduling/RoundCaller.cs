@@ -95,8 +95,9 @@ sealed class RoundCaller(
         if (mayEvict && !someFit) someFit = candidates.ChooseToEvict(slot, auction.Run, width, round.Asked, round.PassedOver, whyNot);
         round.Begin(someFit, hasAskedAll, mayEvict);
         foreach (var one in round.Auctions) Enter(one, round, turn.Now);
-        var ask = new Ask(round.Number, round.Lead, round.MayEvict);
-        foreach (var candidate in round.Asked) context.Outbox.Send(candidate.Address, ask, turn);
+        round.ChecksSpread = isExact && someFit && !mayEvict && auction.Gang is null && HasLongBacklog
+            && slot.Rules is { IsHardOnlyBySpread: true };
+        foreach (var candidate in round.Asked) context.Outbox.Send(candidate.Address, round.Request, turn);
         var window = round.Asked.Count > 0 ? context.AuctionWindow : TimeSpan.Zero;
         turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), window);
         context.Resend.OnRound();
@@ -108,13 +109,14 @@ sealed class RoundCaller(
     {
         if (rounds.Find(number) is not { IsAsking: true, Auctions: [var first, ..] } round) return;
         foreach (var candidate in round.Asked)
-            if (candidate.State == AnswerState.Silent)
-                context.Outbox.Send(candidate.Address, new Ask(number, round.Lead, round.MayEvict), turn);
+            if (candidate.State == AnswerState.Silent) context.Outbox.Send(candidate.Address, round.Request, turn);
         turn.Wake(new NodeTimer(NodeTimerKind.AuctionResend, number), context.Resend.After(turn.Monotonic - first.LastRound));
     }
 
     static Func<NodeId, string?>? Both(Func<NodeId, string?>? one, Func<NodeId, string?>? other) =>
         one is null ? other : other is null ? one : node => one(node) ?? other(node);
+
+    bool HasLongBacklog => queue.Backlog >= 2 * Math.Max(context.Members.Live.Length, BatchMost);
 
     /// <summary>
     /// A long backlog of pods that are spread evenly and prefer no node will give each node several anyway. So every node gets one in a
@@ -123,7 +125,7 @@ sealed class RoundCaller(
     int BatchSize(Slot slot, bool isExact)
     {
         var live = context.Members.Live.Length;
-        return isExact && live >= 2 * NodesPerPod && queue.Backlog >= 2 * live && spread.PrefersNoNode(slot)
+        return isExact && live >= 2 * NodesPerPod && HasLongBacklog && spread.PrefersNoNode(slot)
             ? Math.Min(live, Chunk.Size)
             : Math.Clamp(live / NodesPerPod, 1, BatchMost);
     }

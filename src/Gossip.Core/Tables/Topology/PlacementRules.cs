@@ -59,6 +59,8 @@ sealed class PlacementRules(PodTemplate template, string @namespace)
     /// <summary>Some rule, of its own or of others, could refuse it a node.</summary>
     public bool IsHard => Affinity.Length + AntiAffinity.Length + RefusedBy.Count > 0 || HasHardSpread;
 
+    public bool IsHardOnlyBySpread => HasHardSpread && Affinity.Length + AntiAffinity.Length + RefusedBy.Count == 0;
+
     public bool HasHardSpread { get; init; }
 
     /// <summary>Moves when anything moved that a rule of it reads.</summary>
