@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text.Json.Nodes;
 
 namespace Gossip.Bench.Peers.Kubernetes;
@@ -29,13 +28,23 @@ sealed class Measurements(string system, string programs, bool isQuick, Action<s
             ? [.. Enumerable.Range(0, 100).Select(n => Manifests.Idle($"web-{n}", nodes, Manifests.OnePerNode($"web-{n}")))]
             : [Manifests.Idle("web", replicas, row == Spread ? Manifests.EvenOverZones("web") : "")];
         var placed = UntilPlacedAsync(cluster, replicas);
-        await Task.Delay(TimeSpan.FromSeconds(1)); // for the watch to begin
+        var (start, idle) = (ResourceUse.Read(), TimeSpan.FromSeconds(5));
+        await Task.Delay(idle);
+        var before = ResourceUse.Read();
         var took = await TimeAsync(async () =>
         {
             await Parallel.ForEachAsync(deployments, async (one, _) => await cluster.SendAsync(HttpMethod.Post, Cluster.Deployments, one));
             await placed.WaitAsync(TimeSpan.FromMinutes(10));
         });
         record($"{replicas:N0} replicas placed on {nodes} nodes{(row == Plain ? "" : $", with {row}")}", "pods/s", replicas / took);
+        if (row != Plain) return;
+        await Task.Delay(2 * idle); // until every node has every row
+        var after = ResourceUse.Read();
+        record($"Private memory of those {nodes} nodes, empty", "MB", before.Memory / 1e6);
+        record("Their traffic, empty", "kB/s", (before.Traffic - start.Traffic) / idle.TotalSeconds / 1e3);
+        record("Private memory that the replicas add", "MB", (after.Memory - before.Memory) / 1e6);
+        record("Traffic of the placement", "MB", (after.Traffic - before.Traffic) / 1e6);
+        record("CPU time of the placement", "s", (after.Cpu - before.Cpu).TotalSeconds);
     }
 
     /// <summary>Either API shows a pod's node only once that is on disk. A server may end a watch that falls behind.</summary>
@@ -74,10 +83,10 @@ sealed class Measurements(string system, string programs, bool isQuick, Action<s
 
         var idle = TimeSpan.FromSeconds(isQuick ? 2 : 30);
         await Task.Delay(idle / 2);
-        var before = Usage();
+        var before = ResourceUse.Read();
         await Task.Delay(idle);
-        var after = Usage();
-        record($"Private memory of three nodes with {count} pods", "MB", after.Bytes / 1e6);
+        var after = ResourceUse.Read();
+        record($"Private memory of three nodes with {count} pods", "MB", after.Memory / 1e6);
         record($"CPU time of three nodes with {count} pods", "ms/s", (after.Cpu - before.Cpu) / idle * 1000);
 
         var rollout = TimeAsync(many.RollOutAsync);
@@ -111,27 +120,5 @@ sealed class Measurements(string system, string programs, bool isQuick, Action<s
         var clock = Stopwatch.StartNew();
         await work();
         return clock.Elapsed.TotalSeconds;
-    }
-
-    /// <summary>Of every process in the PID namespace, with its ended children, except this one, its scripts and the pods' servers.</summary>
-    static (long Bytes, TimeSpan Cpu) Usage()
-    {
-        long kibibytes = 0, ticks = 0;
-        foreach (var process in Directory.GetDirectories("/proc").Where(path => char.IsDigit(path[^1]) && char.IsDigit(path[6])))
-            try
-            {
-                if (File.ReadAllText($"{process}/stat").Split('(', ')') is not [var id, var name, .., var rest]) continue;
-                if (Number(id) == Environment.ProcessId || name is "httpd" or "bash" or "unshare" or "nsenter") continue;
-                ticks += rest.Split(' ')[12..16].Sum(Number);
-                kibibytes += File.ReadLines($"{process}/smaps_rollup").Where(line => line.StartsWith("Pss_Anon:", StringComparison.Ordinal))
-                    .Sum(line => Number(line[9..^2]));
-            }
-            catch (IOException)
-            {
-                // It has just ended.
-            }
-        return (kibibytes * 1024, TimeSpan.FromMilliseconds(10 * ticks));
-
-        static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
     }
 }

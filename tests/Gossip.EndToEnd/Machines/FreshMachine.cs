@@ -107,7 +107,7 @@ public sealed class FreshMachine : IAsyncDisposable
     /// <summary>The files, rules, routes, devices, mounts and processes that a node has on this machine, one a line.</summary>
     public Task<string> TracesAsync() => OkAsync("""
         ls -d /etc/gossip /var/lib/gossip /var/lib/data /var/log/gossip.log /etc/systemd/system/gossip.service 2>/dev/null || true
-        { nft list tables; iptables -S; ip -o link; } | grep -E 'gossip( |0|-for|$)|gsp-' || true
+        { nft list tables; iptables -S; ip -o link; } | grep -E 'gossip( |0|-for|-unanswered|$)|gsp-' || true
         grep -E '/lib/(gossip|data)/| /run/gossip' /proc/mounts || true # other tests' pods were mounted before this machine began
         ip route show proto 73; ip route show proto 74
         cat /proc/[0-9]*/comm 2>/dev/null | grep -E '^(gossip|runc|tail)$' || true

@@ -1,0 +1,33 @@
+using System.Globalization;
+
+namespace Gossip.Bench.Peers.Kubernetes;
+
+/// <summary>What the cluster uses: every process in the PID namespace except this one, its scripts and the pods' servers.</summary>
+/// <param name="Memory">Anonymous bytes, with shared pages counted once.</param>
+/// <param name="Cpu">With that of children that have ended.</param>
+/// <param name="Traffic">Bytes sent on loopback, which is all traffic of nodes without machines.</param>
+sealed record ResourceUse(long Memory, TimeSpan Cpu, long Traffic)
+{
+    public static ResourceUse Read()
+    {
+        long kibibytes = 0, ticks = 0;
+        foreach (var process in Directory.GetDirectories("/proc").Where(path => Path.GetFileName(path).All(char.IsDigit)))
+            try
+            {
+                if (File.ReadAllText($"{process}/stat").Split('(', ')') is not [var id, var name, .., var rest]) continue;
+                if (Number(id) == Environment.ProcessId || name is "httpd" or "bash" or "unshare" or "nsenter") continue;
+                ticks += rest.Split(' ')[12..16].Sum(Number);
+                kibibytes += FirstNumber($"{process}/smaps_rollup", "Pss_Anon:");
+            }
+            catch (IOException)
+            {
+                // It has just ended.
+            }
+        return new(kibibytes * 1024, TimeSpan.FromMilliseconds(10 * ticks), FirstNumber("/proc/net/dev", "lo:"));
+    }
+
+    static long FirstNumber(string file, string label) => File.ReadLines(file)
+        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(words => words[0] == label).Sum(words => Number(words[1]));
+
+    static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+}
