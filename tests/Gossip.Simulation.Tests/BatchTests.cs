@@ -27,8 +27,9 @@ public class BatchTests
     {
         const string Spec = $$"""
             {"replicas": 120, "template": {"metadata": {"labels": {"app": "even"} }, "spec": {"runtimeClassName": "process",
-             "containers": [{"name": "main", "image": "i"}], "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "{{Neighbours.Zone}}",
-             "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {"matchLabels": {"app": "even"} } }] } } }
+             "containers": [{"name": "main", "image": "i"}],
+             "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "{{Neighbours.Zone}}", "whenUnsatisfiable": "DoNotSchedule",
+               "labelSelector": {"matchLabels": {"app": "even"} } }] } } }
             """;
         var cluster = Cluster.Of(12).Seed(1).ExpectAllMembersAgree().For(10.Seconds()).Apply("Deployment/even", Spec);
         Assert.Equal(120, cluster.RunsWithin(15.Seconds()));

@@ -22,7 +22,8 @@ sealed class Cluster : IAsyncDisposable
     Cluster(string system, string programs, string nodes)
     {
         var token = RandomNumberGenerator.GetHexString(32);
-        string[] args = [Path.Combine(AppContext.BaseDirectory, "Kubernetes", "cluster.sh"), system, programs, state.FullName, token, nodes];
+        var file = Path.Combine(AppContext.BaseDirectory, "Kubernetes", "cluster.sh");
+        string[] args = [file, system, programs, state.FullName, token, nodes];
         var start = new ProcessStartInfo("bash", args) { RedirectStandardInput = true, RedirectStandardOutput = true };
         start.Environment.Clear(); // no proxies
         script = Process.Start(start)!;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Gossip.Bench.Peers.Kubernetes;
 
-/// <summary>The <c>kubernetes</c> command. It starts itself again in namespaces without a way out, and runs each system there in turn.</summary>
+/// <summary>The <c>kubernetes</c> command. It runs each system in turn, in namespaces without a way out.</summary>
 static class KubernetesCommand
 {
     const string Gossip = "gossip", Kubernetes = "kubernetes", IsInside = "GOSSIP_BENCH_HAS_BRIDGE";
@@ -11,12 +11,12 @@ static class KubernetesCommand
     const string Setup = """
         PATH=$PATH:/usr/sbin:/sbin
         ip link set lo up && ip link add bridge0 address 02:00:00:00:00:fe type bridge && ip address add 10.0.0.254/24 dev bridge0 &&
-        ip link set bridge0 up && "$@"
+        ip link set bridge0 up && "$@"; exit
         """;
 
     public static Task<int> RunAsync(string[] args)
     {
-        var gossip = new Option<FileInfo>("--gossip") { Description = "The gossip executable, as scripts/release builds it", Required = true };
+        var gossip = new Option<FileInfo>("--gossip") { Description = "The executable that scripts/release builds", Required = true };
         var programs = new Option<DirectoryInfo>("--kubernetes")
         {
             Description = "The directory with etcd, kubelet and the kube-* programs",
@@ -56,7 +56,8 @@ static class KubernetesCommand
         Console.WriteLine(Row.Header);
         foreach (var group in samples.GroupBy(sample => (sample.What, sample.Unit)))
         {
-            var medians = group.GroupBy(sample => sample.System, sample => sample.Value).ToDictionary(its => its.Key, its => Row.Percentile(its, 50));
+            var medians = group.GroupBy(sample => sample.System, sample => sample.Value)
+                .ToDictionary(its => its.Key, its => Row.Percentile(its, 50));
             Result[] peers = medians.TryGetValue(Kubernetes, out var theirs) ? [new("Kubernetes", theirs)] : [];
             if (!medians.TryGetValue(Gossip, out var ours)) continue;
             foreach (var line in new Row(group.Key.What, group.Key.Unit, ours, peers).Markdown()) Console.WriteLine(line);
@@ -71,7 +72,7 @@ static class KubernetesCommand
             return 2;
         }
         var start = new ProcessStartInfo(
-            "unshare", ["--net", "--pid", "--kill-child", "--mount-proc", "bash", "-c", Setup + "; exit", "bash", .. HostProcess.Self, .. args]);
+            "unshare", ["--net", "--pid", "--kill-child", "--mount-proc", "bash", "-c", Setup, "bash", .. HostProcess.Self, .. args]);
         start.Environment[IsInside] = "1";
         using var inner = Process.Start(start)!;
         using var interrupt = cancel.Register(inner.Kill);

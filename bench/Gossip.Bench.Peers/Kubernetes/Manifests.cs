@@ -8,7 +8,8 @@ static class Manifests
     /// <summary>Pods that are placed and never start, because a ConfigMap is missing.</summary>
     public static string Idle(string name, int replicas, string rule) => Deployment(name, replicas, $$$"""
         {{{rule}}} "runtimeClassName": "process", "volumes": [{"name": "v", "configMap": {"name": "missing"}}],
-        "containers": [{"name": "c", "image": "none", "command": ["true"], "volumeMounts": [{"name": "v", "mountPath": "/v"}], {{{Resources}}} }]
+        "containers": [{"name": "c", "image": "none", "command": ["true"],
+          "volumeMounts": [{"name": "v", "mountPath": "/v"}], {{{Resources}}} }]
         """);
 
     /// <summary>Responds with its version and address. It serves through its grace period, as a server with a preStop hook would.</summary>
@@ -35,7 +36,8 @@ static class Manifests
 
     public static string EvenOverZones(string name) => $$"""
         "topologySpreadConstraints": [
-          {"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {{Selector(name)}} }],
+          {"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "DoNotSchedule",
+           "labelSelector": {{Selector(name)}} }],
         """;
 
     static string Selector(string name) => $$"""{"matchLabels": {"app": "{{name}}"} }""";

@@ -53,7 +53,8 @@ sealed class Measurements(string system, string programs, bool isQuick, Action<s
         HashSet<string> names = [];
         for (var version = "0"; names.Count < replicas;)
         {
-            using var events = await cluster.WatchAsync($"{Cluster.Pods}?watch=true&resourceVersion={version}&fieldSelector=spec.nodeName!=");
+            var query = $"watch=true&resourceVersion={version}&fieldSelector=spec.nodeName!=";
+            using var events = await cluster.WatchAsync($"{Cluster.Pods}?{query}");
             while (names.Count < replicas && await events.ReadLineAsync() is { } line)
             {
                 if (line.StartsWith("{\"type\":\"ERROR\"", StringComparison.Ordinal)) version = "0";
@@ -108,7 +109,8 @@ sealed class Measurements(string system, string programs, bool isQuick, Action<s
 
         // At least 15 s, since calls might fail again while the lost replica is replaced. At most 10 minutes.
         var calls = await app.LoadAsync(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(250), started =>
-            started.Count < 300 || started.Count < 12_000 && started[^100..].Exists(call => call is { IsCompleted: true, Result.HasSucceeded: false }));
+            started.Count < 300
+            || started.Count < 12_000 && started[^100..].Exists(call => call is { IsCompleted: true, Result.HasSucceeded: false }));
         var last = Array.FindLastIndex(calls, call => !call.HasSucceeded);
         if (last >= calls.Length - 50) throw new TimeoutException("calls still fail after 10 minutes");
         if (replicas == 1) record("A machine goes silent, until its only replica answers elsewhere", "s", calls[last + 1].End.TotalSeconds);

@@ -27,7 +27,8 @@ sealed record ResourceUse(long Memory, TimeSpan Cpu, long Traffic)
     }
 
     static long FirstNumber(string file, string label) => File.ReadLines(file)
-        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(words => words[0] == label).Sum(words => Number(words[1]));
+        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        .Where(words => words[0] == label).Sum(words => Number(words[1]));
 
     static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 }

@@ -83,7 +83,9 @@ sealed partial class UnansweredConnections : IDisposable
         return message;
 
         static byte[] Attribute(ushort kind, byte[] value) =>
-            [.. BitConverter.GetBytes((ushort)(4 + value.Length)), .. BitConverter.GetBytes(kind), .. value, .. new byte[-value.Length & 3]];
+        [
+            .. BitConverter.GetBytes((ushort)(4 + value.Length)), .. BitConverter.GetBytes(kind), .. value, .. new byte[-value.Length & 3],
+        ];
     }
 
     async Task ReadAsync(Action<Ipv4> report)
