@@ -40,7 +40,7 @@ public sealed class NewerDataTests
     {
         var cluster = Cluster.Of(3).Seed(3).Pods(3).ExpectOneOwnerPerPod();
         var writer = cluster.World.Nodes[0];
-        var template = """{"spec":{"containers":[{"name":"a","image":"a"}],"volumes":[{"name":"v","hologram":{}}]}}"""u8.ToArray();
+        var template = """{"spec":{"containers":[{"name":"a","image":"a"}],"restartPolicy":"OnTuesdays"}}"""u8.ToArray();
         var birth = new ObjectBirth(new ObjectName(kind, "default", "newer"), "v1").ToBytes();
         var row = writer.Machine!.Tables.Create(
             (RowKind)rowKind, [(Fields.Birth, birth), (Fields.Template, template)], new Turn(writer.Now, writer));

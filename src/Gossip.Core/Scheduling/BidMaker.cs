@@ -45,9 +45,12 @@ sealed class BidMaker(
             Refuse(ask, from, objection, turn);
             return;
         }
-        // A gang's auctioneer asks again to renew the bid, and any other because the bid was lost.
-        var isRenewal = held is { Template.Gang: not null } && held.Auction == ask.Auction && held.Run == run;
-        if (isRenewal && reservations.TryExtend(held!, turn)) return;
+        if (held is not null && held.Auction == ask.Auction && held.Run == run)
+        {
+            // A gang's auctioneer asks again to renew the bid, and any other because it has not got it.
+            if (held.Template.Gang is null) outbox.Send(from, held.Bid, turn);
+            if (held.Template.Gang is null || reservations.TryExtend(held, turn)) return;
+        }
         if (held is not null) room.Free(held.Run, turn);
         Judge(ask, sender, from, host, turn);
     }
@@ -92,8 +95,10 @@ sealed class BidMaker(
         // node that was asked least would win them all.
         var settled = plan is null ? facts with { Free = books.FreeOfBids } : facts;
         var score = rules.Score(template, settled, host?.Score ?? 0, out var parts);
+        var bid = new Bid(ask.Auction, ask.Run, score, host?.Why ?? "", plan?.Cost, parts);
         reservations.Add(new Claim
         {
+            Bid = bid,
             Run = ask.Run,
             Template = template,
             Auction = ask.Auction,
@@ -102,7 +107,7 @@ sealed class BidMaker(
             Evicts = plan?.Cost,
             IsSpreadChecked = ask.ChecksSpread,
         }, turn);
-        outbox.Send(from, new Bid(ask.Auction, ask.Run, score, host?.Why ?? "", plan?.Cost, parts), turn);
+        outbox.Send(from, bid, turn);
     }
 
     /// <summary>Only reservations are in its way, which end by themselves.</summary>

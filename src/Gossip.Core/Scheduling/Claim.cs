@@ -40,6 +40,9 @@ sealed class Claim
     /// <summary>Those whose room it was promised, as long as anything of them is left: until then it must not start.</summary>
     internal List<PodRun>? WaitsFor { get; set; }
 
+    /// <summary>As it was sent, in case it is lost.</summary>
+    public Bid Bid { get; init; }
+
     /// <inheritdoc cref="Ask.ChecksSpread"/>
     public bool IsSpreadChecked { get; init; }
 

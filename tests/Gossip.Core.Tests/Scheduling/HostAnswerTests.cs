@@ -22,6 +22,20 @@ public class HostAnswerTests
     }
 
     [Fact]
+    public void A_resent_request_keeps_the_reservation_and_does_not_ask_the_host_app_again()
+    {
+        var desk = Open();
+        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
+        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
+        desk.Answer(desk.Asked.Single().Number);
+        var first = Assert.Single(desk.Take<Bid>()).Message;
+        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
+        Assert.Equal(first, Assert.Single(desk.Take<Bid>()).Message);
+        Assert.Single(desk.Asked);
+        Assert.Equal(1, desk.Room.Books.Count);
+    }
+
+    [Fact]
     public void The_host_app_is_not_asked_about_what_is_refused_anyway()
     {
         var desk = Open();
