@@ -31,7 +31,9 @@ sealed class BigRollout
         cluster = new BurstCluster(size, seed);
         nodes = cluster.Nodes.ToDictionary(node => node.Config.Card.Id);
         var facts = new WorkloadFacts(cluster.Slots, cluster.Tables, cluster.Tables);
-        keeper = new RolloutDuty(cluster.Ring, new Keepership(cluster.Nodes[0].Config, cluster.Ring), cluster.Tables, facts);
+        var keepership = new Keepership(cluster.Nodes[0].Config, cluster.Ring);
+        var ownership = new OwnershipKeeper(cluster.Slots, cluster.Ring, keepership, cluster.Tables, cluster.Tables);
+        keeper = new RolloutDuty(cluster.Ring, keepership, cluster.Tables, facts, ownership);
         cluster.OnAdmitted = (row, _) => cluster.After(Starts, () => Tell(row, Ready));
     }
 

@@ -6,7 +6,7 @@ internal static class SchedulingMutants
     public static readonly Mutant[] List =
     [
         new("an award is not checked again", "Scheduling/AwardTaker.Recheck",
-            "Filtering.Check(bid.Template, facts).Reason", "(string?)null"),
+            "Filtering.Check(bid.Template, OwnNode.ToFilter(facts, bid.IsSpreadChecked)).Reason", "(string?)null"),
         new("a bid holds nothing", "Scheduling/Reservations.Add", "books.Reserve(bid);", ""),
         new("a reservation outlives its time", "Scheduling/Reservations.Expire", "books.Expire(turn.Monotonic)", "false"),
         new("a freed room is not told", "Scheduling/OwnRoom.Free", "Capacity.Changed(turn);", ";"),
@@ -34,7 +34,7 @@ internal static class SchedulingMutants
         new("a refused award is not given to the next", "Scheduling/Awards.OnVerdict", "auction.Awarded.Refuse(verdict.Why);", ";"),
         new("an ask of an older epoch is answered", "Scheduling/Objections.To", "run.Epoch < slot.NextEpoch", "false"),
         new("who has an owner is bid for", "Scheduling/Objections.To",
-            "slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner",
+            "slots.Holders.Holding(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner",
             "slots.Standing(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: false } owner"),
         new("every round of a Pending pod is written", "Scheduling/RoundPublisher.Publish",
             "last.SaysTheSame(summary) || IsRepetition(last, summary, auction.Round)", "last is null", "CostTests"),
