@@ -199,6 +199,22 @@ public class AuctioneerTests
     }
 
     [Fact]
+    public void A_request_is_resent_to_the_silent_only_and_later_once_bids_came_twice()
+    {
+        var desk = new TestNode { ResendsRequests = true }.Start();
+        var (auction, asked) = Called(desk);
+        foreach (var node in asked[1..]) desk.Hear(node, new Bid(auction, desk.Run, 500, ""));
+        desk.Pass(5);
+        Assert.Equal([asked[0]], Called(desk).Asked);
+
+        for (var copy = 0; copy < 10; copy++) desk.Hear(asked[1], new Bid(auction, desk.Run, 500, ""));
+        desk.Pass(5);
+        desk.Take<Ask>(); // that one was due already
+        desk.Pass(80);
+        Assert.Empty(desk.Take<Ask>());
+    }
+
+    [Fact]
     public void What_reservations_refused_is_asked_again_when_they_end()
     {
         var desk = new TestNode().Start();

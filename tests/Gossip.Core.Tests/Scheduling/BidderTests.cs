@@ -11,6 +11,10 @@ public class BidderTests
 {
     static TestNode Open() => new TestNode(rank: 3).Start().Sync();
 
+    /// <summary>Only a gang's bids are renewed.</summary>
+    static TestNode OpenWithGang() => new TestNode(rank: 3, template: Tables.TestCluster.Template.Replace(
+        "\"labels\"", "\"annotations\":{\"gossip.dev/gang\":\"g/1\"},\"labels\"", StringComparison.Ordinal)).Start().Sync();
+
     static string Refused(TestNode desk) => Assert.Single(desk.Take<Refusal>()).Message.Why;
 
     [Fact]
@@ -80,7 +84,7 @@ public class BidderTests
     [Fact]
     public void Asked_for_the_same_again_it_holds_on_to_its_bid_and_says_nothing()
     {
-        var desk = Open();
+        var desk = OpenWithGang();
         desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
         Assert.Single(desk.Take<Bid>());
         for (var third = 0; third < 6; third++)
@@ -97,7 +101,7 @@ public class BidderTests
     [Fact]
     public void A_bid_that_is_not_asked_for_again_ends_however_often_it_was()
     {
-        var desk = Open();
+        var desk = OpenWithGang();
         desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
         desk.Pass(desk.Timings.BidValidity / 2);
         desk.Hear(desk.Ring[0], new Ask(1, desk.Run));

@@ -279,7 +279,15 @@ sealed class TestNode : NodeEffects, IMemberList
     public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram) =>
         Record(members.Values.Single(member => member.Address == to).Id, datagram[Limits.EnvelopeHeader..].ToArray());
     public override void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame) => Send(to, frame);
-    public override void Wake(NodeTimer timer, TimeSpan after) => timers.Enqueue(timer, (ticks + Math.Max(0, after.Ticks), ++order));
+    /// <summary>Most tests let time pass before they respond, and count each round's requests once.</summary>
+    public bool ResendsRequests { get; init; }
+
+    public override void Wake(NodeTimer timer, TimeSpan after)
+    {
+        if (ResendsRequests || timer.Kind != NodeTimerKind.AuctionResend)
+            timers.Enqueue(timer, (ticks + Math.Max(0, after.Ticks), ++order));
+    }
+
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => Assert.Fail("rows persist themselves here");
     public override void Perform(PodCommand command) => Commands.Add(command);
     public override void AskHost(HostCall question) => Asked.Add((HostQuestion)question);
