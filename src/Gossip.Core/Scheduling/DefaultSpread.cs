@@ -98,7 +98,8 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
 
     bool TryCount(Auction auction, Slot slot)
     {
-        if (auction.Round.Siblings is not { } siblings) return false;
+        // A pod that was alone when its round began may have siblings by now.
+        if ((auction.Round.Siblings ??= SiblingsOf(slot)) is not { } siblings) return false;
         context.Siblings.ExpectNoMore(auction.Pod); // an award that was declined
         var isConstrained = rules.CountsConstraints(slot);
         foreach (var candidate in auction.Round.Asked)
