@@ -104,6 +104,8 @@ sealed class Writer(ClusterAccess node)
             return Statuses.Conflict(
                 kind, name.Name, $"Precondition failed: UID in precondition: {uid}, UID in object meta: {Metadata(present, "uid")}");
         if (version.Length > 0 && !found.IsAt(version)) return Statuses.Conflict(kind, name.Name);
+        if (version.Length > 0 && version != found.Shown.Version && OwnerReferences.NamesOtherController(kind, root, present))
+            return Statuses.Conflict(kind, name.Name);
         if (IsOnlyEnding(kind, held)) return Statuses.NotFound(kind, name.Name);
         if (found.StoredApart is { } apart) return await WritePodMetadataAsync(submission, apart, found, present, ct);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));

@@ -77,6 +77,29 @@ public sealed class PodOwnerTests(TwoNodes nodes)
         Assert.Equal("", OwnersOf((await nodes.OkAsync("PUT", $"{client.Core}/pods/{NameOf(pod)}", pod.ToJsonString())).Body));
     }
 
+    [Theory]
+    [InlineData("statefulsets", null)]
+    [InlineData("replicasets", "pods")]
+    [InlineData("deployments", "replicasets")]
+    public async Task A_copy_from_before_the_orphaning_is_a_conflict(string plural, string? adopted)
+    {
+        var client = await StartAsync(nodes);
+        var path = adopted == "replicasets" ? $"{client.Apps}/replicasets/web-0" : $"{client.Core}/pods/web-0";
+        if (adopted == "replicasets") await client.CreateAsync(adopted, "web-0", $"\"replicas\":0,{Selector}");
+        if (adopted == "pods")
+            await nodes.OkAsync(
+                "POST", $"{client.Core}/pods", $$$"""{"metadata":{"name":"web-0","labels":{"app":"web"}},"spec":{{{PodSpec()}}} }""");
+        await client.CreateAsync(plural, "web", Selector);
+        await client.PodsAsync(1);
+        var stale = (await nodes.UntilAsync(path, shown => OwnersOf(shown.Body) == "web")).Body;
+        await nodes.OkAsync("DELETE", $"{client.Apps}/{plural}/web{Orphan}");
+        await nodes.UntilAsync(path, shown => OwnersOf(shown.Body) == "");
+
+        Assert.Equal(HttpStatusCode.Conflict, (await nodes.SendAsync("PUT", path, stale.ToJsonString())).Code);
+
+        Assert.Equal("", OwnersOf((await nodes.OkAsync("GET", path)).Body));
+    }
+
     [Fact]
     public async Task A_daemon_set_of_another_name_warns_of_the_orphans_beside_it()
     {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Tables.Owners;
 using Gossip.Core.View;
@@ -33,6 +34,15 @@ static class OwnerReferences
         if (owners.Count == 0) metadata.Remove(Field);
         return isChanged;
     }
+
+    /// <summary>
+    /// Whether a write names a workload as controller that is no owner now. A computed owner is no part of the stored version, so that may
+    /// be a copy from before an orphaning. Storing it would have the object collected.
+    /// </summary>
+    public static bool NamesOtherController(ServedKind kind, JsonObject written, JsonObject present) => kind is PodKind or ReplicaSetKind
+        && (written.Below("metadata", Field) as JsonArray ?? []).Any(owner =>
+            owner.Below("controller")?.GetValueKind() == JsonValueKind.True && ServedKinds.Of(owner.Below("kind").AsText()) is WorkloadKind
+            && (present.Below("metadata", Field) as JsonArray ?? []).All(now => now.Below("uid").AsText() != owner.Below("uid").AsText()));
 
     /// <summary>The owners in a list except one, as they are stored for a derived pod.</summary>
     public static ReadOnlyMemory<byte> Without(JsonNode? owners, string uid) =>
