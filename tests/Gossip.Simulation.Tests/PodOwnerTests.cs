@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Core;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -17,6 +18,7 @@ namespace Gossip.Simulation.Tests;
 public sealed class PodOwnerTests
 {
     const string Web = """{"app":"web"}""", Bare = """{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}""";
+    const string Nowhere = """ "nodeSelector":{"no":"where"}, """;
 
     static string Spec(int replicas, string image = "i", string more = "", string pod = "", string container = "") => $$$"""
         { {{{more}}} "replicas":{{{replicas}}},"selector":{"matchLabels":{{{Web}}} },"template":{"metadata":{"labels":{{{Web}}} },
@@ -26,6 +28,12 @@ public sealed class PodOwnerTests
     static ObjectField Labels => new(Fields.Labels, Encoding.UTF8.GetBytes(Web));
 
     static DeleteObject Orphan(string name) => new(Workloads.NameOf(name), null) { Orphans = true };
+
+    static SetPodOwners Relabel(PodView pod, string app) =>
+        new(pod.Owner, pod.Id, pod.Labels.With(Core.Primitives.Labels.Of(("app", app))), default);
+
+    static string Images(Cluster cluster) =>
+        string.Join(' ', cluster.Launches().Select(pod => pod.Template.Containers[0].Image).Order(StringComparer.Ordinal));
 
     static HashSet<PodRun> Runs(Cluster cluster) => [.. cluster.Launches().Select(pod => pod.Pod)];
 
@@ -72,6 +80,7 @@ public sealed class PodOwnerTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(87)]
     public void After_random_changes_of_owners_all_nodes_agree_and_everything_can_be_deleted(int seed)
     {
         var (cluster, random) = (Sides.Connected(3), new Random(seed));
@@ -118,8 +127,7 @@ public sealed class PodOwnerTests
             _ when pod is null => null,
             6 => new DeleteObject(DeletedAs(pod), null) { Orphans = random.Next(2) == 0 },
             _ when pod.Owner.Kind == PodKind.Kind => null,
-            _ => new SetPodOwners(
-                pod.Owner, pod.Id, pod.Labels.With(Core.Primitives.Labels.Of(("app", random.Next(2) == 0 ? "web" : "other"))), default),
+            _ => Relabel(pod, random.Next(2) == 0 ? "web" : "other"),
         };
     }
 
@@ -137,6 +145,118 @@ public sealed class PodOwnerTests
 
         Running(cluster.For(30.Seconds()), 2);
         Assert.All([0, 1, 2], node => Assert.NotNull(cluster.ObjectOn(node, name)));
+    }
+
+    [Fact]
+    public void A_deletion_by_a_minority_spares_what_the_majority_released()
+    {
+        var cluster = Running(Sides.Connected(3).Apply("ReplicaSet/web", Spec(2)), 2);
+        var pods = cluster.View().Pods;
+        cluster.Send<ObjectStored>(0, Relabel(pods[0], "debug"));
+        cluster.For(5.Seconds()).Partition(2..3).For(20.Seconds()).Send<ObjectStored>(0, Relabel(pods[1], "debug"));
+
+        cluster.For(5.Seconds()).Send<Deleted>(2, new DeleteObject(Workloads.NameOf("ReplicaSet/web"), null));
+
+        cluster.Heal().ExpectAllMembersAgree().For(60.Seconds());
+        Assert.Equal(pods.Select(pod => pod.Id).ToHashSet(), Runs(cluster).Select(run => run.Pod).ToHashSet());
+    }
+
+    [Fact]
+    public void Neither_half_of_an_even_split_changes_owners()
+    {
+        const string name = "ReplicaSet/web";
+        var cluster = Running(Sides.Connected(2).Apply(name, Spec(2)), 2).Partition(1..2).For(30.Seconds()).ForGrace();
+
+        Assert.Contains("majority", cluster.Send<Refused>(0, Orphan(name)).Message, StringComparison.Ordinal);
+        Assert.Contains("majority", cluster.Send<Refused>(1, Relabel(cluster.View().Pods[0], "debug")).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_rollout_over_adopted_pods_waits_for_a_majority(int nodes)
+    {
+        var cluster = Running(Sides.Connected(nodes).ApplyOn(0, "ReplicaSet/old", Spec(2), Labels), 2);
+        cluster.Apply("Deployment/web", Spec(2, "bad", pod: Nowhere)).For(10.Seconds()).Partition(1..nodes).For(30.Seconds()).ForGrace();
+
+        cluster.ApplyOn(0, "Deployment/web", Spec(2, "good")).For(60.Seconds());
+
+        Assert.Equal(2, cluster.ObjectOn(0, "ReplicaSet/old")!.Spec!.Keys.Count);
+        cluster.Heal().Until(() => Images(cluster) == "good good");
+    }
+
+    [Fact]
+    public void A_pod_that_returns_after_a_rollout_does_not_stop_its_successor()
+    {
+        var cluster = Running(Sides.Connected(3).Apply("Deployment/web", Spec(1, "one")), 1);
+        var old = cluster.View().Pods[0];
+        cluster.Send<ObjectStored>(0, Relabel(old, "debug"));
+        Running(cluster, 2).Apply("Deployment/web", Spec(1, "two")).Until(() => Images(cluster) == "one two").For(10.Seconds());
+        var serving = Runs(cluster).Single(run => run.Pod != old.Id);
+
+        cluster.Send<ObjectStored>(0, Relabel(old, "web"));
+
+        Keeps(cluster.For(10.Seconds()), [serving]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rollback_replaces_a_pod_that_was_released_during_the_rollout(bool isAutomatic)
+    {
+        const string name = "Deployment/web";
+        ObjectField rollback = new(Fields.Annotations, """{"gossip.dev/auto-rollback":"true"}"""u8.ToArray());
+        var cluster = Running(Sides.Connected(3).ApplyOn(0, name, Spec(2), isAutomatic ? [rollback] : []), 2);
+        var old = cluster.View().Pods[0];
+        cluster.Apply(name, Spec(2, "bad", "\"progressDeadlineSeconds\":30,", Nowhere)).For(5.Seconds());
+        cluster.Send<ObjectStored>(0, Relabel(old, "debug"));
+
+        if (!isAutomatic) cluster.For(5.Seconds()).Apply(name, Spec(2));
+
+        Assert.Equal("i i i", Images(cluster.For(90.Seconds())));
+        Assert.True(cluster.ObjectOn(0, name)!.Rollout!.IsWhole);
+    }
+
+    [Fact]
+    public void A_rollback_to_the_template_of_a_released_pod_keeps_its_bounds()
+    {
+        const string name = "Deployment/web", slow = "\"minReadySeconds\":10,";
+        var cluster = Running(Sides.Connected(3).Apply(name, Spec(1, "one")), 1);
+        var old = cluster.View().Pods[0];
+        cluster.Apply(name, Spec(1, "two", slow)).For(3.Seconds()).Send<ObjectStored>(0, Relabel(old, "debug"));
+        Assert.Equal("one two", Images(cluster.For(30.Seconds())));
+
+        cluster.Apply(name, Spec(1, "one")).Watch(
+            60.Seconds(), _ => Assert.Contains(cluster.View().Pods, pod => pod is { Ready: true, Deleting: false, Ownership: null }));
+
+        Assert.Equal("one one", Images(cluster));
+    }
+
+    [Fact]
+    public void A_released_pod_goes_with_the_pod_that_owns_it()
+    {
+        var cluster = Running(Sides.Connected(3).Apply("Pod/owner", Bare).Apply("ReplicaSet/web", Spec(1)), 2);
+        var (owner, pod) = (cluster.View().Pods.Single(one => one.Name == "owner"), cluster.View().Pods.Single(one => one.Name != "owner"));
+        var owners = Encoding.UTF8.GetBytes($$"""[{"apiVersion":"v1","kind":"Pod","name":"owner","uid":"{{owner.Uid}}"}]""");
+        cluster.Send<ObjectStored>(0, Relabel(pod, "debug") with { Owners = owners });
+        var runs = Runs(Running(cluster, 3));
+        for (var node = 0; node < 3; node++) Keeps(cluster.Kill(node).Restart(node), runs, 40);
+
+        cluster.Send<Deleted>(0, new DeleteObject(Workloads.NameOf("Pod/owner"), null));
+
+        Assert.NotEqual(pod.Id, Assert.Single(Runs(cluster.For(20.Seconds()))).Pod);
+    }
+
+    [Fact]
+    public void An_orphaned_daemon_pod_waits_for_its_node_until_that_has_left()
+    {
+        var cluster = Running(Sides.Connected(3).Apply("DaemonSet/web", Spec(1)), 3);
+        cluster.Send<Deleted>(0, Orphan("DaemonSet/web"));
+        Assert.Equal(3, cluster.For(5.Seconds()).Kill(2).For(60.Seconds()).View().Pods.Length);
+
+        cluster.Restart(2).For(20.Seconds()).World.Handle(cluster.World.Nodes[2], NodeInput.LeaveRequested());
+
+        Assert.Equal(2, cluster.For(5.Seconds()).Kill(2).For(60.Seconds()).View().Pods.Length);
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Owners;
+using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Templates;
 using Gossip.Core.Wire;
 using Cells = System.Collections.Generic.List<(string Field, System.ReadOnlyMemory<byte> Value)>;
@@ -49,10 +50,11 @@ sealed class OwnershipWrites(SlotTable slots)
         if (control == before.Control && Equals(after.Labels, before.Labels) && after.Owners.Span.SequenceEqual(before.Owners.Span))
             return [];
         Cells cells = [PodOwnership.CellWith(workload, [after with { Since = Epoch.Max(before.Since, slot.LatestEpoch) }])];
-        if (workload.IsDeleting || after.IsReleased == before.IsReleased || !HasSpareKeys(workload.Name, slot.Template)) return cells;
+        if (workload.IsDeleting || after.IsReleased == before.IsReleased || !ScaleChoice.HasSpareKeys(workload.Name, slot.Template))
+            return cells;
         var skipped = OrdinalRanges.Read(workload.Json(Fields.Skip)).Ordinals();
-        if (!after.IsReleased) cells.Add(SkipCell(skipped.Except([slot.Id.Ordinal])));
-        else if (NeedsReplacement(workload, slot)) cells.Add(SkipCell(skipped.Union([slot.Id.Ordinal])));
+        if (!after.IsReleased && IsUpToDate(workload, slot)) cells.Add(SkipCell(skipped.Except([slot.Id.Ordinal])));
+        if (after.IsReleased && NeedsReplacement(workload, slot)) cells.Add(SkipCell(skipped.Union([slot.Id.Ordinal])));
         return cells;
     }
 
@@ -91,7 +93,8 @@ sealed class OwnershipWrites(SlotTable slots)
         // Of any template, because a later update may return to theirs.
         if (slots.Objects.Every(create.Name).SelectMany(Released).ToArray() is [_, ..] namesakes)
         {
-            if (HasSpareKeys(create.Name, kind.Complete(template, Json))) cells.Add(SkipCell(namesakes.Select(slot => slot.Id.Ordinal)));
+            if (ScaleChoice.HasSpareKeys(create.Name, kind.Complete(template, Json)))
+                cells.Add(SkipCell(namesakes.Select(slot => slot.Id.Ordinal)));
             else if (namesakes.FirstOrDefault(slot => slot.Id.Template == template.Hash) is { } taken)
                 return new Refused(RefusedBecause.Conflict, $"the orphaned pod {taken.Name} has a name that it needs: delete that first");
         }
@@ -138,14 +141,14 @@ sealed class OwnershipWrites(SlotTable slots)
     bool MayReturn(CatalogObject workload, Slot slot) => !workload.IsDeleting && slots.Ownership.AdopterOf(slot) is null
         && (ObjectKinds.WorkloadOf(workload.Name) is not { RunsToEnd: true } || workload.Spec!.Keys.Contains(slot.Id.Key));
 
+    /// <summary>Only then can a returning pod take its replacement's place. Otherwise it is surplus, and the replacement stays.</summary>
+    static bool IsUpToDate(CatalogObject workload, Slot slot) =>
+        workload.Rollout is not { IsWhole: false } && Cohorts.Of(workload) is [var only] && only.Template.Hash == slot.Id.Template;
+
     /// <summary>Not if it has done its part of a Job, or if a rollout has given its ordinal to a newer pod.</summary>
     static bool NeedsReplacement(CatalogObject workload, Slot slot) => ObjectKinds.WorkloadOf(workload.Name) is { RunsToEnd: true }
         ? workload.End is null && !slot.IsLost && OwnershipBook.IsActive(slot)
         : workload.Rollout is not { IsWhole: false } rollout || rollout.Target == slot.Id.Template;
-
-    /// <summary>Any ordinal will do for its pods, so one that a released pod has can be skipped.</summary>
-    static bool HasSpareKeys(ObjectName workload, PodTemplate template) =>
-        ObjectKinds.WorkloadOf(workload) is { HasPlaces: false } && !template.IsIndexed;
 
     IEnumerable<Slot> ReleasedIn(string @namespace) =>
         slots.Ownership.Workloads.Where(held => held.Name.Namespace == @namespace).SelectMany(Released);

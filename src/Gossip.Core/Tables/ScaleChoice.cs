@@ -25,6 +25,29 @@ static class ScaleChoice
         return workload.Json(Fields.Skip).Span.SequenceEqual(json.Span) ? [] : [(Fields.Skip, json)];
     }
 
+    /// <summary>
+    /// The cell that skips the ordinals for which a rollout wants a pod that is released; null if there are none. It is not written with
+    /// the template, because until the rollout's first step the pods that serve have those ordinals too.
+    /// </summary>
+    public static (string, ReadOnlyMemory<byte>)? CellForRollout(CatalogObject workload)
+    {
+        if (workload is not { IsDeleting: false, Rollout: { } rollout, Spec: { } spec }) return null;
+        int[] taken =
+        [
+            .. from slot in workload.Slots
+            where slot is { IsDesired: true, Ownership.IsReleased: true } && slot.Id.Template == rollout.Target
+            where HasSpareKeys(workload.Name, slot.Template) && spec.Keys.BinarySearch(slot.Id.Key) >= 0
+            select slot.Id.Ordinal,
+        ];
+        if (taken.Length == 0) return null;
+        var skipped = OrdinalRanges.Read(workload.Json(Fields.Skip)).Ordinals().Union(taken);
+        return (Fields.Skip, OrdinalRanges.Of(skipped.OrderBy(ordinal => ordinal)).ToJson());
+    }
+
+    /// <summary>Any ordinal will do for its pods, so one that a released pod has can be skipped.</summary>
+    public static bool HasSpareKeys(ObjectName workload, PodTemplate template) =>
+        ObjectKinds.WorkloadOf(workload) is { HasPlaces: false } && !template.IsIndexed;
+
     /// <summary>Released pods keep their ordinals, because their names have them.</summary>
     static IEnumerable<int> OfReleased(CatalogObject workload, SlotTable slots) =>
         from slot in slots.Objects.Every(workload.Name).SelectMany(namesake => namesake.Slots)

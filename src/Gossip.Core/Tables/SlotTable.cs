@@ -45,7 +45,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Holders = new SlotHolders(catalog, nodes, members, timings);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
-        Ownership = new OwnershipBook(tables, catalog, slots, facts, members);
+        Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, byName, nodes, members));
         garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members), Ownership);
     }
 

@@ -29,6 +29,9 @@ sealed class OwnershipKeeper(SlotTable slots, IMemberList members, Keepership ke
 
     public IEnumerable<Slot> PodsAdoptedBy(CatalogObject workload) => book.PodsAdoptedBy(workload);
 
+    /// <summary>A rollout would delete adopted pods, which a heal does not undo.</summary>
+    public bool AwaitsMajority(CatalogObject workload) => !book.HasMajority && book.PodsAdoptedBy(workload).Any(slot => slot.IsDesired);
+
     public void Look(Turn turn)
     {
         if (book.IsEmpty || writing > 0 || turn.Monotonic < next || !members.Authority.MayDecide) return;
@@ -37,9 +40,10 @@ sealed class OwnershipKeeper(SlotTable slots, IMemberList members, Keepership ke
         {
             if (!keepership.Keeps(workload.Uid, turn.Monotonic)) continue;
             CollectReleased(workload, turn);
+            if (ScaleChoice.CellForRollout(workload) is { } skip) writer.Edit(workload.Uid, [skip], turn, Begin());
             if (workload.Adopted is null) continue;
             if (workload.IsDeleting) DeleteDependents(workload, turn);
-            else if (workload.Spec is not { Template: { } template } spec) continue;
+            else if (!book.HasMajority || workload.Spec is not { Template: { } template } spec) continue;
             else if (ObjectKinds.WorkloadOf(workload.Name) is not { IsRolledOut: true }) DeleteSurplus(workload, spec.Keys.Count, turn);
             else if (workload.Rollout is { IsWhole: true } rollout && rollout.Target == template.Hash) Retire(workload, rollout, turn);
         }
@@ -68,10 +72,14 @@ sealed class OwnershipKeeper(SlotTable slots, IMemberList members, Keepership ke
             return;
         }
         foreach (var slot in workload.Slots.ToArray())
-            if (slot is { IsDesired: true, Ownership: { Control: PodControl.None, Owners.IsEmpty: false } record }
-                && !OwnerReference.Read(record.Owners).IsEmpty && book.AreGone(record.Owners) && book.AdopterOf(slot) is null)
+            if (slot is { IsDesired: true, Ownership: { Control: PodControl.None } record } && (HasLostNode(slot)
+                || (!record.Owners.IsEmpty && book.HasLostOwners(record, turn.Monotonic) && book.AdopterOf(slot) is null)))
                 Delete(slot, turn);
     }
+
+    /// <summary>A daemon's pod can run nowhere else. A node that is only dead may return.</summary>
+    bool HasLostNode(Slot slot) => ObjectKinds.WorkloadOf(slot.Workload) is { IsOnEveryNode: true }
+        && (members.IsDeleted(slot.Id.Key.Node) || members.Find(slot.Id.Key.Node) is { State: MemberState.Left });
 
     void DeleteDependents(CatalogObject adopter, Turn turn)
     {

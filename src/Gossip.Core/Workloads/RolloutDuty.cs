@@ -36,7 +36,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         }
         var authority = members.Authority;
         var changedAt = workload.Row[Fields.Template]?.Stamp ?? workload.CreatedAt;
-        if (!authority.MayProceed && !authority.IsUnshared(changedAt))
+        if ((!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload))
         {
             watches.Remove(uid); // the deadline starts again afterwards
             return null;

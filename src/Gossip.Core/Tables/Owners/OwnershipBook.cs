@@ -11,15 +11,20 @@ namespace Gossip.Core.Tables.Owners;
 /// Orphaned, released and adopted pods. A pod derives from one row for life, so a change of owner never restarts it: the row of a deleted
 /// workload stays, hidden, while it has released pods, and an adopter derives fewer pods of its own. Costs nothing while there are none.
 /// </summary>
-sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots, FactsBook facts, IMemberList members) : ITableObserver
+sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots, FactsBook facts, IMemberList members, PodOwners pods)
+    : ITableObserver
 {
     /// <summary>Of a slot: its generation is the first epoch after a released pod was deleted.</summary>
     public const string RemovedField = "removed";
 
     readonly SortedSet<Uid> rows = [];
     readonly SortedDictionary<Uid, SortedSet<Uid>> adopters = []; // by the row that they adopted from
+    SortedSet<Uid> owningPods = [];
 
     public bool IsEmpty => rows.Count == 0;
+
+    /// <summary>Half of a cluster is not enough, even after the partition grace: the other half would choose other pods.</summary>
+    public bool HasMajority => members.Authority is { HasMajority: true, MayDecide: true };
 
     /// <summary>The workloads that have released or adopted something. Adopters come last, because they count the others' pods.</summary>
     public CatalogObject[] Workloads => [.. rows.Select(uid => catalog.Find(uid)!).OrderBy(held => held.Adopted is not null)];
@@ -29,7 +34,8 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
 
     /// <summary>Why this node may not change an owner now; null if it may. Two sides of a partition must not both write the cell.</summary>
     public string? WhyNotChanged(Stamp createdAt) => WhyNotSupported(members.All.ToArray())
-        ?? (members.Authority.MayDecideOn(createdAt) ? null : $"this node {members.Authority}: use a node that reaches the majority");
+        ?? (HasMajority || members.Authority.IsUnshared(createdAt) ? null
+            : $"this node {members.Authority}: use a node that reaches the majority");
 
     /// <summary>An older node would stop the pods.</summary>
     public static string? WhyNotSupported(IEnumerable<Member> nodes) =>
@@ -53,6 +59,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
             if (!adopters.TryAdd(source, [held.Uid])) adopters[source].Add(held.Uid);
         if (isGone || (held.Ownerships.IsEmpty && held.Adopted is null)) rows.Remove(held.Uid);
         else rows.Add(held.Uid);
+        if (change.Before?[PodOwnership.Field]?.Dot != change.After?[PodOwnership.Field]?.Dot) TrackOwningPods();
         concerned.AddRange(PodsOfSources(held));
         return concerned;
     }
@@ -60,6 +67,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     public void OnFacts(Slot slot)
     {
         if (rows.Count == 0 && slot.Ownership is null) return;
+        pods.Note(slot);
         var record = catalog.Find(slot.Id.Workload)?.Ownerships.GetValueOrDefault(slot.Id);
         // A deleted pod keeps its record while it ends, unless its workload wants the slot back.
         var isOutdated = record is not null && (record.IsReleased ? slot.IsDesired && IsRemoved(record) : slot.LeastEpoch > record.Since);
@@ -121,6 +129,10 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     public bool AreGone(ReadOnlyMemory<byte> ownerReferences) =>
         OwnerReference.Read(ownerReferences).All(owner => owner.PodName is null && IsGone(owner.Uid));
 
+    /// <summary>A released pod had owners, which may be pods, and all are gone.</summary>
+    public bool HasLostOwners(PodOwnership record, Instant now) => OwnerReference.Read(record.Owners) is [_, ..] owners
+        && owners.All(owner => owner.PodName is null ? IsGone(owner.Uid) : pods.IsGone(owner.Uid, ifReplaced: true, now));
+
     public bool IsGone(Uid row) => tables.Covers(row) && (tables.Find(row) is null || catalog.Find(row) is { IsDeleting: true });
 
     /// <summary>The row of a deleted workload is still needed. Without a majority, the other side may have created it again.</summary>
@@ -131,6 +143,17 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     public bool IsHidden(CatalogObject held) => held.IsDeleting && ObjectKinds.WorkloadOf(held.Name) is not (null or PodKind)
         && !held.HasFinalizers && !held.Slots.Any(slot => slot.Ownership is not { IsReleased: true }
             && slot.Admissions.Any(run => members.Find(run.Node) is { HasPods: true }));
+
+    void TrackOwningPods()
+    {
+        SortedSet<Uid> named = [];
+        foreach (var workload in Workloads)
+            foreach (var record in workload.Ownerships.Values.Where(record => !record.Owners.IsEmpty))
+                foreach (var (uid, name, _) in OwnerReference.Read(record.Owners))
+                    if (name is not null && named.Add(uid)) pods.Add(uid, workload.Name.Namespace, name);
+        foreach (var uid in owningPods.Except(named)) pods.Remove(uid);
+        owningPods = named;
+    }
 
     IEnumerable<PodId> PodsOfSources(CatalogObject adopter) =>
         (adopter.Adopted?.Sources ?? []).SelectMany(source => catalog.Find(source)?.Slots ?? []).Select(slot => slot.Id);
