@@ -34,7 +34,7 @@ static class Recipe
         var ports = template.HostNetwork
             ? []
             : template.AllContainers.SelectMany(container => container.Ports).Where(port => port.HostPort != 0).ToList();
-        return new CreateContainerParameters
+        var pause = new CreateContainerParameters
         {
             Name = Name(launch, run, labels, "POD", 0),
             Image = PauseImage.Name,
@@ -58,6 +58,19 @@ static class Recipe
                 OomScoreAdj = OomScores.OnEngine(template, container: null, options.Policy, options.IsRootless),
             },
         };
+        if (template.SharesProcesses) Confine(pause, pause.HostConfig);
+        return pause;
+    }
+
+    static void Confine(CreateContainerParameters pause, HostConfig host)
+    {
+        pause.User = string.Create(CultureInfo.InvariantCulture, $"{SharedInit.User}:{SharedInit.User}");
+        host.CapDrop = ["ALL"];
+        host.SecurityOpt = ["no-new-privileges"];
+        host.Memory = host.MemorySwap = SharedInit.Limits.Memory.Value;
+        host.CPUPeriod = CpuPeriod;
+        host.CPUQuota = SharedInit.Limits.Cpu.Value * CpuPeriod / 1000;
+        host.PidsLimit = SharedInit.MaxProcesses;
     }
 
     /// <summary>The pod's sysctls for its network interface, where the engine takes them only so; otherwise null.</summary>

@@ -72,6 +72,17 @@ public sealed class RecipeTests
         Assert.Equal(("host", 0), (onHost.HostConfig!.NetworkMode, onHost.HostConfig.PortBindings!.Count));
     }
 
+    [Fact]
+    public void A_pause_process_that_containers_can_see_has_limits_and_no_privileges()
+    {
+        var launch = Launch(Spec());
+        var pause = Recipe.Pause(launch with { Template = launch.Template with { SharesProcesses = true } }, "r", ContainerLabels, Options);
+        var host = pause.HostConfig!;
+
+        Assert.Equal(("65535:65535", 32L << 20, 10_000L, 32L), (pause.User, host.Memory, host.CPUQuota, host.PidsLimit));
+        Assert.Equal(["ALL"], host.CapDrop);
+    }
+
     [Theory]
     [InlineData(0, 0, 2)]
     [InlineData(1, 1_000, 2)]

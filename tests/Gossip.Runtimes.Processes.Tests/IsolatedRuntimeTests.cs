@@ -226,6 +226,19 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
     }
 
     [Fact]
+    public async Task The_first_process_of_a_shared_namespace_has_limits()
+    {
+        var launch = Launch(Shell("main", "echo ready; exec sleep 1000"));
+        launch = launch with { Template = launch.Template with { SharesProcesses = true } };
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        await UntilSaidAsync(launch.Pod, "main", "ready");
+        var group = IsolationTools.FindGroups(Folder)!.Folder("pids", PodFolderName(launch.Pod));
+
+        Assert.Equal("32", File.ReadAllText(Assert.Single(Directory.GetDirectories(group, "*POD")) + "/pids.max").TrimEnd());
+    }
+
+    [Fact]
     public async Task Cpu_is_throttled_at_its_limit()
     {
         var launch = Launch(Shell("main", "while :; do :; done") with { Limits = Resources.Zero with { Cpu = new MilliCpu(100) } });

@@ -144,6 +144,9 @@ sealed class RequestHandler(
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
         var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent, IsProvisional = order?.IsUnjoined == true };
+        // A node that has not joined does not know the releases of the others.
+        if (ObjectKinds.WorkloadOf(create.Name) is not null && !birth.IsProvisional)
+            birth = birth with { IsSinceV3 = slots.Ownership.AreAllUpgraded };
         List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes())];
         foreach (var field in fields)
             if (!ObjectRules.IsNull(field)) cells.Add((field.Path, field.Json));

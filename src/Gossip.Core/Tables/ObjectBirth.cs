@@ -7,11 +7,12 @@ namespace Gossip.Core.Tables;
 
 /// <summary>
 /// The birth cell of an object row: what it is, for ever. MessagePack [kind, namespace, name, apiVersion], and where its namespace has a
-/// row, the writer and seq of that row's uid; then whether it is a register's copy; then true, where it is provisional.
+/// row, the writer and seq of that row's uid; then whether it is a register's copy; then whether it is provisional; then true, where it
+/// has the mark of release 0.3. Older releases ignore what they do not know.
 /// </summary>
 readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
 {
-    const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7, FieldsOfProvisional = 8;
+    const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7, FieldsOfProvisional = 8, FieldsOfMarked = 9;
 
     /// <summary>The very namespace that it was made in: it goes with that one, and is no part of a later one of the same name.</summary>
     public Uid Parent { get; init; }
@@ -22,23 +23,30 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
     /// <summary>Its node could not check that the name was free, so it loses to the cluster's object of that name.</summary>
     public bool IsProvisional { get; init; }
 
+    /// <summary>
+    /// A workload or Pod that was created while all nodes ran release 0.3 or later. Rules that would disturb existing pods need this mark.
+    /// </summary>
+    public bool IsSinceV3 { get; init; }
+
     public byte[] ToBytes()
     {
         var buffer = new ArrayBufferWriter<byte>(64);
         var writer = new MessagePackWriter(buffer);
         var regular = IsCopy ? FieldsOfCopy : Parent == Uid.None ? Fields : FieldsWithParent;
-        writer.WriteArrayHeader(IsProvisional ? FieldsOfProvisional : regular);
+        var fields = IsSinceV3 ? FieldsOfMarked : IsProvisional ? FieldsOfProvisional : regular;
+        writer.WriteArrayHeader(fields);
         writer.Write(Name.Kind);
         writer.Write(Name.Namespace);
         writer.Write(Name.Name);
         writer.Write(ApiVersion);
-        if (IsProvisional || IsCopy || Parent != Uid.None)
+        if (fields >= FieldsWithParent)
         {
             writer.Write(Parent.Birth.Writer.Value);
             writer.Write(Parent.Birth.Seq);
         }
-        if (IsProvisional || IsCopy) writer.Write(IsCopy);
-        if (IsProvisional) writer.Write(true);
+        if (fields >= FieldsOfCopy) writer.Write(IsCopy);
+        if (fields >= FieldsOfProvisional) writer.Write(IsProvisional);
+        if (fields >= FieldsOfMarked) writer.Write(true);
         writer.Flush();
         return buffer.WrittenSpan.ToArray();
     }
@@ -55,6 +63,7 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
             Parent = new Uid(reader.ReadUInt64(), reader.ReadUInt64()),
             IsCopy = fields >= FieldsOfCopy && Flag(ref reader),
             IsProvisional = fields >= FieldsOfProvisional && Flag(ref reader),
+            IsSinceV3 = fields >= FieldsOfMarked && Flag(ref reader),
         };
     }
 

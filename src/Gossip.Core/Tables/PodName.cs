@@ -15,22 +15,33 @@ readonly record struct PodName(string Namespace, string Workload, uint? Template
 
     public const string EndingMark = "-run";
 
-    public static PodName Of(Slot slot) =>
-        Of(slot.Workload, slot.Renamed == 0 ? slot.Id : slot.Id with { Template = StableHash.Mix(slot.Id.Template, slot.Renamed) });
+    public static PodName Of(Slot slot) => Of(
+        slot.Workload, slot.Renamed == 0 ? slot.Id : slot.Id with { Template = StableHash.Mix(slot.Id.Template, slot.Renamed) },
+        slot.IsSinceV3);
 
-    public static PodName Of(ObjectName workload, PodId pod) => PodKind.IsOf(workload)
+    /// <param name="isSinceV3">The workload's <see cref="ObjectBirth.IsSinceV3"/>.</param>
+    public static PodName Of(ObjectName workload, PodId pod, bool isSinceV3 = false) => PodKind.IsOf(workload)
         ? Of(workload.Namespace, workload.Name)
         : ObjectKinds.WorkloadOf(workload)?.NameOf(workload, pod) is { } own ? Of(workload.Namespace, own)
-        : new PodName(workload.Namespace, Shorten(workload.Name, pod.Ordinal), (uint)(pod.Template >> 32), pod.Ordinal);
+        : new PodName(workload.Namespace, Shorten(workload.Name, pod.Ordinal, isSinceV3), (uint)(pod.Template >> 32), pod.Ordinal);
 
     /// <summary>The pod's name must fit a host name, as in Kubernetes. A name that is cut ends in its hash, so two stay apart.</summary>
-    static string Shorten(string workload, int ordinal)
+    static string Shorten(string workload, int ordinal, bool isSinceV3)
     {
         var max = Wire.Limits.Label - HashDigits - "--0".Length;
         for (; ordinal >= 10; ordinal /= 10) max--;
-        if (workload.Length <= max) return workload;
+        if (workload.Length <= max || !isSinceV3 && WasValidBeforeV3(workload)) return workload;
         var end = string.Create(CultureInfo.InvariantCulture, $"-{(uint)StableHash.Of(workload):x8}");
         return workload[..(max - end.Length)].TrimEnd('.') + end;
+    }
+
+    /// <summary>Release 0.2.0 shortened no names, so pods of such a workload may be running under their long ones.</summary>
+    static bool WasValidBeforeV3(ReadOnlySpan<char> workload)
+    {
+        const int CronSuffix = 12; // a CronJob adds the minute and second to the names of its Jobs
+        foreach (var label in workload.Split('.'))
+            if (workload[label].Length > Wire.Limits.Label + CronSuffix) return false;
+        return true;
     }
 
     /// <summary>Two names are equal as texts exactly when their parts are.</summary>

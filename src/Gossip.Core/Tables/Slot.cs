@@ -21,6 +21,8 @@ sealed class Slot
     public string Name => PodName.Of(this).ToString();
     /// <inheritdoc cref="PodFacts.Renamed"/>
     internal uint Renamed { get; set; }
+    /// <inheritdoc cref="ObjectBirth.IsSinceV3"/>
+    internal bool IsSinceV3 { get; init; }
 
     public required PodTemplate Template { get; init; }
 

@@ -93,8 +93,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public Slot? Find(string @namespace, string podName) => byName.Find(PodName.Of(@namespace, podName));
 
     /// <summary>What people call a pod, also one whose slot is gone; null once its object is.</summary>
-    public ObjectName? NameOf(PodId pod) => catalog.Find(pod.Workload) is { } workload
-        ? new ObjectName(PodKind.Kind, workload.Name.Namespace, Find(pod)?.Name ?? PodName.Of(workload.Name, pod).ToString())
+    public ObjectName? NameOf(PodId pod) => catalog.Find(pod.Workload) is { Birth: var owner }
+        ? new ObjectName(PodKind.Kind, owner.Name.Namespace, Find(pod)?.Name ?? PodName.Of(owner.Name, pod, owner.IsSinceV3).ToString())
         : null;
 
     /// <summary>All of them. The order is the same wherever the same changes came in the same order.</summary>
@@ -326,7 +326,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     internal void Add(CatalogObject workload, PodId pod, PodTemplate template, Now now)
     {
         var home = ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?);
-        var slot = new Slot { Id = pod, Workload = workload.Name, Template = template, IsDesired = true, Home = home };
+        var (name, isSinceV3) = (workload.Name, workload.Birth.IsSinceV3);
+        var slot = new Slot { Id = pod, Workload = name, IsSinceV3 = isSinceV3, Template = template, IsDesired = true, Home = home };
         var replaced = Find(slot.Id);
         if (replaced is not null)
         {

@@ -115,7 +115,11 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
         });
 
         // Each side of a partition creates a Job of this name.
-        var birth = new ObjectBirth(name, cron.Birth.ApiVersion) { IsProvisional = !members.Authority.HasMajority };
+        var birth = new ObjectBirth(name, cron.Birth.ApiVersion)
+        {
+            IsProvisional = !members.Authority.HasMajority,
+            IsSinceV3 = slots.Ownership.AreAllUpgraded,
+        };
         writer.Create(
             RowKind.Object,
             [

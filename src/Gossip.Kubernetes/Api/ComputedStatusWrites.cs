@@ -87,7 +87,8 @@ abstract class ComputedStatusWrites
         await RefreshAsync(call);
         if (await node.FindAsync(kind, path.Namespace, path.Name, call.Gone) is not { } found) return Statuses.NotFound(kind, path.Name);
         var shown = found.Shown.Parse();
-        var (wanted, refused) = patchType is null ? (sent.AsObject(), null) : Patcher.Apply(shown, sent, patchType, kind, path.Name);
+        var (wanted, refused) = patchType is null ? (StatusWrites.KeepOmitted(sent.AsObject(), shown), null)
+            : Patcher.Apply(shown, sent, patchType, kind, path.Name);
         if (wanted is null) return refused;
         if (Mismatch(call, found, wanted) is { } mismatch) return mismatch;
 

@@ -22,6 +22,16 @@ static class StatusWrites
     /// <summary>In Kubernetes, a status write to most built-in kinds also sets its labels and annotations.</summary>
     public static bool TakesMetadata(ServedKind kind) => kind.Schema is null && kind is not InertKind { HasApproval: false };
 
+    /// <summary>A PUT of a status leaves labels or annotations alone if it omits them, so a client may send only the status.</summary>
+    public static JsonObject KeepOmitted(JsonObject sent, JsonObject present)
+    {
+        var whole = (JsonObject)sent.DeepClone();
+        if ((whole["metadata"] ??= new JsonObject()) is not JsonObject metadata) return whole;
+        foreach (var field in (ReadOnlySpan<string>)["labels", "annotations"])
+            if (metadata[field] is null && present.Below("metadata", field) is { } kept) metadata[field] = kept.DeepClone();
+        return whole;
+    }
+
     /// <summary>Gives a document the labels and annotations that were sent with its status, if its kind takes them.</summary>
     public static JsonObject WithMetadata(JsonObject document, JsonObject sent, ServedKind kind)
     {

@@ -110,6 +110,7 @@ sealed class Writer(ClusterAccess node)
         if (found.StoredApart is { } apart) return await WritePodMetadataAsync(submission, apart, found, present, ct);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         if (submission.OfStatus && kind is WorkloadKind) return await WorkloadStatusWrites.WriteAsync(node, submission, found, ct);
+        if (submission.OfStatus && madeOf is null) root = StatusWrites.KeepOmitted(root, present);
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
         isCompleted |= CertificateRequests.NameRequester(kind, root, present, node.Admission.Requester?.Caller);
         var wanted = submission.OfStatus
@@ -119,7 +120,8 @@ sealed class Writer(ClusterAccess node)
                 kind, name.Name,
                 [.. changes.Select(change => new ManifestFault("", 1, default, "", change.Field, change.Reason, change.Message))]);
         if (!kind.IsStrong && (!submission.OfStatus || StatusWrites.TakesMetadata(kind)) && held is not null
-            && StrongWrites.Asks(held.Fields) != StrongWrites.Asks(submission.Manifest.Fields))
+            && StrongWrites.Asks(held.Fields)
+                != StrongWrites.Asks(submission.OfStatus ? ManifestMapper.ToFields(wanted, kind) : submission.Manifest.Fields))
             return Statuses.InvalidOptions(kind.Kind, "metadata.annotations",
                 $"{StrongWrites.Annotation} cannot be changed: delete the object and create it again");
         var admitted = await TemplateAdmission.AdmitAsync(submission, held, node, cluster, ct);

@@ -11,6 +11,9 @@ static partial class HtmlLinks
     /// <summary>A page is held in memory. A longer one is sent as it is.</summary>
     const int MaxBytes = 4 << 20;
 
+    /// <summary>The pod chooses the number of links, and the client the length of their prefix.</summary>
+    const int MaxGrowth = 4 << 20;
+
     public static bool CanRewrite(HttpRequest request, HttpResponseMessage response) =>
         string.Equals(response.Content.Headers.ContentType?.MediaType, "text/html", StringComparison.OrdinalIgnoreCase)
         && response.Content.Headers.ContentEncoding.ToArray() is [] or ["gzip"] && !HttpMethods.IsHead(request.Method)
@@ -33,10 +36,23 @@ static partial class HtmlLinks
         await page.CopyToAsync(response.Body, ct);
     }
 
-    public static string Rewrite(string html, Func<string, string> rewrite) => Markup().Replace(html, markup =>
-        markup.Groups["tag"] is { Success: true } tag
-            ? Attribute().Replace(tag.Value, attribute => RewriteAttribute(attribute, rewrite)) + markup.Value[tag.Length..]
+    /// <summary>A page that would grow by more than <see cref="MaxGrowth"/> is left as it is.</summary>
+    public static string Rewrite(string html, Func<string, string> rewrite)
+    {
+        var growth = 0;
+        var rewritten = Markup().Replace(html, markup => growth <= MaxGrowth && markup.Groups["tag"] is { Success: true } tag
+            ? Attribute().Replace(tag.Value, attribute => RewriteAttribute(attribute, Counted)) + markup.Value[tag.Length..]
             : markup.Value);
+        return growth > MaxGrowth ? html : rewritten;
+
+        string Counted(string link)
+        {
+            if (growth > MaxGrowth) return link;
+            var changed = rewrite(link);
+            growth += changed.Length - link.Length;
+            return changed;
+        }
+    }
 
     static string RewriteAttribute(Match attribute, Func<string, string> rewrite)
     {

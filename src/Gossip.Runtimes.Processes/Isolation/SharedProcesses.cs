@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Volumes;
 
@@ -16,7 +17,6 @@ static class SharedProcesses
     /// <summary>No container can have a name in capitals.</summary>
     const string Name = "POD";
 
-    const int Nobody = 65535;
     const int Executable = 0b111_101_101; // 755
 
     // The pause program must not inherit pipes, whose end the node waits for.
@@ -57,7 +57,8 @@ static class SharedProcesses
         {
             Security = new()
             {
-                RunAsUser = Nobody, RunAsGroup = Nobody, ReadOnlyRoot = true, NoNewPrivileges = true, DropCapabilities = ["ALL"],
+                RunAsUser = SharedInit.User, RunAsGroup = SharedInit.User,
+                ReadOnlyRoot = true, NoNewPrivileges = true, DropCapabilities = ["ALL"],
             },
         };
         var mounts = new JsonArray(
@@ -68,6 +69,8 @@ static class SharedProcesses
             pod.Policy));
         group.Remove();
         group.Create();
+        group.Limit(Resources.Zero, SharedInit.Limits);
+        group.LimitProcesses(SharedInit.MaxProcesses);
         string[] command =
         [
             ContainerShell.Setsid!, ContainerShell.ShellPath, "-c", Detached, "gossip-pause", $"{bundle.Path}/errors",

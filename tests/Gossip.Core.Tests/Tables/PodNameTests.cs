@@ -20,6 +20,15 @@ public class PodNameTests
         Assert.NotEqual(name, PodName.Of("other", text));
     }
 
+    [Theory]
+    [InlineData(52, true, 63)]
+    [InlineData(54, true, 63)]
+    [InlineData(54, false, 65)]
+    [InlineData(75, false, 86)]
+    [InlineData(253, false, 63)]
+    public void A_name_that_an_older_release_may_have_given_is_not_shortened(int length, bool isSinceV3, int expected) =>
+        Assert.Equal(expected, PodName.Of(new ObjectName("Job", "default", new string('x', length)), Pod, isSinceV3).ToString().Length);
+
     /// <summary>They read as the same numbers, and are other texts.</summary>
     [Theory]
     [InlineData("web-0A1B2C3D-7")]

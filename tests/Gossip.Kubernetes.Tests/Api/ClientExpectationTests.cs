@@ -63,6 +63,31 @@ public sealed class ClientExpectationTests : ServedTest
     }
 
     [Fact]
+    public async Task A_status_put_keeps_the_maps_that_it_omits_and_a_patch_can_remove_them()
+    {
+        const string Ingresses = "apis/networking.k8s.io/v1/namespaces/default/ingresses";
+        const string Spec = "spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}";
+        await CreateAsync(Ingresses, $"metadata: {{name: a, labels: {{l: old}}, annotations: {{n: old}}}}\n{Spec}");
+
+        var put = await OkAsync(SendAsync(
+            HttpMethod.Put, $"{Ingresses}/a/status", $"metadata: {{name: a, annotations: {{n: new}}}}\n{Spec}\nstatus: {{}}"));
+        var patched = await OkAsync(PatchAsync($"{Ingresses}/a/status", "{metadata: {labels: null}}"));
+
+        Assert.Equal(("old", "new"), ($"{put["metadata"]!["labels"]?["l"]}", $"{put["metadata"]!["annotations"]!["n"]}"));
+        Assert.Null(patched["metadata"]!["labels"]);
+    }
+
+    [Fact]
+    public async Task A_pod_cannot_be_marked_as_failed_while_an_older_node_is_a_member()
+    {
+        Served.Cluster.WithNode("old", "process");
+        await CreateAsync("api/v1/namespaces/default/pods", "metadata: {name: p}\nspec: {containers: [{name: c, image: i}]}");
+
+        await FailsAsync(422, "runs a release before 0.3",
+            PatchAsync("api/v1/namespaces/default/pods/p/status", "{status: {phase: Failed}}"));
+    }
+
+    [Fact]
     public async Task A_posted_event_is_found_by_its_controller_and_changes_only_where_it_is_patched()
     {
         const string Events = "apis/events.k8s.io/v1/namespaces/default/events";
@@ -91,6 +116,15 @@ public sealed class ClientExpectationTests : ServedTest
         """<!-- <a href=/x> --><script src="/p/s">"<a href=/y>"</script>""")]
     public void Only_links_in_tags_are_rewritten(string page, string expected) =>
         Assert.Equal(expected, HtmlLinks.Rewrite(page, link => $"/p{link}"));
+
+    [Fact]
+    public void A_page_that_would_grow_too_much_is_left_as_it_is()
+    {
+        var (page, prefix, calls) = (string.Concat(Enumerable.Repeat("<a href=/>", 10_000)), new string('0', 8 << 10), 0);
+
+        Assert.Same(page, HtmlLinks.Rewrite(page, link => $"/{calls++ % 10}{prefix}{link}"));
+        Assert.InRange(calls, 1, 513);
+    }
 
     [Theory]
     [InlineData(true, "Host", "localhost:1", "", 200)]

@@ -55,6 +55,30 @@ public sealed class PodWritesTests(TwoNodes nodes)
     }
 
     [Fact, SystemTest]
+    public async Task A_container_restarts_also_if_its_image_is_changed_back_while_it_stops()
+    {
+        var (stopping, reverted) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await using var cluster = await RealCluster.StartAsync(1, runtime =>
+        {
+            (runtime.StopsContainers, runtime.CompletesJobs) = (true, false);
+            runtime.WhileStopping = () => stopping.TrySetResult() ? reverted.Task : Task.CompletedTask;
+        });
+        const string Pods = "/api/v1/namespaces/default/pods";
+        Task SetImageAsync(string image) => cluster.SendAsync(0, HttpMethod.Patch, $"{Pods}/p",
+            $$$"""{"spec":{"containers":[{"name":"a","image":"a:1"},{"name":"b","image":"{{{image}}}"}]}}""");
+        await cluster.PostAsync(Pods, $$$"""{"metadata":{"name":"p"},"spec":{"restartPolicy":"Never",{{{Containers}}}}}""");
+        await cluster.UntilSettledAsync();
+
+        await SetImageAsync("b:2");
+        await stopping.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await SetImageAsync("b:1");
+        reverted.SetResult();
+
+        await cluster.UntilAsync("b has restarted", views => views[0].Pods is [{ Ready: true, Standing.Status.Containers:
+            [{ Restarts: 0 }, { Restarts: 1, ImageId: "b:1" }] }]);
+    }
+
+    [Fact, SystemTest]
     public async Task A_deadline_can_be_set_on_a_running_pod()
     {
         var (path, created) = await CreateAsync(Containers);

@@ -23,7 +23,8 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
     public async ValueTask InitializeAsync()
     {
         Cluster = await RealCluster.StartAsync(2);
-        await Cluster.UntilAsync("both have met", views => views.All(view => view.Nodes.Count(node => node.Member.IsLive) == 2));
+        await Cluster.UntilAsync("both have met", views => views.All(
+            view => view.Nodes.Count(node => node.Member.IsLive && node.Member.Supports(Core.Membership.Protocol.StatusWrites)) == 2));
     }
 
     public async ValueTask DisposeAsync()
@@ -45,6 +46,19 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(Cluster.UrlOf(node), path));
         var type = method != "PATCH" ? "application/json" : $"application/{(isStrategic ? "strategic-" : "")}merge-patch+json";
         if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, type);
+        return await SendAsync(request);
+    }
+
+    public async Task<Response> SendProtobufAsync(string method, string path, JsonNode body)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(Cluster.UrlOf(0), path));
+        request.Content = Protobuf.ProtobufBody.Of(body);
+        request.Headers.UserAgent.ParseAdd("typed-client");
+        return await SendAsync(request);
+    }
+
+    async Task<Response> SendAsync(HttpRequestMessage request)
+    {
         using var response = await http.SendAsync(request);
         var warnings = response.Headers.TryGetValues("Warning", out var all) ? string.Join('\n', all) : "";
         return new Response(response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStringAsync())!, warnings);

@@ -51,6 +51,27 @@ public sealed class ConversionTests : WebhookTest
     }
 
     [Fact]
+    public async Task Top_level_fields_are_converted_in_a_list_of_objects_that_are_stored_in_different_versions()
+    {
+        static string Flat(string name, string field, string storage) =>
+            $"{{name: {name}, served: true, storage: {(name == storage ? "true" : "false")}, "
+            + "schema: {openAPIV3Schema: {type: object, properties: {" + field + ": {type: string}}}}}";
+        static string Versions(string storage) => $"{{spec: {{versions: [{Flat("v1", "town", storage)}, {Flat("v2", "city", storage)}]}}}}";
+        await CreateAsync(Definitions, Definition("v1"));
+        await OkAsync(PatchAsync(Own, Versions("v1")));
+        await CreateAsync(V2, "{metadata: {name: empty}}");
+        await OkAsync(SendAsync(HttpMethod.Delete, $"{V2}/empty"));
+
+        await CreateAsync(V1, "{metadata: {name: a}, town: Rome}");
+        await OkAsync(PatchAsync(Own, Versions("v2")));
+        await CreateAsync(V1, "{metadata: {name: b}, town: Oslo}");
+
+        foreach (var (path, expected) in ((string, string[])[])[(V1, ["Rome/", "Oslo/"]), (V2, ["/Rome", "/Oslo"])])
+            Assert.Equal(expected,
+                (await OkAsync(Served.GetAsync(path)))["items"]!.AsArray().Select(one => $"{one!["town"]}/{one["city"]}"));
+    }
+
+    [Fact]
     public async Task An_admission_webhook_gets_the_version_that_its_rule_names_unless_it_matches_exactly()
     {
         await CreateAsync(Definitions, Definition("v1"));
@@ -101,7 +122,8 @@ public sealed class ConversionTests : WebhookTest
         foreach (var shop in objects)
         {
             shop!["apiVersion"] = version;
-            shop["spec"]![to] = shop["spec"]![from]?.DeepClone(); // The old field is pruned.
+            var part = shop["spec"] ?? shop;
+            part[to] = part[from]?.DeepClone(); // The old field is pruned.
         }
         return new() { ["result"] = new JsonObject { ["status"] = "Success" }, ["convertedObjects"] = objects };
     }

@@ -37,6 +37,9 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
         ?? (HasMajority || members.Authority.IsUnshared(createdAt) ? null
             : $"this node {members.Authority}: use a node that reaches the majority");
 
+    /// <summary>Whether a workload that is created now gets <see cref="ObjectBirth.IsSinceV3"/>.</summary>
+    public bool AreAllUpgraded => WhyNotSupported(members.All.ToArray()) is null;
+
     /// <summary>An older node would stop the pods.</summary>
     public static string? WhyNotSupported(IEnumerable<Member> nodes) =>
         nodes.FirstOrDefault(node => node.State != MemberState.Left && !node.Supports(Protocol.PodOwners)) is { } old

@@ -64,10 +64,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (token.Secret.Length > 0 && (secret is not { Deleting: false } || secret.Uid.ToString() != token.SecretUid))
             return $"its Secret {token.Secret} was deleted";
         if (token.Pod.Length == 0) return null;
-        // Release 0.2.0 started pods under names that are shortened now.
-        var pods = cluster.View.PodIndex;
-        var mayBeRenamed = token.Pod.Length > Core.Wire.Limits.Label;
-        foreach (var pod in mayBeRenamed ? pods.InNamespace(token.Namespace) : pods.Named(token.Namespace, token.Pod))
+        foreach (var pod in cluster.View.PodIndex.Named(token.Namespace, token.Pod))
             if (pod.Uid == token.PodUid) return null;
         return $"its pod {token.Pod} is gone";
     }
