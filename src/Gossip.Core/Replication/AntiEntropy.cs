@@ -34,11 +34,18 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     /// <summary>A node that was missing a row asks so many peers sooner: they may be missing it too.</summary>
     const int QuickTicks = 3;
 
+    /// <summary>
+    /// A session lists the whole table, and during a burst of writes all tables differ by what is on its way. So a large table has them
+    /// less often.
+    /// </summary>
+    const int RowsPerPeriod = 1000, MaxPeriodsBetweenSessions = 10;
+
     readonly SortedDictionary<NodeId, Session> opened = [];
     readonly SortedDictionary<NodeId, Session> answering = [];
     readonly byte[] hashes = new byte[Digest.HashesBytes];
     readonly SketchRepair sketches = new(replica, outbox);
     ulong ticks;
+    Instant nextSession;
     int quickTicksLeft;
     bool wasAlone;
 
@@ -94,7 +101,8 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     public void OnSketch(in TableSketch theirs, NodeId sender, NodeAddress from, Turn turn)
     {
         var to = AddressOf(sender, from);
-        if (IsReceivingBulk || sketches.TryRepair(theirs, to, turn)) return;
+        if (IsReceivingBulk || sketches.TryRepair(theirs, to, turn) || turn.Monotonic < nextSession) return;
+        nextSession = turn.Monotonic + config.Timings.DigestInterval * Math.Min(Table.Count / RowsPerPeriod, MaxPeriodsBetweenSessions);
         if (theirs.Rows != Table.RootHash) SendDigestByStream(to, turn);
         else if (!opened.ContainsKey(sender)) Open(sender, to, [.. Hashes()], isBulk: false, turn);
     }

@@ -16,9 +16,16 @@ sealed class NodeParts
     readonly INodePart?[] timers = new INodePart?[256];
     readonly FrozenDictionary<Type, INodePart> questions;
 
+    // What runs with every message or turn is bound once. In the native executable, an interface call that meets over 64 types
+    // overflows its cache, and is resolved anew each time.
+    readonly Action<Turn>[] afterMessage, settled, sent;
+
     public NodeParts(params INodePart[] parts)
     {
         this.parts = parts;
+        afterMessage = [.. Bind(part => part.OnCommands), .. Bind(part => part.OnPerformed)];
+        settled = Bind(part => part.OnSettled);
+        sent = Bind(part => part.OnSent);
         var asked = new Dictionary<Type, INodePart>();
         foreach (var part in parts)
         {
@@ -46,8 +53,7 @@ sealed class NodeParts
     {
         if (messages[(byte)message.Kind] is not { } reader || only is not null && reader != only) return;
         reader.OnMessage(message, turn);
-        foreach (var part in parts) part.OnCommands(turn);
-        foreach (var part in parts) part.OnPerformed(turn);
+        foreach (var hook in afterMessage) hook(turn);
     }
 
     public bool Reads(MessageKind kind) => messages[(byte)kind] is not null;
@@ -58,7 +64,7 @@ sealed class NodeParts
 
     public void Settle(Turn turn)
     {
-        foreach (var part in parts) part.OnSettled(turn);
+        foreach (var hook in settled) hook(turn);
     }
 
     public void Synced(Turn turn)
@@ -73,7 +79,7 @@ sealed class NodeParts
 
     public void Sent(Turn turn)
     {
-        foreach (var part in parts) part.OnSent(turn);
+        foreach (var hook in sent) hook(turn);
     }
 
     public void Stop(Turn turn)
@@ -85,6 +91,8 @@ sealed class NodeParts
     {
         foreach (var part in parts) part.OnLeave(turn);
     }
+
+    Action<Turn>[] Bind(Converter<INodePart, Action<Turn>> hook) => Array.ConvertAll(parts, hook);
 
     static void Claim(INodePart?[] table, byte kind, INodePart part)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.View;
@@ -10,8 +11,11 @@ sealed class EventLog
 
     readonly record struct Key(ObjectName About, string AboutUid, string Reason, string Message);
 
-    readonly LinkedList<EventView> events = []; // oldest first
-    readonly Dictionary<Key, LinkedListNode<EventView>> known = [];
+    static readonly Comparer<EventView> ByNumber = Comparer<EventView>.Create((one, other) => one.Number.CompareTo(other.Number));
+
+    readonly List<EventView> events = []; // oldest first, and contiguous because each view copies them
+    readonly Dictionary<Key, EventView> known = [];
+    int dropped; // at the front, removed in batches
     ulong numbers;
     ImmutableArray<EventView> latest; // default once it is out of date
 
@@ -24,15 +28,17 @@ sealed class EventLog
         var noted = new EventView(++numbers, about, uid, warning, reason, message, at, at, times) { Node = node, Container = container };
         if (known.TryGetValue(key, out var before))
         {
-            noted = before.Value with { Number = numbers, Last = at, Count = before.Value.Count + times };
-            events.Remove(before);
+            noted = before with { Number = numbers, Last = at, Count = before.Count + times };
+            events.RemoveAt(events.BinarySearch(before, ByNumber));
         }
-        known[key] = events.AddLast(noted);
-        if (events.Count <= Kept) return;
-        var oldest = events.First!.Value;
+        events.Add(known[key] = noted);
+        if (known.Count <= Kept) return;
+        var oldest = events[dropped++];
         known.Remove(new Key(oldest.About, oldest.AboutUid, oldest.Reason, oldest.Message));
-        events.RemoveFirst();
+        if (dropped < Kept / 16) return;
+        events.RemoveRange(0, dropped);
+        dropped = 0;
     }
 
-    public ImmutableArray<EventView> ToArray() => latest.IsDefault ? latest = [.. events] : latest;
+    public ImmutableArray<EventView> ToArray() => latest.IsDefault ? latest = [.. CollectionsMarshal.AsSpan(events)[dropped..]] : latest;
 }
