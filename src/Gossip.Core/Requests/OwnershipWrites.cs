@@ -106,7 +106,7 @@ sealed class OwnershipWrites(SlotTable slots)
     }
 
     /// <summary>The pods of the ReplicaSet of that name which an orphaned Deployment left.</summary>
-    public Slot[] PodsOfReplicaSet(ObjectName name) => name.Kind != ReplicaSetKind.Kind ? [] :
+    public Slot[] PodsOfReplicaSet(ObjectName name) => ObjectKinds.WorkloadOf(name) is not ReplicaSetKind ? [] :
     [
         .. ReleasedIn(name.Namespace).Where(slot => slot.Ownership!.Control == PodControl.ReplicaSet
             && $"{slot.Workload.Name}-{WorkloadKind.RevisionOf(slot.Id.Template)}" == name.Name),
