@@ -200,9 +200,14 @@ internal sealed class World
 
         public void OnPreempted(PodRun by, PodRun victim)
         {
+            if (node.Machine!.Slots.Find(victim.Pod) is { Template.IsSingleton: false } slot && Core.Kinds.PodKind.IsOf(slot.Workload))
+                world.PreemptedBarePods.Add(slot.Workload);
             foreach (var checker in world.checkers) checker.Evicted(node, by, victim);
         }
     }
+
+    /// <summary>As in Kubernetes, their objects may be deleted.</summary>
+    public HashSet<ObjectName> PreemptedBarePods { get; } = [];
 
     public void Logged(SimNode node, ReadOnlySpan<byte> record)
     {

@@ -157,7 +157,7 @@ internal sealed class Users(World world, RandomStream random)
     /// <summary>Objects that somebody was told are stored, and whose promise no lost disk excuses.</summary>
     public IEnumerable<ObjectName> Kept() =>
         from promise in promises
-        where promise.By.Disks == promise.Disk && !deleted.Contains(promise.Name)
+        where promise.By.Disks == promise.Disk && !deleted.Contains(promise.Name) && !world.PreemptedBarePods.Contains(promise.Name)
         select promise.Name;
 
     string? Pick() => names.Count == 0 ? null : names[random.Below(names.Count)];
