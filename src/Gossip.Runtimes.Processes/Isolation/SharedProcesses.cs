@@ -57,8 +57,11 @@ static class SharedProcesses
         {
             Security = new()
             {
-                RunAsUser = SharedInit.User, RunAsGroup = SharedInit.User,
-                ReadOnlyRoot = true, NoNewPrivileges = true, DropCapabilities = ["ALL"],
+                RunAsUser = SharedInit.User,
+                RunAsGroup = SharedInit.User,
+                ReadOnlyRoot = true,
+                NoNewPrivileges = true,
+                DropCapabilities = ["ALL"],
             },
         };
         var mounts = new JsonArray(

@@ -50,8 +50,11 @@ public sealed class PodWritesTests(TwoNodes nodes)
         var (_, updated) = await cluster.SendAsync(0, HttpMethod.Put, $"{Pods}/p", pod.ToJsonString());
 
         Assert.Equal(pod.Below("metadata", "uid").AsText(), updated.Below("metadata", "uid").AsText());
-        await cluster.UntilAsync("b has restarted", views => views[0].Pods is [{ Ready: true, Standing.Status.Containers:
-            [{ Restarts: 0, ImageId: "a:1" }, { Restarts: 1, ImageId: "b:2" }] }]);
+        await cluster.UntilAsync("b has restarted", views => views[0].Pods is [
+            {
+                Ready: true, Standing.Status.Containers:
+            [{ Restarts: 0, ImageId: "a:1" }, { Restarts: 1, ImageId: "b:2" }]
+            }]);
     }
 
     [Fact, SystemTest]
@@ -74,8 +77,11 @@ public sealed class PodWritesTests(TwoNodes nodes)
         await SetImageAsync("b:1");
         reverted.SetResult();
 
-        await cluster.UntilAsync("b has restarted", views => views[0].Pods is [{ Ready: true, Standing.Status.Containers:
-            [{ Restarts: 0 }, { Restarts: 1, ImageId: "b:1" }] }]);
+        await cluster.UntilAsync("b has restarted", views => views[0].Pods is [
+            {
+                Ready: true, Standing.Status.Containers:
+            [{ Restarts: 0 }, { Restarts: 1, ImageId: "b:1" }]
+            }]);
     }
 
     [Fact, SystemTest]

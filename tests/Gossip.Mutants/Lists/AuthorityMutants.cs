@@ -32,8 +32,10 @@ internal static class AuthorityMutants
         new("gate: a cut-off node's own rollout waits", "Workloads/RolloutDuty.Look",
             "!authority.IsUnshared(changedAt)", "true", Workloads),
         new("gate: a partition counts towards the progress deadline", "Workloads/RolloutDuty.Look",
-            "if (!authority.MayProceed && !authority.IsUnshared(changedAt)) { watches.Remove(uid); return null; }",
-            "if (!authority.MayProceed && !authority.IsUnshared(changedAt)) return null;", Workloads),
+            "if ((!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload)) "
+            + "{ watches.Remove(uid); return null; }",
+            "if ((!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload)) return null;",
+            Workloads),
         new("gate: half of a cluster rolls back", "Workloads/RolloutDuty.Look", "authority.HasMajority", "true", Workloads),
         new("gate: a stuck rollback is a busy loop", "Workloads/RolloutDuty.Look",
             "workload.Rollout is null or { Failed: 0 }", "workload.Rollout?.Failed != wish.Hash", Workloads),
