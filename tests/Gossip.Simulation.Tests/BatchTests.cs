@@ -38,6 +38,18 @@ public class BatchTests
         Assert.All(zones, zone => Assert.Equal(120 / zones.Count(), zone.Sum()));
     }
 
+    /// <summary>As on machines that are short of CPU: a third of the datagrams take up to 600 ms.</summary>
+    [Fact]
+    public void A_burst_among_slow_nodes_wastes_few_rounds()
+    {
+        var cluster = Cluster.Of(20).Seed(1).ExpectAllMembersAgree().For(10.Seconds()).Stragglers(0.3, 600.Milliseconds());
+        var start = cluster.Elapsed;
+        cluster.Apply("Deployment/many", Workloads.Spec("\"replicas\":200")).Until(() => cluster.Launches().Count() == 200);
+        Assert.All(cluster.World.Nodes, node => Assert.InRange(node.Runtime.Pods.Count, 9, 11));
+        Assert.InRange(cluster.Elapsed - start, TimeSpan.Zero, 12.Seconds());
+        Assert.InRange(cluster.MessagesPerPod, 3, 7);
+    }
+
     /// <summary>There is room for them and no more, so that the last rounds have fewer bids than pods.</summary>
     [Theory, InlineData(2UL), InlineData(3UL)]
     public void The_last_places_of_a_full_cluster_are_found(ulong seed) =>

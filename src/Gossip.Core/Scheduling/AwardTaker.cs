@@ -58,7 +58,7 @@ sealed class AwardTaker(
         if (objections.To(run, sender, other, now).Why is { } objection) return objection;
         if (other is not null) books.Remove(other.Run);
         var facts = node.Facts(run.Pod);
-        var why = Filtering.Check(bid.Template, OwnNode.ToFilter(facts, bid.IsSpreadChecked)).Reason;
+        var why = Filtering.Check(bid.Template, OwnNode.ToFilter(facts, bid.IsBulk)).Reason;
         if (why is null || bid.Evicts is not { } promised || preemptions.Plan(run.Pod, facts) is not { } found) return why;
         if (found.Cost.CompareTo(promised) > 0) return $"would cost more than it bid: {found.Cost}";
         plan = found;

@@ -13,7 +13,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
     ulong steps;
 
     /// <summary>After T an unanswered award cannot be taken up any more; the margin is for its admission to be written and told.</summary>
-    TimeSpan Ends => context.BidValidity + 2 * context.AuctionWindow;
+    TimeSpan Ends(Round round) => context.BidValidity * round.Request.TimeFactor + 2 * context.AuctionWindow;
 
     /// <summary>
     /// Each in order of ordinals has the best bid that is left: a function of the bids, in whatever order they came. A few of the
@@ -33,8 +33,9 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
     }
 
     /// <summary>Whether a round that is still asking lacks the bid of a node with fewer siblings than those that have bid.</summary>
-    public bool AwaitsBetterNode(Round round, Turn turn) =>
-        round is { IsExact: true, Auctions: [var first, ..] } && context.Slots.Find(first.Pod) is { } slot
+    public bool AwaitsBetterNode(Round round, Turn turn) => round.IsBulk
+        ? spread.AwaitsAnyNode(round, turn.Monotonic)
+        : round is { IsExact: true, Auctions: [var first, ..] } && context.Slots.Find(first.Pod) is { } slot
         && round.Best(first.Run, round.Passes + 1) is { } best
         && spread.AwaitsBetterNode(first, slot, spread.Choose(first, slot, best), turn.Monotonic);
 
@@ -50,7 +51,8 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
         if (auction.Round.Number != verdict.Auction || auction.Stage != AuctionStage.Awarding || auction.Awarded?.Node != sender) return;
         auction.Awarded.Refuse(verdict.Why);
         context.Distrust.Failed(sender, turn.Now);
-        if (!auction.IsTogether && turn.Monotonic > auction.Round.FirstBid + Ends) CallAgain(auction, turn); // the reserves have expired
+        if (!auction.IsTogether && turn.Monotonic > auction.Round.FirstBid + Ends(auction.Round))
+            CallAgain(auction, turn); // the reserves have expired
         else AwardBest(auction, turn);
     }
 
@@ -117,6 +119,7 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
     {
         if (!auction.IsTogether && handover.IsContested(auction, turn.Monotonic))
             CallAgain(auction, turn, context.Timings.GossipInterval);
+        else if (spread.IsBelowShare(auction, slot, chosen)) return false;
         else if (spread.PrefersTakenBid(auction, slot, chosen)) CallAgain(auction, turn);
         else if (spread.AwaitsBetterNode(auction, slot, chosen, turn.Monotonic)) CallAgain(auction, turn, AuctionQueue.TickLeast);
         else return false;
@@ -194,7 +197,8 @@ sealed class Awards(AuctionContext context, AuctionQueue queue, OpenRounds round
     {
         var waited = turn.Monotonic - auction.Round.FirstBid!.Value;
         var isLive = !auction.IsTogether && context.Members.Find(auction.Awarded!.Node) is { IsLive: true };
-        var left = (isLive && context.Timings.Comeback > Ends ? context.Timings.Comeback : Ends) - waited;
+        var ends = Ends(auction.Round);
+        var left = (isLive && context.Timings.Comeback > ends ? context.Timings.Comeback : ends) - waited;
         if (left > TimeSpan.Zero)
         {
             if (isLive || waited < context.BidValidity) Send(auction, turn);

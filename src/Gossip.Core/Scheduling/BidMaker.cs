@@ -62,7 +62,7 @@ sealed class BidMaker(
         var template = slots.Find(pod)!.Template;
         var facts = node.Facts(pod);
         PreemptionPlan? plan = null;
-        if (!Filtering.Passes(template, OwnNode.ToFilter(facts, ask.ChecksSpread))) // a refusal's words cost more than the look
+        if (!Filtering.Passes(template, OwnNode.ToFilter(facts, ask.IsBulk))) // a refusal's words cost more than the look
         {
             var waits = FitsWithoutBids(pod, template);
             plan = ask.MayEvict && !waits ? preemptions.Plan(pod, facts) : null;
@@ -103,9 +103,9 @@ sealed class BidMaker(
             Template = template,
             Auction = ask.Auction,
             Auctioneer = sender,
-            Expires = turn.Monotonic + reservations.Validity,
+            Expires = turn.Monotonic + reservations.Validity * ask.TimeFactor,
             Evicts = plan?.Cost,
-            IsSpreadChecked = ask.ChecksSpread,
+            IsBulk = ask.IsBulk,
         }, turn);
         outbox.Send(from, bid, turn);
     }

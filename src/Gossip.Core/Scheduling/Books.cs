@@ -22,7 +22,7 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
     readonly PortBook ports = new();
     readonly PortBook firmPorts = new();
     readonly List<Claim> waiting = [];
-    readonly Queue<Claim> expiring = new();
+    readonly PriorityQueue<Claim, long> expiring = new();
     Resources inUse = Resources.Zero;
     Resources reserved = Resources.Zero;
     Devices devices = allocatable.Devices;
@@ -53,12 +53,12 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
     /// <summary>How many claims wait for others to be gone.</summary>
     internal int Waiting => waiting.Count;
 
-    /// <summary>When the oldest reservation ends; null when there is none.</summary>
+    /// <summary>When the first reservation ends; null when there is none.</summary>
     public Instant? NextExpiry
     {
         get
         {
-            while (expiring.TryPeek(out var first))
+            while (expiring.TryPeek(out var first, out _))
             {
                 if (IsReservation(first)) return first.Expires;
                 expiring.Dequeue();
@@ -94,7 +94,7 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
         bids.Add(claim.Run.Pod, claim);
         Put(claim);
         if (claim.HoldsRoom) reserved += claim.Template.Requests;
-        expiring.Enqueue(claim); // all are valid equally long, so the first in is the first out
+        expiring.Enqueue(claim, claim.Expires.Ticks);
     }
 
     /// <summary>Makes a claim that does not expire. <paramref name="checkRoom"/> false only for what runs already, room or not.</summary>

@@ -43,8 +43,8 @@ sealed class Claim
     /// <summary>As it was sent, in case it is lost.</summary>
     public Bid Bid { get; init; }
 
-    /// <inheritdoc cref="Ask.ChecksSpread"/>
-    public bool IsSpreadChecked { get; init; }
+    /// <inheritdoc cref="Ask.IsBulk"/>
+    public bool IsBulk { get; init; }
 
     internal bool HoldsRoom => Evicts is null;
 

@@ -75,11 +75,27 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
             if (!maySoonBid || other.Crowding >= chosen.Crowding) continue;
             if (context.Members.Find(other.Node) is not { State: MemberState.Alive }) continue;
             if (!SuitsAsWell(slot, other, chosen)) continue;
-            missingSince.TryAdd(other.Node, now);
-            awaits |= now - missingSince[other.Node] < MaxWait;
+            awaits |= Awaits(other.Node, now);
         }
         return awaits;
     }
+
+    /// <summary>A bulk round waits for the slowest node, so that the auctioneer places no faster than the cluster can store.</summary>
+    public bool AwaitsAnyNode(Round round, Instant now)
+    {
+        var awaits = false;
+        foreach (var other in round.Asked)
+            if (other.State == AnswerState.Silent && context.Members.Find(other.Node) is { State: MemberState.Alive })
+                awaits |= Awaits(other.Node, now);
+        return awaits;
+    }
+
+    /// <summary>
+    /// After <see cref="Choose"/>, in a bulk round: the node will get another of these pods in any case, so no better one is waited for.
+    /// </summary>
+    public bool IsBelowShare(Auction auction, Slot slot, Candidate chosen) =>
+        auction.Round is { IsBulk: true, Siblings.AreOrdered: false } && chosen.Evicts is null
+        && chosen.Crowding.OnNode < context.Slots.Objects.Find(slot.Id.Workload)?.Spec?.Keys.Count / context.Members.Live.Length;
 
     /// <summary>Whether all live nodes suit the pod's preferences equally.</summary>
     public bool PrefersNoNode(Slot slot)
@@ -93,6 +109,12 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
 
     /// <summary>The node bid in time, or is no member any more.</summary>
     public void Forget(NodeId node) => missingSince.Remove(node);
+
+    bool Awaits(NodeId node, Instant now)
+    {
+        missingSince.TryAdd(node, now);
+        return now - missingSince[node] < MaxWait;
+    }
 
     static bool HasFewer(Candidate one, Candidate other) => one.Crowding with { Nearness = 0 } < other.Crowding with { Nearness = 0 };
 

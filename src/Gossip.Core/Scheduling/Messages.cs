@@ -10,16 +10,22 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>Auctioneer to candidate: would you run it? The candidate reads the pod from its own tables.</summary>
 /// <param name="MayEvict">It fits nowhere as things are: bid also if pods of lower priority would have to go.</param>
-/// <param name="ChecksSpread">
-/// The auctioneer enforces hard spread itself. It counts a whole batch's awards, which the candidate has not heard of.
+/// <param name="IsBulk">
+/// It is one of many rounds for a long backlog, which keep all nodes busy. So the bid is valid for longer. And the auctioneer enforces hard
+/// spread alone: it counts a whole batch's awards, which the candidate has not heard of.
 /// </param>
-readonly record struct Ask(ulong Auction, PodRun Run, bool MayEvict = false, bool ChecksSpread = false) : IWireMessage<Ask>
+readonly record struct Ask(ulong Auction, PodRun Run, bool MayEvict = false, bool IsBulk = false) : IWireMessage<Ask>
 {
+    /// <summary>A bulk round's bids last so many times as long, which is still less than an award is waited for.</summary>
+    public const int BulkFactor = 3;
+
     public static MessageKind Kind => MessageKind.Ask;
+
+    public int TimeFactor => IsBulk ? BulkFactor : 1;
 
     public static void Write(ref MessagePackWriter writer, in Ask message)
     {
-        var fields = message.ChecksSpread ? 4 : message.MayEvict ? 3 : 2;
+        var fields = message.IsBulk ? 4 : message.MayEvict ? 3 : 2;
         PodCodec.WriteHead(ref writer, fields, message.Auction, message.Run);
         if (fields > 2) writer.Write(message.MayEvict);
         if (fields > 3) writer.Write(true);
@@ -30,9 +36,9 @@ readonly record struct Ask(ulong Auction, PodRun Run, bool MayEvict = false, boo
         var fields = PodCodec.ReadHead(ref reader, 2, "ask", out var auction, out var run);
         if (fields == 2) return new Ask(auction, run);
         var mayEvict = reader.ReadBoolean();
-        var checksSpread = fields > 3 && reader.ReadBoolean();
+        var isBulk = fields > 3 && reader.ReadBoolean();
         Codec.SkipRest(ref reader, Math.Max(0, fields - 4));
-        return new Ask(auction, run, mayEvict, checksSpread);
+        return new Ask(auction, run, mayEvict, isBulk);
     }
 }
 

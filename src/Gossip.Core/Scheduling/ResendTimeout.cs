@@ -14,6 +14,8 @@ sealed class ResendTimeout(IMemberList members, NodeTimings timings)
 
     TimeSpan learned;
 
+    TimeSpan Max => 2 * timings.AuctionWindow;
+
     public TimeSpan Current => Timeouts.For(2 * members.SlowestRoundTrip, learned > Min ? learned : Min);
 
     /// <summary>The pauses grow with the wait, since a response that is this late is probably not lost.</summary>
@@ -21,5 +23,5 @@ sealed class ResendTimeout(IMemberList members, NodeTimings timings)
 
     public void OnRound() => learned *= DecayPerRound;
 
-    public void OnLateBid() => learned = Current * Growth < timings.AuctionWindow ? Current * Growth : timings.AuctionWindow;
+    public void OnLateBid() => learned = Current * Growth < Max ? Current * Growth : Max;
 }

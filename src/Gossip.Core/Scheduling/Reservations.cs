@@ -56,6 +56,7 @@ sealed class Reservations(NodeConfig config, OwnRoom room, OwnNode node, IMember
     {
         if (isDue || books.NextExpiry is not { } end || end <= turn.Monotonic) return;
         isDue = true;
-        turn.Wake(new NodeTimer(NodeTimerKind.BidExpires), end - turn.Monotonic);
+        var left = end - turn.Monotonic;
+        turn.Wake(new NodeTimer(NodeTimerKind.BidExpires), left < Validity ? left : Validity); // a later bid may end before a bulk one
     }
 }

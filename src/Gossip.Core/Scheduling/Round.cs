@@ -18,6 +18,9 @@ sealed class Round(ulong number, PodRun lead)
     /// </summary>
     const int WindowsMost = 3;
 
+    /// <summary>Half of a bulk bid's validity.</summary>
+    const int BulkWindows = 12;
+
     /// <summary>Bids that are kept until the verdicts are in, for awards that are refused: a batch's seldom need more.</summary>
     const int Reserves = 1, BatchReserves = 2;
 
@@ -48,10 +51,12 @@ sealed class Round(ulong number, PodRun lead)
     /// <summary>Those asked may bid at the cost of others.</summary>
     public bool MayEvict { get; private set; }
 
-    /// <inheritdoc cref="Scheduling.Ask.ChecksSpread"/>
-    public bool ChecksSpread { get; set; }
+    public int MaxWindows => IsBulk ? BulkWindows : WindowsMost;
 
-    public Ask Request => new(number, lead, MayEvict, ChecksSpread);
+    /// <inheritdoc cref="Scheduling.Ask.IsBulk"/>
+    public bool IsBulk { get; set; }
+
+    public Ask Request => new(number, lead, MayEvict, IsBulk);
 
     /// <summary>Its pods spread first: who is late may have the fewest, and is waited for.</summary>
     public bool SpreadsFirst { get; set; }
@@ -104,7 +109,7 @@ sealed class Round(ulong number, PodRun lead)
     public bool TryExtendWindow(bool awaitsBetterNode = false)
     {
         var isWorthIt = AreMostSilent || (IsExact ? awaitsBetterNode : SpreadsFirst) && Silent > 0;
-        if (!isWorthIt || windows >= WindowsMost) return false;
+        if (!isWorthIt || windows >= MaxWindows) return false;
         windows++;
         return true;
     }

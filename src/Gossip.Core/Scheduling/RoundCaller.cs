@@ -18,6 +18,9 @@ sealed class RoundCaller(
     /// <summary>Each pod of a batch beyond the first has so many more nodes asked.</summary>
     const int AskedPerPod = 2;
 
+    /// <summary>With fewer pods due, or fewer than there are nodes, rounds are ordinary ones.</summary>
+    const int MinBulkBacklog = 32;
+
     /// <summary>The head of the queue, while it waits for a sibling's round. Nothing overtakes it, so priorities hold.</summary>
     Auction? next;
 
@@ -73,8 +76,9 @@ sealed class RoundCaller(
         var isExact = round.Siblings is not null && live <= DefaultSpread.MaxExactNodes;
         // Invitations follow a soft constraint, so a whole batch would go to its emptiest domain.
         var mayBatch = !isExact || SpreadCount.Constraints(slot.Rules) == 0;
-        if (mayBatch && auction.Gang is null && slot.Home is null && slot.Claims is null)
-            AddAlike(round, auction, BatchSize(slot, isExact), turn.Now);
+        mayBatch &= auction.Gang is null && slot.Home is null && slot.Claims is null;
+        var isBulk = mayBatch && isExact && queue.Backlog + 1 >= Math.Max(live, MinBulkBacklog) && spread.PrefersNoNode(slot);
+        if (mayBatch) AddAlike(round, auction, BatchSize(live, isBulk), turn.Now);
         foreach (var one in round.Auctions) context.ExpectNoMore(one.Pod);
         var width = Math.Min(Candidates.Width(live, auction.EmptyRounds) + AskedPerPod * (round.Auctions.Count - 1), live);
         width = Math.Max(width, Math.Min(handover.MinWidth(turn.Monotonic), live));
@@ -95,8 +99,7 @@ sealed class RoundCaller(
         if (mayEvict && !someFit) someFit = candidates.ChooseToEvict(slot, auction.Run, width, round.Asked, round.PassedOver, whyNot);
         round.Begin(someFit, hasAskedAll, mayEvict);
         foreach (var one in round.Auctions) Enter(one, round, turn.Now);
-        round.ChecksSpread = isExact && someFit && !mayEvict && auction.Gang is null && HasLongBacklog
-            && slot.Rules is { IsHardOnlyBySpread: true };
+        round.IsBulk = isBulk && someFit && !mayEvict;
         foreach (var candidate in round.Asked) context.Outbox.Send(candidate.Address, round.Request, turn);
         var window = round.Asked.Count > 0 ? context.AuctionWindow : TimeSpan.Zero;
         turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Number), window);
@@ -116,19 +119,12 @@ sealed class RoundCaller(
     static Func<NodeId, string?>? Both(Func<NodeId, string?>? one, Func<NodeId, string?>? other) =>
         one is null ? other : other is null ? one : node => one(node) ?? other(node);
 
-    bool HasLongBacklog => queue.Backlog >= 2 * Math.Max(context.Members.Live.Length, BatchMost);
-
     /// <summary>
-    /// A long backlog of pods that are spread evenly and prefer no node will give each node several anyway. So every node gets one in a
-    /// round, and no bid is wasted.
+    /// A long backlog of pods that are spread evenly and prefer no node will give each node one anyway. So a bulk round does, and no bid
+    /// is wasted.
     /// </summary>
-    int BatchSize(Slot slot, bool isExact)
-    {
-        var live = context.Members.Live.Length;
-        return isExact && live >= 2 * NodesPerPod && HasLongBacklog && spread.PrefersNoNode(slot)
-            ? Math.Min(live, Chunk.Size)
-            : Math.Clamp(live / NodesPerPod, 1, BatchMost);
-    }
+    static int BatchSize(int live, bool isBulk) =>
+        isBulk && live >= 2 * NodesPerPod ? Math.Min(live, Chunk.Size) : Math.Clamp(live / NodesPerPod, 1, BatchMost);
 
     /// <summary>Finds those that are due as well, alike, and as far in their back-off: they would be asked about next.</summary>
     void AddAlike(Round round, Auction lead, int most, Now now)

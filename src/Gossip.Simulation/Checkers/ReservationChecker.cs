@@ -48,9 +48,10 @@ internal sealed class ReservationChecker(World world) : Checker(world, "A8")
         {
             TimeSpan? most = auction.Stage switch
             {
-                AuctionStage.Asking => 3 * timings.AuctionWindow,
+                AuctionStage.Asking => auction.Round.MaxWindows * timings.AuctionWindow,
                 AuctionStage.Awarding when auction.IsTogether => 5 * timings.AuctionWindow + timings.BidValidity + timings.GangPatience,
-                AuctionStage.Awarding => 3 * timings.AuctionWindow + timings.Comeback, // a live winner may be slow to write
+                // A live winner may be slow to write.
+                AuctionStage.Awarding => auction.Round.MaxWindows * timings.AuctionWindow + timings.Comeback,
                 _ => null,
             };
             if (most is { } bound && auction.LastRound + bound + Slack < now)

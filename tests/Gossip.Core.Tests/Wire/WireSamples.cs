@@ -86,7 +86,7 @@ static class WireSamples
         Of(new TableHash(7, 8)),
         Of(new TableSketch(7, new byte[RowSketch.Bytes])),
         Of(new TableDiff(IsFirst: true, [new RowProgress(Row.Uid, 3)], [Row.Uid.Birth.Writer], 7, Context())),
-        Of(new Ask(9, Run, MayEvict: true, ChecksSpread: true)),
+        Of(new Ask(9, Run, MayEvict: true, IsBulk: true)),
         Of(new Bid(9, Run, 710, "warmth 500", new PreemptionCost(1, 1000, 2147485648, 2, new Stamp(8)), Parts)),
         Of(new Refusal(9, Run, 5, 6, 250, "needs 2 cpu, 1.5 free", new Epoch(4))),
         Of(new Award(9, Run, new Victory(710, 3, true), Run)),

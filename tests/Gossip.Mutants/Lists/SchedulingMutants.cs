@@ -6,7 +6,7 @@ internal static class SchedulingMutants
     public static readonly Mutant[] List =
     [
         new("an award is not checked again", "Scheduling/AwardTaker.Recheck",
-            "Filtering.Check(bid.Template, OwnNode.ToFilter(facts, bid.IsSpreadChecked)).Reason", "(string?)null"),
+            "Filtering.Check(bid.Template, OwnNode.ToFilter(facts, bid.IsBulk)).Reason", "(string?)null"),
         new("a bid holds nothing", "Scheduling/Reservations.Add", "books.Reserve(bid);", ""),
         new("a reservation outlives its time", "Scheduling/Reservations.Expire", "books.Expire(turn.Monotonic)", "false"),
         new("a freed room is not told", "Scheduling/OwnRoom.Free", "Capacity.Changed(turn);", ";"),
