@@ -121,7 +121,8 @@ public class TimeTests
                 times.Enqueue(context.Time().GetUtcNow());
                 throw new InvalidOperationException("no mail today");
             }), hosts: 1, new() { SkipIdleTime = skips });
-            await cluster.AdvanceAsync(TimeSpan.FromMinutes(20));
+            await cluster.AdvanceUntilAsync(() => !times.IsEmpty);
+            await cluster.AdvanceToAsync(times.First().AddMinutes(21)); // the same span, whenever the first run began
             return [.. times.Zip(times.Skip(1), (first, second) => second - first)];
         }
 

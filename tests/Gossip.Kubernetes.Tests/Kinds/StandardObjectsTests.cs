@@ -45,7 +45,8 @@ public sealed class StandardObjectsTests(TwoNodes nodes)
 
         using var shown = X509Certificate2.CreateFromPem(labelled["data", "ca.crt"]);
         Assert.Equal(new Authorities(nodes.Cluster[0].Keyring).Primary.Certificate.GetPublicKey(), shown.GetPublicKey());
-        Assert.Null((await nodes.Cluster[0].LookAsync()).Objects.Single(held => held.Name.Name == "kube-root-ca.crt")["data.ca.crt"]);
+        var objects = (await nodes.Cluster[0].LookAsync()).Objects.Where(held => held.Name.Namespace == labelled["metadata", "namespace"]);
+        Assert.Null(objects.Single(held => held.Name.Name == "kube-root-ca.crt")["data.ca.crt"]);
     }
 
     [Fact]
