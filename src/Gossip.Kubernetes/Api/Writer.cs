@@ -290,6 +290,7 @@ sealed class Writer(ClusterAccess node)
             metadata.Remove(field);
             if (before[field] is { } said) metadata[field] = said.DeepClone();
         }
+        submission.Kind.AddDerived(wanted);
         if (managers.Count > 0) metadata["managedFields"] = managers.DeepClone();
         if (metadata["generation"].AsInteger() is { } generation && !JsonNode.DeepEquals(wanted["spec"], present["spec"]))
             metadata["generation"] = generation + 1;

@@ -109,10 +109,15 @@ sealed class JobKind : WorkloadKind
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        if (root["spec"] is JsonObject spec && spec["selector"] is null)
-            spec["selector"] = new JsonObject { ["matchLabels"] = new JsonObject { [UidLabel] = held.Uid.ToString() } };
-        JobLabels.Add(root);
+        AddDerived(root);
         return root;
+    }
+
+    public override void AddDerived(JsonObject root)
+    {
+        if (root["spec"] is JsonObject spec && spec["selector"] is null)
+            spec["selector"] = new JsonObject { ["matchLabels"] = new JsonObject { [UidLabel] = root.Below("metadata", "uid").AsText() } };
+        JobLabels.Add(root);
     }
 
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)

@@ -235,6 +235,9 @@ abstract class ServedKind
     /// <summary>Takes out of a document what this server put into it when it was read, and no user wants to set.</summary>
     /// <returns>Whether there was anything.</returns>
     public virtual bool TakeOutShown(JsonObject root, ClusterIndex cluster) => false;
+
+    /// <summary>Adds what a read derives from the object's uid, so that a dry run shows it too.</summary>
+    public virtual void AddDerived(JsonObject root) { }
 }
 
 /// <summary>Who says what an object's status is.</summary>

@@ -75,7 +75,9 @@ public sealed class WorkloadConformanceTests(TwoNodes nodes)
         await nodes.OkAsync("PUT", $"{client.Jobs}/work", job.Body.ToJsonString());
         await nodes.OkAsync("PUT", $"{client.Jobs}/work", manifest);
         var patched = await nodes.OkAsync("PATCH", $"{client.Jobs}/work", """{"metadata":{"annotations":{"a":"b"}}}""");
+        var dry = await nodes.OkAsync("PATCH", $"{client.Jobs}/work?dryRun=All", "{}");
 
+        Assert.Equal((job["metadata", "generation"], "work"), (dry["metadata", "generation"], dry["metadata", "labels", "job-name"]));
         Assert.Equal(job["metadata", "generation"], patched["metadata", "generation"]);
         Assert.Equal(Uids(pods), Uids(Items(await nodes.OkAsync("GET", $"{client.Core}/pods"))));
     }
