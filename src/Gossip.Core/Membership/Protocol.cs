@@ -18,6 +18,7 @@ static class Protocol
 {
     public const ProtocolLevel Autoscalers = ProtocolLevel.V2;
     public const ProtocolLevel Broadcasts = ProtocolLevel.V3;
+    public const ProtocolLevel BulkRounds = ProtocolLevel.V3;
     public const ProtocolLevel ClusterIds = ProtocolLevel.V3;
     public const ProtocolLevel ClusterRanges = ProtocolLevel.V2;
     public const ProtocolLevel Finalizers = ProtocolLevel.V2;

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
@@ -77,7 +78,7 @@ sealed class RoundCaller(
         // Invitations follow a soft constraint, so a whole batch would go to its emptiest domain.
         var mayBatch = !isExact || SpreadCount.Constraints(slot.Rules) == 0;
         mayBatch &= auction.Gang is null && slot.Home is null && slot.Claims is null;
-        var isBulk = mayBatch && isExact && queue.Backlog + 1 >= Math.Max(live, MinBulkBacklog) && spread.PrefersNoNode(slot);
+        var isBulk = mayBatch && isExact && HasBulkBacklog() && spread.PrefersNoNode(slot);
         if (mayBatch) AddAlike(round, auction, BatchSize(live, isBulk), turn.Now);
         foreach (var one in round.Auctions) context.ExpectNoMore(one.Pod);
         var width = Math.Min(Candidates.Width(live, auction.EmptyRounds) + AskedPerPod * (round.Auctions.Count - 1), live);
@@ -118,6 +119,14 @@ sealed class RoundCaller(
 
     static Func<NodeId, string?>? Both(Func<NodeId, string?>? one, Func<NodeId, string?>? other) =>
         one is null ? other : other is null ? one : node => one(node) ?? other(node);
+
+    bool HasBulkBacklog()
+    {
+        if (queue.Backlog + 1 < Math.Max(context.Members.Live.Length, MinBulkBacklog)) return false;
+        foreach (var member in context.Members.Live)
+            if (!member.Supports(Protocol.BulkRounds)) return false; // its bids would expire before the round ends
+        return true;
+    }
 
     /// <summary>
     /// A long backlog of pods that are spread evenly and prefer no node will give each node one anyway. So a bulk round does, and no bid
