@@ -95,7 +95,7 @@ sealed class DefaultSpread(AuctionContext context, SchedulingRules rules)
     /// </summary>
     public bool IsBelowShare(Auction auction, Slot slot, Candidate chosen) =>
         auction.Round is { IsBulk: true, Siblings.AreOrdered: false } && chosen.Evicts is null
-        && chosen.Crowding.OnNode < context.Slots.Objects.Find(slot.Id.Workload)?.Spec?.Keys.Count / context.Members.Live.Length;
+        && chosen.Crowding.OnNode < context.Slots.Objects.Find(slot.Id.Workload)?.DesiredPods / context.Members.Live.Length;
 
     /// <summary>Whether all live nodes suit the pod's preferences equally.</summary>
     public bool PrefersNoNode(Slot slot)

@@ -38,6 +38,8 @@ sealed class CatalogObject
     /// <summary>What it derives, when it is a workload.</summary>
     public WorkloadSpec? Spec { get; internal set; }
 
+    public int DesiredPods => Spec?.Keys.Count ?? 0;
+
     /// <summary>The templates that it keeps, in order of number; none while its template never changed.</summary>
     public ImmutableArray<Revision> Revisions { get; internal set; } = [];
 
