@@ -94,6 +94,7 @@ static class NodeHost
         // before it has it, and a signal right after the announcement would end the process without a stop, with 143.
         await Task.Yield();
         var options = settings.Options.UseImages();
+        options.Volumes = (facts, cluster) => new Volumes.VolumeService(facts, cluster);
         options.RestrictsPods = settings.PodSecurity != SecurityLevel.Privileged;
         ProcessRuntime.ProtectNode(options.Legacy);
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;

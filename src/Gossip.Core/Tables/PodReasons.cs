@@ -24,5 +24,5 @@ static class PodReasons
         Completed = "Completed", Error = "Error", StatusUnknown = "ContainerStatusUnknown";
 
     /// <summary>Another node bound one of its claims first.</summary>
-    internal const string VolumeConflict = "VolumeConflict", VolumeLost = "VolumeLost";
+    internal const string VolumeConflict = "VolumeConflict", VolumeLost = "VolumeLost", VolumeHeld = "VolumeHeld";
 }

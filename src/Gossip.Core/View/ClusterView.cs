@@ -114,6 +114,8 @@ public sealed record ObjectView(
     /// <summary>Of a PersistentVolumeClaim whose files are gone from its node: the cause and the remedies. Null for others.</summary>
     internal string? WhyLost { get; init; }
 
+    internal Tables.Claims.LocalVolume? LocalVolume { get; init; }
+
     /// <summary>Of a CronJob: for when its last Job was made; null while there was none.</summary>
     public WallTime? LastTick { get; init; }
 

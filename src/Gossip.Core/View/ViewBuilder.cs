@@ -136,6 +136,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             TemplateHash = held.Spec?.Template?.Hash,
             Volume = ClaimBook.VolumeOf(held),
             WhyLost = ClaimFiles.WhyLost(held),
+            LocalVolume = LocalVolume.Of(held),
             LastTick = held.LastTick,
             LastSuccess = held.LastSuccess,
             Rollout = held.Rollout is { } now ? new RolloutView(now.Target, now.IsWhole, now.Failed, now.Failure) : null,

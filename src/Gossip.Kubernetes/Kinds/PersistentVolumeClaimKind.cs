@@ -63,7 +63,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var isChanged = root["spec"] is JsonObject spec && TakeOutStorage(spec, root, held, cluster);
         if (held is null || ManifestMapper.ToJson(held) is var present && NodeOf(present).Length == 0) return isChanged;
         if (metadata["annotations"] is not JsonObject annotations) metadata["annotations"] = annotations = [];
-        foreach (var key in (string[])[ClaimBinding.NodeAnnotation, ClaimBinding.ReclaimAnnotation])
+        foreach (var key in (string[])[ClaimBinding.NodeAnnotation, ClaimBinding.ReclaimAnnotation, ClaimBinding.ReplicatedAnnotation])
             if (present.Below("metadata", "annotations", key) is { } value) annotations[key] = value.DeepClone();
             else annotations.Remove(key);
         return true;

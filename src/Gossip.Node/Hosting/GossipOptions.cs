@@ -218,6 +218,9 @@ public sealed class GossipOptions
     /// <summary>Set by <c>UseImages</c>.</summary>
     internal Streams.IImageSettings? Images { get; set; }
 
+    /// <summary>Set by the executable.</summary>
+    internal Func<RuntimeFacts, Streams.ClusterLink, Streams.IVolumeService>? Volumes { get; set; }
+
     /// <summary>What pods show to the API; whoever serves one with users sets it.</summary>
     internal IPodCredentials? Credentials { get; set; }
 

@@ -5,6 +5,7 @@ using Gossip.Core;
 using Gossip.Core.Images;
 using Gossip.Core.Leases;
 using Gossip.Core.Membership;
+using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
@@ -82,7 +83,8 @@ sealed class RunningNode
             if (workloads.All.Count > 0)
                 inProcess = new InProcessRuntime(
                     new WorkloadHost(workloads, Name, app, meter) { Runner = runner }, Address.ToIPAddress().ToString());
-            if (app.Sandbox is null && options.Images is { } images) undo.Push(Images = images.Create(facts, Link()));
+            if (app.Sandbox is null && options.Images is { } images) undo.Push(Images = images.Create(facts, Link(new ImagesQuestion())));
+            Volumes = options.Volumes?.Invoke(facts with { SetCondition = conditions.Set }, Link(new VolumesQuestion()));
             var own = Runtimes(options, facts with { SetCondition = conditions.Set, Images = Images }, inProcess);
             network = options.Network?.Invoke(facts with
             {
@@ -115,6 +117,7 @@ sealed class RunningNode
             {
                 Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
                 History = usage = new UsageHistory(own, LookAsync),
+                Volumes = Volumes,
             };
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
@@ -133,9 +136,9 @@ sealed class RunningNode
         Crashes = options.CountCrashes ? new CrashGate(options.Deployment, (request, cancel) => Loop.AskAsync(request, cancel)) : null,
     };
 
-    ClusterLink Link() => new(
+    ClusterLink Link(PodQuestion service) => new(
         Name, app.Time, (request, cancel) => Loop.AskAsync(request, cancel), (version, cancel) => Loop.ChangesSinceAsync(version, cancel),
-        () => Loop.IsSynced, new PodCalls(OpenSessionAsync).OpenImagesAsync);
+        () => Loop.IsSynced, (to, cancel) => new PodCalls(OpenSessionAsync).OpenAsync(to, service, cancel));
 
     void CheckData(NodeMachine machine, NodeConfig config)
     {
@@ -157,6 +160,7 @@ sealed class RunningNode
     public System.Diagnostics.Metrics.Meter Meter => meter.Meter;
     public PodAccess Pods { get; }
     public IImageService? Images { get; }
+    public IVolumeService? Volumes { get; }
     public Task Completion { get; private set; } = Task.CompletedTask;
     public NodeAddress Address => Transport.Address;
     public string Folder => folder?.Path ?? InMemory;
@@ -207,6 +211,7 @@ sealed class RunningNode
         if (node.driver is { } driver)
             node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.TellTroubleAsync(node.Name, stop)));
         if (node.Images is { } images) node.Begin(images.RunAsync);
+        if (node.Volumes is { } volumes) node.Begin(volumes.RunAsync);
         if (options.ApiUrl.Length > 0) node.conditions.Machine = MachineReport.Read();
         node.Begin(stop => node.conditions.RunAsync(node.Name, node.Loop, stop));
         if (node.inProcess is not null)

@@ -28,11 +28,11 @@ interface IImageSettings
     IImageService Create(RuntimeFacts facts, ClusterLink cluster);
 }
 
-/// <summary>What the image store uses of its node. Nothing may be called before the event loop runs.</summary>
+/// <summary>What the image store or the volume service uses of its node. Nothing may be called before the event loop runs.</summary>
 /// <param name="Node">The node's name.</param>
 /// <param name="ChangesSince">Waits for a view later than a version.</param>
 /// <param name="IsSynced">Whether the node's tables are as good as its peers'.</param>
-/// <param name="Connect">Begins a session with another node's store. Throws <see cref="ConnectionLost"/>.</param>
+/// <param name="Connect">Begins a session with the same service of another node. Throws <see cref="ConnectionLost"/>.</param>
 sealed record ClusterLink(
     string Node, TimeProvider Time, Func<Request, CancellationToken, Task<Reply>> Ask,
     Func<ulong, CancellationToken, Task<ClusterView>> ChangesSince, Func<bool> IsSynced,

@@ -41,13 +41,13 @@ sealed class PodCalls(Func<NodeAddress, CancellationToken, Task<SealedConnection
         }
     }
 
-    /// <summary>Begins a session with another node's image store. The caller disposes it.</summary>
+    /// <summary>Begins a session with another node's image store or volume service. The caller disposes it.</summary>
     /// <exception cref="ConnectionLost">Nobody answers there.</exception>
-    public async Task<PodSession> OpenImagesAsync(NodeAddress address, CancellationToken cancel)
+    public async Task<PodSession> OpenAsync(NodeAddress address, PodQuestion service, CancellationToken cancel)
     {
         var session = new PodSession(await connect(address, cancel).ConfigureAwait(false), asks: true);
         _ = session.Begin();
-        await TryAskAsync(session, PodQuestionCodec.Write(new ImagesQuestion())).ConfigureAwait(false);
+        await TryAskAsync(session, PodQuestionCodec.Write(service)).ConfigureAwait(false);
         return session;
     }
 

@@ -35,6 +35,9 @@ sealed class PodRequestHandler(
     /// <inheritdoc cref="Metrics"/>
     public UsageHistory? History { get; init; }
 
+    /// <summary>Null on a node without one.</summary>
+    public IVolumeService? Volumes { get; init; }
+
     /// <summary>Serves one session to its end.</summary>
     /// <param name="stop">This node stops.</param>
     /// <returns>What the asker did wrong, if anything.</returns>
@@ -46,8 +49,12 @@ sealed class PodRequestHandler(
         {
             using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, session.Gone);
             var question = PodQuestionCodec.Read(await session.Question.WaitAsync(AskWithin, stop).ConfigureAwait(false));
-            await (question is ImagesQuestion ? ServeImagesAsync(session, end.Token) : ServePodAsync(question, session, end.Token))
-                .ConfigureAwait(false);
+            await (question switch
+            {
+                ImagesQuestion => ServeImagesAsync(session, end.Token),
+                VolumesQuestion => ServeVolumesAsync(session, end.Token),
+                _ => ServePodAsync(question, session, end.Token),
+            }).ConfigureAwait(false);
             await session.LingerAsync().ConfigureAwait(false);
         }
         catch (MessagePackSerializationException)
@@ -65,6 +72,12 @@ sealed class PodRequestHandler(
     async Task ServeImagesAsync(PodSession session, CancellationToken cancel)
     {
         if (images is not null) await images.ServeAsync(session.Input, session.Output, cancel).ConfigureAwait(false);
+        await session.DoneAsync(0).ConfigureAwait(false);
+    }
+
+    async Task ServeVolumesAsync(PodSession session, CancellationToken cancel)
+    {
+        if (Volumes is not null) await Volumes.ServeAsync(session.Input, session.Output, cancel).ConfigureAwait(false);
         await session.DoneAsync(0).ConfigureAwait(false);
     }
 

@@ -19,16 +19,31 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
     /// <summary>Readers see a binding as these annotations. A claim that is created with them, as from a backup, is bound.</summary>
     public const string NodeAnnotation = "volume.kubernetes.io/selected-node", ReclaimAnnotation = "gossip.dev/reclaim-policy";
 
-    /// <summary>The one that counts; null for a claim without any, and for other objects.</summary>
-    public static ClaimBinding? Of(CatalogObject claim)
+    /// <inheritdoc cref="NodeAnnotation"/>
+    public const string ReplicatedAnnotation = "gossip.dev/replicated";
+
+    const string ReplicatedPrefix = "gossip.replicated.";
+
+    /// <summary>Fixed at binding, so a class that appears later changes no volume.</summary>
+    public bool IsReplicated { get; init; }
+
+    /// <summary>The one that counts, with the node that has the files now; null for a claim without any, and for other objects.</summary>
+    public static ClaimBinding? Of(CatalogObject claim) =>
+        FirstOf(claim) is { } first ? first with { Node = ClaimOwner.Of(claim.Row)?.Node ?? first.Node } : null;
+
+    static ClaimBinding? FirstOf(CatalogObject claim)
     {
         if (ObjectKinds.RoleOf(claim.Name) != KindRole.Claim) return null;
         ClaimBinding? first = null;
         foreach (var cell in claim.Row)
             if (Read(cell) is { } binding && binding.Precedes(first)) first = binding;
-        if (first is not null || JsonTexts.TryParse(claim.Json(Fields.Annotations)) is not { } annotations) return first;
+        if (first is { } bound) return bound with { IsReplicated = claim.Row[ReplicatedPrefix + NodeId.Of(bound.Node)] is not null };
+        if (JsonTexts.TryParse(claim.Json(Fields.Annotations)) is not { } annotations) return null;
         return JsonTexts.Text(annotations, NodeAnnotation) is { Length: > 0 } node
             ? new ClaimBinding(claim.CreatedAt, node, JsonTexts.Text(annotations, ReclaimAnnotation) ?? "")
+            {
+                IsReplicated = JsonTexts.Text(annotations, ReplicatedAnnotation) == "true",
+            }
             : null;
     }
 
@@ -42,6 +57,9 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
         Fields.BoundPrefix + NodeId.Of(Node),
         Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{At.Value} {Node} {Reclaim}")));
 
+    /// <summary>A cell of its own, because release 0.2.0 ignores a binding that has more words.</summary>
+    public (string Field, ReadOnlyMemory<byte> Value) ToReplicatedCell() => (ReplicatedPrefix + NodeId.Of(Node), "true"u8.ToArray());
+
     /// <summary>A claim's annotations, as JSON, with this binding in them.</summary>
     public ReadOnlyMemory<byte> ShownIn(ReadOnlyMemory<byte> annotations)
     {
@@ -50,6 +68,8 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
             foreach (var one in written.EnumerateObject()) shown[one.Name] = JsonTexts.Scalar(one.Value);
         shown[NodeAnnotation] = Node;
         if (Reclaim.Length > 0) shown[ReclaimAnnotation] = Reclaim;
+        if (IsReplicated) shown[ReplicatedAnnotation] = "true";
+        else shown.Remove(ReplicatedAnnotation);
         return Encoding.UTF8.GetBytes(shown.ToJsonString());
     }
 

@@ -38,7 +38,7 @@ static class ClaimFiles
     /// </summary>
     public static FilesState StateIn(Row claim, NodeId node) =>
         claim[Prefix + node] is { } cell && Enum.TryParse<FilesState>(Encoding.UTF8.GetString(cell.Value.Span), out var state) ? state
-        : claim[Fields.BoundPrefix + node] is null ? FilesState.New : FilesState.Used;
+        : claim[Fields.BoundPrefix + node] is null && ClaimOwner.Of(claim) is null ? FilesState.New : FilesState.Used;
 
     public static (string Field, ReadOnlyMemory<byte> Value) ToCell(NodeId node, FilesState state) =>
         (Prefix + node, Encoding.UTF8.GetBytes(state.ToString()));

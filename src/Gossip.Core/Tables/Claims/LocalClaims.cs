@@ -15,6 +15,9 @@ static class LocalClaims
     /// <summary>A claim whose size is enforced is a file system in a file with this ending. No object's name has a '+'.</summary>
     public const string ImageEnding = "+ext4";
 
+    /// <summary>Pods reach a replicated volume through a link with this ending. It dangles while the volume is not mounted.</summary>
+    public const string MountEnding = ImageEnding + ".mounted";
+
     const int NameMost = 200; // 255 of a file's name - 37 for the uid - the ending
 
     /// <summary><c>NAMESPACE/NAME_UID</c>; of one that is retained <c>NAMESPACE/NAME</c>.</summary>

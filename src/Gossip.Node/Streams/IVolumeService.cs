@@ -1,0 +1,11 @@
+namespace Gossip.Node.Streams;
+
+/// <summary>Moves, backs up and replicates a node's volumes. Only the executable has one.</summary>
+interface IVolumeService
+{
+    /// <summary>Its background work, from when the event loop runs until the node stops.</summary>
+    Task RunAsync(CancellationToken stop);
+
+    /// <summary>Serves a session that another node began with <see cref="ClusterLink.Connect"/>.</summary>
+    Task ServeAsync(Stream input, Stream output, CancellationToken cancel);
+}

@@ -1,0 +1,5 @@
+// Gossip.Runtimes and Gossip.Node each compile the shared files, so one of them needs an alias.
+extern alias runtimes;
+
+global using runtimes::Gossip.Runtimes.Volumes;
+global using ChildProcess = runtimes::Gossip.Runtimes.ChildProcess;

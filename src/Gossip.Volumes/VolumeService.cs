@@ -1,0 +1,47 @@
+using Gossip.Core.Ports;
+using Gossip.Node.Streams;
+using Gossip.Volumes.Peers;
+using Gossip.Volumes.Storage;
+
+namespace Gossip.Volumes;
+
+/// <summary>Runs the features that work on a node's volumes, and passes other nodes' requests to them.</summary>
+sealed class VolumeService : IVolumeService
+{
+    readonly IVolumeFeature[] features;
+
+    public VolumeService(RuntimeFacts facts, ClusterLink cluster)
+    {
+        Context = new VolumeContext(facts, cluster, new VolumeStore(facts.Folder), new VolumePeers(cluster, ServeAsync));
+        features =
+        [
+        ];
+    }
+
+    public VolumeContext Context { get; }
+
+    public T Feature<T>() => features.OfType<T>().Single();
+
+    public Task RunAsync(CancellationToken stop)
+    {
+        Context.Store.CloseLeftovers();
+        return Task.WhenAll(features.Select(feature => feature.RunAsync(stop)));
+    }
+
+    public async Task ServeAsync(Stream input, Stream output, CancellationToken cancel)
+    {
+        var channel = new VolumeChannel(input, output);
+        try
+        {
+            var request = await channel.ReadAsync(cancel);
+            var operation = (string?)request[VolumePeers.Operation] ?? "";
+            var feature = features.FirstOrDefault(one => operation.StartsWith($"{one.Name}.", StringComparison.Ordinal))
+                ?? throw new VolumeException($"node {Context.Cluster.Node} does not support {operation}: upgrade it");
+            await feature.ServeAsync(operation, request, channel, cancel);
+        }
+        catch (Exception failed) when (failed is not (OperationCanceledException or ConnectionLost))
+        {
+            await channel.FailAsync(failed.Message, cancel);
+        }
+    }
+}
