@@ -64,6 +64,7 @@ static class CommandLine
             RollbackVerb.Create(), ImageVerb.Create(), UiVerb.Create(),
             PsVerb.Create(), WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
             AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(), UnitsVerb.Create(),
+            AddressVerb.Create(),
             MembersVerb.Create(), VotersVerb.Create(), NetVerb.Create(), DnsVerb.Create(), DrainVerb.Create(), UncordonVerb.Create(),
             BackupVerb.Create(), RestoreVerb.Create(), DoctorVerb.Create(),
             KubeconfigVerb.Create(), KeygenVerb.Create(), KeyVerb.Create(),

@@ -132,6 +132,7 @@ static class NodeHost
         node = started;
         await using var follower = new ApiFollower(api, server, started);
         await using var sites = settings is { Ingress: null, IngressTls: null } ? null : await AnswerAsync(settings, started);
+        await using var floating = new FloatingListeners(api, server.Url, settings, started);
         Output.Line(new RunAnnouncement(started.Name, started.Address.ToString(), options.ApiUrl).ToString());
         Output.Line(settings.HasNoUsers
             ? $"kubectl: kubectl -s {options.ApiUrl} get nodes"

@@ -11,8 +11,8 @@ sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousComman
     /// <summary>These are only named, in the last lines.</summary>
     static readonly string[] Rare =
     [
-        "attach", "boot", "chaos", "components", "convert", "cp", "dns", "hello", "key", "keygen", "net", "restore", "rollback", "sim",
-        "top", "uncordon", "units", "voters",
+        "address", "attach", "boot", "chaos", "components", "convert", "cp", "dns", "hello", "key", "keygen", "net", "restore", "rollback",
+        "sim", "top", "uncordon", "units", "voters",
     ];
 
     public override bool ClearsParseErrors => true;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Core.Disk;
 using Gossip.Core.Disruption;
+using Gossip.Core.Floating;
 using Gossip.Core.Images;
 using Gossip.Core.Leases;
 using Gossip.Core.Links;
@@ -134,7 +135,7 @@ sealed class NodeMachine
             new AddressMove(slots, swim, moves, evictor),
             new RangesRecorder(config, Ranges, Ranges.Stored(replicator.Own, IsDamaged), KnowsOthers(config), swim, replicator),
             new RangeKeeper(config, Ranges, slots.Objects, swim, replicator),
-            new ServiceKeeper(services, slots.Objects, swim, replicator),
+            new ServiceKeeper(services, slots.Objects, swim, replicator), new AddressElection(swim, slots, views, replicator, outbox),
             .. RequestParts(services, workloads), .. Library.All, new ContainerAdder(slots, replicator, replicator),
             new PodStatusWriter(slots, replicator, replicator),
             new Sweeper(slots, swim, replicator), router, new LinkMonitor(config, swim, swim.Links, router, random.For("links")),

@@ -46,7 +46,7 @@ sealed class IngressServer : IAsyncDisposable
     Task following = Task.CompletedTask, ordering = Task.CompletedTask;
     volatile Snapshot? known; // null until the first view
 
-    IngressServer(IPEndPoint? http, IPEndPoint? https)
+    IngressServer(IPEndPoint? http, IPEndPoint? https, bool isFree)
     {
         services = KestrelServices.Create(more => more.AddHttpForwarder());
         handler = new RequestHandler(services.GetRequiredService<IHttpForwarder>());
@@ -73,7 +73,8 @@ sealed class IngressServer : IAsyncDisposable
         if (https is not null) options.Listen(https, ServeTls);
         var sockets = new SocketTransportOptions
         {
-            CreateBoundListenSocket = at => BackendClient.WithKeepAlive(SocketTransportOptions.CreateDefaultBoundListenSocket(at)),
+            CreateBoundListenSocket = at =>
+                BackendClient.WithKeepAlive(isFree ? ApiServer.FreeBind(at) : SocketTransportOptions.CreateDefaultBoundListenSocket(at)),
         };
         var transport = new SocketTransportFactory(Options.Create(sockets), NullLoggerFactory.Instance);
         kestrel = new KestrelServer(Options.Create(options), transport, NullLoggerFactory.Instance);
@@ -88,12 +89,13 @@ sealed class IngressServer : IAsyncDisposable
     /// <param name="changes">The view that is newer than the one of a version; waits for it.</param>
     /// <param name="orders">Null for a node that orders no certificates. It answers challenges all the same.</param>
     /// <param name="legacy">The checks to leave out.</param>
+    /// <param name="isFree">The machine need not have the addresses yet.</param>
     /// <exception cref="IOException">A port is taken.</exception>
     public static async Task<IngressServer> StartAsync(
         IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null,
-        LegacyBehaviors legacy = LegacyBehaviors.None)
+        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false)
     {
-        var server = new IngressServer(http, https);
+        var server = new IngressServer(http, https, isFree);
         try
         {
             await server.kestrel.StartAsync(new Application(server), default);

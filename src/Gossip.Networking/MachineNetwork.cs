@@ -6,6 +6,7 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Networking.Floating;
 using Gossip.Networking.Machine;
 using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
@@ -43,6 +44,7 @@ public sealed class MachineNetwork : IPodNetwork
     readonly FirewallWatch firewall;
     readonly Hairpins hairpins;
     readonly ServiceProxies loopback;
+    readonly AddressHolder floating;
     readonly Ipv4 firstAddress;
     readonly NetworkTerms terms;
     readonly Action<NodeNote> note;
@@ -76,6 +78,7 @@ public sealed class MachineNetwork : IPodNetwork
         forwarding = new Forwarding(ip, nft);
         firewall = new FirewallWatch(ip, links);
         hairpins = new Hairpins(ip);
+        floating = new AddressHolder(facts.TakeoverCommand, note);
         loopback = new ServiceProxies(note, relay: null) { LeavesTakenPorts = true };
         terms = new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) { IsolatesPods = true, TunnelKey = encrypted?.Key ?? "" };
         if (conntrack is null)
@@ -123,6 +126,8 @@ public sealed class MachineNetwork : IPodNetwork
 
     void IPodNetwork.Watch(Action<PodsUnanswered> report) => onUnanswered = report;
 
+    void IPodNetwork.Hold(HoldAddresses order, Action<PodReport> report) => floating.Hold(order, report);
+
     async Task<ImmutableArray<NetworkFinding>> IPodNetwork.CheckAsync(CancellationToken cancel)
     {
         var plan = wanted?.Plan ?? Nothing;
@@ -162,6 +167,7 @@ public sealed class MachineNetwork : IPodNetwork
         if (stop.IsCancellationRequested) return;
         await stop.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);
+        floating.Dispose();
         names?.Dispose();
         unanswered?.Dispose();
         loopback.Dispose();

@@ -138,7 +138,7 @@ sealed class NodeClient : IDisposable
     {
         using var response = await SendAsync(method, path, body, cancel);
         // Only the cluster knows whether a node acts on these kinds. Other warnings were found in the files already.
-        if (body?["kind"]?.ToString() is "Ingress" or "NetworkPolicy")
+        if (body?["kind"]?.ToString() is "Ingress" or "NetworkPolicy" || body?["spec"]?["loadBalancerIP"] is not null)
             foreach (var warning in response.Headers.Warning) Display.Output.Note($"warning: {warning.Text.Trim('"')}");
         return (response.StatusCode, expected.Contains(response.StatusCode) ? null : await ReadAsync(response, cancel));
     }

@@ -45,6 +45,7 @@ sealed class NodeDrain(NodeClient client, string node)
     public async Task RunAsync(Action<DrainedPod> changed, CancellationToken cancel)
     {
         await CordonAsync(client, node, on: true, cancel);
+        await AddressPool.UntilHandedOverAsync(client, node, cancel);
         for (var silent = 0; ; await Task.Delay(Look, cancel))
         {
             var there = await client.GetAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/pods", cancel);

@@ -9,6 +9,7 @@ namespace Gossip.Cli.Client;
     GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(List<MemberInfo>))]
 [JsonSerializable(typeof(IReadOnlyList<MemberInfo>))]
+[JsonSerializable(typeof(AddressPool))]
 [JsonSerializable(typeof(WhyInfo))]
 [JsonSerializable(typeof(NetworkInfo))]
 [JsonSerializable(typeof(NameInfo))]

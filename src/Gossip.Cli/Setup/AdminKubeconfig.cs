@@ -20,18 +20,18 @@ static class AdminKubeconfig
     /// <returns>The files that were written.</returns>
     public static Task<List<string>> WriteAsync(InstalledNode node, Keyring key) => ChangeAsync(
         SudoUser, ["--merge", .. Options(node)], key, file => KubeconfigMerge.Run(
-            Kubeconfig.Create(node.Cluster, node.ApiUrl, key, Kubeconfig.Admin, [Caller.Masters], DateTimeOffset.UtcNow, Lifetime), file,
-            isKeyGuessed: false));
+            Kubeconfig.Create(node.Cluster, node.KubeconfigUrl, key, Kubeconfig.Admin, [Caller.Masters], DateTimeOffset.UtcNow, Lifetime),
+            file, isKeyGuessed: false));
 
-    public static Task RemoveAsync(InstalledNode node) =>
-        ChangeAsync(SudoUser, ["--remove", .. Options(node)], null, file => Kubeconfig.Remove(node.Cluster, node.ApiUrl, file));
+    public static Task RemoveAsync(InstalledNode node) => ChangeAsync(
+        SudoUser, ["--remove", .. Options(node)], null, file => Kubeconfig.Remove(node.Cluster, node.KubeconfigUrl, file));
 
     /// <summary>Points the entries of those who installed the node at its new API. Their logins and current contexts stay.</summary>
-    public static Task MoveAsync(InstalledNode before, Uri api) => before.ApiUrl == api ? Task.CompletedTask : ChangeAsync(
-        before.SudoUser, ["--moved-from", $"{before.ApiUrl}", "--server", $"{api}"], null,
-        file => Kubeconfig.Move(before.ApiUrl, api, file));
+    public static Task MoveAsync(InstalledNode before, Uri api) => before.KubeconfigUrl == api ? Task.CompletedTask : ChangeAsync(
+        before.SudoUser, ["--moved-from", $"{before.KubeconfigUrl}", "--server", $"{api}"], null,
+        file => Kubeconfig.Move(before.KubeconfigUrl, api, file));
 
-    static string[] Options(InstalledNode node) => [$"--cluster={node.Cluster}", "--server", node.ApiUrl.ToString()];
+    static string[] Options(InstalledNode node) => [$"--cluster={node.Cluster}", "--server", node.KubeconfigUrl.ToString()];
 
     /// <param name="options">Of the <c>gossip kubeconfig</c> that makes the change.</param>
     static async Task<List<string>> ChangeAsync(string? sudoUser, string[] options, Keyring? key, Action<string> change)

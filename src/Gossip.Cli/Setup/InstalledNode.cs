@@ -31,6 +31,15 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
     /// <summary>The user who installed it through sudo, and has a kubeconfig for it beside root's.</summary>
     public string? SudoUser { get; init; }
 
+    /// <summary>The cluster's first floating address, once a node has held it. The running node keeps this current.</summary>
+    public string? FloatingAddress { get; init; }
+
+    /// <summary>The API for kubeconfigs: at the floating address, unless this node's is on loopback.</summary>
+    [JsonIgnore]
+    public Uri KubeconfigUrl => FloatingAddress is null || IPAddress.IsLoopback(IPEndPoint.Parse(Api).Address)
+        ? ApiUrl
+        : new UriBuilder(ApiUrl) { Host = FloatingAddress }.Uri;
+
     [JsonIgnore]
     public string Name => Flags["--name"]!;
 

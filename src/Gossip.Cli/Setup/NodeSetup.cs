@@ -10,10 +10,15 @@ namespace Gossip.Cli.Setup;
 /// <param name="Status">created, updated or unchanged.</param>
 sealed record SetupReport(
     string Node, string Status, string Address, string Api, ServiceKind Service, string Data, string KeyFile, string Log,
-    IReadOnlyList<string> Kubeconfigs, int Members, string JoinCommand);
+    IReadOnlyList<string> Kubeconfigs, int Members, string JoinCommand)
+{
+    /// <summary>The first of the pool, if a node holds it.</summary>
+    public string? FloatingAddress { get; init; }
+}
 
 /// <summary>Performs a <see cref="SetupPlan"/>. If the node does not come up, the machine is put back as it was.</summary>
-sealed class NodeSetup(NodePaths paths, SetupPlan plan)
+/// <param name="floating">Addresses to add to the pool.</param>
+sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
 {
     readonly InstalledNode node = plan.Node;
     readonly NodeService service = new(paths, plan.Node);
@@ -27,10 +32,12 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
         await MachineCheck.WarnAsync(node.AllFlags, cancel);
         using var client = new NodeClient(node.ApiUrl.ToString(), credentials: ApiCredentials.Of(plan.Key.Keyring));
         IReadOnlyList<MemberInfo> members;
+        string? first;
         try
         {
             await StartAsync(client, cancel);
             members = await client.MembersAsync(cancel);
+            first = await FloatAsync(client, cancel);
         }
         catch (Exception error)
         {
@@ -40,13 +47,36 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan)
             var outcome = plan.IsNew ? "Nothing was installed" : "The node's settings are unchanged";
             throw new CliFailure($"{error.Message.TrimEnd('.')}. {outcome}.", 1, [.. (error as CliFailure)?.Details ?? [], .. log]);
         }
-        if (!plan.IsNew) await AdminKubeconfig.MoveAsync(plan.Before!, node.ApiUrl);
+        var current = node with { FloatingAddress = first };
+        if (!plan.IsNew) await AdminKubeconfig.MoveAsync(plan.Before!, current.KubeconfigUrl);
         var address = members.First(member => member.Self).Address;
         return new SetupReport(
             node.Name, plan.IsNew ? "created" : IsUpdate ? "updated" : "unchanged", address, node.ApiUrl.GetLeftPart(UriPartial.Authority),
-            node.Service, node.Data, paths.KeyFile, service.Log, await AdminKubeconfig.WriteAsync(node, plan.Key.Keyring),
+            node.Service, node.Data, paths.KeyFile, service.Log, await AdminKubeconfig.WriteAsync(current, plan.Key.Keyring),
             members.Count(member => member.State == "Alive"),
-            JoinCommand(address, node.Cluster) + (node.Flags.Transport == TransportKind.Lidgren ? " --transport lidgren" : ""));
+            JoinCommand(address, node.Cluster) + (node.Flags.Transport == TransportKind.Lidgren ? " --transport lidgren" : ""))
+        {
+            FloatingAddress = first,
+        };
+    }
+
+    /// <returns>The pool's first address; null unless a node holds it.</returns>
+    async Task<string?> FloatAsync(NodeClient client, CancellationToken cancel)
+    {
+        // The running node may still be one of an earlier release.
+        if (floating.Length == 0 && await client.FindAsync(AddressPool.Path, cancel) is null) return null;
+        var wasEmpty = floating.Length > 0 && (await AddressPool.ReadAsync(client, cancel)).Addresses.Count == 0;
+        if (floating.Length > 0) await AddressPool.ChangeAsync(client, "add", floating, cancel);
+        if ((await AddressPool.UntilHeldAsync(client, cancel)).Addresses is not [var first, ..]) return null;
+        if (first.Holder.Length > 0) return first.Address;
+        var problem = first.Problem.Length > 0 ? first.Problem : $"no node holds the floating address {first.Address} yet";
+        if (wasEmpty && first.Problem.Length > 0)
+        {
+            await AddressPool.ChangeAsync(client, "remove", floating, cancel);
+            throw new CliFailure(problem);
+        }
+        Output.Note($"warning: {problem}");
+        return null;
     }
 
     internal static string JoinCommand(string address, string cluster)

@@ -11,7 +11,7 @@ sealed record RunFlags(IReadOnlyDictionary<string, string[]> Values)
 {
     public static readonly RunFlags None = new(new Dictionary<string, string[]>());
 
-    static readonly string[] Paths = ["--data", "--key-file", "--token-file", "--audit-log", "--registry-ca"];
+    static readonly string[] Paths = ["--data", "--key-file", "--token-file", "--audit-log", "--registry-ca", "--takeover-command"];
 
     static readonly string[] Addresses = ["--bind", "--advertise", "--api", "--ingress", "--ingress-tls"];
 

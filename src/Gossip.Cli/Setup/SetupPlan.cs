@@ -47,6 +47,7 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         var node = new InstalledNode(flags, service, before?.OwnsData ?? isEmpty)
         {
             SudoUser = AdminKubeconfig.SudoUser ?? before?.SudoUser,
+            FloatingAddress = before is { HasLeft: false } ? before.FloatingAddress : null,
         };
         var plan = new SetupPlan(node.AtCurrentAddress(LocalAddress.All()), key, before, seed);
         if (plan.IsNew) CheckPorts(plan.Node);

@@ -20,6 +20,7 @@ static class InitVerb
 
             Examples:
               sudo gossip init
+              sudo gossip init --floating-address 10.0.0.50
               sudo gossip init --bind 10.0.0.5 --label disk=ssd
             """);
         var options = new SetupOptions(command, bind: "the one with the default route", key: "a new key");

@@ -58,7 +58,7 @@ static class KubeconfigVerb
             var node = parsed.GetValue(keyFile) is not { } named || named == NodePaths.Current.KeyFile
                 ? Installed(IsGiven(cluster) ? parsed.GetValue(cluster) : null)
                 : null;
-            var url = node is null || IsGiven(server) ? ReadServer(parsed.GetValue(server)!) : node.ApiUrl;
+            var url = node is null || IsGiven(server) ? ReadServer(parsed.GetValue(server)!) : node.KubeconfigUrl;
             if (url.IsLoopback && url.Port != node?.ApiUrl.Port) node = null; // a node of 'gossip run' beside the installed one
             var label = node?.Cluster ?? parsed.GetValue(cluster)!;
             if (parsed.GetValue(remove))

@@ -133,6 +133,11 @@ sealed class RunOptions
         Description = "Encrypt pod traffic to other nodes that have this option, with WireGuard",
     };
 
+    readonly Option<string?> takeover = new("--takeover-command")
+    {
+        Description = "A program to run when this node takes a floating address, with the address and the interface as arguments",
+    };
+
     readonly Option<string[]> legacy = new("--legacy")
     {
         Description = "A behaviour of release 0.2.0 to keep, by its name on the manual's upgrade page; repeatable",
@@ -155,7 +160,7 @@ sealed class RunOptions
         name, cluster, bind, port, advertise, join, discover, transport, expect, api, apiName, insecureApi, tokenFile, podSecurity,
         auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
-        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, .. registries.All, legacy, untilInputEnds,
+        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, takeover, .. registries.All, legacy, untilInputEnds,
     ];
 
     /// <summary>Parses the arguments of a <c>gossip run</c> that is to be started later.</summary>
@@ -283,6 +288,7 @@ sealed class RunOptions
         if (options.PodRange is { } forPods && ClusterRanges.PodsError(forPods) is { } badPods) throw Wrong("--pod-range", badPods);
         if (options.ServiceRange is { } forServices && ClusterRanges.ServicesError(forServices) is { } badServices)
             throw Wrong("--service-range", badServices);
+        if (parsed.GetValue(takeover) is { } program) options.TakeoverCommand = Executable("--takeover-command", program);
         var encrypted = parsed.GetValue(encrypt);
         options.Network = parsed.GetValue(network) switch
         {
@@ -343,6 +349,11 @@ sealed class RunOptions
         if (text is null) return null;
         return AddressReader.TryReadListen(text, out var at, out var problem) ? at : throw Wrong(option, problem);
     }
+
+    static string Executable(string option, string path) =>
+        File.Exists(path) && (OperatingSystem.IsWindows() || File.GetUnixFileMode(path).HasFlag(UnixFileMode.UserExecute))
+            ? Path.GetFullPath(path)
+            : throw Wrong(option, $"'{path}' is not an executable file. Put a command with arguments into a script");
 
     static CliFailure Wrong(string option, string problem) => new($"{option} {problem}", 2);
 

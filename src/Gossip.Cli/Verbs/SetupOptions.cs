@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
+using Gossip.Core.Network;
 
 namespace Gossip.Cli.Verbs;
 
@@ -12,6 +13,10 @@ sealed class SetupOptions
 
     readonly Option[] options = [.. new RunOptions().All.Where(option => !Excluded.Contains(option.Name))];
     readonly Option<bool> json = ServerOption.Json();
+    readonly Option<string[]> floating = new("--floating-address")
+    {
+        Description = "A free address, range or CIDR block for the API, the Ingress and published ports; see 'gossip address'",
+    };
 
     /// <param name="bind">The default of <c>--bind</c>, in words.</param>
     /// <param name="key">The default of <c>--key-file</c>, in words.</param>
@@ -33,6 +38,7 @@ sealed class SetupOptions
             if (option is Option<string> { Name: "--bind" or "--api" } text) text.DefaultValueFactory = null;
             command.Options.Add(option);
         }
+        command.Options.Add(floating);
         command.Options.Add(json);
     }
 
@@ -43,8 +49,10 @@ sealed class SetupOptions
         var flags = RunFlags.Given(parsed, options);
         if (seeds.Length > 0) flags = flags.With("--join", seeds);
         var paths = NodePaths.Current;
+        var pool = parsed.GetValue(floating) ?? [];
+        if (FloatingPool.TryParse(pool, out _) is { } problem) throw new CliFailure($"--floating-address: {problem}", 2);
         var report = await SetupLock.RunAsync(
-            paths, async () => await new NodeSetup(paths, await SetupPlan.MakeAsync(flags, paths, cancel)).RunAsync(cancel));
+            paths, async () => await new NodeSetup(paths, await SetupPlan.MakeAsync(flags, paths, cancel), pool).RunAsync(cancel));
         if (parsed.GetValue(json)) Output.Json(report, ReportJson.Default.SetupReport);
         else Print(report, joined: seeds.Length > 0);
         return 0;
@@ -62,6 +70,7 @@ sealed class SetupOptions
         });
         Output.Line($"  address:    {report.Address}");
         Output.Line($"  API:        {report.Api}");
+        if (report.FloatingAddress is { } address) Output.Line($"  floating:   {address}");
         Output.Line($"  data:       {report.Data}");
         Output.Line($"  log:        {report.Log}");
         if (report.Kubeconfigs.Count > 0) Output.Line($"  kubeconfig: {string.Join(", ", report.Kubeconfigs)}");

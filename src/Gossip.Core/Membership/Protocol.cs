@@ -22,6 +22,7 @@ static class Protocol
     public const ProtocolLevel ClusterIds = ProtocolLevel.V3;
     public const ProtocolLevel ClusterRanges = ProtocolLevel.V2;
     public const ProtocolLevel Finalizers = ProtocolLevel.V2;
+    public const ProtocolLevel FloatingAddresses = ProtocolLevel.V3;
     public const ProtocolLevel ForgottenKeys = ProtocolLevel.V3;
     public const ProtocolLevel GrantTransfer = ProtocolLevel.V2;
     public const ProtocolLevel Groups = ProtocolLevel.V3;

@@ -25,10 +25,16 @@ sealed class BalancerPlanner
     }
 
     /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
+    /// <param name="floating">Its address of the pool; null for none.</param>
     /// <param name="isRejected">Whether it does not get one of its <c>externalIPs</c>.</param>
     public IEnumerable<Balancer> BalancersOf(
-        ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints, bool isAtNodes, Func<Frontend, PortProtocol, bool> isRejected)
+        ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints, bool isAtNodes, Ipv4? floating,
+        Func<Frontend, PortProtocol, bool> isRejected)
     {
+        // Without a pod here, callers on this machine go to the address's holder, which has one.
+        if (spec.IsLocalOutside && !endpoints.Any(one => IsHere(one) && (one.IsReady || one.IsServing))) floating = null;
+        List<Ipv4?> fronts = isAtNodes ? [null] : [];
+        if (floating is not null) fronts.Add(floating);
         if (StableAddressOf(spec) is { } stable)
             yield return new Balancer(
                 $"{name.Namespace}/{name.Name}", PortProtocol.Tcp, [new Frontend(stable, 0)], Healthiest(endpoints), KeepsClients: false,
@@ -50,10 +56,10 @@ sealed class BalancerPlanner
                 yield return Make("", [new Frontend(address, port.Number)], spec.IsLocalInside, showsCaller: true);
 
             List<Frontend> balanced = [.. spec.ForeignBalancerIps.Select(ip => new Frontend(ip, port.Number))], outside = [];
-            if (isAtNodes) balanced.Add(new Frontend(null, port.Number));
-            if (isAtNodes && port.Last > 0)
+            balanced.AddRange(fronts.Select(front => new Frontend(front, port.Number)));
+            if (fronts.Count > 0 && port.Last > 0)
             {
-                var rest = port.Numbers.Skip(1).Select(number => new Frontend(null, (ushort)number));
+                var rest = fronts.SelectMany(_ => port.Numbers.Skip(1), (front, number) => new Frontend(front, (ushort)number));
                 yield return Make(" and its range", rest, spec.IsLocalOutside, spec.IsLocalOutside) with
                 {
                     KeepsPort = true,

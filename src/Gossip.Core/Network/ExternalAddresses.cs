@@ -15,7 +15,7 @@ static class ExternalAddresses
     /// <summary>The addresses and ports that Services name and do not get.</summary>
     /// <param name="balanced">From <see cref="LoadBalancers.Judge"/>.</param>
     public static HashSet<(ObjectName Service, Frontend At, PortProtocol Protocol)> Rejected(
-        ClusterView view, Dictionary<ObjectName, string> balanced)
+        ClusterView view, Dictionary<ObjectName, string> balanced, FloatingAssignment floating)
     {
         HashSet<(ObjectName, Frontend, PortProtocol)> rejected = [];
         var services = view.ObjectIndex.OfKind(ServiceKind.Kind).Where(one => !one.NameConflict);
@@ -39,6 +39,7 @@ static class ExternalAddresses
                 {
                     var at = new Frontend(address, port.Number);
                     var isTaken = ClusterRanges.IsSpecial(address) || ranges.Services.Contains(address)
+                        || floating.IsReserved(address, port) && floating.Services.GetValueOrDefault(service.Name).Address != address
                         || claimed.Contains(Ipv4Range.Around(address, AddressPlan.PodRangeBits))
                         || owners.GetValueOrDefault((at, port.Protocol), own) != own
                         || reserved.TryGetValue(address, out var ofNode) && (ofNode.ContainsKey((port.Number, port.Protocol))
@@ -54,5 +55,5 @@ static class ExternalAddresses
         bool IsBalanced(ObjectView service) => balanced.GetValueOrDefault(service.Name) is "";
     }
 
-    static bool NamesAny(ObjectView service) => service["spec.externalIPs"] is { Length: > 2 };
+    public static bool NamesAny(ObjectView service) => service["spec.externalIPs"] is { Length: > 2 };
 }

@@ -25,6 +25,7 @@ sealed class NetworkPlanner
     IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> written = new Dictionary<ObjectName, ImmutableArray<GivenEndpoint>>();
     Dictionary<ObjectName, string> balanced = [];
     HashSet<(ObjectName Service, Frontend At, PortProtocol Protocol)> rejected = [];
+    FloatingAssignment? floating;
     ImmutableArray<Ipv4> running = [];
 
     /// <summary>One service's part of a plan.</summary>
@@ -79,6 +80,7 @@ sealed class NetworkPlanner
             Home = home,
             Ranges = ranges,
             Claimed = claimed,
+            Floating = floating!.Pool,
             Self = Ipv4.TryParse(view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host),
             ApiPort = PodApiPort,
             HasPolicies = view.ObjectIndex.OfRole(KindRole.NetworkPolicy).Any(),
@@ -121,12 +123,19 @@ sealed class NetworkPlanner
     HashSet<ObjectName> Changed(ClusterView view, bool nodesMoved)
     {
         HashSet<ObjectName> changed = nodesMoved ? [.. planned.Select(one => one.Service)] : [];
-        var isWritten = false;
+        var (isWritten, isReassigned) = (false, nodesMoved || !view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf)));
         foreach (var (before, after) in view.ObjectIndex.Since(last.ObjectIndex))
         {
             var name = (before ?? after)!.Name;
             if (ObjectKinds.RoleOf(name) == KindRole.Service) changed.Add(name);
             isWritten |= ObjectKinds.RoleOf(name) is KindRole.GivenEndpoints or KindRole.ClusterRanges;
+            isReassigned |= name.Kind is ServiceKind.Kind or FloatingPoolKind.Kind;
+        }
+        if (isReassigned || floating is null)
+        {
+            var before = floating?.Services ?? [];
+            floating = FloatingAssignment.Of(view);
+            changed.UnionWith(before.Except(floating.Services).Concat(floating.Services.Except(before)).Select(one => one.Key));
         }
         changed.UnionWith(view.EndpointIndex.All.Since(last.EndpointIndex.All).Select(pair => (pair.Before ?? pair.After)!.Service));
         if (isWritten)
@@ -139,9 +148,11 @@ sealed class NetworkPlanner
         changed.UnionWith(verdicts.Where(one => balanced.GetValueOrDefault(one.Key) != one.Value).Select(one => one.Key));
         balanced = verdicts;
         var former = rejected;
-        if (!Legacy.HasFlag(LegacyBehaviors.UncheckedTargets)) rejected = ExternalAddresses.Rejected(view, verdicts);
+        if (!Legacy.HasFlag(LegacyBehaviors.UncheckedTargets)) rejected = ExternalAddresses.Rejected(view, verdicts, floating);
         changed.UnionWith(former.Except(rejected).Concat(rejected.Except(former)).Select(one => one.Service));
         return changed;
+
+        static NodeCard CardOf(NodeView node) => node.Member.Card;
     }
 
     /// <summary>Null for a service that is gone. One that waits for its finalizers goes on working.</summary>
@@ -151,7 +162,9 @@ sealed class NetworkPlanner
         var spec = ServiceSpec.Of(service);
         var endpoints = ServiceEndpoint.Of(name, spec, view, written.GetValueOrDefault(name, []));
         var isAtNodes = balanced.GetValueOrDefault(name) is "" && LoadBalancers.IsOne(service);
-        var balancers = services.BalancersOf(name, spec, endpoints, isAtNodes, (at, protocol) => rejected.Contains((name, at, protocol)));
+        var balancers = services.BalancersOf(
+            name, spec, endpoints, isAtNodes, floating!.Services.GetValueOrDefault(name).Address,
+            (at, protocol) => rejected.Contains((name, at, protocol)));
         return new Planned(name, [.. balancers], services.NameOf(name, spec, endpoints));
     }
 

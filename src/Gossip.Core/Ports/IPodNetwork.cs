@@ -32,6 +32,9 @@ public interface IPodNetwork : IAsyncDisposable
     /// <summary>Has <paramref name="report"/> called, from any thread, when another machine's pods stop answering connections.</summary>
     internal void Watch(Action<PodsUnanswered> report) { }
 
+    /// <summary>Called by the event loop, so it must not wait. A network that cannot hold addresses never reports.</summary>
+    internal void Hold(HoldAddresses order, Action<PodReport> report) { }
+
     /// <summary>Tries out from this machine what the last plan promises.</summary>
     internal Task<ImmutableArray<NetworkFinding>> CheckAsync(CancellationToken cancel);
 
@@ -117,6 +120,9 @@ sealed record NetworkPlan(
     /// <summary>The TCP ports of the APIs of this machine's nodes, which no Service gets on loopback.</summary>
     public ImmutableArray<int> LocalApiPorts { get; init; } = [];
 
+    /// <summary>The pool of floating addresses. Of the ports at every address of the machine, they have only the node ports.</summary>
+    public ImmutableArray<Ipv4> Floating { get; init; } = [];
+
     /// <summary>The <c>externalIPs</c> that Services do not get, for people, in order.</summary>
     public ImmutableArray<string> RejectedAddresses { get; init; } = [];
 
@@ -129,7 +135,7 @@ sealed record NetworkPlan(
         && HostPorts.AsSpan().SequenceEqual(other.HostPorts.AsSpan()) && IngressCalls.AsSpan().SequenceEqual(other.IngressCalls.AsSpan())
         && RejectedAddresses.AsSpan().SequenceEqual(other.RejectedAddresses.AsSpan())
         && DockerPeers.AsSpan().SequenceEqual(other.DockerPeers.AsSpan())
-        && LocalApiPorts.AsSpan().SequenceEqual(other.LocalApiPorts.AsSpan())
+        && LocalApiPorts.AsSpan().SequenceEqual(other.LocalApiPorts.AsSpan()) && Floating.AsSpan().SequenceEqual(other.Floating.AsSpan())
         && HasPolicies == other.HasPolicies && Isolated.AsSpan().SequenceEqual(other.Isolated.AsSpan());
 
     /// <inheritdoc/>

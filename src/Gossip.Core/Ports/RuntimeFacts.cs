@@ -23,6 +23,9 @@ public sealed record RuntimeFacts(
     /// <summary>Behaviours of an earlier release that the runtime must keep.</summary>
     internal LegacyBehaviors Legacy { get; init; }
 
+    /// <summary>The program that the network runs when it takes a floating address; null for none.</summary>
+    internal string? TakeoverCommand { get; init; }
+
     /// <summary>Sets or clears a condition of the node, from any thread.</summary>
     internal Action<NodeCondition> SetCondition { get; init; } = _ => { };
 }

@@ -55,6 +55,9 @@ enum NodeTimerKind : byte
 
     /// <summary>To repeat the requests of an auction that got no response.</summary>
     AuctionResend,
+
+    /// <summary>To renew, report and take floating addresses.</summary>
+    AddressesDue,
 }
 
 /// <summary>

@@ -116,6 +116,9 @@ public sealed record ObjectView(
 
     internal Tables.Claims.LocalVolume? LocalVolume { get; init; }
 
+    /// <summary>Of a Service: the floating address that was recorded for it; null for none.</summary>
+    internal Ipv4? FloatingAddress { get; init; }
+
     /// <summary>Of a CronJob: for when its last Job was made; null while there was none.</summary>
     public WallTime? LastTick { get; init; }
 

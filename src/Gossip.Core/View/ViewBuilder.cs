@@ -137,6 +137,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             Volume = ClaimBook.VolumeOf(held),
             WhyLost = ClaimFiles.WhyLost(held),
             LocalVolume = LocalVolume.Of(held),
+            FloatingAddress = held.Name.Kind == ServiceKind.Kind
+                ? Ipv4.TryParse(System.Text.Encoding.UTF8.GetString(held.Json(FloatingPoolKind.AssignedField).Span)) : null,
             LastTick = held.LastTick,
             LastSuccess = held.LastSuccess,
             Rollout = held.Rollout is { } now ? new RolloutView(now.Target, now.IsWhole, now.Failed, now.Failure) : null,

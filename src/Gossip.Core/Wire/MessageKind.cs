@@ -50,4 +50,7 @@ enum MessageKind : byte
 
     // Broadcasts of host apps
     Broadcast = 180, BroadcastAck = 181,
+
+    // Floating addresses
+    AddressReport = 200,
 }

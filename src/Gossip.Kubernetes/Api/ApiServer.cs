@@ -124,7 +124,7 @@ sealed class ApiServer : IAsyncDisposable
     }
 
     /// <summary>Binds to an address that a device gets later (IP_FREEBIND in ip(7)).</summary>
-    static Socket FreeBind(EndPoint point)
+    public static Socket FreeBind(EndPoint point)
     {
         const int LevelIp = 0, OptionFreeBind = 15;
         var socket = new Socket(point.AddressFamily, SocketType.Stream, ProtocolType.Tcp);

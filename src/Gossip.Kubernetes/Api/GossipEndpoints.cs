@@ -33,6 +33,8 @@ sealed class GossipEndpoints(ClusterAccess node)
             PodStreams.CopyAsync(context, node.Pods, context.Routed("namespace"), context.Routed("name")));
         routes.Map(Root + "voters", async context =>
             await VotersEndpoint.AnswerAsync(context.Request, node, context.RequestAborted), "GET", "POST");
+        routes.Map(Root + "addresses", async context =>
+            await AddressesEndpoint.AnswerAsync(context.Request, node, context.RequestAborted), "GET", "POST");
         routes.Map(Root + "plan", async context => await PlanAsync(context.Request, context.RequestAborted), "POST");
 
         void Show(string pattern, Func<HttpContext, ClusterIndex, ApiAnswer> answer) =>

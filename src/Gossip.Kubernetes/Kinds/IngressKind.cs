@@ -84,9 +84,10 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.MovesNodes || change.Touches(IngressClassKind.Instance.Kind) ? null : change.Names(Kind);
+        change.MovesNodes || change.Touches(IngressClassKind.Instance.Kind, Core.Kinds.FloatingPoolKind.Kind)
+            ? null : change.Names(Kind);
 
-    /// <summary>One of ours is found at every node that serves Ingresses. Any other has the status that its controller wrote.</summary>
+    /// <summary>Ours are at the floating address, or else at every node that serves them. Others have their controller's status.</summary>
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
@@ -94,6 +95,7 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         // Two controllers may both serve an Ingress without a class. Hiding the other's status would make it write again and again.
         if (IngressClasses.Of(root).Length == 0 && root.Below("status", "loadBalancer", "ingress") is JsonArray { Count: > 0 }) return root;
         JsonNode[] addresses = [.. Entrances(cluster.View).Select(node => new JsonObject { ["ip"] = node.Member.Card.Address.Host })];
+        if (addresses.Length > 0 && FloatingPool.FirstOf(cluster.View) is { } first) addresses = [new JsonObject { ["ip"] = $"{first}" }];
         if (addresses.Length > 0 && IngressClasses.IsOurs(root, cluster))
             root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject { ["ingress"] = new JsonArray(addresses) } };
         return root;

@@ -38,6 +38,16 @@ sealed class ServiceKind : ServedKind
     public override IEnumerable<string> Outlook(Manifest manifest, ClusterView? view, IEnumerable<Manifest> all) =>
         ServiceOutlook.Of(manifest, view, all);
 
+    public override string CaveatOf(JsonObject root, ClusterView cluster) =>
+        root.Below("spec", "loadBalancerIP").AsText() is { Length: > 0 } requested && TypeOf(root) == "LoadBalancer"
+        && root.Below("spec", "loadBalancerClass").AsText().Length == 0
+        && !(Ipv4.TryParse(requested) is { } address && FloatingPool.Of(cluster).Contains(address))
+            ? $"spec.loadBalancerIP: {requested} is not a floating address of this cluster; add it with 'gossip address add'"
+            : base.CaveatOf(root, cluster);
+
+    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) =>
+        CaveatOf(wanted, cluster) is { Length: > 0 } caveat ? [caveat] : [];
+
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,
@@ -108,11 +118,12 @@ sealed class ServiceKind : ServedKind
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind)
         .Concat(SystemService.Changed(change)).Concat(
-        change.MovesNodes || change.Touches(Core.Kinds.PodRangeKind.Kind) || change.Objects(Kind).Any(LoadBalancers.IsOne)
+        change.MovesNodes || change.Touches(Core.Kinds.PodRangeKind.Kind, Core.Kinds.FloatingPoolKind.Kind)
+        || change.Objects(Kind).Any(held => LoadBalancers.IsOne(held) || ExternalAddresses.NamesAny(held))
             ? change.After.ObjectsOf(Kind).Where(LoadBalancers.IsOne).Select(held => held.Name)
             : []);
 
-    /// <summary>A load balancer's status follows the nodes.</summary>
+    /// <summary>A load balancer's status follows the nodes and the pool of floating addresses.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) =>
         cluster.WhyNotBalanced(held) is null ? base.StampOf(held, cluster) : null;
 
@@ -126,13 +137,17 @@ sealed class ServiceKind : ServedKind
         var hosts = from node in cluster.View.Nodes
                     where node.Member.HasPods && cluster.Find(RangeBook.NameOf(node.Member.Name)) is not null // it has a network
                     select node.Member.Address.Host;
+        var reason = "PortTaken";
+        // The nodes' addresses go on working, but clients should use the one that outlives a node.
+        if (cluster.Floating.Services.TryGetValue(held.Name, out var floating))
+            (hosts, reason, why) = ([$"{floating.Address}"], floating.Reason, floating.Message);
         if (why.Length == 0)
             status["loadBalancer"]!["ingress"] =
                 new JsonArray([.. hosts.Distinct().Select(host => new JsonObject { ["ip"] = host, ["ipMode"] = "VIP" })]);
         else
             status["conditions"] = new JsonArray(new JsonObject
             {
-                ["type"] = "LoadBalancerPortsError", ["status"] = "True", ["reason"] = "PortTaken", ["message"] = why,
+                ["type"] = "LoadBalancerPortsError", ["status"] = "True", ["reason"] = reason, ["message"] = why,
                 ["lastTransitionTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds),
             });
         return root;

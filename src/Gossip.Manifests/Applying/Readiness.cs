@@ -74,7 +74,9 @@ sealed record Readiness(ReadyState State, string Message)
             : Array.FindAll(pods, pod => pod.OwnerUid == held.Uid ? pod.Id.Template == template : name.Kind != "Deployment");
         var readiness = name.Kind switch
         {
-            "Service" => LoadBalancers.Judge(view).GetValueOrDefault(name) is { Length: > 0 } taken
+            "Service" => (FloatingAssignment.Of(view).Services.TryGetValue(name, out var floating)
+                    ? floating.Message
+                    : LoadBalancers.Judge(view).GetValueOrDefault(name)) is { Length: > 0 } taken
                 ? new(ReadyState.Failed, taken)
                 : new(ReadyState.Ready, "has its ports"),
             "Job" => OfJob(held, pods, view),

@@ -25,6 +25,10 @@ sealed class RuleSet
     /// <summary>Reduces an address to the start of its node's range. What no node holds may belong to machines.</summary>
     static readonly string Mask = $"and {Ipv4Range.Around(new Ipv4(uint.MaxValue), AddressPlan.PodRangeBits).First}";
 
+    /// <summary>A LoadBalancer's port at the nodes' addresses must not shadow, or reject, another's at a floating address.</summary>
+    static readonly string OnlyNodePortsFloat = FormattableString.Invariant(
+        $"ip daddr @floating th dport != {AddressPlan.FirstNodePort}-{AddressPlan.FirstNodePort + AddressPlan.NodePorts - 1} return");
+
     const string ToService = "to-", OfPolicy = "by-";
 
     static readonly Dictionary<string, string> None = [];
@@ -53,6 +57,7 @@ sealed class RuleSet
     {
         var rules = new RuleSet { Ranges = plan.Ranges };
         foreach (var address in dnsServers ?? []) rules.Add("dnsservers", address.ToString(), "");
+        foreach (var address in plan.Floating) rules.Add("floating", address.ToString(), "");
         foreach (var balancer in plan.Balancers)
         {
             if (balancer.Protocol == PortProtocol.Sctp) continue;
@@ -221,6 +226,7 @@ sealed class RuleSet
           set ranges { type ipv4_addr; }
           set machines { type ipv4_addr; }
           set dnsservers { type ipv4_addr; }
+          set floating { type ipv4_addr; }
           map ingress { type ipv4_addr : verdict; }
           map egress { type ipv4_addr : verdict; }
         {{NodeTraffic(ranges)}}
@@ -229,6 +235,7 @@ sealed class RuleSet
             ip daddr . meta l4proto . th dport vmap @services
             ip daddr vmap @addresses
             ip daddr @dnsservers th dport 53 return
+            {{OnlyNodePortsFloat}}
             ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport vmap @ports
           }
           chain balance-others { type nat hook prerouting priority -100; policy accept; jump balance; }
@@ -296,6 +303,7 @@ sealed class RuleSet
             ip daddr . meta l4proto . th dport @unserved goto refused
             ip daddr @unservedaddresses ct state new goto refused
             ip daddr @dnsservers th dport 53 return
+            {{OnlyNodePortsFloat}}
             ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport @unservedports goto refused
           }
           chain refused { meta l4proto tcp reject with tcp reset; reject; }

@@ -1,8 +1,10 @@
 using System.Threading.Channels;
 using Gossip.Core;
+using Gossip.Core.Floating;
 using Gossip.Core.Kinds;
 using Gossip.Core.Leases;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -28,14 +30,16 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
 
     TimeSpan Left => end - app.Now.Monotonic is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
-    /// <summary>Hands over the node's vote and its host app's workloads, at the same time.</summary>
-    public Task HandOverAsync(CancellationToken hurry) => Task.WhenAll(HandOverVoteAsync(hurry), HandOverWorkloadsAsync(hurry));
+    /// <summary>Hands over the node's vote, its floating addresses and its host app's workloads, at the same time.</summary>
+    public Task HandOverAsync(CancellationToken hurry) => Task.WhenAll(
+        HandOverAsync(new HandOverVote(options.LeavesOnStop), hurry), HandOverAsync(new HandOverAddresses(), hurry),
+        HandOverWorkloadsAsync(hurry));
 
     /// <summary>A quarter of the time is kept for the node's other pods to stop in.</summary>
-    async Task HandOverVoteAsync(CancellationToken hurry)
+    async Task HandOverAsync(Request request, CancellationToken hurry)
     {
         using var timeout = app.Timeout(Left * 0.75, hurry);
-        Task handover = loop.AskAsync(new HandOverVote(options.LeavesOnStop), timeout.Token);
+        Task handover = loop.AskAsync(request, timeout.Token);
         await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

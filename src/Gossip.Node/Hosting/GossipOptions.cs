@@ -212,6 +212,9 @@ public sealed class GossipOptions
     /// <summary>Set by <c>gossip run --pod-security</c>.</summary>
     internal bool RestrictsPods { get; set; }
 
+    /// <summary>The program to run when this node takes a floating address; null for none.</summary>
+    internal string? TakeoverCommand { get; set; }
+
     /// <summary>Set by a test cluster.</summary>
     internal ISandbox? Sandbox { get; set; }
 

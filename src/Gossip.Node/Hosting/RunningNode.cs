@@ -89,7 +89,7 @@ sealed class RunningNode
             network = options.Network?.Invoke(facts with
             {
                 Relay = (pod, port, caller, cancel) => Pods!.ForwardAsync(pod.Namespace, pod.Name, port, caller, caller, cancel),
-                SetCondition = conditions.Set,
+                SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand,
             });
             abandoned = new AbandonedNodes(
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
@@ -196,6 +196,7 @@ sealed class RunningNode
             throw;
         }
         node.discovery = discovery;
+        if (node.driver is not null) node.Loop.Signalled += node.driver.OnEvent;
         node.Completion = node.Loop.RunAsync();
         await node.runtimes.AdoptAsync(cancel).ConfigureAwait(false);
         if (node.ranges.AreGiven)

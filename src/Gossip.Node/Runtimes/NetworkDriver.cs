@@ -63,6 +63,12 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
         }
     }
 
+    /// <summary>Called within a turn of the loop.</summary>
+    public void OnEvent(HostEvent hostEvent)
+    {
+        if (hostEvent is HoldAddresses order) network.Hold(order, loop.Report);
+    }
+
     /// <summary>
     /// Where there are NetworkPolicies, or nobody knows yet, a pod's containers start only when the machine knows its address: it is
     /// isolated from its first packet on. (Source: Kubernetes' "Network Policies", pod lifecycle.)

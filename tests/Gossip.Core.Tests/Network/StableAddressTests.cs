@@ -102,7 +102,7 @@ public class StableAddressTests
     {
         var spec = ServiceSpec.Of(cluster.Create(Web, Headless(Stable))) with { StableAddress = Ipv4.TryParse("192.0.2.1") };
         var services = new BalancerPlanner(cluster.View);
-        Assert.Empty(services.BalancersOf(Web, spec, [], isAtNodes: false, (_, _) => false));
+        Assert.Empty(services.BalancersOf(Web, spec, [], isAtNodes: false, floating: null, (_, _) => false));
         Assert.Null(services.NameOf(Web, spec, []).StableAddress);
     }
 }

@@ -109,6 +109,7 @@ static class WireSamples
         Of(new StateResponse(9, 7, StateVerdict.Done, new LogPoint(5, 3)) { Total = 2, Entries = [new StateEntry("a", "1"u8.ToArray())] }),
         Of(new Broadcast(7, 9, true, "prices", "1"u8.ToArray())),
         Of(new BroadcastAck(9)),
+        Of(new Floating.AddressReport(7, 9, WantsReply: true, [new(new Ipv4(0xC000_0232), 3, 2, WasIsolated: false)])),
         Of(new VoteAsk(4, new Ballot(2, Node, 5), ["a", "b"])),
         Of(new VoteReply(4, new Ballot(2, Node, 5), true, new Ballot(3, Node, 6), new Ballot(1, Node, 4), ["a"], "is no voter")),
         Of(new GrantPull(new Uid(0x11, 1), 4)),

@@ -59,6 +59,8 @@ sealed class ClusterIndex(ClusterView view)
     public string? WhyNotBalanced(ObjectView service) =>
         LoadBalancers.IsOne(service) ? (balanced ??= LoadBalancers.Judge(view)).GetValueOrDefault(service.Name) : null;
 
+    public FloatingAssignment Floating => field ??= FloatingAssignment.Of(view);
+
     public BudgetView? Budget(Uid uid)
     {
         foreach (var budget in view.Budgets)

@@ -34,7 +34,7 @@ sealed class NotActedOnRule : ManifestRule
         [typeof(V1DownwardAPIVolumeFile)] = Of("user"),
         [typeof(V1ServiceAccountTokenProjection)] = Of("user"),
         [typeof(V1KeyToPath)] = Of("user"),
-        [typeof(V1ServiceSpec)] = Of("allocateLoadBalancerNodePorts=true", "healthCheckNodePort", "loadBalancerIP"),
+        [typeof(V1ServiceSpec)] = Of("allocateLoadBalancerNodePorts=true", "healthCheckNodePort"),
         [typeof(V1NodeSpec)] = Of("configSource", "externalID", "podCIDR", "podCIDRs", "podPreemptionPolicy", "providerID"),
         [typeof(V1JobSpec)] = Of("managedBy=kubernetes.io/job-controller", "manualSelector", "scheduling"),
         [typeof(V1PersistentVolumeClaimSpec)] = Of(

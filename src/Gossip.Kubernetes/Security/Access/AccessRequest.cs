@@ -87,6 +87,7 @@ readonly ref struct AccessRequest
             "pods" when third is "copy" =>
                 new AccessRequest { Verb = "create", Resource = "pods", Subresource = "exec", Namespace = first, Name = second },
             "backup" => new AccessRequest { Verb = method is "GET" ? "get" : "update", Group = "gossip.dev", Resource = "backups" },
+            "addresses" => new AccessRequest { Verb = method is "GET" ? "get" : "update", Group = "gossip.dev", Resource = what },
             "voters" or "plan" => new AccessRequest { Verb = method is "GET" ? "get" : "create", Group = "gossip.dev", Resource = what },
             _ => OfPath(method, whole),
         };

@@ -1,0 +1,14 @@
+namespace Gossip.Core.Kinds;
+
+/// <summary>The cluster's floating addresses, in one object.</summary>
+static class FloatingPoolKind
+{
+    /// <summary>It has a group, like a custom kind, so older releases store it without reporting newer data.</summary>
+    public const string Kind = "FloatingPool.gossip.dev";
+
+    /// <summary>A JSON array of IPv4 addresses, in the order in which they were added.</summary>
+    public const string AddressesField = "addresses";
+
+    /// <summary>A cell of a Service: the address that it was given, as text.</summary>
+    public const string AssignedField = "gossip.floating";
+}
