@@ -124,7 +124,7 @@ static class NodeHost
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
             security: security, audit: audit, podSecurity: new(settings.PodSecurity, options.Legacy), keys: keys)
-        { Modules = [registry] };
+        { Modules = [registry, new Volumes.Api.VolumesApi(() => node)] };
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);

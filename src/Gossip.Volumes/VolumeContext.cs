@@ -20,6 +20,13 @@ sealed record VolumeContext(RuntimeFacts Facts, ClusterLink Cluster, VolumeStore
             ? volume
             : throw new VolumeException($"the volume of {volume.Claim.Name} is on node {volume.Node} now: try again");
 
+    /// <summary>Returns when the node has written a change of claims to its disk.</summary>
+    /// <exception cref="VolumeException">It rejected the change.</exception>
+    public async Task WriteAsync(Request change, CancellationToken cancel)
+    {
+        if (await Cluster.Ask(change, cancel) is Refused refused) throw new VolumeException(refused.Message);
+    }
+
     /// <summary>Stops the claim's pods on this node, and keeps them stopped until the result is disposed.</summary>
     /// <param name="reason">See <see cref="HoldClaim"/>.</param>
     public async Task<IAsyncDisposable> HoldAsync(Uid claim, string reason, CancellationToken cancel)

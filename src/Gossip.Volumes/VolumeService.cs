@@ -15,6 +15,8 @@ sealed class VolumeService : IVolumeService
         Context = new VolumeContext(facts, cluster, new VolumeStore(facts.Folder), new VolumePeers(cluster, ServeAsync));
         features =
         [
+            new Files.FilesFeature(Context),
+            new Moving.MoveFeature(Context),
         ];
     }
 

@@ -114,10 +114,11 @@ sealed class NodeClient : IDisposable
     }
 
     /// <summary>PATCH, as a merge patch.</summary>
-    public async Task<JsonNode> PatchAsync(string path, JsonNode patch, CancellationToken cancel)
+    public async Task<JsonNode> PatchAsync(string path, JsonNode patch, CancellationToken cancel, bool warns = true)
     {
         using var response = await SendAsync(HttpMethod.Patch, path, patch, cancel, type: "application/merge-patch+json");
-        foreach (var warning in response.Headers.Warning) Display.Output.Note($"warning: {warning.Text.Trim('"')}");
+        if (warns)
+            foreach (var warning in response.Headers.Warning) Display.Output.Note($"warning: {warning.Text.Trim('"')}");
         return await ReadAsync(response, cancel);
     }
 

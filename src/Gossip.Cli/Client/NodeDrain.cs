@@ -36,9 +36,11 @@ sealed class NodeDrain(NodeClient client, string node)
     /// <summary>Pods of a node that does not answer. They are replaced, and may still run there.</summary>
     public int Unconfirmed { get; private set; }
 
-    public static Task CordonAsync(NodeClient client, string node, bool on, CancellationToken cancel) => client.PatchAsync(
-        $"api/v1/nodes/{Uri.EscapeDataString(node)}",
-        new JsonObject { ["spec"] = new JsonObject { ["unschedulable"] = on ? true : null } }, cancel);
+    /// <param name="warns">Whether to show the node's warnings about pods that their volumes tie to it.</param>
+    public static Task CordonAsync(NodeClient client, string node, bool on, CancellationToken cancel, bool warns = true) =>
+        client.PatchAsync(
+            $"api/v1/nodes/{Uri.EscapeDataString(node)}",
+            new JsonObject { ["spec"] = new JsonObject { ["unschedulable"] = on ? true : null } }, cancel, warns);
 
     /// <param name="changed">Called whenever a pod has come further.</param>
     /// <exception cref="CliFailure">The node is unknown, or a pod cannot be evicted at all.</exception>

@@ -16,6 +16,11 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 
     static readonly TimeSpan ReplicationTimeout = TimeSpan.FromSeconds(5);
 
+    public VolumeChoice Volumes { get; init; }
+
+    /// <summary>The user has chosen to delete the volumes that stay.</summary>
+    public bool DeletesData { get; init; }
+
     /// <summary>The cluster has no other member.</summary>
     public bool IsLast { get; private set; }
 
@@ -34,8 +39,11 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         string[] others = [];
         var warned = new HashSet<string>(StringComparer.Ordinal);
         await StepAsync(async () => others = await CheckAsync(cancel));
+        if (others.Length > 0) await StepAsync(() => PlanAsync(cancel)); // fail before any pod is moved
+        // Volumes that were to move and did not must not be deleted, even by force.
+        if (Volumes == VolumeChoice.Move && DeletesData) await MoveVolumesAsync(others.Length > 0, cancel);
+        else if (others.Length > 0 || !DeletesData) await StepAsync(() => MoveVolumesAsync(others.Length > 0, cancel));
         if (others.Length == 0) return;
-        await StepAsync(() => PlanAsync(cancel)); // fail before any pod is moved
         await StepAsync(() => DrainAsync(cancel));
         await StepAsync(() => HandOverImagesAsync(isForced, cancel));
         await StepAsync(() => HandOverAsync(cancel));
@@ -81,6 +89,22 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
                 ? "Start them, or remove them with 'gossip voters remove NODE'"
                 // Removing a voter takes a majority.
                 : $"Start them. If they are gone for good, run 'gossip voters found {others.FirstOrDefault(name)}'"));
+    }
+
+    /// <summary>A copy takes as long as its volume is large, so the timeout counts only when nothing is to be copied.</summary>
+    async Task MoveVolumesAsync(bool hasOthers, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        if (timeout > TimeSpan.Zero && Volumes == VolumeChoice.Keep) limit.CancelAfter(timeout);
+        using var patient = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
+        try
+        {
+            await new VolumeDeparture(patient, name, Volumes).RunAsync(hasOthers, limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new CliFailure($"{name} still has replicated volumes after {timeout.TotalSeconds:0} s: see 'gossip volume list'");
+        }
     }
 
     async Task DrainAsync(CancellationToken cancel)

@@ -15,6 +15,7 @@ static class DataDirectory
     public static string[] Claims(string data) =>
     [
         .. from space in Entries(Path.Combine(data, LocalClaims.Folder))
+           where space.Name != Volumes.Storage.VolumeStore.Incoming
            from claim in Entries(space.FullName)
            select $"{space.Name}/{claim.Name.Split(LocalClaims.ImageEnding)[0].Split('_')[0]}",
     ];

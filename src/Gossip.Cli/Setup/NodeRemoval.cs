@@ -20,6 +20,8 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
 
     public required bool DeletesData { get; init; }
 
+    public VolumeChoice Volumes { get; init; }
+
     public async Task<LeaveReport> RunAsync(CancellationToken cancel)
     {
         var departure = node.HasLeft ? null : await DepartAsync(cancel);
@@ -59,7 +61,7 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
         var credentials = ApiCredentials.Of(ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring);
         using var client = new NodeClient(node.ApiUrl.ToString(), credentials: credentials);
         if (!service.IsRunning) await StartAsync(client, cancel);
-        var departure = new ClusterDeparture(client, credentials, node.Name, DrainTimeout);
+        var departure = new ClusterDeparture(client, credentials, node.Name, DrainTimeout) { Volumes = Volumes, DeletesData = DeletesData };
         await departure.RunAsync(IsForced, cancel);
         return departure;
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Storage;
 using Gossip.Core.Primitives;
 using Spectre.Console;
 
@@ -16,20 +17,21 @@ static class DrainVerb
         {
             Description = "How long to wait, such as 90s or 10m; 0 for no limit", DefaultValueFactory = _ => "0",
         };
-        var server = ServerOption.Create();
-        var json = ServerOption.Json();
+        var move = new Option<bool>("--move-volumes") { Description = "First move the node's volumes, with their pods, to other nodes" };
+        var (server, json) = (ServerOption.Create(), ServerOption.Json());
         var command = new Command("drain", """
             Cordon a node and move its pods to other nodes.
 
             Respects disruption budgets, and moves bare pods too. Returns when all pods on
             the node have ended and its singletons, shards and queues have moved, so that it
             can be stopped. Those that no other host can take stay, and are listed.
+            So do volumes that are not replicated, whose pods then wait for the node.
             'gossip uncordon' makes the node schedulable again.
 
             Examples:
               gossip drain node-3
-              gossip drain node-3 --timeout 10m --json
-            """) { node, timeout, server, json };
+              gossip drain node-3 --move-volumes --timeout 10m --json
+            """) { node, timeout, move, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
             var name = parsed.GetValue(node)!;
@@ -38,11 +40,14 @@ static class DrainVerb
             using var client = server.Connect(parsed, Timeout.InfiniteTimeSpan);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             if (most > TimeSpan.Zero) patience.CancelAfter(most);
-            var (drain, groups) = (new NodeDrain(client, name), new GroupDrain(client, name));
+            var (drain, groups, volumes) = (new NodeDrain(client, name), new GroupDrain(client, name), new VolumeDrain(client, name));
             var asJson = parsed.GetValue(json);
             try
             {
                 await groups.NoteAsync(patience.Token);
+                await MoveVolumesAsync(client, name, volumes, parsed.GetValue(move), asJson, patience.Token);
+                if (asJson && volumes.Volumes.Any(volume => volume.State == "failed")) Write(name, false, drain, groups, volumes);
+                volumes.CheckMoved();
                 if (asJson) await drain.RunAsync(_ => { }, patience.Token);
                 else if (!Screen.IsLive) await drain.RunAsync(pod => Output.Line(pod.ToString()), patience.Token);
                 else await new LiveDisplay(Screen.Console, Table(drain.Pods).Draw())
@@ -51,13 +56,14 @@ static class DrainVerb
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                if (asJson) Write(name, false, drain, groups);
+                if (asJson) Write(name, false, drain, groups, volumes);
                 string[] pods = [.. drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString())];
                 string[] moving = [.. groups.Groups.Where(group => group.State == "moving").Select(group => group.ToString())];
-                var left = pods.Length == 0 && moving.Length > 0 ? "singletons, shards or queues" : "pods";
+                var left = pods.Length == 0 && moving.Length > 0 ? "singletons, shards or queues"
+                    : pods.Length == 0 && volumes.Volumes.Any(volume => volume.State != "moved") ? "volumes" : "pods";
                 throw new CliFailure($"{name} is cordoned, but still has {left} after {most.TotalSeconds:0} s:", 1, [.. pods, .. moving]);
             }
-            if (asJson) Write(name, drain.Unconfirmed == 0, drain, groups);
+            if (asJson) Write(name, drain.Unconfirmed == 0, drain, groups, volumes);
             if (drain.Unconfirmed > 0)
                 throw new CliFailure($"{name} is cordoned but unreachable: its {drain.Unconfirmed} pods may still be running. "
                     + "Switch the machine off, or start its node and drain it again");
@@ -72,8 +78,20 @@ static class DrainVerb
         : Duration.TryRead(text, out var time) && time >= TimeSpan.Zero ? time
         : throw new CliFailure($"--timeout '{text}' is not a duration such as 90s or 10m", 2);
 
-    static void Write(string node, bool drained, NodeDrain drain, GroupDrain groups) =>
-        Output.Json(new DrainReport(node, drained, drain.Pods, groups.Groups), ReportJson.Default.DrainReport);
+    static async Task MoveVolumesAsync(
+        NodeClient client, string node, VolumeDrain volumes, bool movesLocal, bool asJson, CancellationToken cancel)
+    {
+        var found = await volumes.ListAsync(isRequired: movesLocal, cancel);
+        if (found.Any(volume => movesLocal || volume.IsReplicated))
+            await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
+        await volumes.RunAsync(found, movesLocal, asJson, cancel);
+        if (asJson) return;
+        foreach (var volume in volumes.Volumes.Where(volume => volume.State != "failed")) Output.Line(volume.ToString());
+        if (volumes.Volumes.Any(volume => volume.State == "stays")) Output.Note("to move the volumes that stay, add --move-volumes");
+    }
+
+    static void Write(string node, bool drained, NodeDrain drain, GroupDrain groups, VolumeDrain volumes) =>
+        Output.Json(new DrainReport(node, drained, drain.Pods, groups.Groups, volumes.Volumes), ReportJson.Default.DrainReport);
 
     internal static TextTable Table(IEnumerable<DrainedPod> pods)
     {

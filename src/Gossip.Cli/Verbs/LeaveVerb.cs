@@ -22,6 +22,8 @@ static class LeaveVerb
         {
             Description = "Delete the data directory and the key even if they hold claims or the last copy of the cluster",
         };
+        var move = new Option<bool>("--move-volumes") { Description = "Move the node's volumes, with their pods, to other nodes" };
+        var keep = new Option<bool>("--keep-volumes") { Description = "Leave the volumes on this machine, though their pods then stop" };
         var json = ServerOption.Json();
         var command = new Command("leave", """
             Drain this machine's node and remove it from the cluster.
@@ -29,15 +31,19 @@ static class LeaveVerb
             Undoes 'gossip init' or 'gossip join': moves the pods, hands the node's vote
             to another node, and removes the service, network rules, routes, devices,
             mounts, key and data. The key and data are kept if they hold claims or the
-            last copy of the cluster.
+            last copy of the cluster. If pods would stop because their volumes are here,
+            it asks first; without a terminal it needs --move-volumes or --keep-volumes.
 
             Examples:
               sudo gossip leave
+              sudo gossip leave --move-volumes
               sudo gossip leave --delete-data
-            """) { timeout, force, delete, json };
+            """) { timeout, force, delete, move, keep, json };
         command.SetAction(async (parsed, cancel) =>
         {
             var (paths, drainTimeout) = (NodePaths.Current, DrainVerb.ReadTimeout(parsed.GetValue(timeout)!));
+            if (parsed.GetValue(move) && parsed.GetValue(keep))
+                throw new CliFailure("use only one of --move-volumes and --keep-volumes", 2);
             var report = await SetupLock.RunAsync(paths, async () => InstalledNode.Load(paths) is not { } node
                 ? NothingInstalled()
                 : await new NodeRemoval(paths, node)
@@ -45,6 +51,9 @@ static class LeaveVerb
                     DrainTimeout = drainTimeout,
                     IsForced = parsed.GetValue(force),
                     DeletesData = parsed.GetValue(delete),
+                    Volumes = parsed.GetValue(move) ? VolumeChoice.Move
+                        : parsed.GetValue(keep) || parsed.GetValue(force) ? VolumeChoice.Keep
+                        : VolumeChoice.Ask,
                 }.RunAsync(cancel));
             if (parsed.GetValue(json)) Output.Json(report, ReportJson.Default.LeaveReport);
             else Print(report);

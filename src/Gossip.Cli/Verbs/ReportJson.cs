@@ -6,13 +6,15 @@ using Gossip.Cli.Demo;
 using Gossip.Cli.Doctor;
 using Gossip.Cli.Services;
 using Gossip.Cli.Setup;
+using Gossip.Cli.Storage;
 using Gossip.Formats.Score;
 
 namespace Gossip.Cli.Verbs;
 
 sealed record DoctorReport(bool Healthy, IEnumerable<Finding> Checks);
 
-sealed record DrainReport(string Node, bool Drained, IReadOnlyList<DrainedPod> Pods, IReadOnlyList<DrainedGroup> HostApps);
+sealed record DrainReport(
+    string Node, bool Drained, IReadOnlyList<DrainedPod> Pods, IReadOnlyList<DrainedGroup> HostApps, IReadOnlyList<DrainedVolume> Volumes);
 
 sealed record SimSummary(
     int Seeds, int Violations, double EventsPerSecond, double EventsPerCoreSecond, long Events, double NodeSecondsPerCoreSecond,

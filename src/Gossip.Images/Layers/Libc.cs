@@ -16,6 +16,9 @@ static partial class Libc
     /// <summary>O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC.</summary>
     public static int OpenDirectory { get; } = (Machine == Architecture.Arm64 ? 0xC000 : 0x30000) | 0x80000;
 
+    /// <summary>O_PATH | O_NOFOLLOW | O_CLOEXEC.</summary>
+    public static int OpenPath { get; } = 0x200000 | (Machine == Architecture.Arm64 ? 0x8000 : 0x20000) | 0x80000;
+
     public static bool IsSupported =>
         OperatingSystem.IsLinux() && Machine is Architecture.X64 or Architecture.Arm64 or Architecture.RiscV64 or Architecture.LoongArch64;
 
@@ -48,6 +51,7 @@ static partial class Libc
     [LibraryImport("libc", SetLastError = true)] public static partial int mkdirat(int directory, byte[] name, uint mode);
     [LibraryImport("libc", SetLastError = true)] public static partial int symlinkat(byte[] target, int directory, byte[] name);
     [LibraryImport("libc", SetLastError = true)] public static partial int linkat(int from, byte[] old, int to, byte[] name, int flags);
+    [LibraryImport("libc", SetLastError = true)] public static partial int renameat(int from, byte[] old, int to, byte[] name);
     [LibraryImport("libc", SetLastError = true)] public static partial int unlinkat(int directory, byte[] name, int flags);
     [LibraryImport("libc", SetLastError = true)] public static partial int fchmodat(int directory, byte[] name, uint mode, int flags);
     [LibraryImport("libc", SetLastError = true)] public static partial int lremovexattr(byte[] path, byte[] name);
@@ -83,14 +87,22 @@ static partial class Libc
 readonly struct FileStatus
 {
     public const uint Fifo = 0x1000, CharacterDevice = 0x2000, Directory = 0x4000, BlockDevice = 0x6000, Symlink = 0xA000;
+    public const uint Regular = 0x8000;
 
+    [FieldOffset(16)] public readonly uint Links;
     [FieldOffset(20)] public readonly uint User;
     [FieldOffset(24)] public readonly uint Group;
     [FieldOffset(28)] readonly ushort mode;
+    [FieldOffset(32)] public readonly ulong Inode;
+    [FieldOffset(40)] public readonly long Size;
+    [FieldOffset(48)] readonly long blocks;
     [FieldOffset(112)] readonly long seconds;
     [FieldOffset(120)] readonly uint nanoseconds;
     [FieldOffset(128)] readonly ulong device;
 
+    public uint Type => mode & 0xF000u;
+    public long AllocatedBytes => blocks * 512;
+    public (uint Major, uint Minor) Device => ((uint)device, (uint)(device >> 32));
     public uint Permissions => mode & 0xFFFu;
     public UnixTime Modified => new(seconds, nanoseconds);
     public bool IsDirectory => (mode & 0xF000) == Directory;

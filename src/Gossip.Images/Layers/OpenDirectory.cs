@@ -45,6 +45,21 @@ sealed class OpenDirectory : IDisposable
     public SafeFileHandle CreateFile(string name) =>
         new((nint)Check(openat(descriptor, Single(name), CreateNew, 0x180), "create it"), ownsHandle: true);
 
+    /// <summary>Null if it is not a regular file. A device or pipe is not opened, even if it takes the name meanwhile.</summary>
+    public SafeFileHandle? OpenRegular(string name, bool writes, out FileStatus status)
+    {
+        const int EmptyPath = 0x1000, CloseOnExec = 0x80000;
+        var path = (int)Check(openat(descriptor, Single(name), OpenPath, 0), "open it");
+        using var owner = new SafeFileHandle(path, ownsHandle: true);
+        Check(statx(path, [0], EmptyPath, 0x7FF, out status), "look it up");
+        if (status.Type != FileStatus.Regular) return null;
+        var same = Bytes(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{path}"));
+        return new((nint)Check(openat(WorkingDirectory, same, CloseOnExec | (writes ? 1 : 0), 0), "open it"), ownsHandle: true);
+    }
+
+    /// <summary>Replaces what has the new name, unless that is a directory.</summary>
+    public void Rename(string name, string to) => Check(renameat(descriptor, Single(name), descriptor, Single(to)), "replace it");
+
     public void CreateDirectory(string name) => Check(mkdirat(descriptor, Single(name), 0x1C0), "create a directory");
 
     public void CreateSymlink(string name, string target) => Check(symlinkat(Bytes(target), descriptor, Single(name)), "create the link");

@@ -7,6 +7,7 @@ namespace Gossip.Volumes.Storage;
 static partial class FileCalls
 {
     const int SeekData = 3, NoMoreData = 6, DontNeed = 4; // SEEK_DATA, ENXIO, POSIX_FADV_DONTNEED
+    const int PunchHole = 3; // FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE
 
     /// <summary>The first offset from this one on that is not in a hole; <see cref="long.MaxValue"/> if there is none.</summary>
     public static long NextData(SafeFileHandle file, long offset) =>
@@ -37,6 +38,16 @@ static partial class FileCalls
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         if (Fallocate(file, 0, 0, bytes) != 0) throw Failed("allocate", path);
     }
+
+    /// <summary>Frees a range, which then reads as zeros. False if the file system cannot.</summary>
+    public static bool TryPunchHole(SafeFileHandle file, long offset, long bytes) => Fallocate(file, PunchHole, offset, bytes) == 0;
+
+    /// <summary>The user that this process runs as.</summary>
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    public static partial uint User();
+
+    [LibraryImport("libc", EntryPoint = "getegid")]
+    public static partial uint Group();
 
     static SafeFileHandle Open(string path)
     {

@@ -18,8 +18,16 @@ sealed class VolumeStore(string dataDirectory)
     /// <summary>In an image, beside <c>lost+found</c>.</summary>
     public const string FilesDirectory = "files";
 
+    /// <summary>No namespace has this name.</summary>
+    public const string Incoming = ".incoming";
+
     /// <summary>For mounts, sockets and unfinished copies. Nothing in it is the only copy of a volume.</summary>
     public string WorkDirectory { get; } = Path.Combine(dataDirectory, "volumes");
+
+    /// <summary>For volumes that are arriving. It is among the claims, which may have a file system of their own.</summary>
+    public string IncomingDirectory { get; } = Path.Combine(dataDirectory, LocalClaims.Folder, Incoming);
+
+    public VolumeGate Gate { get; } = new();
 
     string Mounts => Path.Combine(WorkDirectory, "open");
 
@@ -31,8 +39,39 @@ sealed class VolumeStore(string dataDirectory)
     public string LinkOf(LocalVolume volume) => DirectoryOf(volume) + LocalClaims.MountEnding;
 
     /// <summary>Pods may use the volume meanwhile. A volume that no pod has had yet is created.</summary>
-    /// <exception cref="IOException">Its files are not here.</exception>
+    /// <exception cref="IOException">Its files are not here, or a move is handing them over.</exception>
     public OpenVolume Open(LocalVolume volume)
+    {
+        Gate.Enter(volume);
+        try
+        {
+            var open = OpenFiles(volume);
+            return open with { Close = Close };
+
+            void Close()
+            {
+                try
+                {
+                    open.Dispose();
+                }
+                finally
+                {
+                    Gate.Leave(volume);
+                }
+            }
+        }
+        catch
+        {
+            Gate.Leave(volume);
+            throw;
+        }
+    }
+
+    /// <summary>Its image or its directory; null if this node has neither.</summary>
+    public string? FindFiles(LocalVolume volume) =>
+        File.Exists(ImageOf(volume)) ? ImageOf(volume) : Directory.Exists(DirectoryOf(volume)) ? DirectoryOf(volume) : null;
+
+    OpenVolume OpenFiles(LocalVolume volume)
     {
         var (directory, image) = (DirectoryOf(volume), ImageOf(volume));
         if (volume.IsReplicated)

@@ -1,0 +1,74 @@
+using System.Net;
+using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+
+namespace Gossip.Cli.Storage;
+
+/// <param name="State">moved, stays or failed.</param>
+/// <param name="Node">Where it is now.</param>
+/// <param name="Why">Why a move failed.</param>
+sealed record DrainedVolume(string Namespace, string Name, string State, string Node, IReadOnlyList<string> Pods, string Why)
+{
+    public override string ToString() => $"volume/{Name} -n {Namespace} " + State switch
+    {
+        "moved" => $"moved to {Node}",
+        "failed" => $"cannot be moved: {Why}",
+        _ => $"stays on {Node}" + (Pods.Count > 0 ? $", so these pods cannot run: {string.Join(", ", Pods)}" : "")
+            + (Why.Length > 0 ? $" ({Why})" : ""),
+    };
+}
+
+/// <summary>Moves the volumes off a node that is being drained. Replicated ones always go to their replicas, which needs no copy.</summary>
+sealed class VolumeDrain(NodeClient client, string node)
+{
+    readonly List<DrainedVolume> volumes = [];
+
+    public IReadOnlyList<DrainedVolume> Volumes => volumes;
+
+    /// <summary>Those on the node. A node of an older release, or a user who may not list claims, shows none.</summary>
+    /// <param name="isRequired">Fail in those cases instead.</param>
+    public async Task<VolumeInfo[]> ListAsync(bool isRequired, CancellationToken cancel)
+    {
+        try
+        {
+            return await VolumeInfo.ListAsync(client, null, node, cancel) ?? (isRequired ? throw VolumeInfo.TooOld(client) : []);
+        }
+        catch (CliFailure failure) when (!isRequired && failure.Status == HttpStatusCode.Forbidden)
+        {
+            return [];
+        }
+    }
+
+    /// <param name="movesLocal">Also copy those that are not replicated.</param>
+    public async Task RunAsync(VolumeInfo[] found, bool movesLocal, bool isQuiet, CancellationToken cancel)
+    {
+        volumes.Clear();
+        volumes.AddRange(found.Select(volume => new DrainedVolume(volume.Namespace, volume.Name, "stays", node, volume.Pods, "")));
+        foreach (var (index, volume) in found.Index())
+            try
+            {
+                if (volumes[index].State == "moved" || !movesLocal && !volume.IsReplicated) continue;
+                if (!isQuiet) Output.Note($"moving volume {volume}");
+                var query = movesLocal ? "budgets=true" : "budgets=true&onlyReplicated=true";
+                var results = await VolumeMover.MoveAsync(client, VolumeInfo.PathOf(volume.Namespace, volume.Name), query, isQuiet, cancel);
+                VolumeMover.Warn(results);
+                foreach (var result in results)
+                    foreach (var name in result.Texts("claims"))
+                        if (volumes.FindIndex(one => (one.Namespace, one.Name) == (volume.Namespace, name)) is >= 0 and var moved)
+                            volumes[moved] = volumes[moved] with { State = "moved", Node = result.Text("node"), Why = "" };
+            }
+            catch (CliFailure failure)
+            {
+                volumes[index] = volumes[index] with { State = movesLocal ? "failed" : "stays", Why = failure.Message };
+            }
+    }
+
+    /// <exception cref="CliFailure">One that was to move did not. Its pods still run.</exception>
+    public void CheckMoved()
+    {
+        if (volumes.FindAll(volume => volume.State == "failed") is [_, ..] failed)
+            throw new CliFailure(
+                $"{node} still has volumes, so no pod was evicted. It is cordoned: 'gossip uncordon {node}' undoes that", 1,
+                failed.Select(volume => volume.ToString()));
+    }
+}

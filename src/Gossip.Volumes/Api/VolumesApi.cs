@@ -1,0 +1,64 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Security.Access;
+using Gossip.Node;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.Volumes.Api;
+
+/// <summary>
+/// <c>/gossip/v1/volumes</c>, and below it <c>NAMESPACE/CLAIM/files</c> and <c>NAMESPACE/CLAIM/move</c>. Roles name those two as
+/// subresources of claims. Any node serves them, and calls the volume's owner.
+/// </summary>
+sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
+{
+    const string Root = "/gossip/v1/volumes", Resource = "persistentvolumeclaims";
+
+    public ModuleRequest? Match(HttpRequest request) => PermissionFor(request) is { } needed ? new ModuleRequest("volumes", needed) : null;
+
+    public async Task HandleAsync(HttpContext context, Permissions permissions)
+    {
+        var (asked, cancel) = (PermissionFor(context.Request)!, context.RequestAborted);
+        var volumes = (node()?.Current?.Volumes as VolumeService)?.Context
+            ?? throw new RequestRejected(Statuses.Unavailable("the node is starting: try again in a moment"));
+        if (asked.Verb == "list")
+        {
+            var list = await VolumeList.ReadAsync(volumes, asked.Namespace, context.Request.Query["node"].ToString(), cancel);
+            await AnswerWriter.WriteAsync(context, new ApiAnswer(StatusCodes.Status200OK, list));
+            return;
+        }
+        var view = await volumes.Cluster.LookAsync(cancel);
+        var claim = view.ObjectIndex.Find(new ObjectName(PersistentVolumeClaimKind.Kind, asked.Namespace, asked.Name))
+            ?? throw new RequestRejected(
+                Statuses.Missing($"there is no claim {asked.Name} in the namespace {asked.Namespace}: see 'gossip volume list'"));
+        var call = new ClaimCall(context, volumes, claim, view);
+        try
+        {
+            await (asked.Verb switch { "get" => call.ReadFilesAsync(), "update" => call.WriteFilesAsync(), _ => call.MoveAsync() });
+        }
+        catch (IOException error) when (!context.Response.HasStarted && error is not BadHttpRequestException)
+        {
+            throw new RequestRejected(Statuses.Unavailable(call.Explain(error)));
+        }
+    }
+
+    public ApiAnswer Translate(HttpContext context, ApiAnswer error) => error;
+
+    static Permission? PermissionFor(HttpRequest request)
+    {
+        if (request.Path.Value is not { } path || !path.StartsWith(Root, StringComparison.Ordinal)) return null;
+        return (request.Method, path[Root.Length..].Split('/')) switch
+        {
+            ("GET", [""]) => new Permission("list", "", Resource, request.Query["namespace"].ToString()),
+            ("GET", ["", { Length: > 0 } space, { Length: > 0 } name, "files"]) => Of("get", space, name, "files"),
+            ("PUT", ["", { Length: > 0 } space, { Length: > 0 } name, "files"]) => Of("update", space, name, "files"),
+            ("POST", ["", { Length: > 0 } space, { Length: > 0 } name, "move"]) => Of("create", space, name, "move"),
+            _ => null,
+        };
+
+        static Permission Of(string verb, string space, string name, string part) =>
+            new(verb, "", Resource, space, name) { Subresource = part };
+    }
+}
