@@ -16,7 +16,9 @@ static class CommandLine
     /// <summary>0 done; 1 tried and failed; 2 asked wrongly; 130 interrupted; 141 nobody reads. exec: the command's own.</summary>
     public static async Task<int> RunAsync(string[] args)
     {
-        var parsed = Root().Parse(args);
+        // A schedule such as @daily is not the name of a file with arguments.
+        var hasSchedule = args is ["backup", ..] && args.Contains("--schedule");
+        var parsed = Root().Parse(args, hasSchedule ? new() { ResponseFileTokenReplacer = null } : null);
         if (parsed.Errors.Count > 0) return Refuse(parsed);
         try
         {

@@ -94,7 +94,6 @@ static class NodeHost
         // before it has it, and a signal right after the announcement would end the process without a stop, with 143.
         await Task.Yield();
         var options = settings.Options.UseImages();
-        options.Volumes = (facts, cluster) => new Volumes.VolumeService(facts, cluster);
         options.RestrictsPods = settings.PodSecurity != SecurityLevel.Privileged;
         ProcessRuntime.ProtectNode(options.Legacy);
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;
@@ -124,7 +123,8 @@ static class NodeHost
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
             security: security, audit: audit, podSecurity: new(settings.PodSecurity, options.Legacy), keys: keys)
-        { Modules = [registry, new Volumes.Api.VolumesApi(() => node)] };
+        { Modules = [registry, new Volumes.Api.VolumesApi(() => node), new Backups.BackupApi(() => node)] };
+        options.Volumes = Backups.BackupSources.VolumeServiceOf(api, security, () => node);
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Core.Backups;
 using Gossip.Core.Disk;
 using Gossip.Core.Disruption;
 using Gossip.Core.Floating;
@@ -305,7 +306,7 @@ sealed class NodeMachine
         new MemberMemory(config.Timings, replicator.Own, swim, swim.Former),
         deletion = new NodeDeletion(swim, slots.Objects, replicator),
         .. ClaimFilesWatch.WithReclaimer(swim, claims, slots.Objects, keeper, replicator),
-        new ImageHealth(slots, swim),
+        new ImageHealth(slots, swim), new BackupHealth(slots, swim),
     ];
 
     INodePart[] RequestParts(ServiceBook services, WorkloadReader workloads)

@@ -10,7 +10,8 @@ sealed class VolumeService : IVolumeService
 {
     readonly IVolumeFeature[] features;
 
-    public VolumeService(RuntimeFacts facts, ClusterLink cluster)
+    /// <param name="backups">That feature also needs the API and the image store, so the executable makes it.</param>
+    public VolumeService(RuntimeFacts facts, ClusterLink cluster, Func<VolumeContext, IVolumeFeature>? backups = null)
     {
         Context = new VolumeContext(facts, cluster, new VolumeStore(facts.Folder), new VolumePeers(cluster, ServeAsync));
         features =
@@ -18,6 +19,7 @@ sealed class VolumeService : IVolumeService
             new Files.FilesFeature(Context),
             new Moving.MoveFeature(Context),
         ];
+        if (backups is not null) features = [.. features, backups(Context)];
     }
 
     public VolumeContext Context { get; }
@@ -26,6 +28,7 @@ sealed class VolumeService : IVolumeService
 
     public Task RunAsync(CancellationToken stop)
     {
+        Backups.Freezer.ThawLeftovers(Context.Store);
         Context.Store.CloseLeftovers();
         return Task.WhenAll(features.Select(feature => feature.RunAsync(stop)));
     }

@@ -74,6 +74,7 @@ public sealed class NodeProcess : IAsyncDisposable
         var start = GossipProgram.With(setup.Arguments);
         if (setup.Release is not null) start.FileName = Path.Combine(setup.Release, "gossip");
         if (setup.Trusts is not null) start.Environment["SSL_CERT_FILE"] = setup.Trusts;
+        start.Environment["PATH"] += $"{Path.PathSeparator}{Machines.BackupTools.Programs}";
         if (setup.IsTemporary) start.Environment["TMPDIR"] = setup.Data;
         var node = new NodeProcess(setup, around is null ? start : around(start));
         node.process.Start();

@@ -77,13 +77,14 @@ sealed class BackupFile : IDisposable
     }
 
     /// <summary>Reads the objects and decrypts their Secrets. A file of <see cref="IGossipBackup"/> has none.</summary>
+    /// <param name="content">If it is open already. The path is then only for messages.</param>
     /// <exception cref="CliFailure">It is not a backup, its format is newer, or the key does not decrypt it.</exception>
-    public static BackupFile Open(string path, ClusterKey? key)
+    public static BackupFile Open(string path, ClusterKey? key, FileStream? content = null)
     {
         BackupFile? backup = null;
         try
         {
-            backup = new BackupFile(File.OpenRead(path), path, key);
+            backup = new BackupFile(content ?? File.OpenRead(path), path, key);
             backup.ReadObjects();
             (var opened, backup) = (backup, null);
             return opened;

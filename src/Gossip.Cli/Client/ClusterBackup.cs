@@ -1,7 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Sealing;
@@ -65,7 +67,8 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";
 
-    public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel)
+    /// <param name="hasOwnedClaims">Also the claims that a StatefulSet or an operator owns, for a backup that has their files.</param>
+    public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel, bool hasOwnedClaims = false)
     {
         List<JsonObject> documents = [];
         foreach (var (apiVersion, root) in await RootsAsync(node, cancel))
@@ -75,7 +78,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
                 if (NotWanted.Contains(kind) || plural.Contains('/')) continue;
                 if (!resource.Texts("verbs").Contains("create") || !resource.Texts("verbs").Contains("list")) continue;
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
-                    if (Wanted(item.Fields(), apiVersion, kind) is { } document) documents.Add(document);
+                    if (Wanted(item.Fields(), apiVersion, kind, hasOwnedClaims) is { } document) documents.Add(document);
             }
         return new ClusterBackup([.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))]);
     }
@@ -95,10 +98,15 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     }
 
     /// <summary>Null for what the cluster made by itself.</summary>
-    static JsonObject? Wanted(JsonObject shown, string apiVersion, string kind)
+    static JsonObject? Wanted(JsonObject shown, string apiVersion, string kind, bool hasOwnedClaims)
     {
         var metadata = shown.Part("metadata").Fields();
-        if (metadata["ownerReferences"] is JsonArray { Count: > 0 } || metadata["deletionTimestamp"] is not null) return null;
+        var owners = (metadata["ownerReferences"] as JsonArray ?? []).Select(owner => owner.Below("kind").AsText());
+        if (hasOwnedClaims && kind == PersistentVolumeClaimKind.Kind) owners = owners.Where(owner => owner == PodKind.Kind);
+        if (owners.Any() || metadata["deletionTimestamp"] is not null) return null;
+        // A copy of the cluster must not write to the original's repository, and age its backups out.
+        var name = new ObjectName(kind, metadata.TextOrNone("namespace"), metadata.TextOrNone("name"));
+        if (name == BackupSchedule.Settings || name == BackupStatus.Name) return null;
         if (metadata["creationTimestamp"] is null) return null; // every cluster has it, as the namespace default
         if (kind == "PriorityClass" && metadata.Text("name").StartsWith("system-", StringComparison.Ordinal)) return null; // likewise
         var service = kind == "Service" ? metadata.Text("name") : metadata.Below("labels", "kubernetes.io/service-name").AsText();

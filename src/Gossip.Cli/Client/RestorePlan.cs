@@ -65,22 +65,23 @@ sealed class RestorePlan
             [.. plan.problems.Take(MaxProblems), .. more]);
     }
 
+    /// <param name="only">For a restore in several phases.</param>
     /// <exception cref="CliFailure">A write failed. The message says how far the restore got.</exception>
-    public async Task PerformAsync(Action<string> report, CancellationToken cancel)
+    public async Task PerformAsync(Action<string> report, CancellationToken cancel, Func<BackupItem, bool>? only = null)
     {
-        var plan = new ChangePlan();
-        plan.Writes.AddRange(steps.Select(step => step.Change));
+        var (plan, phase) = (new ChangePlan(), steps.FindAll(step => only?.Invoke(step.Item) ?? true));
+        plan.Writes.AddRange(phase.Select(step => step.Change));
         var applier = new Applier(new ApiObjectStore(node, steps.ToDictionary(step => step.Name, step => step.Collection)));
         var done = 0;
         try
         {
             await applier.PerformAsync(
-                plan, change => report($"{steps[done++].Item} {change.Action.ToString().ToLowerInvariant()}"), cancel);
+                plan, change => report($"{phase[done++].Item} {change.Action.ToString().ToLowerInvariant()}"), cancel);
         }
         catch (Exception failed) when (failed is CliFailure or GossipRefusedException)
         {
             throw new CliFailure(
-                $"restored {done} of {Count} objects, then {steps[done].Item} failed: {failed.Message}", 1,
+                $"restored {done} of {phase.Count} objects, then {phase[done].Item} failed: {failed.Message}", 1,
                 "It is safe to run the restore again.");
         }
     }

@@ -1,64 +1,67 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Pushing;
+using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Verbs;
 
-/// <summary>Saves a cluster's objects, and the data of its host apps, to one file.</summary>
+/// <summary>Saves a cluster to a restic repository, or its objects and the data of its host apps to one file.</summary>
 static class BackupVerb
 {
+    const string Help = """
+        Back up the cluster with restic, or its objects to a file.
+
+        A repository gets the objects, volumes, pushed images, queues, schedules and
+        state. The nodes need restic. --schedule saves the options in the cluster, and
+        keeps the last 3 backups, 7 daily, 4 weekly and 6 monthly by default.
+        A file has no volumes or images. Only you can read it, and its Secrets and the
+        data of host apps are encrypted. Restore either with 'gossip restore'.
+
+        Examples:
+          gossip backup --schedule daily --repository /mnt/nfs --password-file key
+          gossip backup
+          gossip backup list
+          gossip backup --to cluster.json --key-file cluster.key
+        """;
+
     public static Command Create()
     {
-        var to = new Option<string>("--to") { Description = "The file to write; it must not exist yet", Required = true };
+        var list = new Argument<string?>("list") { Description = "List the repository's backups instead", Arity = ArgumentArity.ZeroOrOne };
+        list.AcceptOnlyFromAmong("list");
+        var schedule =
+            new Option<string?>("--schedule") { Description = "When to back up: daily, '0 3 * * *' in UTC, '@every 6h', or off" };
+        var to = new Option<string>("--to") { Description = "A new file to write instead, without volumes and images" };
         var keyFile = new Option<string?>("--key-file")
         {
-            Description = $"The key that encrypts the backup; default: ${ClusterKey.Variable}, then the installed or local key",
+            Description = $"The key that encrypts the file; default: ${ClusterKey.Variable}, then the installed or local key",
         };
-        var plain = new Option<bool>("--plain") { Description = "Do not encrypt, so that kubectl can apply the file too" };
-        var objectsOnly = ObjectsOnly();
-        var server = ServerOption.Create();
-        var json = ServerOption.Json();
-        var command = new Command("backup", """
-            Save the cluster's objects, queues, schedules and state to a file.
-
-            Only you can read the file. Secrets and the data of host apps are encrypted. It
-            leaves out nodes and derived data, such as status and the pods of workloads.
-            Restore it with 'gossip restore'.
-
-            Examples:
-              gossip backup --to cluster.json --key-file cluster.key
-              gossip restore --from cluster.json --key-file cluster.key
-            """) { to, keyFile, plain, objectsOnly, server, json };
+        var plain = new Option<bool>("--plain") { Description = "Do not encrypt the file, so that kubectl can apply it too" };
+        var (objectsOnly, server, json) = (ObjectsOnly(), ServerOption.Create(), ServerOption.Json());
+        var command = new Command("backup", Help) { list, schedule };
+        var repository = new RepositoryOptions(command, hasRetention: true);
+        foreach (var option in (Option[])[to, keyFile, plain, objectsOnly, server, json]) command.Add(option);
         command.SetAction(async (parsed, cancel) =>
         {
-            using var node = server.Connect(parsed);
-            var path = parsed.GetValue(to)!;
-            if (File.Exists(path)) throw NewFile.Taken("--to", path); // before the work; the write looks again
-            var key = parsed.GetValue(plain) ? null : ClusterKey.ReadOrFindKnown(parsed.GetValue(keyFile));
-            var backup = await ClusterBackup.OfAsync(node, cancel);
-            using var download = new HostAppDownload();
-            var hasHostApps = !parsed.GetValue(objectsOnly) && await download.StartAsync(node, cancel);
-            var secret = hasHostApps ? "Secrets and the data of host apps" : "Secrets";
-            if ((backup.HasSecrets || hasHostApps) && key is null && !parsed.GetValue(plain))
-                throw new CliFailure(
-                    $"the cluster has {(backup.HasSecrets ? "Secrets" : "queues, schedules or state")}. "
-                    + "Pass --key-file to encrypt them, or --plain to leave them readable", 2);
-            await NewFile.WriteAsync("--to", path, file => hasHostApps
-                ? StatusLine.ShowAsync(async show =>
-                {
-                    var blocks = download.ReadAsync(bytes => show($"saving the data of host apps: {PushProgress.Size(bytes)}"), cancel);
-                    await BackupFile.WriteAsync(file, backup, blocks, key?.Keyring);
-                    return 0;
-                }, parsed.GetValue(json))
-                : file.WriteAsync(Encoding.UTF8.GetBytes(backup.ToJson(key?.Keyring) + "\n"), cancel).AsTask());
-            if (parsed.GetValue(plain)) Output.Note($"{secret} in this file are not encrypted. Store it as safely as you store them");
-            else if (backup.HasSecrets || hasHostApps)
-                Output.Note($"{secret} are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
-            Report(path, backup, hasHostApps ? download.Summary : null, download.LeftOut, parsed.GetValue(json));
-            return 0;
+            var (path, when, isList) = (parsed.GetValue(to), parsed.GetValue(schedule), parsed.GetValue(list) is not null);
+            using var node = server.Connect(parsed, path is null ? RepositoryOptions.Timeout : null);
+            if (path is not null)
+                return (isList ? list.Name : when is not null ? schedule.Name : repository.FirstGiven(parsed)) is { } other
+                    ? throw new CliFailure($"{other} is for a restic repository, and --to names a file: pass --repository instead", 2)
+                    : await WriteAsync(
+                        node, path, parsed.GetValue(keyFile), parsed.GetValue(plain), parsed.GetValue(objectsOnly), parsed.GetValue(json),
+                        cancel);
+            if (Array.Find<Option>([keyFile, plain, objectsOnly], one => parsed.GetResult(one) is { Implicit: false }) is { } ofFile)
+                throw new CliFailure($"{ofFile.Name} is for a backup file: name that with --to", 2);
+            var client = repository.Connect(parsed, node, parsed.GetValue(json), when is null ? "" : BackupScheduleVerb.Read(when));
+            if (isList && (when is not null || client.Given.Retention is not null))
+                throw new CliFailure("list changes nothing: leave out --schedule and the retention", 2);
+            return await (isList ? BackupListVerb.RunAsync(client, parsed.GetValue(json), cancel)
+                : when is not null ? BackupScheduleVerb.RunAsync(client, parsed.GetValue(json), cancel)
+                : SaveAsync(client, parsed.GetValue(json), cancel));
         });
         return command;
     }
@@ -71,6 +74,64 @@ static class BackupVerb
 
     public static string Describe(BackupSummary saved) =>
         $"{Count(saved.Items, "queue item")}, {Count(saved.Schedules, "schedule")} and {Count(saved.States, "state")}";
+
+    static async Task<int> WriteAsync(
+        NodeClient node, string path, string? keyFile, bool isPlain, bool objectsOnly, bool json, CancellationToken cancel)
+    {
+        if (path.StartsWith("s3:", StringComparison.Ordinal) || Directory.Exists(path))
+            throw new CliFailure($"--to {path}: name a new file. For a directory or S3, pass --repository instead", 2);
+        if (File.Exists(path)) throw NewFile.Taken("--to", path); // before the work; the write looks again
+        var key = isPlain ? null : ClusterKey.ReadOrFindKnown(keyFile);
+        var backup = await ClusterBackup.OfAsync(node, cancel);
+        using var download = new HostAppDownload();
+        var hasHostApps = !objectsOnly && await download.StartAsync(node, cancel);
+        var secret = hasHostApps ? "Secrets and the data of host apps" : "Secrets";
+        if ((backup.HasSecrets || hasHostApps) && key is null && !isPlain)
+            throw new CliFailure(
+                $"the cluster has {(backup.HasSecrets ? "Secrets" : "queues, schedules or state")}. "
+                + "Pass --key-file to encrypt them, or --plain to leave them readable", 2);
+        await NewFile.WriteAsync("--to", path, file => hasHostApps
+            ? StatusLine.ShowAsync(async show =>
+            {
+                var blocks = download.ReadAsync(bytes => show($"saving the data of host apps: {PushProgress.Size(bytes)}"), cancel);
+                await BackupFile.WriteAsync(file, backup, blocks, key?.Keyring);
+                return 0;
+            }, json)
+            : file.WriteAsync(Encoding.UTF8.GetBytes(backup.ToJson(key?.Keyring) + "\n"), cancel).AsTask());
+        if (isPlain) Output.Note($"{secret} in this file are not encrypted. Store it as safely as you store them");
+        else if (backup.HasSecrets || hasHostApps)
+            Output.Note($"{secret} are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
+        var claims = backup.Documents.Count(one => ClaimDocuments.IsClaim(one) && ClaimDocuments.NodeOf(one).Length > 0);
+        if (claims > 0) Output.Note($"the file lacks the contents of {Count(claims, "volume")}. To save those too, pass --repository");
+        Report(path, backup, hasHostApps ? download.Summary : null, download.LeftOut, json);
+        return 0;
+    }
+
+    static async Task<int> SaveAsync(BackupClient client, bool json, CancellationToken cancel)
+    {
+        var result = await client.CallAsync("run", [], cancel);
+        var index = result.Part("index").As(RepositoryJson.Default.BackupIndex);
+        foreach (var left in index.LeftOut) Output.Note($"warning: the backup lacks {left}");
+        if (result.Text("pruneError") is { Length: > 0 } error) Output.Note($"warning: old backups were not removed: {error}");
+        if (client.Given.Repository.Length > 0) Output.Note(BackupScheduleVerb.WhatToKeep);
+        if (json)
+        {
+            var report = result.Part("index").DeepClone();
+            (report["repository"], report["removed"]) = (client.Repository, result.Number("removed"));
+            Output.Json(report.ToJsonString(ResponseJson.Default.Options));
+        }
+        else
+        {
+            foreach (var volume in index.Volumes)
+                Output.Line($"volume {volume.Claim} on node {volume.Node}: {BackupCall.Size(volume.Bytes)}"
+                    + (volume.Stopped is { } why ? $", with its pods stopped because {why}" : ""));
+            Output.Line($"Backup {index.Id} in {client.Repository} has {Count(index.Objects, "object")}, "
+                + $"{Count(index.Volumes.Count, "volume")} and {Count(index.Images, "image")}"
+                + (index.HostApps is { } saved ? $", with {Describe(saved)}." : "."));
+            if (result.Number("removed") is > 0 and var removed) Output.Line($"Removed {Count(removed, "old backup")}.");
+        }
+        return index.Missing.Count == 0 ? 0 : throw new CliFailure($"backup {index.Id} is incomplete. It lacks:", 1, index.Missing);
+    }
 
     static string Count(long count, string noun) => $"{count} {noun}{(count == 1 ? "" : "s")}";
 

@@ -181,6 +181,8 @@ sealed class KubernetesApi
     {
         if (Escalation.Concerns(request) && admission.Requester?.Caller is { IsMaster: false } writer)
             Escalation.Check(request, writer, await authorizer.LookAsync(ct));
+        if (BackupGuard.Concerns(request) && admission.Requester?.Caller is { IsMaster: false } user)
+            BackupGuard.Check(user, await authorizer.LookAsync(ct));
         var reply = await ask(request, ct);
         if (request is not (Look or RefreshObject)) authorizer.Forget();
         return reply;

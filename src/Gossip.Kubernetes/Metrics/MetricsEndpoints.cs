@@ -21,7 +21,7 @@ sealed class MetricsEndpoints(ClusterAccess cluster, Authorizer authorizer)
         routes.Get("/metrics/state", async context =>
         {
             var seen = await cluster.LookAsync(context.RequestAborted);
-            return await Scrapes.RespondAsync(context, body => ClusterState.WriteAsync(seen, body, context.RequestAborted));
+            return await Scrapes.RespondAsync(context, body => ClusterState.WriteAsync(seen, body, context.RequestAborted, cluster.Clock));
         });
     }
 

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
+using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Volumes.Files;
 using Gossip.Volumes.Moving;
 
@@ -30,11 +32,12 @@ static class VolumeList
                     from claim in ClaimGroup.MountedBy(pod).Distinct()
                     select (Claim: (pod.Namespace, claim), pod.Name)).ToLookup(use => use.Claim, use => use.Name);
         var used = await MeasureAsync(context, claims.Select(claim => claim.LocalVolume).OfType<LocalVolume>(), cancel);
-        var rows = claims.Select(one => Row(one, view, pods[(one.Name.Namespace, one.Name.Name)], used.GetValueOrDefault(one.Uid)));
+        var saved = BackupStatus.Of(view).VolumeTimes();
+        var rows = claims.Select(one => Row(one, view, pods[(one.Name.Namespace, one.Name.Name)], used.GetValueOrDefault(one.Uid), saved));
         return new JsonObject { ["volumes"] = new JsonArray([.. rows]) };
     }
 
-    static JsonObject Row(ObjectView claim, ClusterView view, IEnumerable<string> pods, long? used) => new()
+    static JsonObject Row(ObjectView claim, ClusterView view, IEnumerable<string> pods, long? used, Dictionary<string, long> saved) => new()
     {
         ["namespace"] = claim.Name.Namespace,
         ["name"] = claim.Name.Name,
@@ -45,7 +48,7 @@ static class VolumeList
         ["persistentVolume"] = claim.Volume.Length > 0 ? claim.Volume : null,
         ["replicated"] = claim.LocalVolume is { IsReplicated: true },
         ["pods"] = new JsonArray([.. pods.Distinct().Select(pod => (JsonNode)pod)]),
-        ["lastBackup"] = null,
+        ["lastBackup"] = saved.TryGetValue(claim.Uid.ToString(), out var at) ? ShownTime.Of(at) : null,
     };
 
     static string StatusOf(ObjectView claim, ClusterView view) =>

@@ -102,6 +102,13 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("backup", "--objects-only", ["--to", "{new}"]),
         new("restore", "--from", ["--from", "{backup}"], "{manifest}"), new("restore", "--server", ["--from", "{backup}"], "{second}"),
         new("restore", "--key-file", ["--from", "{backup}"], "{manifest}"),
+        .. from verb in (string[][])[["backup"], ["restore", "--backup", "latest"]]
+           from option in (string[][])[["--repository", ""], ["--password-file", "{new}"], ["--env-file", "{new}"]]
+           select new Case(verb[0], option[0], verb[1..], option[1]),
+        .. Volumes.Backups.BackupSettings.KeepKeys.Select(key => new Case("backup", $"--{key}", ["list"], "2")),
+        new("backup", "--schedule", [], "daily"),
+        new("restore", "--backup", [], "latest"), new("restore", "--volume", [], "data"),
+        new("restore", "--node", ["--backup", "latest"], "a"),
         new("hello", "--port", ["--port", "{taken}"], "70000"),
     ];
 
@@ -127,7 +134,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         .. ((string[])["--namespace", "--wait", "--timeout", "--server", "--json"]).Select(each => ("rollback", each, "RollbackVerbTests")),
         .. ((string[])["apply", "plan"]).Select(verb => (verb, "--pull", "ComposeDataTests")),
         ("logs", "--no-prefix", "EverydayTests"),
-        ("restore", "--dry-run", "RestoreVerbTests"),
+        ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),
         ("demo", "--json", "DemoTests.The_demo_holds_every_step_and_leaves_nothing"),

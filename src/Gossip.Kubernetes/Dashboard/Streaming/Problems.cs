@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Backups;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Survey;
@@ -11,7 +12,7 @@ using Gossip.Kubernetes.Kinds.Showing;
 namespace Gossip.Kubernetes.Dashboard.Streaming;
 
 /// <summary>Worst first.</summary>
-enum ProblemKind : byte { Majority, Voter, Node, Rollout, CrashLoop, Image, Config, Pending, Failed, Unready, Condition }
+enum ProblemKind : byte { Majority, Voter, Node, Backup, Rollout, CrashLoop, Image, Config, Pending, Failed, Unready, Condition }
 
 /// <summary>What is wrong in the part of the cluster that a visitor sees. It keeps only what is not healthy.</summary>
 sealed class Problems(Visitor visitor)
@@ -75,7 +76,9 @@ sealed class Problems(Visitor visitor)
             MemberState.Away => [new(ProblemKind.Node, false, "node", name, "the node's process is stopped; its pods keep running")],
             _ => [.. NodeConditions.Troubles(node, view)
                 .Where(text => !text.StartsWith(ReachabilityHealth.NoMajority, StringComparison.Ordinal)) // OfVoters lists it once.
-                .Select(text => new Problem(ProblemKind.Condition, false, "node", name, text))],
+                .Select(text => text.StartsWith(BackupHealth.Prefix, StringComparison.Ordinal)
+                    ? new Problem(ProblemKind.Backup, false, "cluster", "", text)
+                    : new Problem(ProblemKind.Condition, false, "node", name, text))],
         };
         if (found.Length > 0) nodes[name] = found;
         else nodes.Remove(name);

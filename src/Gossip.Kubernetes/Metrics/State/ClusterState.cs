@@ -13,9 +13,10 @@ static class ClusterState
         .. NodeSeries.Families.Select(family => family.Name), .. PodSeries.Families.Select(family => family.Name),
         .. ContainerSeries.Main.Concat(ContainerSeries.Init).Select(family => family.Name),
         .. Kinds.SelectMany(kind => kind.Families).Select(family => family.Name),
+        .. BackupSeries.Families.Select(family => family.Name),
     ];
 
-    public static async Task WriteAsync(ClusterIndex cluster, Stream output, CancellationToken cancel)
+    public static async Task WriteAsync(ClusterIndex cluster, Stream output, CancellationToken cancel, TimeProvider? time = null)
     {
         var text = new MetricsText(output);
         await text.WriteAsync(NodeSeries.Families, NodeSeries.RowsOf(cluster), cancel);
@@ -24,6 +25,7 @@ static class ClusterState
         await text.WriteAsync(ContainerSeries.Main, ContainerSeries.RowsOf(pods, template => template.Containers), cancel);
         await text.WriteAsync(ContainerSeries.Init, ContainerSeries.RowsOf(pods, template => template.InitContainers), cancel);
         foreach (var kind in Kinds) await text.WriteAsync(kind.Families, kind.RowsOf(cluster), cancel);
+        await text.WriteAsync(BackupSeries.Families, BackupSeries.RowsOf(cluster.View, time ?? TimeProvider.System), cancel);
         await text.FlushAsync(cancel);
     }
 }

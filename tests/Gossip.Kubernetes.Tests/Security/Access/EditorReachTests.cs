@@ -16,6 +16,21 @@ public sealed class EditorReachTests(EditorReachTests.Cluster cluster) : IClassF
 {
     const string Shop = "/api/v1/namespaces/shop", Bank = "/api/v1/namespaces/bank", Main = """{"name":"c","image":"i"}""";
 
+    [Theory, InlineData("secrets", "gossip-backup"), InlineData("configmaps", "gossip-backup-status")]
+    public async Task Even_an_editor_of_kube_system_cannot_redirect_or_stop_backups(string kind, string name)
+    {
+        var (path, body) = ($"/api/v1/namespaces/kube-system/{kind}", $$"""{"metadata":{"name":"{{name}}"} }""");
+        await cluster.Admin.SendAsync("POST", "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system/rolebindings", $$"""
+            {"metadata":{"name":"{{kind}}"},"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"edit"},
+             "subjects":[{"apiGroup":"rbac.authorization.k8s.io","kind":"User","name":"dev"}]}
+            """, Created);
+
+        Assert.Contains("cluster administrator", (string?)(await cluster.Editor.SendAsync("POST", path, body, Forbidden))["message"]);
+        await cluster.Admin.SendAsync("POST", path, body, Created);
+        await cluster.Editor.SendAsync("PUT", $"{path}/{name}", body.Replace("} }", """, "labels": {"a": "b"} } }"""), Forbidden);
+        await cluster.Editor.SendAsync("DELETE", $"{path}/{name}", "{}", Forbidden);
+    }
+
     [Theory]
     [InlineData("""{"runtimeClassName":"in-process","containers":[MAIN]}""", "runtime class")]
     [InlineData("""

@@ -1,0 +1,167 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Gossip.Cli.Client;
+using Gossip.Core.Kinds;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Volumes;
+using Gossip.Volumes.Backups;
+using Gossip.Volumes.Moving;
+
+namespace Gossip.Cli.Backups;
+
+/// <param name="Claims">The uids of those whose volumes it has.</param>
+/// <param name="Removed">How many old backups the retention removed.</param>
+sealed record BackupResult(BackupIndex Index, IReadOnlyList<string> Claims, int Removed, string PruneError);
+
+/// <summary>One backup. This node saves the objects and the images, each node saves its volumes, and the index comes last.</summary>
+sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSettings settings, BackupCall call)
+{
+    const int ParallelNodes = 8;
+
+    readonly Restic restic = new(settings, context.Store, context.Cluster.Node);
+    readonly BackupIndex index = new();
+    readonly List<string> savedClaims = [];
+    readonly Lock gate = new();
+    string[] tags = [];
+
+    public async Task<BackupResult> PerformAsync(string cluster, bool mayCreate, CancellationToken cancel)
+    {
+        if (!context.Cluster.IsSynced())
+            throw new VolumeException($"node {context.Cluster.Node} has not heard from its peers yet: try again");
+        call.Progress = "opening the repository";
+        await restic.OpenAsync(mayCreate, cancel);
+        var now = context.Cluster.Time.GetUtcNow();
+        index.Id = string.Create(CultureInfo.InvariantCulture, $"{now:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
+        index.Policy = settings.Policy().ToJson().ToDictionary(one => one.Key, one => one.Value.AsText());
+        tags = StoredBackup.TagsOf(index.Id, cluster, now);
+
+        var objects = await sources.WithApiAsync(node => SaveObjectsAsync(node, cancel), cancel);
+        // Before the volumes: the image that seeds a volume is removed once the volume has its files.
+        await sources.Images(context).SaveAsync(index, write => SaveAsync(BackupIndex.ImagesFile, "images", write, cancel), call, cancel);
+        await SaveVolumesAsync(objects, cancel);
+
+        call.Progress = "finishing the backup";
+        using (var scratch = new Scratch(VolumeSaver.ScratchIn(context.Store)))
+        {
+            OwnerOnly.Write(scratch[BackupIndex.IndexFile], JsonSerializer.Serialize(index, RepositoryJson.Default.BackupIndex));
+            await restic.SaveAsync(scratch[BackupIndex.IndexFile], [.. tags, .. StoredBackup.TagsOf(index)], _ => { }, cancel);
+        }
+        var all = await restic.ListAsync(cancel);
+        if (Array.Find(all, one => one.Id == index.Id) is not { Index: not null } own || !index.Parts().All(own.Has))
+            throw new VolumeException($"the repository lacks a part of backup {index.Id}: check that all nodes use the same one");
+        StoredBackup[] expired = [.. settings.Retention?.Expired(all, own) ?? []];
+        try
+        {
+            call.Progress = "removing old backups";
+            if (expired.Length > 0) await restic.RemoveAsync(expired, cancel);
+            return new BackupResult(index, savedClaims, expired.Length, "");
+        }
+        catch (Exception failed) when (failed is IOException or OperationCanceledException)
+        {
+            return new BackupResult(index, savedClaims, 0, failed.Message);
+        }
+    }
+
+    /// <summary>restic encrypts them, so a restore needs no cluster key.</summary>
+    async Task<ClusterBackup> SaveObjectsAsync(NodeClient node, CancellationToken cancel)
+    {
+        call.Progress = "saving objects";
+        var objects = await ClusterBackup.OfAsync(node, cancel, hasOwnedClaims: true);
+        index.Objects = objects.Documents.Count;
+        try
+        {
+            using var download = new HostAppDownload();
+            if (await download.StartAsync(node, cancel))
+            {
+                index.ObjectsSnapshot = await SaveAsync(BackupIndex.ObjectsFile, "objects",
+                    file => BackupFile.WriteAsync(file, objects, download.ReadAsync(_ => { }, cancel), keyring: null), cancel);
+                index.HostApps = download.Summary;
+            }
+            index.Missing.AddRange(download.LeftOut);
+        }
+        catch (CliFailure failed)
+        {
+            index.Missing.Add($"the queues, schedules and state of host apps ({failed.Message})");
+        }
+        if (index.HostApps is null)
+            index.ObjectsSnapshot = await SaveAsync(BackupIndex.ObjectsFile, "objects",
+                file => file.WriteAsync(Encoding.UTF8.GetBytes(objects.ToJson(keyring: null)), cancel).AsTask(), cancel);
+        return objects;
+    }
+
+    async Task<string> SaveAsync(string file, string part, Func<Stream, Task> write, CancellationToken cancel)
+    {
+        var (snapshot, bytes) = await restic.SaveAsync(
+            file, write, [.. tags, $"part={part}"], done => call.Progress = $"saving {part}: {BackupCall.Size(done)}", cancel);
+        index.Bytes += bytes;
+        return snapshot;
+    }
+
+    async Task SaveVolumesAsync(ClusterBackup objects, CancellationToken cancel)
+    {
+        var view = await context.Cluster.LookAsync(cancel);
+        var wanted = objects.Documents.Where(ClaimDocuments.IsClaim).Select(ClaimDocuments.NameOf).ToHashSet();
+        var claims = view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind).Where(claim => !claim.NameConflict)
+            .Select(claim => (Name: $"{claim.Name.Namespace}/{claim.Name.Name}", Claim: claim)).Where(one => wanted.Contains(one.Name))
+            .DistinctBy(one => one.Name).ToDictionary(one => one.Name, one => one.Claim);
+        index.LeftOut.AddRange(claims.Where(one => one.Value.Volume.Length > 0)
+            .Select(one => $"the files of claim {one.Key}, which are in PersistentVolume {one.Value.Volume}"));
+        index.LeftOut.AddRange(HostPaths(view));
+        var uses = view.Pods.Select(pod => ClaimGroup.MountedBy(pod).Select(claim => $"{pod.Namespace}/{claim}")).ToArray();
+        var byNode = claims.Where(one => one.Value.LocalVolume is not null).GroupBy(one => one.Value.LocalVolume!.Node, one => one.Key);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ParallelNodes, CancellationToken = cancel };
+        await Parallel.ForEachAsync(byNode, parallel, async (node, token) =>
+        {
+            foreach (var group in VolumeGroups.Of(node, uses))
+                await SaveGroupAsync([.. group.Select(name => claims[name].LocalVolume!)], token);
+        });
+        index.Volumes.Sort((one, other) => string.CompareOrdinal(one.Claim, other.Claim));
+    }
+
+    async Task SaveGroupAsync(LocalVolume[] volumes, CancellationToken cancel)
+    {
+        var request = new JsonObject
+        {
+            ["snapshot"] = index.ObjectsSnapshot,
+            ["tags"] = JsonSerializer.SerializeToNode(tags, RepositoryJson.Default.StringArray),
+            ["claims"] = new JsonArray([.. volumes.Select(volume => (JsonNode)volume.Uid.ToString())]),
+        };
+        try
+        {
+            var saved = (await new BackupNodes(context).CallAsync(volumes[0].Node, "backup.save", settings, request, cancel, message =>
+            {
+                if (message[BackupCall.ProgressField].AsText() is { Length: > 0 } progress) call.Progress = progress;
+                return Task.CompletedTask;
+            })).Deserialize(RepositoryJson.Default.SavedVolumeArray)!;
+            lock (gate)
+            {
+                index.Volumes.AddRange(saved);
+                index.Bytes += saved.Sum(volume => volume.Bytes);
+                savedClaims.AddRange(volumes.Select(volume => volume.Uid.ToString()));
+            }
+        }
+        catch (IOException failed)
+        {
+            lock (gate)
+                foreach (var name in volumes.Select(volume => $"{volume.Claim.Namespace}/{volume.Claim.Name}"))
+                {
+                    index.MissingVolumes.Add(name);
+                    index.Missing.Add($"the volume of {name} ({failed.Message})");
+                }
+        }
+    }
+
+    /// <summary>Those that may hold data: a pod writes there, and it is not one of the machine's own directories.</summary>
+    static IEnumerable<string> HostPaths(ClusterView view) => (
+        from pod in view.Pods
+        from host in pod.Template.Volumes.OfType<HostPathVolume>()
+        where host.Path.Split('/') is not (["", "dev" or "proc" or "sys" or "run" or "tmp", ..] or ["", "var", "run" or "log", ..])
+        where pod.Template.AllContainers.Any(container => container.Mounts.Any(mount => mount.Volume == host.Name && !mount.ReadOnly))
+        select $"the node's path {host.Path}, which {pod.Owner} mounts").Distinct();
+}

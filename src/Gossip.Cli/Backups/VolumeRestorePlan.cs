@@ -1,0 +1,182 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Gossip.Cli.Client;
+using Gossip.Cli.Display;
+using Gossip.Core.Kinds;
+using Gossip.Core.Tables.Claims;
+using Gossip.Formats;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Volumes.Backups;
+
+namespace Gossip.Cli.Backups;
+
+/// <summary>Decides what becomes of each volume of a backup, and then fills them. Their claims keep pods away until that is done.</summary>
+/// <param name="existing">What to do with a claim that has a volume: keep, replace, or null if the user has not said.</param>
+sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex index, string? existing)
+{
+    /// <param name="Document">The claim as it is to be.</param>
+    /// <param name="Present">The claim that the cluster has, if it stays.</param>
+    /// <param name="Saved">Null if the backup lacks the files.</param>
+    sealed record Step(string Claim, JsonObject Document, JsonObject? Present, SavedVolume? Saved);
+
+    readonly List<Step> steps = [];
+
+    /// <summary>Claims of nodes that are gone. They are deleted, and created again on another node.</summary>
+    readonly List<string> stranded = [];
+
+    /// <summary>The objects to write. Claims that the cluster has already are left out.</summary>
+    public List<JsonObject> Documents { get; } = [];
+
+    /// <summary>What was done with each volume, or would be.</summary>
+    public JsonArray Outcomes { get; } = [];
+
+    public List<string> Failures { get; } = [];
+
+    /// <summary>Changes nothing.</summary>
+    /// <param name="only">The claims to restore, without other objects; empty for everything.</param>
+    /// <exception cref="CliFailure">A volume would be overwritten unasked, or no node can take it.</exception>
+    public async Task CheckAsync(
+        ClusterBackup backup, string[] only, TargetNode[] nodes, IReadOnlyDictionary<string, string> successors, CancellationToken cancel)
+    {
+        var present = (await node.GetAsync("api/v1/persistentvolumeclaims", cancel)).Items("items").OfType<JsonObject>()
+            .DistinctBy(ClaimDocuments.NameOf).ToDictionary(ClaimDocuments.NameOf);
+        var saved = index.Volumes.ToDictionary(volume => volume.Claim);
+        if (only.FirstOrDefault(claim => !saved.ContainsKey(claim)) is { } unknown)
+            throw new CliFailure($"backup {index.Id} has no volume {unknown}. It has: {string.Join(", ", saved.Keys.Take(30))}", 2);
+        var settled = present.Where(one => nodes.Any(live => live.Name == ClaimDocuments.NodeOf(one.Value)))
+            .ToDictionary(one => one.Key, one => ClaimDocuments.NodeOf(one.Value));
+        var oldNodes = new Dictionary<string, string>(StringComparer.Ordinal);
+        List<string> live = [];
+        foreach (var document in backup.Documents.Where(ClaimDocuments.IsClaim))
+        {
+            var claim = ClaimDocuments.NameOf(document);
+            var (files, held) = (saved.GetValueOrDefault(claim), present.GetValueOrDefault(claim));
+            if (only.Length > 0 ? !only.Contains(claim) : files is null && !index.MissingVolumes.Contains(claim)) continue;
+            var hasVolume = held.Below("spec", "volumeName").AsText().Length > 0;
+            if (hasVolume && WhyKept(held!, files, only.Length > 0) is { } why)
+            {
+                Add(claim, ClaimDocuments.NodeOf(held!), why);
+                continue;
+            }
+            if (hasVolume && held!.Annotation(ClaimRestore.Unfinished).Length == 0 && existing is null) live.Add(claim);
+            if (hasVolume && !settled.ContainsKey(claim)) stranded.Add(claim);
+            if (!settled.ContainsKey(claim)) oldNodes[claim] = files?.Node ?? ClaimDocuments.NodeOf(document);
+            else if (Array.Find(nodes, one => one.Name == settled[claim])!.Problem is { } problem) throw new CliFailure(problem, 2);
+            steps.Add(new Step(claim, document, stranded.Contains(claim) ? null : held, files));
+        }
+        if (live.Count > 0)
+            throw new CliFailure($"the cluster already has volumes for {string.Join(", ", live.Take(30))}. Nothing was changed.", 2,
+                "Pass '--existing-volumes replace' to roll them back to the backup, or '--existing-volumes keep' to leave them.");
+        var placement = new VolumePlacement(nodes, successors);
+        placement.Place(backup.Documents, oldNodes, settled);
+        foreach (var note in only.Length == 0 ? placement.Notes : []) Output.Note(note);
+        foreach (var step in steps) Mark(step.Document);
+        Documents.AddRange(backup.Documents.Where(document => ClaimDocuments.IsClaim(document)
+            ? steps.Find(step => step.Document == document) is { } step
+                ? step.Present is null && !stranded.Contains(step.Claim)
+                : only.Length == 0 && !present.ContainsKey(ClaimDocuments.NameOf(document))
+            : only.Length == 0 || IsNamespaceOf(document, only.Where(claim => !present.ContainsKey(claim)))));
+    }
+
+    /// <summary>For a dry run.</summary>
+    public void Describe(Action<string> report)
+    {
+        foreach (var step in steps.Where(step => step.Saved is not null))
+            Add(step.Claim,
+                ClaimDocuments.NodeOf(step.Present is { } held && ClaimDocuments.NodeOf(held).Length > 0 ? held : step.Document),
+                "can be restored");
+        foreach (var outcome in Outcomes) report(Line(outcome!));
+    }
+
+    /// <summary>Call it once the new claims exist. A volume that fails does not stop the others.</summary>
+    public async Task PerformAsync(Action<string> report, CancellationToken cancel)
+    {
+        foreach (var outcome in Outcomes) report(Line(outcome!));
+        // All are marked first, so that no pod starts with one old volume and one restored.
+        foreach (var step in steps.Where(step => step.Present is not null))
+            await AnnotateAsync(step.Claim, ClaimDocuments.NodeOf(step.Present!).Length > 0
+                ? new() { [ClaimRestore.Unfinished] = index.Id, [ClaimRestore.Finished] = null }
+                : step.Document.Below("metadata", "annotations")!.DeepClone().AsObject(), cancel);
+        foreach (var alike in steps.GroupBy(step => step.Claim.Split('/')[0])) await RecreateAsync(alike.Key, alike, cancel);
+        foreach (var step in steps)
+            try
+            {
+                if (step.Saved is not null) report(Line(Add(step.Claim, await FillAsync(step, cancel), "restored")));
+                else
+                    Failures.Add($"{step.Claim}: the backup lacks its files. Take them from another with "
+                        + $"'gossip restore --volume {step.Claim} --backup ID'. "
+                        + $"To start empty, remove its annotation {ClaimRestore.Unfinished}.");
+            }
+            catch (CliFailure failed)
+            {
+                Failures.Add($"{step.Claim}: {failed.Message}");
+            }
+    }
+
+    /// <param name="isNamed">The user asked for this volume, and not for the rest of an interrupted restore.</param>
+    string? WhyKept(JsonObject held, SavedVolume? files, bool isNamed) =>
+        held.Annotation(ClaimRestore.Unfinished).Length > 0 ? null
+        : files is null || existing == "keep" ? "kept"
+        : existing is null && !isNamed && held.Annotation(ClaimRestore.Finished) == index.Id ? "restored earlier, and kept"
+        : null;
+
+    async Task<string> FillAsync(Step step, CancellationToken cancel)
+    {
+        var claim = (await node.GetAsync(ClaimDocuments.PathOf(step.Claim), cancel)).Fields();
+        var request = new JsonObject
+        {
+            ["node"] = ClaimDocuments.NodeOf(claim),
+            ["claim"] = claim.Below("metadata", "uid").AsText(),
+            ["volume"] = JsonSerializer.SerializeToNode(step.Saved, RepositoryJson.Default.SavedVolume),
+            ["replace"] = existing == "replace",
+        };
+        if ((bool?)await client.CallAsync("restore", request, cancel) == false)
+            Output.Note($"warning: sparse files in {step.Claim} now take their full size, because restic is older than 0.15");
+        await AnnotateAsync(step.Claim, new() { [ClaimRestore.Unfinished] = null, [ClaimRestore.Finished] = index.Id }, cancel);
+        return ClaimDocuments.NodeOf(claim);
+    }
+
+    /// <summary>Should a stranded claim's node return, it lists the old files as a released volume.</summary>
+    async Task RecreateAsync(string space, IEnumerable<Step> own, CancellationToken cancel)
+    {
+        var path = $"api/v1/namespaces/{Uri.EscapeDataString(space)}";
+        foreach (var step in own.Where(step => stranded.Contains(step.Claim)))
+        {
+            await PatchAsync(path, new() { [ClaimRestore.Unfinished] = index.Id }, cancel);
+            var claim = ClaimDocuments.PathOf(step.Claim);
+            await node.DeleteAsync(claim, cancel);
+            for (var attempt = 0; await node.FindAsync(claim, cancel) is not null; attempt++)
+                await (attempt < 300 ? Task.Delay(200, cancel) : throw new CliFailure(
+                    $"claim {step.Claim} is still being deleted: remove its finalizers, and run the restore again"));
+            await node.PostAsync($"{path}/persistentvolumeclaims", step.Document, cancel);
+        }
+        // An earlier attempt may have left it.
+        if ((await node.GetAsync(path, cancel)).Fields().Annotation(ClaimRestore.Unfinished).Length > 0)
+            await PatchAsync(path, new() { [ClaimRestore.Unfinished] = null }, cancel);
+    }
+
+    Task<JsonNode> AnnotateAsync(string claim, JsonObject annotations, CancellationToken cancel) =>
+        PatchAsync(ClaimDocuments.PathOf(claim), annotations, cancel);
+
+    Task<JsonNode> PatchAsync(string path, JsonObject annotations, CancellationToken cancel) =>
+        node.PatchAsync(path, new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } }, cancel);
+
+    void Mark(JsonObject claim)
+    {
+        claim.WithAnnotation(ClaimRestore.Unfinished, index.Id).Below("metadata", "annotations")!.AsObject().Remove(ClaimRestore.Finished);
+        // It was bound between the save of the objects and that of the volumes.
+        if (claim.Annotation(ClaimBinding.ReclaimAnnotation).Length == 0) claim.WithAnnotation(ClaimBinding.ReclaimAnnotation, "Delete");
+    }
+
+    JsonObject Add(string claim, string at, string outcome)
+    {
+        var added = new JsonObject { ["claim"] = claim, ["node"] = at, ["outcome"] = outcome };
+        Outcomes.Add((JsonNode)added);
+        return added;
+    }
+
+    static string Line(JsonNode outcome) => $"volume {outcome.Text("claim")} on node {outcome.Text("node")} {outcome.Text("outcome")}";
+
+    static bool IsNamespaceOf(JsonObject document, IEnumerable<string> claims) => document["kind"].AsText() == NamespaceKind.Kind
+        && claims.Any(claim => claim.Split('/')[0] == document.Below("metadata", "name").AsText());
+}
