@@ -62,6 +62,7 @@ if (args is ["host", var kind, .. var rest])
 }
 if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
 if (args is ["kubernetes", ..]) return await KubernetesCommand.RunAsync(args);
+if (args is ["move", ..]) return await Gossip.Bench.Peers.Volumes.MoveCommand.RunAsync(args);
 if (BenchOptions.Parse(args) is not { } options) return 2;
 var (names, asTsv) = (options.Names, options.AsTsv);
 if (!names.All(benchmarks.ContainsKey))
@@ -72,6 +73,7 @@ if (!names.All(benchmarks.ContainsKey))
     foreach (var line in BenchOptions.Help) Console.Error.WriteLine(line);
     Console.Error.WriteLine("For the gossip executable beside serf and Akka.DistributedData: Gossip.Bench.Peers convergence --help");
     Console.Error.WriteLine("Beside Kubernetes: Gossip.Bench.Peers kubernetes --help");
+    Console.Error.WriteLine("A volume's move beside rsync: Gossip.Bench.Peers move --help");
     return names is ["--help"] ? 0 : 2;
 }
 

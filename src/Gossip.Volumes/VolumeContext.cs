@@ -34,8 +34,8 @@ sealed record VolumeContext(RuntimeFacts Facts, ClusterLink Cluster, VolumeStore
         var hold = new Hold(Cluster, claim, reason);
         try
         {
-            while (await Cluster.Ask(new HoldClaim(claim, reason), cancel) is not ClaimHeld { IsInUse: false })
-                await Task.Delay(PodsPoll, cancel);
+            while (await Cluster.Ask(new HoldClaim(claim, reason), cancel) is not ClaimHeld { IsInUse: false } and var reply)
+                await (reply is Refused refused ? throw new VolumeException(refused.Message) : Task.Delay(PodsPoll, cancel));
             return hold;
         }
         catch

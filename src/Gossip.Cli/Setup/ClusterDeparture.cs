@@ -91,20 +91,10 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
                 : $"Start them. If they are gone for good, run 'gossip voters found {others.FirstOrDefault(name)}'"));
     }
 
-    /// <summary>A copy takes as long as its volume is large, so the timeout counts only when nothing is to be copied.</summary>
     async Task MoveVolumesAsync(bool hasOthers, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        if (timeout > TimeSpan.Zero && Volumes == VolumeChoice.Keep) limit.CancelAfter(timeout);
-        using var patient = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
-        try
-        {
-            await new VolumeDeparture(patient, name, Volumes).RunAsync(hasOthers, limit.Token);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new CliFailure($"{name} still has replicated volumes after {timeout.TotalSeconds:0} s: see 'gossip volume list'");
-        }
+        using var mover = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
+        await new VolumeDeparture(mover, name, Volumes, timeout).RunAsync(hasOthers, cancel);
     }
 
     async Task DrainAsync(CancellationToken cancel)

@@ -14,54 +14,59 @@ enum VolumeChoice
 }
 
 /// <summary>Moves the volumes of a node that leaves, or has the user agree that their pods stop.</summary>
-sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice)
+/// <param name="timeout">Zero for none. It does not limit copying, which takes as long as the volumes are large.</param>
+sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice, TimeSpan timeout)
 {
-    /// <summary>Asks on the terminal; null without one.</summary>
-    public Func<string?>? ReadLine { get; init; } = Console.IsInputRedirected || Console.IsErrorRedirected ? null : Console.ReadLine;
+    readonly VolumeDrain drain = new(client, node);
 
     /// <exception cref="CliFailure">A pod would stop without the user's consent.</exception>
     public async Task RunAsync(bool hasOthers, CancellationToken cancel)
     {
-        var drain = new VolumeDrain(client, node);
         var found = await drain.ListAsync(isRequired: choice == VolumeChoice.Move, cancel);
         if (found.Length == 0) return;
-        // Before anything changes, if that is possible.
         var local = found.Where(volume => !volume.IsReplicated || !hasOthers);
-        await DecideAsync([.. local.Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, ""))]);
+        await DecideAsync(local.Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, "")), hasOthers, cancel);
         if (!hasOthers && choice != VolumeChoice.Move) return;
         if (!hasOthers) throw new CliFailure($"there is no other node to take the volumes of {node}: join one, or use --keep-volumes");
         await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
-        await MoveAsync();
+        await MoveAsync(cancel);
         if (choice != VolumeChoice.Ask) return;
-        await DecideAsync([.. drain.Volumes.Where(volume => volume.State != "moved")]);
-        if (choice == VolumeChoice.Move) await MoveAsync();
-
-        async Task MoveAsync()
-        {
-            await drain.RunAsync(await drain.ListAsync(isRequired: false, cancel), choice == VolumeChoice.Move, isQuiet: false, cancel);
-            foreach (var volume in drain.Volumes.Where(volume => volume.State != "failed")) Output.Detail(volume.ToString());
-            drain.CheckMoved();
-        }
-
-        async Task DecideAsync(DrainedVolume[] staying)
-        {
-            string[] used = [.. staying.Where(volume => volume.Pods.Count > 0).Select(volume => volume.ToString())];
-            if (choice == VolumeChoice.Ask && used.Length > 0) choice = await AskAsync(used, hasOthers, cancel);
-        }
+        // A replicated volume may have failed to move.
+        await DecideAsync(drain.Volumes.Where(volume => volume.State != "moved"), hasOthers, cancel);
+        if (choice == VolumeChoice.Move) await MoveAsync(cancel);
     }
 
-    async Task<VolumeChoice> AskAsync(string[] used, bool hasOthers, CancellationToken cancel)
+    async Task MoveAsync(CancellationToken cancel)
     {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        if (timeout > TimeSpan.Zero && choice != VolumeChoice.Move) limit.CancelAfter(timeout);
+        try
+        {
+            var found = await drain.ListAsync(isRequired: false, cancel);
+            await drain.RunAsync(found, choice == VolumeChoice.Move, isQuiet: false, limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new CliFailure($"{node} still has replicated volumes after {timeout.TotalSeconds:0} s: see 'gossip volume list'");
+        }
+        foreach (var volume in drain.Volumes.Where(volume => volume.State != "failed")) Output.Detail(volume.ToString());
+        drain.CheckMoved();
+    }
+
+    async Task DecideAsync(IEnumerable<DrainedVolume> staying, bool canMove, CancellationToken cancel)
+    {
+        string[] used = [.. staying.Where(volume => volume.Pods.Count > 0).Select(volume => volume.ToString())];
+        if (choice != VolumeChoice.Ask || used.Length == 0) return;
         var problem = $"leaving would stop pods whose volumes are on {node}";
-        if (ReadLine is null)
+        if (Console.IsInputRedirected || Console.IsErrorRedirected)
             throw new CliFailure(
-                $"{problem}. Add {(hasOthers ? "--move-volumes to move them, or " : "")}--keep-volumes to stop the pods", 1, used);
+                $"{problem}. Add {(canMove ? "--move-volumes to move them, or " : "")}--keep-volumes to stop the pods", 1, used);
         Output.Note($"{problem}:");
         foreach (var line in used) Output.Detail(line);
-        Output.Note($"type {(hasOthers ? "'move' to move the volumes to other nodes, " : "")}'stop' to stop the pods, or Enter to cancel:");
-        return (await Task.Run(ReadLine, cancel).WaitAsync(cancel))?.Trim().ToLowerInvariant() switch
+        Output.Note($"type {(canMove ? "'move' to move the volumes to other nodes, " : "")}'stop' to stop the pods, or Enter to cancel:");
+        choice = (await Task.Run(Console.ReadLine, cancel).WaitAsync(cancel))?.Trim().ToLowerInvariant() switch
         {
-            "move" or "m" when hasOthers => VolumeChoice.Move,
+            "move" or "m" when canMove => VolumeChoice.Move,
             "stop" or "s" => VolumeChoice.Keep,
             _ => throw new CliFailure($"cancelled: {node} is still a member"),
         };

@@ -130,6 +130,8 @@ sealed class ArchiveExtractor
     {
         if (path.Length == 0) throw new IOException("it has no name");
         using var directory = Walk(path.AsSpan(..^1));
+        if (directory.Status(path[^1]) is { Type: not (FileStatus.Regular or FileStatus.Symlink) } other)
+            throw new IOException($"its target is a {(other.IsDirectory ? "directory" : "device, pipe or socket")}, and is not replaced");
         try
         {
             if (entry.Kind == TarKind.HardLink) Link(directory, PathOf(entry.LinkTarget));

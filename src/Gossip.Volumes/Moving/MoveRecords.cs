@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
@@ -51,7 +50,7 @@ sealed class MoveRecords(VolumeStore store)
                 ? new MoveRecord(claim, stage, (string?)json["peer"] ?? "", epoch)
                 : null;
         }
-        catch (JsonException)
+        catch (Exception damaged) when (JsonTexts.IsBroken(damaged))
         {
             return null;
         }

@@ -5,15 +5,13 @@ namespace Gossip.Volumes.Storage;
 /// <summary>Looks at an ext4 image without mounting it.</summary>
 static class ImageMounts
 {
-    static readonly TimeSpan ToolTimeout = TimeSpan.FromSeconds(30);
-
     /// <summary>Its loop device lasts until it is unmounted in every mount namespace, and all its writes are in the image.</summary>
     public static bool IsMounted(string image) => DevicesOf(image).Length > 0;
 
     /// <summary>Null if it is mounted nowhere in this namespace.</summary>
     public static string? FindMount(string image)
     {
-        string[] numbers = [.. DevicesOf(image).Select(device => File.ReadAllText($"/sys/block/{Path.GetFileName(device)}/dev").Trim())];
+        var numbers = DevicesOf(image);
         return MountTable.Read().FirstOrDefault(mount => mount.Root == "/" && numbers.Contains(mount.Device)).Path;
     }
 
@@ -31,7 +29,30 @@ static class ImageMounts
 
     public static long UsedBytesAt(string mount) => new DriveInfo(mount) is var drive ? drive.TotalSize - drive.TotalFreeSpace : 0;
 
-    static string[] DevicesOf(string image) => !ClaimImages.Possible ? []
-        : VolumeTool.Run("losetup", ["--noheadings", "--output", "NAME", "--associated", image], ToolTimeout)
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    /// <summary>
+    /// Their numbers. losetup would query every device's file, and hang on a replicated volume that is stalled. The kernel shows only
+    /// the end of the path if the namespace in which the device was set up is gone.
+    /// </summary>
+    static string[] DevicesOf(string image)
+    {
+        var path = VolumeCalls.RealPath(image);
+        return !ClaimImages.Possible ? [] :
+        [
+            .. from device in Directory.GetFileSystemEntries("/sys/block", "loop*")
+               where TryRead($"{device}/loop/backing_file") is { Length: > 0 } file && path.EndsWith(file, StringComparison.Ordinal)
+               select TryRead($"{device}/dev"),
+        ];
+    }
+
+    static string TryRead(string attribute)
+    {
+        try
+        {
+            return File.Exists(attribute) ? File.ReadAllText(attribute).TrimEnd('\n') : "";
+        }
+        catch (IOException)
+        {
+            return ""; // the device was detached meanwhile
+        }
+    }
 }

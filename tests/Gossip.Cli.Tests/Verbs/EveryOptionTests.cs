@@ -133,6 +133,11 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
         .. ((string[])["--namespace", "--wait", "--timeout", "--server", "--json"]).Select(each => ("rollback", each, "RollbackVerbTests")),
         .. ((string[])["apply", "plan"]).Select(verb => (verb, "--pull", "ComposeDataTests")),
+        ("leave", "--move-volumes", "InstallTests"), ("leave", "--keep-volumes", "InstallTests"),
+        .. from verb in (string[])["volume", "volume list", "volume cp", "volume move"]
+           from option in (string[])["--namespace", "--server", "--json"]
+           select (verb, option, "VolumeTests"),
+        ("volume cp", "--node", "VolumeTests"), ("drain", "--move-volumes", "VolumeTests"),
         ("logs", "--no-prefix", "EverydayTests"),
         ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),

@@ -136,7 +136,9 @@ public sealed class InstallTests
         Assert.Equal("updated", (string?)(await b.JsonAsync("gossip join 192.0.2.1:7400 --label disk=ssd --json"))["status"]);
         await b.UntilAsync("gossip logs writer", "runs: 1");
 
-        Assert.Contains("default/notes", await b.OkAsync("gossip leave"), StringComparison.Ordinal);
+        await FailsAsync(b, "Add --move-volumes to move them, or --keep-volumes", "gossip leave");
+        if (File.Exists("/dev/loop-control")) await FailsAsync(b, "cannot be moved", "gossip leave --move-volumes"); // a has no root
+        Assert.Contains("default/notes", await b.OkAsync("gossip leave --keep-volumes"), StringComparison.Ordinal);
         Assert.Equal("/etc/gossip\n/var/lib/gossip\n/var/log/gossip.log\n", await b.TracesAsync());
         await FailsAsync(b, "holds data from the cluster", "gossip init");
         await b.OkAsync("gossip join 192.0.2.1:7400 --label disk=ssd");
