@@ -41,8 +41,9 @@ sealed class MoveCleanup(VolumeContext context, MoveRecords records)
         return null;
     }
 
+    /// <summary>If the volume has become replicated since, the files here may be its replica.</summary>
     public bool IsRemovable(MoveRecord record, LocalVolume volume, ClusterView view) =>
-        record.IsSupersededBy(volume) && !IsPathTaken(volume, view);
+        !volume.IsReplicated && record.IsSupersededBy(volume) && !IsPathTaken(volume, view);
 
     /// <summary>Under Retain, claims of the same name have the same path.</summary>
     public bool IsPathTaken(LocalVolume volume, ClusterView view) => view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind)
