@@ -36,7 +36,7 @@ sealed class LibraryParts
         var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;
         Locks = new LockClient(config, leases, voters, swim, epochs, peers, lookups, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
-        var auction = new GroupAuction(swim, slots);
+        var auction = Auction = new GroupAuction(swim, slots);
         Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator.Own, items, outbox);
         var (bids, records) = (new OwnBids(auction, swim), new GroupRecords(registers, slots.Objects));
         var shards = new ShardController(config, swim, voters, bids, outbox);
@@ -57,6 +57,7 @@ sealed class LibraryParts
     }
 
     public INodePart[] All { get; }
+    public GroupAuction Auction { get; }
     public LockClient Locks { get; }
     public QueueRouter Queues { get; }
     public StateRouter State { get; }

@@ -12,6 +12,10 @@ sealed class StorageClassKind : ObjectKind
     public const string Local = "local";
 
     public const string LocalProvisioner = "gossip.dev/local", NoProvisioner = "kubernetes.io/no-provisioner";
+
+    /// <summary>The other class that every cluster has.</summary>
+    public const string Replicated = "replicated", ReplicatedProvisioner = "gossip.dev/replicated";
+
     public const string DefaultAnnotation = "storageclass.kubernetes.io/is-default-class";
 
     public override KindRole Role => KindRole.VolumeClass;
@@ -20,6 +24,10 @@ sealed class StorageClassKind : ObjectKind
 
     /// <summary>Nobody makes volumes for its claims: they wait for those that there are.</summary>
     public static bool MakesNone(Func<string, ReadOnlyMemory<byte>> json) => ProvisionerOf(json) == NoProvisioner;
+
+    /// <param name="provisioner">Of the stored class of that name; null if there is none.</param>
+    public static bool Replicates(string? name, string? provisioner) =>
+        provisioner is null ? name == Replicated : provisioner == ReplicatedProvisioner;
 
     public static string ProvisionerOf(Func<string, ReadOnlyMemory<byte>> json) =>
         JsonTexts.TryParse(json("provisioner")) is { } name ? JsonTexts.Scalar(name) : "";

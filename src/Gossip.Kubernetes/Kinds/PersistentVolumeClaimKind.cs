@@ -50,10 +50,20 @@ sealed class PersistentVolumeClaimKind : ServedKind
             yield return new ForbiddenChange("spec.resources.requests.storage", FaultReason.Forbidden, "a bound claim can only grow");
     }
 
-    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) =>
-        NodeOf(present).Length > 0 && SizeOf(wanted) > SizeOf(present)
-            ? ["the volume is resized when it is next mounted: restart its pods"]
-            : [];
+    public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster)
+    {
+        if (NodeOf(present).Length == 0) yield break;
+        var fields = ManifestMapper.ToFields(wanted, this);
+        var asks = new ClaimStorage(Name("", ""), path => ObjectRules.Json(fields, path), cluster).AsksForReplication;
+        var isReplicated = present.Below("metadata", "annotations", ClaimBinding.ReplicatedAnnotation).AsText() == "true";
+        var changesClass = present.Below("spec", "storageClassName").AsText() != wanted.Below("spec", "storageClassName").AsText();
+        if (changesClass && asks != isReplicated)
+            yield return asks ? "the volume becomes replicated, and its pods restart for that"
+                : "the volume stays replicated. For a local one, copy its files to a new claim";
+        else if (SizeOf(wanted) > SizeOf(present))
+            yield return isReplicated ? "the volume's pods restart while it grows"
+                : "the volume is resized when it is next mounted: restart its pods";
+    }
 
     /// <summary>Two annotations say where its files are. A document that leaves them out or changes them must not lose the files.</summary>
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
@@ -136,6 +146,8 @@ sealed class PersistentVolumeClaimKind : ServedKind
                 ["type"] = "AsRequested", ["status"] = "False", ["reason"] = "LocalVolume", ["message"] = less,
                 ["lastTransitionTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds),
             });
+        if (ReplicaCondition.Of(held, StorageOf(held, cluster), cluster.View) is { } replicated)
+            (status["conditions"] ??= new JsonArray()).AsArray().Add((JsonNode)replicated);
         root["status"] = status;
         return root;
     }
@@ -146,6 +158,8 @@ sealed class PersistentVolumeClaimKind : ServedKind
         if (WhyFilesAreLost(held, node, cluster) is { } lost) return (PodReasons.VolumeLost, lost);
         if (phase == "Lost")
             return ("VolumeLost", $"PersistentVolume {held.Volume} is gone, or bound to another claim: delete and recreate this claim");
+        if (held.LocalVolume is { IsReplicated: true } replicated && !NodeKind.IsRunning(node, cluster))
+            return ("NodeLost", ReplicaCondition.WithoutOwner(replicated));
         if (node.Length > 0)
             return cluster.View.Nodes.Any(one => one.Member.Name == node && one.Member.IsLive) ? null : (
                 "NodeLost", $"its files are on node {node}, which is gone: its pods wait for that node. To start without the files, delete "
@@ -154,11 +168,13 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var storage = StorageOf(held, cluster);
         return storage.IsForVolumes
             ? ("FailedBinding", storage.WhyNoVolume)
+            : storage.WhyNoReplication is { } unable ? ("ProvisioningFailed", unable)
             : ("WaitForFirstConsumer", storage.WhySubstitute ?? "the volume is created on the node that first runs a pod with this claim");
     }
 
     static string? WhyFilesAreLost(ObjectView held, string node, ClusterIndex cluster) =>
-        node.Length > 0 && cluster.Find(Core.Kinds.DeletedNodeKind.NameOf(node)) is not null && !NodeKind.IsRunning(node, cluster)
+        held.LocalVolume is { IsReplicated: true } ? null
+        : node.Length > 0 && cluster.Find(Core.Kinds.DeletedNodeKind.NameOf(node)) is not null && !NodeKind.IsRunning(node, cluster)
             ? $"its files are on node {node}, which was deleted. Start that node again, or delete and recreate this claim to start with "
                 + "an empty volume"
             : held.WhyLost;

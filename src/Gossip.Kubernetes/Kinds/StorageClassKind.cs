@@ -16,7 +16,8 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
     public static readonly StorageClassKind Instance = new();
 
     public override string CaveatOf(JsonObject root, ClusterView cluster) =>
-        root["provisioner"].AsText() is not (Classes.LocalProvisioner or Classes.NoProvisioner) and var provisioner
+        root["provisioner"].AsText() is not (Classes.LocalProvisioner or Classes.ReplicatedProvisioner or Classes.NoProvisioner)
+            and var provisioner
             ? $"the provisioner {provisioner} is not supported: a claim gets a PersistentVolume of its class, or where there is none a "
             + "local volume on the node that first runs a pod with it"
             : "";
@@ -33,22 +34,23 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
 
-    /// <summary>Every cluster has the class <c>local</c>. An object of that name takes its place.</summary>
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        cluster.Find(Local) is null ? base.List(cluster).Append(new Entry(Local, () => ShowLocal(cluster))) : base.List(cluster);
+    /// <summary>Every cluster has the classes <c>local</c> and <c>replicated</c>. An object of such a name takes its place.</summary>
+    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
+        from name in (ObjectName[])[Name("", Classes.Local), Name("", Classes.Replicated)]
+        where cluster.Find(name) is null
+        select new Entry(name, () => ShowBuiltIn(name, cluster)));
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Touches(Kind) ? null : [];
 
     public override bool TakesSettings => true;
 
-    ObjectName Local => Name("", Classes.Local);
-
-    JsonObject ShowLocal(ClusterIndex cluster)
+    JsonObject ShowBuiltIn(ObjectName name, ClusterIndex cluster)
     {
-        var root = ShownObject.Of(this, Local, StableHash.GuidText(StableHash.Of(Kind), 0), 1);
-        if (ClaimStorage.DefaultClass(cluster.View) is null)
+        var isLocal = name.Name == Classes.Local;
+        var root = ShownObject.Of(this, name, StableHash.GuidText(StableHash.Of(Kind), isLocal ? 0UL : 1UL), 1);
+        if (isLocal && ClaimStorage.DefaultClass(cluster.View) is null)
             root["metadata"]!["annotations"] = new JsonObject { [Classes.DefaultAnnotation] = "true" };
-        root["provisioner"] = Classes.LocalProvisioner;
+        root["provisioner"] = isLocal ? Classes.LocalProvisioner : Classes.ReplicatedProvisioner;
         (root["volumeBindingMode"], root["allowVolumeExpansion"]) = ("WaitForFirstConsumer", true);
         return root;
     }

@@ -362,6 +362,7 @@ sealed class RunningNode
         card = OptionalClasses.AddTo(PlatformLabels.AddTo(card, note), oci.SelectMany(runtime => runtime.Classes), note);
         if (Images is not null) card = WithLabel(card, ImageNodes.Label);
         if (card.Runtimes.Contains(RuntimeNames.Containers)) card = WithLabel(card, ContainerAnnotations.NodeLabel);
+        if (Volumes is { CanReplicate: true }) card = WithLabel(card, Core.Tables.Claims.ReplicaNodes.Label);
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(

@@ -3,6 +3,9 @@ namespace Gossip.Node.Streams;
 /// <summary>Moves, backs up and replicates a node's volumes. Only the executable has one.</summary>
 interface IVolumeService
 {
+    /// <summary>The machine has what replicated volumes need.</summary>
+    bool CanReplicate { get; }
+
     /// <summary>Its background work, from when the event loop runs until the node stops.</summary>
     Task RunAsync(CancellationToken stop);
 

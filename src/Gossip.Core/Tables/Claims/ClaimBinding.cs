@@ -22,14 +22,18 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
     /// <inheritdoc cref="NodeAnnotation"/>
     public const string ReplicatedAnnotation = "gossip.dev/replicated";
 
-    const string ReplicatedPrefix = "gossip.replicated.";
+    /// <summary>A cell of its own, because release 0.2.0 ignores a binding that has more words.</summary>
+    public static (string Field, ReadOnlyMemory<byte> Value) ReplicatedCell { get; } = ("gossip.replicated", "true"u8.ToArray());
 
-    /// <summary>Fixed at binding, so a class that appears later changes no volume.</summary>
+    /// <summary>Stored, so that a class that appears later changes no volume. It is never undone.</summary>
     public bool IsReplicated { get; init; }
 
     /// <summary>The one that counts, with the node that has the files now; null for a claim without any, and for other objects.</summary>
-    public static ClaimBinding? Of(CatalogObject claim) =>
-        FirstOf(claim) is { } first ? first with { Node = ClaimOwner.Of(claim.Row)?.Node ?? first.Node } : null;
+    public static ClaimBinding? Of(CatalogObject claim) => FirstOf(claim) is not { } first ? null : first with
+    {
+        Node = ClaimOwner.Of(claim.Row)?.Node ?? first.Node,
+        IsReplicated = first.IsReplicated || claim.Row[ReplicatedCell.Field] is not null,
+    };
 
     static ClaimBinding? FirstOf(CatalogObject claim)
     {
@@ -37,8 +41,7 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
         ClaimBinding? first = null;
         foreach (var cell in claim.Row)
             if (Read(cell) is { } binding && binding.Precedes(first)) first = binding;
-        if (first is { } bound) return bound with { IsReplicated = claim.Row[ReplicatedPrefix + NodeId.Of(bound.Node)] is not null };
-        if (JsonTexts.TryParse(claim.Json(Fields.Annotations)) is not { } annotations) return null;
+        if (first is not null || JsonTexts.TryParse(claim.Json(Fields.Annotations)) is not { } annotations) return first;
         return JsonTexts.Text(annotations, NodeAnnotation) is { Length: > 0 } node
             ? new ClaimBinding(claim.CreatedAt, node, JsonTexts.Text(annotations, ReclaimAnnotation) ?? "")
             {
@@ -56,9 +59,6 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
     public (string Field, ReadOnlyMemory<byte> Value) ToCell() => (
         Fields.BoundPrefix + NodeId.Of(Node),
         Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{At.Value} {Node} {Reclaim}")));
-
-    /// <summary>A cell of its own, because release 0.2.0 ignores a binding that has more words.</summary>
-    public (string Field, ReadOnlyMemory<byte> Value) ToReplicatedCell() => (ReplicatedPrefix + NodeId.Of(Node), "true"u8.ToArray());
 
     /// <summary>A claim's annotations, as JSON, with this binding in them.</summary>
     public ReadOnlyMemory<byte> ShownIn(ReadOnlyMemory<byte> annotations)

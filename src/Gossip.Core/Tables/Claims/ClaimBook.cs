@@ -24,6 +24,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     readonly Dictionary<NodeId, PlacedNode> nodes = []; // live ones; looked up only
     readonly Dictionary<Uid, (NodeId Node, long Bytes)> local = []; // bound claims without a PersistentVolume
     readonly Dictionary<NodeId, Int128> claimed = []; // their sums; looked up only
+    readonly SortedDictionary<Uid, LocalVolume> replicated = [];
     string? defaultClass;
 
     public static ObjectName NameOf(ClaimVolume volume, Slot slot) => new(
@@ -59,6 +60,33 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     /// <summary>The claims whose files are in a node's data directory, in order of uid.</summary>
     public CatalogObject[] LocalTo(NodeId node) =>
         [.. local.Where(one => one.Value.Node == node).OrderBy(one => one.Key).Select(one => objects.Find(one.Key)!)];
+
+    /// <summary>In order of uid.</summary>
+    public IReadOnlyCollection<LocalVolume> Replicated => replicated.Values;
+
+    /// <summary>The replicated volumes that are mounted on this node. Looked up only.</summary>
+    public HashSet<Uid> Usable { get; } = [];
+
+    public IEnumerable<Slot> PodsOf(ObjectName claim) => claimants.Values
+        .Where(slot => slot.IsDesired && slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim));
+
+    public bool AsksForReplication(ClaimTerms terms) => StorageClassKind.Replicates(
+        terms.Class,
+        terms.Class is { } named && objects.Find(StorageClassKind.NameOf(named)) is { } its ? StorageClassKind.ProvisionerOf(its.Json) : null);
+
+    /// <summary>The node's local volumes whose claims were given a replicated class after they were bound.</summary>
+    public IEnumerable<LocalVolume> AwaitingReplication(NodeId node) =>
+        from claim in LocalTo(node)
+        where !replicated.ContainsKey(claim.Uid) && claim.Row["spec.storageClassName"]?.Stamp.CompareTo(claim.CreatedAt) > 0
+            && AsksForReplication(ClaimTerms.Read(claim.Json))
+        select LocalVolume.Of(claim)!;
+
+    /// <summary>Why the node cannot bind the pod's claims that ask for replication; null if it can, or none does.</summary>
+    public string? ObjectionsToReplication(Slot slot, NodeId node) => UnboundTerms(slot).Any(AsksForReplication) ? WhyNoReplication(node) : null;
+
+    /// <summary>Why the node cannot begin a replicated volume; null if it can.</summary>
+    public string? WhyNoReplication(NodeId node) => ReplicaNodes.WhyNone(members.All.ToArray())
+        ?? (members.Find(node) is { } member && !ReplicaNodes.IsAble(member) ? $"the node lacks programs for replicated volumes: {ReplicaNodes.Remedy}" : null);
 
     public VolumeSpec? Find(string volume) => volumes.GetValueOrDefault(volume);
 
@@ -105,6 +133,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     public Func<NodeId, string?>? ObjectionsTo(Slot slot)
     {
         var needs = new List<(VolumeSpec[] OneOf, string Why)>();
+        var replicates = UnboundTerms(slot).Any(AsksForReplication);
         foreach (var volume in slot.Template.Volumes)
         {
             if (volume is not ClaimVolume mounted || objects.Find(NameOf(mounted, slot)) is not { } claim) continue;
@@ -115,28 +144,29 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
                     $"has no free PersistentVolume for claim {claim.Name.Name}"));
         }
         var unbound = UnboundBytes(slot);
-        if (needs.Count == 0 && unbound == 0) return null;
+        if (needs.Count == 0 && unbound == 0 && !replicates) return null;
         return node =>
         {
             if (!nodes.TryGetValue(node, out var at)) return null;
             foreach (var (oneOf, why) in needs)
                 if (!oneOf.Any(volume => Reaches(at, volume))) return why;
-            return WhyNoRoom(node, unbound);
+            return replicates && WhyNoReplication(node) is not null
+                ? "cannot replicate the pod's volume (see kubectl describe pvc, and gossip doctor)"
+                : WhyNoRoom(node, unbound);
         };
     }
 
     /// <summary>What the claims of a pod ask for that its node would have to make.</summary>
-    public long UnboundBytes(Slot slot)
+    public long UnboundBytes(Slot slot) => UnboundTerms(slot).Sum(terms => Math.Clamp(terms.Storage, 0, Resources.Greatest));
+
+    IEnumerable<ClaimTerms> UnboundTerms(Slot slot)
     {
-        var bytes = 0L;
         foreach (var mounted in slot.Template.Volumes.OfType<ClaimVolume>())
         {
             var held = objects.Find(NameOf(mounted, slot));
             var terms = TermsOf(held is null ? path => ObjectRules.Json(TemplateOf(mounted, slot), path) : held.Json);
-            if ((held is null || NodeOf(held) is null) && !IsForVolumes(NameOf(mounted, slot), terms))
-                bytes += Math.Clamp(terms.Storage, 0, Resources.Greatest);
+            if ((held is null || NodeOf(held) is null) && !IsForVolumes(NameOf(mounted, slot), terms)) yield return terms;
         }
-        return bytes;
     }
 
     /// <summary>Null when a node's disk has room for so many bytes beside the claims that it has.</summary>
@@ -187,9 +217,11 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     void Count(Uid claim)
     {
         if (local.Remove(claim, out var was)) claimed[was.Node] -= was.Bytes;
+        replicated.Remove(claim);
         if (objects.Find(claim) is not { } held || VolumeOf(held).Length > 0 || NodeOf(held) is not { Length: > 0 } name) return;
         var (node, bytes) = local[claim] = (NodeId.Of(name), Math.Max(0, ClaimTerms.Read(held.Json).Storage));
         claimed[node] = claimed.GetValueOrDefault(node) + bytes;
+        if (LocalVolume.Of(held) is { IsReplicated: true } volume) replicated[claim] = volume;
     }
 
     public void OnNode(NodeId node, PlacedNode? now, IEnumerable<PodId> admitted)

@@ -21,7 +21,9 @@ static class LocalClaims
     const int NameMost = 200; // 255 of a file's name - 37 for the uid - the ending
 
     /// <summary><c>NAMESPACE/NAME_UID</c>; of one that is retained <c>NAMESPACE/NAME</c>.</summary>
-    public static string PathOf(CatalogObject claim) => PathOf(claim.Name, claim.Uid, ClaimBinding.Of(claim)?.Reclaim);
+    /// <remarks>A replicated volume always has the uid, or a later claim could find an outdated copy.</remarks>
+    public static string PathOf(CatalogObject claim) =>
+        PathOf(claim.Name, claim.Uid, ClaimBinding.Of(claim) is var binding && binding is { IsReplicated: true } ? "Delete" : binding?.Reclaim);
 
     public static string PathOf(ObjectName claim, Uid uid, string? reclaim) => reclaim == "Delete"
         ? $"{claim.Namespace}/{claim.Name[..Math.Min(NameMost, claim.Name.Length)]}_{uid}"
@@ -31,6 +33,10 @@ static class LocalClaims
     /// <param name="provisioner">Of the claim's class; null if there is no such class.</param>
     public static string? WhySubstitute(ClaimTerms terms, string? provisioner)
     {
+        if (StorageClassKind.Replicates(terms.Class, provisioner))
+            return terms.AccessModes.FirstOrDefault(mode => mode is "ReadWriteMany" or "ReadOnlyMany") is { } many
+                ? $"a replicated volume does not provide {many}: all its pods run on one node. To accept this, use ReadWriteOnce"
+                : null;
         var cause = terms.Class is not (null or StorageClassKind.Local) && provisioner is null
             ? $"storage class \"{terms.Class}\" does not exist"
             : provisioner is not (null or StorageClassKind.LocalProvisioner) ? $"the provisioner {provisioner} is not supported"

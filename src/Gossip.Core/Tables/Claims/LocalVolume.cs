@@ -9,10 +9,16 @@ namespace Gossip.Core.Tables.Claims;
 /// <param name="Epoch">Of its <see cref="ClaimOwner"/>; 0 without one.</param>
 sealed record LocalVolume(ObjectName Claim, Uid Uid, string Node, string Path, long Size, FilesState State, uint Epoch, bool IsReplicated)
 {
+    /// <summary>Null until its owner has reported.</summary>
+    public ReplicaStatus? Replica { get; init; }
+
     /// <summary>Null for an unbound claim, for one with a PersistentVolume, and for other objects.</summary>
     public static LocalVolume? Of(CatalogObject claim) => ClaimBinding.Of(claim) is { } binding && VolumeBinding.Of(claim) is null
         ? new LocalVolume(
             claim.Name, claim.Uid, binding.Node, LocalClaims.PathOf(claim), ClaimTerms.Read(claim.Json).Storage, ClaimFiles.StateOf(claim),
             ClaimOwner.Of(claim.Row)?.Epoch ?? 0, binding.IsReplicated)
+        {
+            Replica = ReplicaStatus.Of(claim.Row, NodeId.Of(binding.Node)),
+        }
         : null;
 }

@@ -30,6 +30,11 @@ sealed class ClaimStorage
 
     public string WhyNoVolume => VolumeChoice.WhyNone(name, Terms, [.. AllVolumes]);
 
+    public bool AsksForReplication => Classes.Replicates(Terms.Class, provisioner) && !IsForVolumes;
+
+    /// <summary>Null if the claim does not ask for it, or can have it.</summary>
+    public string? WhyNoReplication => AsksForReplication ? ReplicaNodes.WhyNone(view.Nodes.Select(node => node.Member)) : null;
+
     /// <inheritdoc cref="LocalClaims.WhySubstitute"/>
     public string? WhySubstitute => LocalClaims.WhySubstitute(Terms, provisioner);
 

@@ -48,7 +48,7 @@ static class LocalVolumes
             ["csi"] = new JsonObject
             {
                 ["driver"] = "local.gossip.dev",
-                ["volumeHandle"] = $"{LocalClaims.Folder}/{LocalClaims.PathOf(claim.Name, claim.Uid, reclaim)}",
+                ["volumeHandle"] = $"{LocalClaims.Folder}/{claim.LocalVolume?.Path ?? LocalClaims.PathOf(claim.Name, claim.Uid, reclaim)}",
             },
             ["nodeAffinity"] = OnlyOn(Annotation(claim, ClaimBinding.NodeAnnotation)),
             ["persistentVolumeReclaimPolicy"] = reclaim,

@@ -9,6 +9,11 @@ namespace Gossip.Formats.Compose.Mapping;
 /// <summary>The project's claims, and which services must run together because of them.</summary>
 sealed class Claims(Target target)
 {
+    public const string ReplicatedDriver = "replicated";
+
+    /// <summary>A replicated volume needs a size, and takes all of it on two disks.</summary>
+    const decimal ReplicatedSize = 2L << 30;
+
     readonly Dictionary<string, List<Service>> users = new(StringComparer.Ordinal);
 
     public string OfNamed(Service service, Mount mount)
@@ -25,7 +30,11 @@ sealed class Claims(Target target)
             target.Diagnostics.Warn(volume["external"], $"needs the PersistentVolumeClaim {name}: Docker's own volumes are not used");
             return name;
         }
-        var claim = New(name, size);
+        var isReplicated = volume["driver"].Text == ReplicatedDriver;
+        if (isReplicated && size == 0)
+            target.Diagnostics.Warn(volume["driver"], "gives the volume 2 GiB. For another size, add driver_opts: {size: 20g}");
+        var claim = New(name, isReplicated && size == 0 ? ReplicatedSize : size);
+        if (isReplicated) claim["spec"]!["storageClassName"] = Core.Kinds.StorageClassKind.Replicated;
         if (volume["name"].Text != $"{target.Project.Name}_{mount.Source}") claim.WithAnnotation(ObjectMeta.Shared, "true");
         target.Add(claim, volume);
         return Use(name, service, mount);

@@ -95,8 +95,11 @@ sealed class Mounts
         }
         if (!mount.IsAnonymous && !mount.Volume.IsSet) return null;
         var options = mount.Volume["driver_opts"];
-        if (mount.Volume["driver"].Text is not (null or "local"))
-            diagnostics.Error(mount.Volume["driver"], "is not supported: remove it, or create a claim of this name and set external: true");
+        if (mount.Volume["driver"].Text is not (null or "local" or Claims.ReplicatedDriver))
+            diagnostics.Error(mount.Volume["driver"],
+                "is not supported: use local or replicated, or create a claim of this name and set external: true");
+        if (mount.Volume["driver"].Text == Claims.ReplicatedDriver && options.Fields.Keys.Any(key => key != "size"))
+            diagnostics.Error(options, "of a replicated volume can only give a size");
         var flags = mount.Flags;
         string? Option(string name) => flags.FirstOrDefault(flag => flag.StartsWith($"{name}=", StringComparison.Ordinal))?.Split('=')[1];
         if (options["type"].Text == "tmpfs")

@@ -7,6 +7,7 @@ spec:
   inputs:
     image: { default: "postgres:17", description: "The official image, or one that takes the same variables" }
     size: { default: 1Gi, description: The size of the volume }
+    storageClass: { description: "Of the volume, such as replicated" }
     database: { default: app, description: Is created at the first start only }
     username: { default: app, description: Is created at the first start only }
   secrets: [password]
@@ -15,6 +16,7 @@ spec:
       type: volume
       params:
         size: ${inputs.size}
+        storageClass: ${inputs.storageClass}
   outputs:
     host: ${instance.name}
     port: 5432

@@ -7,12 +7,14 @@ spec:
   inputs:
     image: { default: "redis:7.2", description: "The official image, or one that takes the same arguments" }
     size: { default: 1Gi, description: The size of the volume }
+    storageClass: { description: "Of the volume, such as replicated" }
   secrets: [password]
   resources:
     data:
       type: volume
       params:
         size: ${inputs.size}
+        storageClass: ${inputs.storageClass}
   outputs:
     host: ${instance.name}
     port: 6379

@@ -6,7 +6,7 @@ spec:
   description: A persistent volume on one node
   inputs:
     size: { default: 1Gi, description: "It can grow, but not shrink" }
-    storageClass: { description: "By default, the cluster's" }
+    storageClass: { description: "Such as replicated. By default, the cluster's" }
   outputs:
     claim: ${instance.name}
     source:

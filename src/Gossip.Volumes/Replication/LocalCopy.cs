@@ -1,0 +1,108 @@
+using System.Buffers.Binary;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Volumes;
+using Gossip.Volumes.Storage;
+
+namespace Gossip.Volumes.Replication;
+
+/// <summary>
+/// This node's copy of a replicated volume: an image like a local volume's, and beside it the version of the record that it has stored.
+/// Both are allocated in full, so a full disk fails no write.
+/// </summary>
+sealed class LocalCopy(VolumeStore store, LocalVolume volume)
+{
+    static readonly TimeSpan CopyTimeout = TimeSpan.FromHours(24);
+
+    readonly string directory = store.DirectoryOf(volume), versionFile = store.ImageOf(volume) + ".version";
+
+    public string Image { get; } = store.ImageOf(volume);
+
+    public bool HasImage => File.Exists(Image);
+
+    /// <summary>A local volume that is to be replicated may be a directory.</summary>
+    public bool HasFiles => HasImage || Version is null && Directory.Exists(directory);
+
+    public long Size => new FileInfo(Image).Length;
+
+    public long? Version => File.Exists(versionFile) && File.ReadAllBytes(versionFile) is { Length: sizeof(long) } bytes
+        ? BinaryPrimitives.ReadInt64LittleEndian(bytes)
+        : null;
+
+    public void StoreVersion(long version)
+    {
+        var (bytes, isNew) = (new byte[sizeof(long)], !File.Exists(versionFile));
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, version);
+        using (var file = OwnerOnly.Open(versionFile, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite)) file.Write(bytes);
+        FileCalls.Sync(versionFile);
+        if (!isNew) return;
+        var parent = Path.GetDirectoryName(versionFile)!;
+        foreach (var above in (string[])[parent, $"{parent}/..", $"{parent}/../.."]) FileCalls.Sync(above);
+    }
+
+    /// <summary>Why the claim's local volume cannot become the first copy; null if it can.</summary>
+    public string? WhyNotReplicable()
+    {
+        if (LocalClaims.OwnerOf(volume.Path) is null) return "its reclaim policy is Retain. Copy its files to a new claim";
+        if (!HasFiles) return volume.State == FilesState.New ? null : "its files are gone";
+        var used = HasImage ? 0 : 1024 * long.Parse(VolumeTool.Run("du", ["-sk", directory], CopyTimeout).Split('\t')[0], null);
+        return used > volume.Size * 0.8 ? $"its files take {used >> 20} MiB. Raise the claim's size to at least {(used >> 20) * 3 / 2 + 16}Mi"
+            : new DriveInfo(Path.GetDirectoryName(Image)!).AvailableFreeSpace < volume.Size ? "its node's disk has too little space"
+            : null;
+    }
+
+    /// <summary>No pod may use the volume meanwhile.</summary>
+    public void Create(long size)
+    {
+        if (!HasImage)
+        {
+            if (size <= 0) throw new VolumeException("the claim has no size: set spec.resources.requests.storage");
+            var unfinished = Image + ".first";
+            File.Delete(unfinished);
+            using (var made = store.Mount(unfinished, size))
+            {
+                if (Directory.Exists(directory)) VolumeTool.Run("cp", ["-aT", "--", directory, made.Directory], CopyTimeout);
+                VolumeTool.Run("sync", ["-f", made.Directory], CopyTimeout);
+            }
+            File.Move(unfinished, Image);
+        }
+        ClaimImages.WaitUntilUnused(Image);
+        FileCalls.Allocate(Image, Size);
+        FileCalls.Sync(Image);
+        StoreVersion(1);
+        if (Directory.Exists(directory)) Directory.Delete(directory, recursive: true);
+    }
+
+    /// <summary>Whether the claim asks for more than the image has, and the disk has room for that.</summary>
+    public bool CanGrow(long size) => HasImage && size > Size && new DriveInfo(Image).AvailableFreeSpace > size - Size;
+
+    public void Grow(long size)
+    {
+        store.Mount(Image, size).Dispose();
+        ClaimImages.WaitUntilUnused(Image);
+        FileCalls.Allocate(Image, Size);
+    }
+
+    /// <summary>From now on the copy is worthless, until it has caught up.</summary>
+    public void PrepareOverwrite(long size)
+    {
+        OwnerOnly.CreateFolder(Path.GetDirectoryName(Image)!);
+        var isNew = !HasImage;
+        if (!isNew && Version is null) throw new VolumeException($"{Image} is not a replica: move it away");
+        if (new DriveInfo(Path.GetDirectoryName(Image)!).AvailableFreeSpace < size - (isNew ? 0 : Size))
+            throw new VolumeException($"its disk has no room for {new Bytes(size)}");
+        StoreVersion(CopyState.None);
+        using (var file = OwnerOnly.Open(Image, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite)) file.SetLength(size);
+        FileCalls.Allocate(Image, size);
+        FileCalls.Sync(Image);
+        FileCalls.Sync(Path.GetDirectoryName(Image)!);
+        FileCalls.DropCache(Image);
+    }
+
+    public void Remove()
+    {
+        StoreVersion(CopyState.None);
+        File.Delete(Image);
+        File.Delete(versionFile);
+    }
+}

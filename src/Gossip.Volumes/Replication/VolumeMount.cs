@@ -1,0 +1,94 @@
+using System.Diagnostics;
+using Gossip.Volumes.Storage;
+
+namespace Gossip.Volumes.Replication;
+
+/// <summary>
+/// A volume's file system, on a loop device, on nbdfuse's file. The node never opens that file: a process that waits on it cannot be killed.
+/// QEMU's own FUSE export would save a program, but in 7.2 it corrupts direct writes.
+/// </summary>
+sealed class VolumeMount(string directory, Daemon? fuse)
+{
+    static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
+
+    readonly string point = Path.Combine(directory, "mount"), fusePoint = Path.Combine(directory, "fuse");
+    string? device, completed, errorsAtMount;
+    long progressAt = Stopwatch.GetTimestamp();
+
+    public string Files => Path.Combine(point, VolumeStore.FilesDirectory);
+
+    public bool Exists => fuse is not null;
+
+    /// <summary>The file system is up, and has found no error.</summary>
+    public bool IsSound => fuse is { IsRunning: true } && device is not null && Setting("errors_count") == errorsAtMount;
+
+    /// <summary>Whether ext4 has logged a failed write, among other things.</summary>
+    public bool HasWarned => Setting("warning_count") is not (null or "0");
+
+    /// <summary>Takes over what an earlier process of this node mounted, also if that had another mount namespace.</summary>
+    public void Adopt()
+    {
+        if (fuse?.Option("fuse/") is not { } file) return;
+        device = Directory.GetDirectories("/sys/block", "loop*").Select(Path.GetFileName).FirstOrDefault(loop =>
+            Daemon.TextOf($"/sys/block/{loop}/loop/backing_file")?.TrimEnd().EndsWith(file, StringComparison.Ordinal) == true
+            && Directory.Exists($"/sys/fs/ext4/{loop}"));
+        if (device is null) return;
+        if (DeviceAt(point) is null) VolumeTool.Run("mount", ["-t", "ext4", "-o", "nosuid,nodev", $"/dev/{device}", point], Timeout);
+        Tune();
+    }
+
+    public async Task MountAsync()
+    {
+        OwnerOnly.CreateFolder(point);
+        OwnerOnly.CreateFolder(fusePoint);
+        var file = $"fuse/{Guid.NewGuid():N}"; // tells its loop device from those of earlier mounts
+        fuse = await Daemon.StartAsync(directory, ReplicaPrograms.NbdFuse, ["-C", "1", file, $"nbd+unix:///volume?socket={QemuArguments.Front}.nbd"]);
+        await fuse.WaitUntilAsync(() => Task.FromResult(DeviceAt(fusePoint) is not null));
+        const string Options = "loop,nosuid,nodev,noinit_itable,errors=remount-ro";
+        VolumeTool.Run("mount", ["-t", "ext4", "-o", Options, "--", Path.Combine(directory, file), point], Timeout);
+        device = Path.GetFileName(DeviceAt(point));
+        Tune();
+        VolumeStore.CreateFiles(Files);
+    }
+
+    /// <summary>For how long the device has had writes waiting, and completed none.</summary>
+    public TimeSpan MeasureStall()
+    {
+        var counters = Daemon.TextOf($"/sys/block/{device}/stat")?.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var (writes, waiting) = counters is { Length: > 8 } ? (counters[4], counters[8]) : ("", "0");
+        if (waiting == "0" || writes != completed) ResetStall();
+        completed = writes;
+        return Stopwatch.GetElapsedTime(progressAt);
+    }
+
+    public void ResetStall() => progressAt = Stopwatch.GetTimestamp();
+
+    public void Sync() => VolumeTool.Run("sync", ["-f", point], Timeout);
+
+    /// <summary>Requests that wait fail first, or unmounting would wait for them.</summary>
+    public async Task UnmountAsync()
+    {
+        if (fuse is not null) await fuse.KillAsync();
+        foreach (var mount in (string[])[point, fusePoint])
+        {
+            VolumeCalls.Unmount(mount);
+
+            // This also unmounts it in the namespaces of pods that started meanwhile.
+            if (Directory.Exists(mount)) Directory.Delete(mount);
+        }
+        (fuse, device) = (null, null);
+    }
+
+    /// <summary>Like <c>noinit_itable</c>, the second setting keeps ext4 from asking for zeros: see <see cref="QemuArguments.OfFront"/>.</summary>
+    void Tune()
+    {
+        VolumeTool.Run("losetup", ["--direct-io=on", $"/dev/{device}"], Timeout);
+        File.WriteAllText($"/sys/fs/ext4/{device}/extent_max_zeroout_kb", "0");
+        errorsAtMount = Setting("errors_count");
+    }
+
+    string? Setting(string name) => Daemon.TextOf($"/sys/fs/ext4/{device}/{name}")?.Trim();
+
+    static string? DeviceAt(string mount) => File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' '))
+        .LastOrDefault(fields => fields[4].Replace(@"\040", " ", StringComparison.Ordinal) == mount)?[^2];
+}
