@@ -18,11 +18,14 @@ sealed class VolumeService : IVolumeService
         [
             new Files.FilesFeature(Context),
             new Moving.MoveFeature(Context),
+            new Replication.ReplicationFeature(Context),
         ];
         if (backups is not null) features = [.. features, backups(Context)];
     }
 
     public VolumeContext Context { get; }
+
+    public bool CanReplicate => Feature<Replication.ReplicationFeature>().IsAble;
 
     public T Feature<T>() => features.OfType<T>().Single();
 

@@ -41,6 +41,7 @@ static class MachineCheck
         findings.AddRange((await Task.WhenAll(checks)).SelectMany(found => found));
         findings.AddRange(checksPorts ? PortCheck.Run(node) : [Finding.Ok("ports", "in use by this machine's node")]);
         findings.Add(ClockCheck.Run());
+        if (isRoot) findings.Add(RuntimeCheck.ReplicatedVolumes());
         findings.Add(SqliteItemStore.SelfTest() is { } problem
             ? Finding.Warning("queues", $"large backlogs cannot be stored on disk: {problem}")
             : Finding.Ok("queues", "SQLite works, so large backlogs are stored on disk"));

@@ -2,6 +2,7 @@ using Gossip.Cli.Setup;
 using Gossip.Runtimes.Docker;
 using Gossip.Runtimes.Oci;
 using Gossip.Runtimes.Processes.Isolation;
+using Gossip.Volumes.Replication;
 
 namespace Gossip.Cli.Doctor;
 
@@ -25,6 +26,10 @@ static class RuntimeCheck
     public static IReadOnlyList<Finding> Oci(string data, bool isRequired) => OciSupport.Check(data, IsolationTools.Runc) is { } problem
         ? [new("images", isRequired ? Severity.Error : Severity.Warning, $"the OCI runtime cannot run: {problem.Cause}", problem.Fix)]
         : [Finding.Ok("images", "run on runc and overlayfs, without an engine")];
+
+    public static Finding ReplicatedVolumes() => ReplicaPrograms.Missing() is [_, ..] missing
+        ? Finding.Warning("volumes", $"replicated volumes need {string.Join(", ", missing)}", $"{ReplicaPrograms.Install}. Then restart the node.")
+        : Finding.Ok("volumes", "can be replicated");
 
     public static async Task<IReadOnlyList<Finding>> IsolationAsync()
     {

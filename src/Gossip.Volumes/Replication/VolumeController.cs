@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
+using Gossip.Node.Transport;
 using Gossip.Volumes.Storage;
 
 namespace Gossip.Volumes.Replication;

@@ -45,7 +45,12 @@ public static class BoxImage
         settings["Env"] ??= new JsonArray("PATH=/bin:/usr/bin");
         settings["Cmd"] ??= new JsonArray("serve", "80");
         settings["StopSignal"] ??= "SIGKILL";
-        var layer = await Layer.Value;
+        await WriteAsync(path, name, settings, await Layer.Value);
+    }
+
+    /// <summary>Any image of one layer.</summary>
+    public static async Task WriteAsync(string path, string name, JsonObject settings, byte[] layer)
+    {
         var image = new JsonObject
         {
             ["architecture"] = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64",

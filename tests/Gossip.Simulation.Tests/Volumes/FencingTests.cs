@@ -1,0 +1,65 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Volumes;
+using Gossip.Simulation.Volumes;
+
+namespace Gossip.Simulation.Tests.Volumes;
+
+public class FencingTests
+{
+    static readonly LocalVolume Volume = new(default, Uid.None, "a", "", 0, FilesState.Used, 1, IsReplicated: true);
+    static readonly VolumeRecord Paired = new(1, 5, "a", "b", 3, IsInSync: true);
+
+    [Fact]
+    public void No_synced_write_is_lost_and_the_copies_end_equal()
+    {
+        var (steps, commits) = (new HashSet<VolumeAction>(), 0);
+        for (var seed = 1UL; seed <= 500; seed++)
+        {
+            var run = new FencingRun(seed);
+            var error = Record.Exception(() => run.Run(steps: 2000));
+            Assert.True(error is null, $"seed {seed}: {error}");
+            steps.UnionWith(run.Steps.Keys);
+            commits += run.Commits;
+        }
+
+        Assert.Equal(Enum.GetValues<VolumeAction>(), steps.Order());
+        Assert.InRange(commits, 10_000, int.MaxValue);
+    }
+
+    [Fact]
+    public void A_restarted_owner_prefers_a_replica_that_kept_running_to_its_own_disk()
+    {
+        var copy = new CopyState { HasFiles = true, Version = 5, Replica = ReplicaState.Serving };
+
+        Assert.Equal("b", VolumeRules.Next("a", Volume, Paired, copy, new VolumeGoals()).Record?.Owner);
+    }
+
+    [Fact]
+    public void A_replica_that_missed_a_write_is_dropped_before_the_owner_unmounts()
+    {
+        var copy = new CopyState { HasFiles = true, Version = 6, Mount = MountState.Broken, Writer = 3, ReplicaMissedWrite = true };
+
+        Assert.Equal(new VolumeStep(VolumeAction.Swap, Paired.Alone), VolumeRules.Next("a", Volume, Paired, copy, new VolumeGoals()));
+    }
+
+    [Theory]
+    [InlineData(4L, true)]
+    [InlineData(CopyState.None, false)]
+    public void A_stale_copy_is_promoted_only_by_an_operator_and_only_if_it_is_whole(long version, bool mayBeForced)
+    {
+        var copy = new CopyState { HasFiles = true, Version = version };
+
+        foreach (var record in (VolumeRecord[])[Paired, Paired.Alone, Paired.Alone.With("b")])
+        {
+            Assert.Equal(VolumeAction.Nothing, VolumeRules.Next("b", Volume, record, copy, new VolumeGoals { IsOwnerLost = true }).Action);
+            Assert.Equal(mayBeForced ? "b" : null, VolumeRules.Force("b", record, copy)?.Owner);
+        }
+    }
+
+    [Fact]
+    public void A_used_volume_without_files_is_not_created_again()
+    {
+        Assert.Equal(VolumeAction.WaitForOperator, VolumeRules.Next("a", Volume, null, new CopyState(), new VolumeGoals()).Action);
+    }
+}
