@@ -58,6 +58,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         {
             if (size <= 0) throw new VolumeException("the claim has no size: set spec.resources.requests.storage");
             var unfinished = Image + ".first";
+            OwnerOnly.CreateFolder(Path.GetDirectoryName(Image)!);
             File.Delete(unfinished);
             using (var made = store.Mount(unfinished, size))
             {
@@ -97,6 +98,15 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         FileCalls.Sync(Image);
         FileCalls.Sync(Path.GetDirectoryName(Image)!);
         FileCalls.DropCache(Image);
+    }
+
+    /// <summary>Sets where pods find the volume's files; null for nowhere.</summary>
+    public void Link(string? files)
+    {
+        var link = new FileInfo(store.LinkOf(volume));
+        if (link.LinkTarget == files) return;
+        if (link.LinkTarget is not null) link.Delete();
+        if (files is not null) link.CreateAsSymbolicLink(files);
     }
 
     public void Remove()

@@ -133,7 +133,7 @@ sealed class VolumeController : IDisposable
         isTried = true;
         path.Mount.Adopt();
         mayHaveMissedWrite = path.Mount.HasWarned && path.Writer > CopyState.None;
-        if (path.State == MountState.Mounted) Link();
+        if (path.State == MountState.Mounted) copy.Link(path.Mount.Files);
     }
 
     async Task<T> ExclusiveAsync<T>(Func<Task<T>> work, CancellationToken cancel)
@@ -304,7 +304,7 @@ sealed class VolumeController : IDisposable
         await using var hold = await context.HoldAsync(volume.Uid, "is being mounted again", stop);
         if (Goals.Grows) copy.Grow(grownTo = volume.Size);
         await path.MountAsync(copy.Image);
-        Link();
+        copy.Link(path.Mount.Files);
         problem = "";
     }
 
@@ -313,16 +313,8 @@ sealed class VolumeController : IDisposable
         await PlanAsync(isMounted: false, stop);
         await path.UnmountAsync();
         await EndQuiescenceAsync();
-        File.Delete(context.Store.LinkOf(volume));
+        copy.Link(null);
         if (session is { State: not ReplicaState.Gone }) session.State = ReplicaState.Unknown;
-    }
-
-    void Link()
-    {
-        var link = new FileInfo(context.Store.LinkOf(volume));
-        if (link.LinkTarget == path.Mount.Files) return;
-        link.Delete();
-        link.CreateAsSymbolicLink(path.Mount.Files);
     }
 
     async Task EndQuiescenceAsync()

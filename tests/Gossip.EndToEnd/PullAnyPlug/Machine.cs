@@ -38,14 +38,21 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
         await LocalCluster.UntilAsync($"{Name}'s disk is free", async () => await Command.OkAsync("losetup", "-j", disk) == "");
         const string Script = "mount -t tmpfs none /run; mount -o loop $0 $1; echo; while :; do sleep 3600 & wait; done";
         string[] enter = [.. link.Machines[index].Enter, "unshare", "--pid", "--mount", "--fork", "--kill-child", "--mount-proc"];
-        boot = Process.Start(new ProcessStartInfo(enter[0], [.. enter[1..], "bash", "-ec", Script, disk, Root]) { RedirectStandardOutput = true })!;
+        boot = Process.Start(new ProcessStartInfo(enter[0], [.. enter[1..], "bash", "-ec", Script, disk, Root])
+        {
+            RedirectStandardOutput = true, RedirectStandardError = true,
+        })!;
         Assert.NotNull(await boot.StandardOutput.ReadLineAsync());
         await PlugAsync(true);
         await StartNodeAsync();
     }
 
-    public Task StartNodeAsync() => RunAsync(
-        "DOTNET_TieredPGO=0 setsid \"${@:2}\" </dev/null >>$1 2>&1 & echo $! >/run/node.pid",
+    public Task StartNodeAsync() => RunAsync("""
+        : >/run/node.out
+        DOTNET_TieredPGO=0 setsid "${@:2}" </dev/null >/run/node.out 2>>$1 &
+        echo $! >/run/node.pid
+        until grep -q ^ready /run/node.out; do kill -0 $!; sleep 0.05; done
+        """,
         [Log, GossipProgram.Executable, "run", "--name", Name, "--data", Data, "--bind", Address, "--api", $"{Address}:6443", .. arguments]);
 
     public Task StopNodeAsync(string signal) =>

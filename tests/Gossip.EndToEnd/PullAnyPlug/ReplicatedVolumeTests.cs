@@ -39,8 +39,9 @@ public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
     static async Task RestartNodesAsync(Shop shop, OrderClient client)
     {
         var (owner, replica) = await shop.UntilInSyncAsync();
-        async Task<string> SurvivorsAsync() => string.Join(
-            ' ', [.. await owner.DaemonsAsync(""), .. await replica.DaemonsAsync(""), await client.QueryAsync("SELECT pg_postmaster_start_time()")]);
+        async Task<string> SurvivorsAsync() =>
+            await client.QueryAsync("SELECT pg_postmaster_start_time()")
+            + string.Join(' ', (await owner.DaemonsAsync("")).Concat(await replica.DaemonsAsync("")));
         var before = await SurvivorsAsync();
         foreach (var machine in (Machine[])[owner, replica])
         {
@@ -66,8 +67,8 @@ public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
             var difference = await WhileFrozenAsync(owner, async () => (await Command.RunAsync("cmp", ImageOf(owner), ImageOf(replica))).ExitCode);
 
             // A fault can still have a late effect, such as a replica that was dropped just as it came back.
-            if (await shop.CopiesAsync(owner) != (owner, replica, true) || session.Length == 0 || !session.SequenceEqual(await owner.DaemonsAsync("quorum")))
-                continue;
+            var later = await owner.DaemonsAsync("quorum");
+            if (await shop.CopiesAsync(owner) != (owner, replica, true) || session.Length == 0 || !session.SequenceEqual(later)) continue;
             Assert.Equal(0, difference);
             return (owner, replica);
         }

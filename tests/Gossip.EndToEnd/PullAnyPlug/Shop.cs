@@ -31,9 +31,9 @@ sealed class Shop : IAsyncDisposable
     Shop(Link link)
     {
         Link = link;
-        string[] arguments =
-            ["--key-file", PathOf("key"), "--token-file", PathOf("tokens"), "--docker", "none", "--join", $"{link.Machines[0].Address},{link.Machines[1].Address}"];
-        Machines = [.. Enumerable.Range(0, 3).Select(index => new Machine(link, index, directory.FullName, arguments))];
+        string[] all = ["--key-file", PathOf("key"), "--token-file", PathOf("tokens"), "--docker", "none"];
+        string[] joining = [.. all, "--join", link.Machines[0].Address];
+        Machines = [.. Enumerable.Range(0, 3).Select(index => new Machine(link, index, directory.FullName, index == 0 ? all : joining))];
     }
 
     public static string? Obstacle { get; } = Link.Obstacle ?? DatabaseImages.Obstacle
@@ -51,6 +51,7 @@ sealed class Shop : IAsyncDisposable
         {
             await GossipProgram.MakeKeyAsync(shop.PathOf("key"));
             await File.WriteAllTextAsync(shop.PathOf("tokens"), $"{Token},admin,1,system:masters\n");
+            await Command.OkAsync("chmod", "600", shop.PathOf("tokens"));
             await File.WriteAllTextAsync(shop.PathOf("compose.yaml"), Compose);
             foreach (var machine in shop.Machines) await machine.PowerOnAsync();
             await DatabaseImages.WritePostgresAsync(shop.PathOf("postgres.tar"));
