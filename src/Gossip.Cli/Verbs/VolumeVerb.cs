@@ -30,7 +30,7 @@ static class VolumeVerb
               gossip volume list
               gossip volume cp data-db-0:/ ./data
               gossip volume move data-db-0 node-2
-            """) { ns, server, json, list, Copy(ns, server, json), Move(ns, server, json) };
+            """) { ns, server, json, list, Copy(ns, server, json), Move(ns, server, json), VolumePromoteVerb.Create(ns, server, json) };
         command.SetAction(ListAsync);
         list.SetAction(ListAsync);
         return command;
@@ -139,7 +139,7 @@ static class VolumeVerb
 
     static TextTable Table(VolumeInfo[] volumes)
     {
-        var table = new TextTable("NAMESPACE", "NAME", "STATUS", "SIZE", "USED", "NODE", "PODS", "LAST BACKUP");
+        var table = new TextTable("NAMESPACE", "NAME", "STATUS", "SIZE", "USED", "NODE", "REPLICA", "PODS", "LAST BACKUP");
         foreach (var volume in volumes)
         {
             var (json, status) = (volume.Json, volume.Json.Text("status"));
@@ -148,7 +148,8 @@ static class VolumeVerb
                 new Cell(status, status switch { "Bound" => Tone.Good, "Lost" or "NodeDown" => Tone.Bad, _ => Tone.Waiting }),
                 (long?)json["size"] is > 0 and var size ? VolumeInfo.Size(size) : "-",
                 (long?)json["used"] is { } used ? VolumeInfo.Size(used) : "-",
-                (string?)json["node"] ?? "-", volume.Pods.Length > 0 ? string.Join(",", volume.Pods) : "-",
+                (string?)json["node"] ?? "-", (string?)json["replica"] ?? "-",
+                volume.Pods.Length > 0 ? string.Join(",", volume.Pods) : "-",
                 json["lastBackup"] is { } time ? $"{Ages.Since(time, DateTimeOffset.UtcNow)} ago" : "never");
         }
         return table;

@@ -105,6 +105,13 @@ sealed class ClaimCall(HttpContext http, VolumeContext context, ObjectView claim
         }
     }
 
+    public async Task PromoteAsync()
+    {
+        if (!Volume.IsReplicated) throw Bad($"the volume of {claim.Name.Name} is not replicated, so it has no other copy");
+        await using var channel = await OpenAsync(Query("node"), Replication.ReplicationFeature.Promote, []);
+        await AnswerWriter.WriteAsync(http, new ApiAnswer(StatusCodes.Status200OK, await channel.ReadAsync(Cancel)));
+    }
+
     /// <summary>For a claim without a volume: its group's node, or else one that could run its pods, this one first.</summary>
     string FirstNode()
     {

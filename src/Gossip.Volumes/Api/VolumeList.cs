@@ -47,6 +47,7 @@ static class VolumeList
         ["node"] = ClaimGroup.NodeOf(claim),
         ["persistentVolume"] = claim.Volume.Length > 0 ? claim.Volume : null,
         ["replicated"] = claim.LocalVolume is { IsReplicated: true },
+        ["replica"] = claim.LocalVolume is { IsReplicated: true, Replica: { IsInSync: true } replica } ? replica.Node : null,
         ["pods"] = new JsonArray([.. pods.Distinct().Select(pod => (JsonNode)pod)]),
         ["lastBackup"] = saved.TryGetValue(claim.Uid.ToString(), out var at) ? ShownTime.Of(at) : null,
     };
@@ -55,7 +56,8 @@ static class VolumeList
         claim.Deleting ? "Terminating"
         : claim.WhyLost is not null ? "Lost"
         : ClaimGroup.NodeOf(claim) is not { } node ? claim.Volume.Length > 0 ? "Bound" : "Pending"
-        : view.Nodes.Any(one => one.Member.Name == node && one.Member.IsLive) ? "Bound" : "NodeDown";
+        : !view.Nodes.Any(one => one.Member.Name == node && one.Member.IsLive) ? "NodeDown"
+        : claim.LocalVolume is { IsReplicated: true, Replica: not { IsInSync: true } } ? "Degraded" : "Bound";
 
     static async Task<IReadOnlyDictionary<Uid, long?>> MeasureAsync(
         VolumeContext context, IEnumerable<LocalVolume> volumes, CancellationToken cancel)

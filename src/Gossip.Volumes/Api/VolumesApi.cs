@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip.Volumes.Api;
 
 /// <summary>
-/// <c>/gossip/v1/volumes</c>, and below it <c>NAMESPACE/CLAIM/files</c> and <c>NAMESPACE/CLAIM/move</c>. Roles name those two as
+/// <c>/gossip/v1/volumes</c>, and below it <c>NAMESPACE/CLAIM/</c> with <c>files</c>, <c>move</c> or <c>promote</c>. Roles name those as
 /// subresources of claims. Any node serves them, and calls the volume's owner.
 /// </summary>
 sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
@@ -36,7 +36,13 @@ sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
         var call = new ClaimCall(context, volumes, claim, view);
         try
         {
-            await (asked.Verb switch { "get" => call.ReadFilesAsync(), "update" => call.WriteFilesAsync(), _ => call.MoveAsync() });
+            await (asked switch
+            {
+                { Verb: "get" } => call.ReadFilesAsync(),
+                { Verb: "update" } => call.WriteFilesAsync(),
+                { Subresource: "promote" } => call.PromoteAsync(),
+                _ => call.MoveAsync(),
+            });
         }
         catch (IOException error) when (!context.Response.HasStarted && error is not BadHttpRequestException)
         {
@@ -54,7 +60,8 @@ sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
             ("GET", [""]) => new Permission("list", "", Resource, request.Query["namespace"].ToString()),
             ("GET", ["", { Length: > 0 } space, { Length: > 0 } name, "files"]) => Of("get", space, name, "files"),
             ("PUT", ["", { Length: > 0 } space, { Length: > 0 } name, "files"]) => Of("update", space, name, "files"),
-            ("POST", ["", { Length: > 0 } space, { Length: > 0 } name, "move"]) => Of("create", space, name, "move"),
+            ("POST", ["", { Length: > 0 } space, { Length: > 0 } name, ("move" or "promote") and var part]) =>
+                Of("create", space, name, part),
             _ => null,
         };
 

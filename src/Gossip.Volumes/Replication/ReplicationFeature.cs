@@ -66,9 +66,9 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
         else await channel.WriteAsync(operation switch
         {
             ReplicaSession.Serve => await controller.ServeAsync(session, (long)request["size"]!, cancel),
-            ReplicaSession.Check => new() { ["serving"] = controller.Serving == session },
+            ReplicaSession.Check => new() { ["serving"] = controller.Serving == session, ["mounted"] = controller.IsMounted },
             ReplicaSession.Confirm => new() { ["serving"] = await controller.ConfirmAsync(session, (long)request["version"]!, cancel) },
-            Promote => new() { ["done"] = await controller.ForceAsync(cancel) },
+            Promote => await controller.ForceAsync(cancel),
             Move => await MoveAsync(controller, claim, (string?)request["node"] ?? "", channel, cancel),
             _ => throw new VolumeException($"{operation} is not supported: upgrade this node"),
         }, cancel);

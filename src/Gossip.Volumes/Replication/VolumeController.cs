@@ -52,6 +52,7 @@ sealed class VolumeController : IDisposable
     public VolumeGoals Goals { get; private set; } = new();
     public ReplicaSession? Session => session;
     public long? Serving => path.Serving;
+    public bool IsMounted => path.State == MountState.Mounted;
     public string Image => copy.Image;
 
     string Self => context.Cluster.Node;
@@ -110,21 +111,36 @@ sealed class VolumeController : IDisposable
     }
 
     /// <summary>Makes this node the owner, although its copy may lack writes.</summary>
-    public Task<bool> ForceAsync(CancellationToken cancel) => ExclusiveAsync(async () =>
+    public Task<JsonObject> ForceAsync(CancellationToken cancel) => ExclusiveAsync(async () =>
     {
         await SwapAsync(null, cancel);
         if (Record is null || VolumeRules.Force(Self, Record, Observe()) is not { } forced)
             throw new VolumeException($"node {Self} has no whole copy of this volume. Try another node, or restore a backup");
-        if (Record.Owner != Self) await UnmountAsync(cancel);
+        if (Record.Owner == Self ? path.State == MountState.Mounted : await IsServedAsync(Record.Owner, cancel))
+            throw new VolumeException($"the volume works on node {Record.Owner}. To change its node, use 'gossip volume move'");
+        await UnmountAsync(cancel);
         await SwapAsync(forced, cancel);
-        if (Record == forced) copy.StoreVersion(forced.Version);
-        return Record == forced;
+        if (Record != forced) throw new VolumeException("the volume's copies have just changed: see 'gossip volume list'");
+        copy.StoreVersion(forced.Version);
+        return new JsonObject { ["node"] = Self };
     }, cancel);
 
     public void Dispose()
     {
         session?.Dispose();
         path.Dispose();
+    }
+
+    async Task<bool> IsServedAsync(string owner, CancellationToken cancel)
+    {
+        try
+        {
+            return (bool)(await context.Peers.CallAsync(owner, ReplicaSession.Check, new() { ["claim"] = $"{volume.Uid}" }, cancel))["mounted"]!;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     /// <summary>QEMU reports a failed write only to a node that is running, so ext4's warnings stand in for the time before.</summary>

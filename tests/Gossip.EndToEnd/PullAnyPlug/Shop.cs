@@ -23,7 +23,7 @@ sealed class Shop : IAsyncDisposable
             restart: always
             volumes: [data:/var/lib/postgresql/data]
         volumes:
-          data: {driver: replicated, driver_opts: {size: 320m}}
+          data:
         """;
 
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("gossip-plug-");
@@ -52,7 +52,6 @@ sealed class Shop : IAsyncDisposable
             await GossipProgram.MakeKeyAsync(shop.PathOf("key"));
             await File.WriteAllTextAsync(shop.PathOf("tokens"), $"{Token},admin,1,system:masters\n");
             await Command.OkAsync("chmod", "600", shop.PathOf("tokens"));
-            await File.WriteAllTextAsync(shop.PathOf("compose.yaml"), Compose);
             foreach (var machine in shop.Machines) await machine.PowerOnAsync();
             await DatabaseImages.WritePostgresAsync(shop.PathOf("postgres.tar"));
             await shop.UseApiAtAsync(shop.Machines[0].Address);
@@ -67,7 +66,11 @@ sealed class Shop : IAsyncDisposable
         }
     }
 
-    public Task DeployAsync() => GossipAsync("apply", "--wait", "-f", PathOf("compose.yaml"));
+    public async Task DeployAsync(string volume = "{driver: replicated, driver_opts: {size: 320m}}")
+    {
+        await File.WriteAllTextAsync(PathOf("compose.yaml"), $"{Compose} {volume}");
+        await GossipAsync("apply", "--wait", "-f", PathOf("compose.yaml"));
+    }
 
     public async Task UseApiAtAsync(string address) => await File.WriteAllTextAsync(PathOf("kubeconfig"),
         (await GossipProgram.RunAsync("kubeconfig", "--key-file", PathOf("key"), "--server", $"https://{address}:6443")).Output);
@@ -94,7 +97,8 @@ sealed class Shop : IAsyncDisposable
     public async Task<(Machine Owner, Machine? Replica, bool IsInSync)> CopiesAsync(Machine at)
     {
         var leases = (await GetAsync(at, "apis/coordination.k8s.io/v1/namespaces/default/leases"))["items"]!.AsArray();
-        var text = leases.Single(lease => lease!["metadata"]!["name"]!.ToString().StartsWith("gossip-volume-", StringComparison.Ordinal))!;
+        var text = leases.SingleOrDefault(lease => $"{lease!["metadata"]!["name"]}".StartsWith("gossip-volume-", StringComparison.Ordinal))
+            ?? throw new CommandFailed("the volume has no record yet");
         var record = Core.Volumes.VolumeRecord.Parse((string?)text["metadata"]!["annotations"]!["gossip.dev/state"])!;
         return (Machines.Single(one => one.Name == record.Owner), Machines.SingleOrDefault(one => one.Name == record.Replica), record.IsInSync);
     }
