@@ -67,6 +67,7 @@ static class VolumeRules
     static VolumeStep Alone(VolumeRecord record, CopyState copy, VolumeGoals goals)
     {
         if (copy.Writer != CopyState.None) return VolumeAction.WriteAlone;
+        if (copy.IsStalled) return VolumeAction.Unmount;
         if (goals.Grows) return Stop(copy);
         if (goals.Replica != "") return Change(record.With(goals.Replica), copy);
         return goals.IsVersionDue ? Change(record.Next, copy) : VolumeAction.Nothing;

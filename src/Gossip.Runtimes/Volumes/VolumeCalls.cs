@@ -40,6 +40,9 @@ static partial class VolumeCalls
     /// <summary>Quietly nothing where nothing is mounted.</summary>
     public static void Unmount(string path) => _ = Umount(path, Detach);
 
+    /// <summary>Fails all requests of a FUSE mount, even if its daemon hangs.</summary>
+    public static void Abort(string path) => _ = Umount(path, flags: 1); // MNT_FORCE
+
     /// <summary>The path with every link followed; null when there is no such file.</summary>
     public static string? Resolve(string path) => ResolveLinks(path, 0);
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Volumes;
@@ -14,6 +15,7 @@ sealed class DataPath : IDisposable
     static readonly SemaphoreSlim Ports = new(1);
 
     Daemon? front, writer, replica;
+    long writerStartedAt;
 
     /// <summary>Finds the daemons that run already.</summary>
     public DataPath(string directory)
@@ -34,6 +36,7 @@ sealed class DataPath : IDisposable
     public QemuMonitor? Monitor { get; private set; }
 
     public long? Writer => writer is { IsRunning: true } ? QemuArguments.SessionOf(writer) : null;
+    public TimeSpan WriterAge => Stopwatch.GetElapsedTime(writerStartedAt);
     public long? Serving => replica is { IsRunning: true } ? QemuArguments.SessionOf(replica) : null;
 
     public MountState State => front is null && writer is null && !Mount.Exists ? MountState.Unmounted
@@ -57,9 +60,9 @@ sealed class DataPath : IDisposable
 
     public async Task UnmountAsync()
     {
-        foreach (var daemon in (Daemon?[])[writer, front])
-            if (daemon is not null) await daemon.KillAsync();
         await Mount.UnmountAsync();
+        foreach (var daemon in (Daemon?[])[front, writer])
+            if (daemon is not null) await daemon.KillAsync();
         Dispose();
         (front, writer) = (null, null);
     }
@@ -75,7 +78,7 @@ sealed class DataPath : IDisposable
         LinkImage(image);
         writer = await StartAsync(arguments);
         await WatchAsync();
-        Mount.ResetStall();
+        writerStartedAt = Stopwatch.GetTimestamp();
     }
 
     /// <returns>The port.</returns>

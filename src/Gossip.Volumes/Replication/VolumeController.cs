@@ -16,6 +16,9 @@ sealed class VolumeController : IDisposable
     /// <summary>How long writes wait for a replica whose node is silent too, and for one that may only be slow.</summary>
     static readonly TimeSpan SilentStall = TimeSpan.FromSeconds(4), MaxStall = TimeSpan.FromSeconds(15);
 
+    /// <summary>Without a replica, a stall means a deadlock, as under memory pressure. The front can take 16 s to reconnect.</summary>
+    static readonly TimeSpan LoneStall = TimeSpan.FromSeconds(25);
+
     /// <summary>A restored disk is noticed if its snapshot is older than this.</summary>
     static readonly TimeSpan VersionEvery = TimeSpan.FromSeconds(30);
 
@@ -55,6 +58,7 @@ sealed class VolumeController : IDisposable
     public bool IsMounted => path.State == MountState.Mounted;
     public string Image => copy.Image;
 
+    TimeSpan Stall => IsMounted ? path.Mount.MeasureStall() : TimeSpan.Zero;
     string Self => context.Cluster.Node;
 
     public async Task RunAsync(CancellationToken stop)
@@ -178,6 +182,7 @@ sealed class VolumeController : IDisposable
         volume = plan.Volume;
         Goals = plan.Goals with
         {
+            Replica = Record?.Replica == "" && Stall > SilentStall ? "" : plan.Goals.Replica, // a new session would hide a deadlock
             Grows = grownTo != volume.Size && copy.CanGrow(volume.Size),
             IsVersionDue = Stopwatch.GetElapsedTime(changedAt) > VersionEvery,
         };
@@ -196,7 +201,7 @@ sealed class VolumeController : IDisposable
 
     CopyState Observe()
     {
-        var stall = path.State == MountState.Mounted ? path.Mount.MeasureStall() : TimeSpan.Zero;
+        var limit = path.Writer == CopyState.None ? LoneStall : session?.State == ReplicaState.Silent ? SilentStall : MaxStall;
         return new CopyState
         {
             HasFiles = copy.HasFiles,
@@ -206,7 +211,7 @@ sealed class VolumeController : IDisposable
             Serving = path.Serving,
             Replica = session?.State ?? ReplicaState.Unknown,
             ReplicaMissedWrite = path.ReplicaMissedWrite || mayHaveMissedWrite,
-            IsStalled = stall > (session?.State == ReplicaState.Silent ? SilentStall : MaxStall),
+            IsStalled = Stall > limit && path.WriterAge > limit,
             CaughtUp = session is { HasCaughtUp: true } ? session.Number : CopyState.None,
             Confirmed = session?.Confirmed ?? 0,
             IsIdle = quiescence is { IsDone: true },

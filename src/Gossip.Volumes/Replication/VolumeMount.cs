@@ -56,18 +56,17 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     {
         var counters = Daemon.TextOf($"/sys/block/{device}/stat")?.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var (writes, waiting) = counters is { Length: > 8 } ? (counters[4], counters[8]) : ("", "0");
-        if (waiting == "0" || writes != completed) ResetStall();
+        if (waiting == "0" || writes != completed) progressAt = Stopwatch.GetTimestamp();
         completed = writes;
         return Stopwatch.GetElapsedTime(progressAt);
     }
-
-    public void ResetStall() => progressAt = Stopwatch.GetTimestamp();
 
     public void Sync() => VolumeTool.Run("sync", ["-f", point], Timeout);
 
     /// <summary>Requests that wait fail first, or unmounting would wait for them.</summary>
     public async Task UnmountAsync()
     {
+        VolumeCalls.Abort(fusePoint);
         if (fuse is not null) await fuse.KillAsync();
         foreach (var mount in (string[])[point, fusePoint])
         {
