@@ -28,7 +28,8 @@ static class RuntimeCheck
         : [Finding.Ok("images", "run on runc and overlayfs, without an engine")];
 
     public static Finding ReplicatedVolumes() => ReplicaPrograms.Missing() is [_, ..] missing
-        ? Finding.Warning("volumes", $"replicated volumes need {string.Join(", ", missing)}", $"{ReplicaPrograms.Install}. Then restart the node.")
+        ? Finding.Warning("volumes", $"replicated volumes need {string.Join(", ", missing)}",
+            $"{ReplicaPrograms.Install}. Then restart the node.")
         : Finding.Ok("volumes", "can be replicated");
 
     public static async Task<IReadOnlyList<Finding>> IsolationAsync()

@@ -6,7 +6,9 @@ enum MountState : byte { Unmounted, Mounted, Broken }
 /// <summary>What the owner last heard of the daemon of the record's session.</summary>
 enum ReplicaState : byte { Unknown, Serving, Silent, Gone }
 
-/// <summary>What a node observes of its own copy of a volume. After the node's restart, the daemons that survived tell most of it.</summary>
+/// <summary>
+/// What a node observes of its own copy of a volume. After the node's restart, the daemons that survived tell most of it.
+/// </summary>
 sealed record CopyState
 {
     /// <summary>The <see cref="Version"/> of a copy that is being overwritten, and the <see cref="Writer"/> without a replica.</summary>

@@ -15,7 +15,8 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
     /// <summary>Volumes that move together arrive one after the other, so a short separation is no reason to move.</summary>
     static readonly TimeSpan FollowAfter = TimeSpan.FromSeconds(10);
 
-    static readonly IFilter[] Requirements = [new NodeNameFilter(), new NodeSelectorFilter(), new NodeAffinityFilter(), new RuntimeFilter()];
+    static readonly IFilter[] Requirements =
+        [new NodeNameFilter(), new NodeSelectorFilter(), new NodeAffinityFilter(), new RuntimeFilter()];
     static readonly IFilter[] Reservations = [new CordonFilter(), new TaintFilter()];
 
     readonly Dictionary<Uid, Instant> separatedSince = []; // looked up only
@@ -34,7 +35,8 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         if (candidates.Exists(one => one.Member.Name == wanted)) return new VolumeGoals { Replica = wanted!, HandsOver = true };
 
         var best = candidates.Where(one => one.Bid.Tier is not (BidTier.BadDisk or BidTier.Leaving)).FirstOrDefault();
-        var isUnsuited = candidates.Exists(one => one.Member.Name == record.Replica && one.Bid.Tier is BidTier.Reserved or BidTier.Rejected);
+        var isUnsuited = candidates.Exists(one =>
+            one.Member.Name == record.Replica && one.Bid.Tier is BidTier.Reserved or BidTier.Rejected);
         var stays = record.Replica.Length > 0 && !IsLost(record.Replica, [], now)
             && !(isUnsuited && best is { Member: not null, Bid.Tier: BidTier.Ready });
         return new VolumeGoals { Replica = stays ? record.Replica : best.Member?.Name ?? "" };

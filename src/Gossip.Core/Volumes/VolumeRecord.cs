@@ -19,7 +19,7 @@ sealed record VolumeRecord(uint Epoch, long Version, string Owner, string Replic
     /// <summary>It keeps the version, which is the last that the replica stored.</summary>
     public VolumeRecord Promoted => new(Epoch + 1, Version, Replica);
 
-    public bool Names(string node) => Owner == node || Replica == node;
+    public bool IsLaterThan(VolumeRecord? other) => other is null || (Epoch, Version).CompareTo((other.Epoch, other.Version)) > 0;
 
     public string ToText() =>
         string.Create(CultureInfo.InvariantCulture, $"{Epoch} {Version} {Owner} {Replica} {Session} {(IsInSync ? "in-sync" : "behind")}");

@@ -19,7 +19,9 @@ sealed record ReplicateVolume(Uid Claim, string? Obstacle) : Request;
 
 sealed record VolumeNoted : Reply;
 
-/// <summary>Publishes the state of this node's copy. The response is <see cref="VolumePlan"/>, or a rejection for an unknown claim.</summary>
+/// <summary>
+/// Publishes the state of this node's copy. The response is <see cref="VolumePlan"/>, or a rejection for an unknown claim.
+/// </summary>
 /// <param name="IsUsable">Pods may start on it.</param>
 /// <param name="Problem">The last error; empty for none.</param>
 sealed record PlanVolume(Uid Claim, VolumeRecord? Record, bool IsUsable, string Problem) : DisklessRequest

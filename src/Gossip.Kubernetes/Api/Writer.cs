@@ -278,6 +278,7 @@ sealed class Writer(ClusterAccess node)
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = Guid.NewGuid().ToString();
         metadata["creationTimestamp"] = ShownTime.Of(node.Clock.GetUtcNow().ToUnixTimeMilliseconds());
+        kind.AddDerived(root);
         return root;
     }
 

@@ -79,7 +79,8 @@ sealed class FencingRun(ulong seed)
             case 6 when machine is { Disk: { } disk, Version: { } version }:
                 snapshots.Add((machine, [.. disk], version));
                 break;
-            case 7 when random.Chance(0.2) && snapshots.FindLastIndex(one => one.Machine == machine && one.Version < register?.Version) is >= 0 and var at:
+            case 7 when random.Chance(0.2)
+                && snapshots.FindLastIndex(one => one.Machine == machine && one.Version < register?.Version) is >= 0 and var at:
                 machine.LosePower(random);
                 (machine.Cache, machine.Version) = ([.. snapshots[at].Disk], snapshots[at].Version);
                 machine.Sync();
@@ -91,7 +92,8 @@ sealed class FencingRun(ulong seed)
     void RunPod(VolumeMachine machine)
     {
         if (machine.Mount != MountState.Mounted) return;
-        if (machine.Waiting is null && !isCalm && random.Chance(0.6)) machine.Waiting = checker.Write(machine, random.Below(VolumeMachine.Blocks));
+        if (machine.Waiting is null && !isCalm && random.Chance(0.6))
+            machine.Waiting = checker.Write(machine, random.Below(VolumeMachine.Blocks));
         if (machine.Writer is not var (_, replica)) return;
         var isReached = replica is null || replica.IsRunning && !Fails(0.2);
         if (machine.Waiting is var (block, value))
@@ -120,7 +122,8 @@ sealed class FencingRun(ulong seed)
         if (machine.Writer?.Replica is { IsRunning: false } && !Fails(0.8))
             machine.Memory.Facts = machine.Memory.Facts with { Replica = ReplicaState.Gone };
         var volume = new LocalVolume(default, Uid.None, machines[0].Name, "", 0, FilesState.New, 0, IsReplicated: true);
-        var step = VolumeRules.Next(machine.Name, volume, record, machine.State with { IsStalled = Fails(0.005), IsIdle = Fails(0.5) }, goals);
+        var step = VolumeRules.Next(
+            machine.Name, volume, record, machine.State with { IsStalled = Fails(0.005), IsIdle = Fails(0.5) }, goals);
         Steps[step.Action] = Steps.GetValueOrDefault(step.Action) + 1;
         Perform(machine, step, record);
     }
@@ -206,7 +209,8 @@ sealed class FencingRun(ulong seed)
                 memory.Facts = memory.Facts with { Confirmed = step.Record.Version };
                 break;
             default:
-                var state = Fails(0.3) ? ReplicaState.Silent : replica.Serving?.Session == session ? ReplicaState.Serving : ReplicaState.Gone;
+                var state = Fails(0.3) ? ReplicaState.Silent
+                    : replica.Serving?.Session == session ? ReplicaState.Serving : ReplicaState.Gone;
                 memory.Facts = memory.Facts with { Replica = state };
                 break;
         }

@@ -41,9 +41,11 @@ sealed class CatchUp(DataPath path, string image)
         // QMP cannot set bits of a bitmap. Writes to a device that stores nothing can.
         await monitor.RunAsync("block-dirty-bitmap-add", new() { ["node"] = QemuArguments.Marks, ["name"] = Bitmap }, cancel);
         foreach (var some in ranges.Chunk(MaxRanges)) Mark(some);
-        await monitor.RunAsync("block-dirty-bitmap-add", new() { ["node"] = QemuArguments.Top, ["name"] = Bitmap, ["disabled"] = true }, cancel);
+        await monitor.RunAsync("block-dirty-bitmap-add",
+            new() { ["node"] = QemuArguments.Top, ["name"] = Bitmap, ["disabled"] = true }, cancel);
         var marked = new JsonArray(new JsonObject { ["node"] = QemuArguments.Marks, ["name"] = Bitmap });
-        await monitor.RunAsync("block-dirty-bitmap-merge", new() { ["node"] = QemuArguments.Top, ["target"] = Bitmap, ["bitmaps"] = marked }, cancel);
+        await monitor.RunAsync("block-dirty-bitmap-merge",
+            new() { ["node"] = QemuArguments.Top, ["target"] = Bitmap, ["bitmaps"] = marked }, cancel);
         await CopyAsync(monitor, cancel);
         if (Copied < ranges.Sum(range => range.Length)) throw new VolumeException($"QEMU copied only {Copied} bytes");
     }

@@ -46,7 +46,8 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         if (LocalClaims.OwnerOf(volume.Path) is null) return "its reclaim policy is Retain. Copy its files to a new claim";
         if (!HasFiles) return volume.State == FilesState.New ? null : "its files are gone";
         var used = HasImage ? 0 : 1024 * long.Parse(VolumeTool.Run("du", ["-sk", directory], CopyTimeout).Split('\t')[0], null);
-        return used > volume.Size * 0.8 ? $"its files take {used >> 20} MiB. Raise the claim's size to at least {(used >> 20) * 3 / 2 + 16}Mi"
+        return used > volume.Size * 0.8
+            ? $"its files take {used >> 20} MiB. Raise the claim's size to at least {(used >> 20) * 3 / 2 + 16}Mi"
             : new DriveInfo(Path.GetDirectoryName(Image)!).AvailableFreeSpace < volume.Size ? "its node's disk has too little space"
             : null;
     }

@@ -63,7 +63,8 @@ static class QemuArguments
     public static string? RoleOf(Daemon daemon) => daemon.Option("chardev=");
 
     /// <summary>0 for a writer without a replica.</summary>
-    public static long SessionOf(Daemon daemon) => long.Parse(daemon.Option("export=s") ?? daemon.Option("name=s") ?? "0", CultureInfo.InvariantCulture);
+    public static long SessionOf(Daemon daemon) =>
+        long.Parse(daemon.Option("export=s") ?? daemon.Option("name=s") ?? "0", CultureInfo.InvariantCulture);
 
     static string[] Export(string role) =>
         ["--nbd-server", $"addr.type=unix,addr.path={role}.nbd", "--export", $"nbd,id=volume,node-name={Top},name=volume,writable=on"];

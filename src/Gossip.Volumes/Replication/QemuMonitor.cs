@@ -35,7 +35,8 @@ sealed class QemuMonitor : IDisposable
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
 
             // A socket's path has at most 107 bytes, and the data directory may be longer.
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint($"/proc/{daemon.Id}/cwd/{daemon.Option("chardev=")}.qmp"), timeout.Token);
+            await socket.ConnectAsync(
+                new UnixDomainSocketEndPoint($"/proc/{daemon.Id}/cwd/{daemon.Option("chardev=")}.qmp"), timeout.Token);
             monitor = new QemuMonitor(socket);
             await monitor.RunAsync("qmp_capabilities", [], timeout.Token);
             return monitor;

@@ -7,7 +7,8 @@ static class ReplicaPrograms
 
     public const string Install = "On Debian or Ubuntu: apt-get install qemu-system-common qemu-utils libnbd-bin";
 
-    static readonly string[] Programs = [Qemu, QemuIo, NbdFuse, "mkfs.ext4", "losetup", "setsid"], Devices = ["/dev/fuse", "/dev/loop-control"];
+    static readonly string[] Programs = [Qemu, QemuIo, NbdFuse, "mkfs.ext4", "losetup", "setsid"];
+    static readonly string[] Devices = ["/dev/fuse", "/dev/loop-control"];
 
     public static string[] Missing() => !OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess
         ? ["root on Linux"]

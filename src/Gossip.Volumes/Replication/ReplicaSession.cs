@@ -55,7 +55,8 @@ sealed class ReplicaSession(VolumeContext context, Uid claim, string node, long 
     public void BeginCatchUp(DataPath path, string image) => Begin(async cancel =>
     {
         CatchUp = new CatchUp(path, image);
-        await CatchUp.RunAsync(key => context.Peers.OpenAsync(node, Hashes, Request(new() { ["key"] = Convert.ToHexString(key) }), cancel), cancel);
+        await CatchUp.RunAsync(
+            key => context.Peers.OpenAsync(node, Hashes, Request(new() { ["key"] = Convert.ToHexString(key) }), cancel), cancel);
         HasCaughtUp = true;
     });
 

@@ -45,7 +45,8 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
                 }
                 catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
                 {
-                    if (failed.Message != failure) context.Facts.Note(new NodeNote(NoteLevel.Warning, "VolumeDegraded", Name, failure = failed.Message));
+                    if (failed.Message != failure)
+                        context.Facts.Note(new NodeNote(NoteLevel.Warning, "VolumeDegraded", Name, failure = failed.Message));
                 }
         }
         finally
@@ -95,7 +96,8 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
         if (list.Waiting.IsEmpty || Environment.TickCount64 < convertAt) return;
         convertAt = Environment.TickCount64 + (long)ConvertEvery.TotalMilliseconds;
         foreach (var volume in list.Waiting)
-            await context.Cluster.Ask(new ReplicateVolume(volume.Uid, IsAble ? new LocalCopy(context.Store, volume).WhyNotReplicable() : null), stop);
+            await context.Cluster.Ask(
+                new ReplicateVolume(volume.Uid, IsAble ? new LocalCopy(context.Store, volume).WhyNotReplicable() : null), stop);
     }
 
     VolumeController ControllerOf(LocalVolume volume)
@@ -132,7 +134,8 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
     {
         var volume = await context.OwnVolumeAsync(claim, cancel);
         var target = node.Length > 0 ? node : controller.Goals.Replica;
-        if (target.Length == 0) throw new VolumeException($"no other node can take the volume of {volume.Claim.Name}: {volume.Replica?.Problem}");
+        if (target.Length == 0)
+            throw new VolumeException($"no other node can take the volume of {volume.Claim.Name}: {volume.Replica?.Problem}");
         controller.MoveTo = target;
         try
         {

@@ -5,7 +5,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Volumes.Replication;
 
-/// <summary>QEMU before 8.0 leaves Nagle's algorithm on, so each small message to or from a replica can wait 40 ms for an acknowledgement.</summary>
+/// <summary>
+/// QEMU before 8.0 leaves Nagle's algorithm on, so each small message to or from a replica can wait 40 ms for an acknowledgement.
+/// </summary>
 static partial class SocketTuning
 {
     const long OpenProcess = 434, CopyDescriptor = 438; // pidfd_open and pidfd_getfd, on every architecture
@@ -18,7 +20,8 @@ static partial class SocketTuning
         {
             if (entry.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) != true) continue;
             using var socket = new SafeFileHandle(
-                Call(CopyDescriptor, process.DangerousGetHandle(), int.Parse(entry.Name, CultureInfo.InvariantCulture), 0), ownsHandle: true);
+                Call(CopyDescriptor, process.DangerousGetHandle(), int.Parse(entry.Name, CultureInfo.InvariantCulture), 0),
+                ownsHandle: true);
             _ = SetOption(socket, (int)SocketOptionLevel.Tcp, (int)SocketOptionName.NoDelay, 1, sizeof(int));
         }
     }

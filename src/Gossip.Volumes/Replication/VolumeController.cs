@@ -91,7 +91,8 @@ sealed class VolumeController : IDisposable
         path.StoreKey(key);
         var view = await context.Cluster.LookAsync(cancel);
         var address = view.Nodes.First(node => node.Member.Id == view.Self).Member.Address.ToIPAddress();
-        return new JsonObject { ["address"] = address.ToString(), ["port"] = await path.ServeAsync(copy.Image, number, address), ["key"] = key };
+        var port = await path.ServeAsync(copy.Image, number, address);
+        return new JsonObject { ["address"] = address.ToString(), ["port"] = port, ["key"] = key };
     }, cancel);
 
     /// <summary>The replica's side of <see cref="VolumeAction.Confirm"/>.</summary>
@@ -139,7 +140,8 @@ sealed class VolumeController : IDisposable
     {
         try
         {
-            return (bool)(await context.Peers.CallAsync(owner, ReplicaSession.Check, new() { ["claim"] = $"{volume.Uid}" }, cancel))["mounted"]!;
+            var state = await context.Peers.CallAsync(owner, ReplicaSession.Check, new() { ["claim"] = $"{volume.Uid}" }, cancel);
+            return (bool)state["mounted"]!;
         }
         catch (IOException)
         {
@@ -174,7 +176,7 @@ sealed class VolumeController : IDisposable
     {
         await path.WatchAsync();
         if (await PlanAsync(path.State == MountState.Mounted, stop) is not { } plan) return false;
-        if (!isRead || plan.Gossiped is { } news && (Record is null || (news.Epoch, news.Version).CompareTo((Record.Epoch, Record.Version)) > 0))
+        if (!isRead || plan.Gossiped?.IsLaterThan(Record) == true)
         {
             await SwapAsync(null, stop);
             return true;

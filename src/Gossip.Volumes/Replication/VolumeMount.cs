@@ -4,8 +4,8 @@ using Gossip.Volumes.Storage;
 namespace Gossip.Volumes.Replication;
 
 /// <summary>
-/// A volume's file system, on a loop device, on nbdfuse's file. The node never opens that file: a process that waits on it cannot be killed.
-/// QEMU's own FUSE export would save a program, but in 7.2 it corrupts direct writes.
+/// A volume's file system, on a loop device, on nbdfuse's file. The node never opens that file: a process that waits on it cannot be
+/// killed. QEMU's own FUSE export would save a program, but in 7.2 it corrupts direct writes.
 /// </summary>
 sealed class VolumeMount(string directory, Daemon? fuse)
 {
@@ -42,7 +42,8 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         OwnerOnly.CreateFolder(point);
         OwnerOnly.CreateFolder(fusePoint);
         var file = $"fuse/{Guid.NewGuid():N}"; // tells its loop device from those of earlier mounts
-        fuse = await Daemon.StartAsync(directory, ReplicaPrograms.NbdFuse, ["-C", "1", file, $"nbd+unix:///volume?socket={QemuArguments.Front}.nbd"]);
+        fuse = await Daemon.StartAsync(
+            directory, ReplicaPrograms.NbdFuse, ["-C", "1", file, $"nbd+unix:///volume?socket={QemuArguments.Front}.nbd"]);
         await fuse.WaitUntilAsync(() => Task.FromResult(DeviceAt(fusePoint) is not null));
         const string Options = "loop,nosuid,nodev,noinit_itable,errors=remount-ro";
         VolumeTool.Run("mount", ["-t", "ext4", "-o", Options, "--", Path.Combine(directory, file), point], Timeout);
@@ -78,7 +79,9 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         (fuse, device) = (null, null);
     }
 
-    /// <summary>Like <c>noinit_itable</c>, the second setting keeps ext4 from asking for zeros: see <see cref="QemuArguments.OfFront"/>.</summary>
+    /// <summary>
+    /// Like <c>noinit_itable</c>, the second setting keeps ext4 from asking for zeros: see <see cref="QemuArguments.OfFront"/>.
+    /// </summary>
     void Tune()
     {
         VolumeTool.Run("losetup", ["--direct-io=on", $"/dev/{device}"], Timeout);

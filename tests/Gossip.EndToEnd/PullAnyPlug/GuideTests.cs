@@ -58,14 +58,16 @@ public sealed class GuideTests
         await client.CheckRowsAsync();
 
         // The owner goes on alone, since no new copy can connect, and then it is lost.
-        await owner.RunAsync("nft 'add table inet cut; add chain inet cut out { type filter hook output priority 0; }; add rule inet cut out tcp dport 7400-7499 reject'");
+        await owner.RunAsync("nft 'add table inet cut; add chain inet cut out { type filter hook output priority 0; };"
+            + "add rule inet cut out tcp dport 7400-7499 reject'");
         await replica.PowerOffAsync();
         await client.UntilCommittingAsync();
         await owner.PowerOffAsync();
         await replica.PowerOnAsync();
         await shop.UseApiAtAsync(replica.Address);
         await Shop.UntilAsync("the claim names the remedy", async () =>
-            (await shop.GetAsync(replica, "api/v1/namespaces/shop/persistentvolumeclaims")).ToJsonString().Contains("gossip volume promote"));
+            (await shop.GetAsync(replica, "api/v1/namespaces/shop/persistentvolumeclaims")).ToJsonString()
+                .Contains("gossip volume promote"));
         await Assert.ThrowsAsync<CommandFailed>(() => shop.GossipAsync("volume", "promote", Shop.Claim, replica.Name));
         Assert.Equal(owner, (await shop.CopiesAsync(replica)).Owner);
         await Shop.UntilAsync("the older copy is promoted", async () =>

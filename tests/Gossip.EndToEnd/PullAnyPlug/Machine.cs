@@ -53,7 +53,8 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
         echo $! >/run/node.pid
         until grep -q ^ready /run/node.out; do kill -0 $!; sleep 0.05; done
         """,
-        [Log, GossipProgram.Executable, "run", "--name", Name, "--data", Data, "--bind", Address, "--api", $"{Address}:6443", .. arguments]);
+        [Log, GossipProgram.Executable, "run", "--name", Name, "--data", Data, "--bind", Address, "--api", $"{Address}:6443",
+            .. arguments]);
 
     public Task StopNodeAsync(string signal) =>
         RunAsync("node=$(</run/node.pid); kill -$1 $node; while kill -0 $node 2>/dev/null; do sleep 0.05; done", signal);

@@ -40,7 +40,8 @@ sealed class OrderClient : IAsyncDisposable
     {
         int[] expected = [.. acknowledged];
         var rows = await QueryAsync("SELECT id FROM orders WHERE note = repeat(md5(id::text), 10)");
-        Assert.Empty(expected.Except(rows.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(id => int.Parse(id, CultureInfo.InvariantCulture))));
+        Assert.Empty(expected.Except(rows.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(id => int.Parse(id, CultureInfo.InvariantCulture))));
     }
 
     public async Task<string> QueryAsync(string sql)
@@ -63,7 +64,8 @@ sealed class OrderClient : IAsyncDisposable
     string[] Psql() =>
     [
         $"{DatabaseImages.Postgres}/bin/psql", "-XqAt", "-v", "ON_ERROR_STOP=1",
-        $"host={addresses[Interlocked.Increment(ref connections) % addresses.Length]} user=postgres password=secret dbname=shop connect_timeout=2",
+        $"host={addresses[Interlocked.Increment(ref connections) % addresses.Length]} "
+        + "user=postgres password=secret dbname=shop connect_timeout=2",
     ];
 
     async Task RunAsync()

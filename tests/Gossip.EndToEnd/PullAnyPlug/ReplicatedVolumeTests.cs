@@ -28,12 +28,14 @@ public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
             output.WriteLine($"{DateTime.UtcNow:T} {what}");
             await inflict(owner, replica);
             (owner, replica) = await CheckAsync(shop, client);
-            output.WriteLine($"  whole after {clock.Elapsed.TotalSeconds:0} s: {client.Commits} commits, {faults.DuringResync} faults during a resync");
+            output.WriteLine(
+                $"  whole after {clock.Elapsed.TotalSeconds:0} s: {client.Commits} commits, {faults.DuringResync} faults during a resync");
         }
         await CheckFilesAsync(shop, client, replica);
     }
 
-    static int? Setting(string name) => Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+    static int? Setting(string name) =>
+        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
     /// <summary>As in an upgrade. The daemons and the database go on, also while their node is away.</summary>
     static async Task RestartNodesAsync(Shop shop, OrderClient client)
@@ -64,7 +66,8 @@ public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
             await client.UntilCommittingAsync();
             await client.CheckRowsAsync();
             var session = await owner.DaemonsAsync("quorum");
-            var difference = await WhileFrozenAsync(owner, async () => (await Command.RunAsync("cmp", ImageOf(owner), ImageOf(replica))).ExitCode);
+            var difference = await WhileFrozenAsync(
+                owner, async () => (await Command.RunAsync("cmp", ImageOf(owner), ImageOf(replica))).ExitCode);
 
             // A fault can still have a late effect, such as a replica that was dropped just as it came back.
             var later = await owner.DaemonsAsync("quorum");
@@ -89,7 +92,8 @@ public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
             "mkdir /run/copy; mount -o loop,ro $1 /run/copy; $2/bin/pg_checksums --check /run/copy/files", copy, DatabaseImages.Postgres));
     }
 
-    static string ImageOf(Machine machine) => Directory.GetFiles(machine.PathOf($"{machine.Data}/claims/shop"), "*+ext4").FirstOrDefault() ?? "none";
+    static string ImageOf(Machine machine) =>
+        Directory.GetFiles(machine.PathOf($"{machine.Data}/claims/shop"), "*+ext4").FirstOrDefault() ?? "none";
 
     static async Task<T> WhileFrozenAsync<T>(Machine owner, Func<Task<T>> look)
     {

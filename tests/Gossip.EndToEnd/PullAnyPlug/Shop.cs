@@ -76,9 +76,11 @@ sealed class Shop : IAsyncDisposable
         (await GossipProgram.RunAsync("kubeconfig", "--key-file", PathOf("key"), "--server", $"https://{address}:6443")).Output);
 
     /// <summary>On a laptop beside the machines.</summary>
-    public Task<string> GossipAsync(params string[] words) => OutsideAsync(["env", $"KUBECONFIG={PathOf("kubeconfig")}", GossipProgram.Executable, .. words]);
+    public Task<string> GossipAsync(params string[] words) =>
+        OutsideAsync(["env", $"KUBECONFIG={PathOf("kubeconfig")}", GossipProgram.Executable, .. words]);
 
-    public Task<string> OutsideAsync(params string[] command) => Command.OkAsync(Link.EnterOutside[0], [.. Link.EnterOutside[1..], .. command]);
+    public Task<string> OutsideAsync(params string[] command) =>
+        Command.OkAsync(Link.EnterOutside[0], [.. Link.EnterOutside[1..], .. command]);
 
     public async Task<JsonNode> GetAsync(Machine at, string path) => JsonNode.Parse(await OutsideAsync(
         "curl", "-fsSk", "--noproxy", "*", "-m", "3", "-H", $"Authorization: Bearer {Token}", $"https://{at.Address}:6443/{path}"))!;
@@ -87,7 +89,8 @@ sealed class Shop : IAsyncDisposable
     {
         foreach (var machine in Machines)
         {
-            var conditions = (await GetAsync(machine, "api/v1/nodes"))["items"]!.AsArray().SelectMany(node => node!["status"]!["conditions"]!.AsArray());
+            var conditions = (await GetAsync(machine, "api/v1/nodes"))["items"]!.AsArray()
+                .SelectMany(node => node!["status"]!["conditions"]!.AsArray());
             if (conditions.Count(one => (string?)one!["type"] == "Ready" && (string?)one["status"] == "True") != 3) return false;
         }
         return true;
@@ -100,7 +103,8 @@ sealed class Shop : IAsyncDisposable
         var text = leases.SingleOrDefault(lease => $"{lease!["metadata"]!["name"]}".StartsWith("gossip-volume-", StringComparison.Ordinal))
             ?? throw new CommandFailed("the volume has no record yet");
         var record = Core.Volumes.VolumeRecord.Parse((string?)text["metadata"]!["annotations"]!["gossip.dev/state"])!;
-        return (Machines.Single(one => one.Name == record.Owner), Machines.SingleOrDefault(one => one.Name == record.Replica), record.IsInSync);
+        return (Machines.Single(one => one.Name == record.Owner),
+            Machines.SingleOrDefault(one => one.Name == record.Replica), record.IsInSync);
     }
 
     /// <summary>Until every node says so, in the claim's condition too.</summary>
@@ -111,7 +115,8 @@ sealed class Shop : IAsyncDisposable
         {
             seen = await Task.WhenAll(Machines.Where(machine => machine.IsOn).Select(CopiesAsync));
             var claim = await GetAsync(seen[0].Owner, $"api/v1/namespaces/shop/persistentvolumeclaims/{Claim}");
-            return seen[0].IsInSync && seen.Distinct().Count() == 1 && claim["status"]?["conditions"]?.AsArray().LastOrDefault()?["status"]?.ToString() == "True";
+            return seen[0].IsInSync && seen.Distinct().Count() == 1
+                && claim["status"]?["conditions"]?.AsArray().LastOrDefault()?["status"]?.ToString() == "True";
         });
         return (seen[0].Owner, seen[0].Replica!);
     }
@@ -141,7 +146,8 @@ sealed class Shop : IAsyncDisposable
             await machine.PowerOffAsync();
             await ProcessRuntime.EndAllAsync(machine.Data);
             if (File.Exists(machine.Log))
-                TestContext.Current.TestOutputHelper?.WriteLine($"--- {machine.Name} ---\n{string.Join('\n', File.ReadLines(machine.Log).TakeLast(150))}");
+                TestContext.Current.TestOutputHelper?.WriteLine(
+                    $"--- {machine.Name} ---\n{string.Join('\n', File.ReadLines(machine.Log).TakeLast(150))}");
         }
         await Link.DisposeAsync();
         directory.Delete(recursive: true);

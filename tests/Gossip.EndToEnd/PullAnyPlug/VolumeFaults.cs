@@ -1,9 +1,13 @@
 namespace Gossip.EndToEnd.PullAnyPlug;
 
-/// <summary>Each fault lasts for a random time, so some end before they are noticed and some long after. Each repairs what it broke.</summary>
+/// <summary>
+/// Each fault lasts for a random time, so some end before they are noticed and some long after. Each repairs what it broke.
+/// </summary>
 sealed class VolumeFaults(Shop shop, OrderClient client, Random random)
 {
-    /// <summary>The daemons share a small control group with a process that fills the volume's page cache, and one that takes memory.</summary>
+    /// <summary>
+    /// The daemons share a small control group with a process that fills the volume's page cache, and one that takes memory.
+    /// </summary>
     const string Pressure = """
         top=/sys/fs/cgroup/memory limit=memory.limit_in_bytes
         [ -d $top ] || top=/sys/fs/cgroup limit=memory.max
@@ -34,12 +38,15 @@ sealed class VolumeFaults(Shop shop, OrderClient client, Random random)
         .. OfEither("has a full disk", machine => ForAWhileAsync(isOn => machine.RunAsync(isOn
             ? "fallocate -l $(($(df -B1 --output=avail $1 | tail -1) - 8000000)) $1/hog || true; cat /dev/zero >>$1/hog 2>/dev/null || true"
             : "rm $1/hog", machine.Root))),
-        .. OfEither("is short of memory", async machine => await machine.RunAsync(Pressure, [machine.Data, .. await machine.DaemonsAsync("")])),
+        .. OfEither("is short of memory",
+            async machine => await machine.RunAsync(Pressure, [machine.Data, .. await machine.DaemonsAsync("")])),
         .. OfEither("loses a daemon", async machine => await machine.RunAsync("kill -KILL $1", Pick(await machine.DaemonsAsync("")))),
         .. OfEither("loses power during a resync", (machine, role) => DuringResyncAsync(machine, role, LosePowerAsync)),
-        .. OfEither("is cut off during a resync", (machine, role) => DuringResyncAsync(machine, role, one => ForAWhileAsync(isOn => one.PlugAsync(!isOn)))),
+        .. OfEither("is cut off during a resync",
+            (machine, role) => DuringResyncAsync(machine, role, one => ForAWhileAsync(isOn => one.PlugAsync(!isOn)))),
         ("the owner and the replica cannot reach each other", (owner, replica) => ForAWhileAsync(isOn => owner.RunAsync(isOn
-            ? "nft \"add table inet cut; add chain inet cut in { type filter hook prerouting priority -400; }; add rule inet cut in ip saddr $1 drop\""
+            ? "nft \"add table inet cut; add chain inet cut in { type filter hook prerouting priority -400; };"
+                + "add rule inet cut in ip saddr $1 drop\""
             : "nft delete table inet cut", replica.Address))),
         ("all machines lose power", async (_, _) =>
         {
@@ -68,7 +75,9 @@ sealed class VolumeFaults(Shop shop, OrderClient client, Random random)
         await set(false);
     }
 
-    /// <summary>The first fault ends the replica's daemon. The owner then writes a lot, so that the next session has much to copy.</summary>
+    /// <summary>
+    /// The first fault ends the replica's daemon. The owner then writes a lot, so that the next session has much to copy.
+    /// </summary>
     async Task DuringResyncAsync(Machine replica, bool hitsOwner, Func<Machine, Task> second)
     {
         var owner = (await shop.CopiesAsync(replica)).Owner;

@@ -68,11 +68,13 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     public HashSet<Uid> Usable { get; } = [];
 
     public IEnumerable<Slot> PodsOf(ObjectName claim) => claimants.Values
-        .Where(slot => slot.IsDesired && slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim));
+        .Where(slot => slot.IsDesired
+            && slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim));
 
     public bool AsksForReplication(ClaimTerms terms) => StorageClassKind.Replicates(
         terms.Class,
-        terms.Class is { } named && objects.Find(StorageClassKind.NameOf(named)) is { } its ? StorageClassKind.ProvisionerOf(its.Json) : null);
+        terms.Class is { } named && objects.Find(StorageClassKind.NameOf(named)) is { } its
+            ? StorageClassKind.ProvisionerOf(its.Json) : null);
 
     /// <summary>The node's local volumes whose claims were given a replicated class after they were bound.</summary>
     public IEnumerable<LocalVolume> AwaitingReplication(NodeId node) =>
@@ -82,11 +84,14 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
         select LocalVolume.Of(claim)!;
 
     /// <summary>Why the node cannot bind the pod's claims that ask for replication; null if it can, or none does.</summary>
-    public string? ObjectionsToReplication(Slot slot, NodeId node) => UnboundTerms(slot).Any(AsksForReplication) ? WhyNoReplication(node) : null;
+    public string? ObjectionsToReplication(Slot slot, NodeId node) =>
+        UnboundTerms(slot).Any(AsksForReplication) ? WhyNoReplication(node) : null;
 
     /// <summary>Why the node cannot begin a replicated volume; null if it can.</summary>
     public string? WhyNoReplication(NodeId node) => ReplicaNodes.WhyNone(members.All.ToArray())
-        ?? (members.Find(node) is { } member && !ReplicaNodes.IsAble(member) ? $"the node lacks programs for replicated volumes: {ReplicaNodes.Remedy}" : null);
+        ?? (members.Find(node) is { } member && !ReplicaNodes.IsAble(member)
+            ? $"the node lacks programs for replicated volumes: {ReplicaNodes.Remedy}"
+            : null);
 
     public VolumeSpec? Find(string volume) => volumes.GetValueOrDefault(volume);
 

@@ -22,8 +22,8 @@ static class LocalClaims
 
     /// <summary><c>NAMESPACE/NAME_UID</c>; of one that is retained <c>NAMESPACE/NAME</c>.</summary>
     /// <remarks>A replicated volume always has the uid, or a later claim could find an outdated copy.</remarks>
-    public static string PathOf(CatalogObject claim) =>
-        PathOf(claim.Name, claim.Uid, ClaimBinding.Of(claim) is var binding && binding is { IsReplicated: true } ? "Delete" : binding?.Reclaim);
+    public static string PathOf(CatalogObject claim) => PathOf(
+        claim.Name, claim.Uid, ClaimBinding.Of(claim) is var binding && binding is { IsReplicated: true } ? "Delete" : binding?.Reclaim);
 
     public static string PathOf(ObjectName claim, Uid uid, string? reclaim) => reclaim == "Delete"
         ? $"{claim.Namespace}/{claim.Name[..Math.Min(NameMost, claim.Name.Length)]}_{uid}"

@@ -23,7 +23,7 @@ static class ReplicaNodes
             if (IsAble(member)) able++;
         }
         return able >= 2 ? null
-            : $"a replicated volume needs two running nodes with root, qemu-storage-daemon, qemu-io and nbdfuse, but there {(able == 1 ? "is one" : "are none")}. "
-            + Remedy;
+            : "a replicated volume needs two running nodes with root, qemu-storage-daemon, qemu-io and nbdfuse, "
+            + $"but there {(able == 1 ? "is one" : "are none")}. {Remedy}";
     }
 }

@@ -4,7 +4,9 @@ using Gossip.Core.Replication;
 
 namespace Gossip.Core.Tables.Claims;
 
-/// <summary>What a volume's owner reports of the second copy, for people. Each node has its own cell, so a former owner changes nothing.</summary>
+/// <summary>
+/// What a volume's owner reports of the second copy, for people. Each node has its own cell, so a former owner changes nothing.
+/// </summary>
 /// <param name="Node">Has the copy; empty for none.</param>
 /// <param name="Problem">Why it is not in sync.</param>
 sealed record ReplicaStatus(string Node, bool IsInSync, string Problem)
