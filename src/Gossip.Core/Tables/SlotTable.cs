@@ -264,8 +264,9 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             case KindRole.NamespaceLabels:
                 Dirty.AddRange(watched.Keys); // rules between pods may mean others now, and let them go elsewhere
                 break;
-            case KindRole.Claim: // the volumes of own pods may be elsewhere now
-                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Where(pod => Find(pod)?.Claims is not null));
+            case KindRole.Claim: // the volumes of own pods, and of those that wait, may be elsewhere now
+                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Concat(watched.Keys)
+                    .Where(pod => Find(pod)?.Claims is not null));
                 break;
             case KindRole.PodMetadata when PodMetadataKind.RunOf(changed.Name) is { } run:
                 Touch(run.Pod, now);

@@ -64,7 +64,7 @@ sealed class NodeKind : ServedKind
 
     public static string CannotMove(PodView pod) =>
         $"pod {pod.Namespace}/{pod.Name} has a volume on node {pod.NodeName} and cannot move: "
-        + "if it is evicted, it stays down until the node is uncordoned, or 'gossip volume move' moves the volume";
+        + "if it is evicted, it stays down until the node is uncordoned, or the volume is moved (see 'gossip volume --help')";
 
     public override IReadOnlyList<Column> Columns { get; } =
     [

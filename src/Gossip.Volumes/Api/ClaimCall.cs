@@ -53,7 +53,7 @@ sealed class ClaimCall(HttpContext http, VolumeContext context, ObjectView claim
         var (top, binds) = (Query("top") is { Length: > 0 } given ? given : ".", claim is { LocalVolume: null, Volume: "" });
         if (top == ".." || top.AsSpan().ContainsAny('/', '\0')) throw Bad("top must be a file's name");
         if (!binds && Query("node") is { Length: > 0 } named && named != Volume.Node)
-            throw Bad($"the volume of {claim.Name.Name} is already on node {Volume.Node}: use 'gossip volume move' to change that");
+            throw Bad($"the volume of {claim.Name.Name} is already on node {Volume.Node}: leave out --node, or move it first");
         var request = new JsonObject { ["path"] = PathInVolume(), ["top"] = top, ["bind"] = binds };
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { } limit) limit.MaxRequestBodySize = null;
         if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate) rate.MinDataRate = null;

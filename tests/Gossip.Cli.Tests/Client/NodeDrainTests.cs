@@ -26,6 +26,7 @@ public sealed class NodeDrainTests
         public Answer Tell(Asked asked)
         {
             if (asked.Path.EndsWith("/groups", StringComparison.Ordinal)) return new Answer("""{"groups": []}""");
+            if (asked.Path.StartsWith("/gossip/v1/volumes", StringComparison.Ordinal)) return new Answer("""{"volumes": []}""");
             lock (gate)
             {
                 if (asked.Method == "PATCH")

@@ -303,6 +303,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             {"faults": [], "warnings": [], "steps": [], "placement": {"workloads": [], "evictions": 0, "fits": true}}
             """),
         "/gossip/v1/nodes/node/pods" => new("""{"state": "Alive", "pods": []}"""),
+        "/gossip/v1/volumes" => new("""{"volumes": []}"""),
         "/gossip/v1/dashboard/nodes/node/groups" => new("""{"groups": []}"""),
         "/gossip/v1/backup" => new("\0" + """{"items": 0, "schedules": 0, "states": 0, "leftOut": []}"""),
         "/gossip/v1/network/check" => new("""{"findings": []}"""),
