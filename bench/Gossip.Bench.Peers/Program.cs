@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Gossip.Bench.Peers;
 using Gossip.Bench.Peers.Convergence;
+using Gossip.Bench.Peers.Floating;
 using Gossip.Bench.Peers.Idle;
 using Gossip.Bench.Peers.Jobs;
 using Gossip.Bench.Peers.Kubernetes;
@@ -63,6 +64,7 @@ if (args is ["host", var kind, .. var rest])
 if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
 if (args is ["kubernetes", ..]) return await KubernetesCommand.RunAsync(args);
 if (args is ["move", ..]) return await Gossip.Bench.Peers.Volumes.MoveCommand.RunAsync(args);
+if (args is ["floating-address", ..]) return await FloatingAddressCommand.RunAsync(args);
 if (BenchOptions.Parse(args) is not { } options) return 2;
 var (names, asTsv) = (options.Names, options.AsTsv);
 if (!names.All(benchmarks.ContainsKey))
@@ -74,6 +76,7 @@ if (!names.All(benchmarks.ContainsKey))
     Console.Error.WriteLine("For the gossip executable beside serf and Akka.DistributedData: Gossip.Bench.Peers convergence --help");
     Console.Error.WriteLine("Beside Kubernetes: Gossip.Bench.Peers kubernetes --help");
     Console.Error.WriteLine("A volume's move beside rsync: Gossip.Bench.Peers move --help");
+    Console.Error.WriteLine("Beside keepalived: Gossip.Bench.Peers floating-address --help");
     return names is ["--help"] ? 0 : 2;
 }
 

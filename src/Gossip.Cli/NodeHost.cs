@@ -93,7 +93,7 @@ static class NodeHost
         // System.CommandLine waits at SIGTERM only for an action whose task it has. Without this, all up to the announcement may run
         // before it has it, and a signal right after the announcement would end the process without a stop, with 143.
         await Task.Yield();
-        var options = settings.Options.UseImages();
+        var options = settings.Options.IsWitness ? settings.Options : settings.Options.UseImages();
         options.RestrictsPods = settings.PodSecurity != SecurityLevel.Privileged;
         ProcessRuntime.ProtectNode(options.Legacy);
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;
@@ -123,8 +123,11 @@ static class NodeHost
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
             security: security, audit: audit, podSecurity: new(settings.PodSecurity, options.Legacy), keys: keys)
-        { Modules = [registry, new Volumes.Api.VolumesApi(() => node), new Backups.BackupApi(() => node)] };
-        options.Volumes = Backups.BackupSources.VolumeServiceOf(api, security, () => node);
+        {
+            Modules = [registry, new Volumes.Api.VolumesApi(() => node), new Backups.BackupApi(() => node)],
+            Filter = options.IsWitness ? request => WitnessPaths.Reject(request, node?.Name ?? "this node") : null,
+        };
+        if (!options.IsWitness) options.Volumes = Backups.BackupSources.VolumeServiceOf(api, security, () => node);
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);
@@ -133,11 +136,7 @@ static class NodeHost
         await using var follower = new ApiFollower(api, server, started);
         await using var sites = settings is { Ingress: null, IngressTls: null } ? null : await AnswerAsync(settings, started);
         await using var floating = new FloatingListeners(api, server.Url, settings, started);
-        Output.Line(new RunAnnouncement(started.Name, started.Address.ToString(), options.ApiUrl).ToString());
-        Output.Line(settings.HasNoUsers
-            ? $"kubectl: kubectl -s {options.ApiUrl} get nodes"
-            : $"kubectl: gossip kubeconfig --merge --server {options.ApiUrl}{settings.KeyArguments}");
-        foreach (var warning in settings.Warnings) Output.Note($"warning: {warning}");
+        Announce(settings, started);
         settings.OnStarted?.Invoke(started);
         _ = ServiceManager.TellAsync(started, stop);
         try
@@ -157,6 +156,16 @@ static class NodeHost
             throw new CliFailure($"node {started.Name} stopped after an error: {fault.Message}");
         }
         return 1;
+    }
+
+    static void Announce(Settings settings, GossipNode started)
+    {
+        var options = settings.Options;
+        Output.Line(new RunAnnouncement(started.Name, started.Address.ToString(), options.ApiUrl).ToString());
+        Output.Line(options.IsWitness ? "this node is a witness: use kubectl with another node"
+            : settings.HasNoUsers ? $"kubectl: kubectl -s {options.ApiUrl} get nodes"
+            : $"kubectl: gossip kubeconfig --merge --server {options.ApiUrl}{settings.KeyArguments}");
+        foreach (var warning in settings.Warnings) Output.Note($"warning: {warning}");
     }
 
     static void GivePodsCredentials(GossipOptions options, ApiSecurity security, Uri? podUrl)

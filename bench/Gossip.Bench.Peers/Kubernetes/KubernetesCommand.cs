@@ -32,7 +32,7 @@ static class KubernetesCommand
         };
         command.SetAction(async (parsed, cancel) =>
         {
-            if (Environment.GetEnvironmentVariable(IsInside) is null) return await EnterNamespaceAsync(args, cancel);
+            if (!HasBridge) return await EnterNamespaceAsync(args, cancel);
             List<(string What, string Unit, string System, double Value)> samples = [];
             foreach (var row in parsed.GetValue(rows)!)
                 foreach (var system in Enumerable.Repeat(parsed.GetValue(systems)!, parsed.GetValue(runs)).SelectMany(all => all))
@@ -64,7 +64,9 @@ static class KubernetesCommand
         }
     }
 
-    static async Task<int> EnterNamespaceAsync(string[] args, CancellationToken cancel)
+    public static bool HasBridge => Environment.GetEnvironmentVariable(IsInside) is not null;
+
+    public static async Task<int> EnterNamespaceAsync(string[] args, CancellationToken cancel)
     {
         if (!Environment.IsPrivilegedProcess)
         {

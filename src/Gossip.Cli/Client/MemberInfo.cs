@@ -12,6 +12,9 @@ sealed record MemberInfo(
 
     /// <summary>The version of Gossip that the member runs. Empty if the queried node runs 0.1.0, which reports none.</summary>
     public string Version { get; set; } = "";
+
+    /// <summary>It only votes.</summary>
+    public bool Witness { get; set; }
 }
 
 /// <summary>The explanation that <c>/gossip/v1/why/NAMESPACE/POD</c> gives; <paramref name="Lines"/> tell all of it to people.</summary>

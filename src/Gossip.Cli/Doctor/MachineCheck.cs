@@ -15,6 +15,8 @@ static class MachineCheck
     public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, bool checksPorts, CancellationToken cancel)
     {
         var node = SetupPlan.Validate(flags.Words);
+        var ports = checksPorts ? PortCheck.Run(node) : [Finding.Ok("ports", "in use by this machine's node")];
+        if (node.Options.IsWitness) return [Finding.Ok("witness", "needs no runtime and no pod network"), .. ports, ClockCheck.Run()];
         var isRoot = OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess;
         var hasKernelNetwork = isRoot && flags["--network"] is (null or "auto" or "kernel");
         Task<IReadOnlyList<Finding>>[] checks =
@@ -39,7 +41,7 @@ static class MachineCheck
                 ? Finding.Ok("engine", "not used: --docker none")
                 : Finding.Warning("engine", "none found, so pods with images cannot run", "Remove --oci off, or install Docker."));
         findings.AddRange((await Task.WhenAll(checks)).SelectMany(found => found));
-        findings.AddRange(checksPorts ? PortCheck.Run(node) : [Finding.Ok("ports", "in use by this machine's node")]);
+        findings.AddRange(ports);
         findings.Add(ClockCheck.Run());
         if (isRoot) findings.Add(RuntimeCheck.ReplicatedVolumes());
         findings.Add(SqliteItemStore.SelfTest() is { } problem

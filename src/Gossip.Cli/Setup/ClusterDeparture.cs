@@ -16,6 +16,8 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 
     static readonly TimeSpan ReplicationTimeout = TimeSpan.FromSeconds(5);
 
+    bool isWitness;
+
     public VolumeChoice Volumes { get; init; }
 
     /// <summary>The user has chosen to delete the volumes that stay.</summary>
@@ -44,7 +46,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         if (Volumes == VolumeChoice.Move && DeletesData) await MoveVolumesAsync(others.Length > 0, cancel);
         else if (others.Length > 0 || !DeletesData) await StepAsync(() => MoveVolumesAsync(others.Length > 0, cancel));
         if (others.Length == 0) return;
-        await StepAsync(() => DrainAsync(cancel));
+        if (!isWitness) await StepAsync(() => DrainAsync(cancel));
         await StepAsync(() => HandOverImagesAsync(isForced, cancel));
         await StepAsync(() => HandOverAsync(cancel));
         await StepAsync(() => CheckAsync(cancel)); // the others may have failed meanwhile
@@ -67,13 +69,16 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
     async Task<string[]> CheckAsync(CancellationToken cancel)
     {
         HasReplica = false;
-        var members = (await client.MembersAsync(cancel)).Where(member => !member.Self).ToList();
+        var all = await client.MembersAsync(cancel);
+        var members = all.Where(member => !member.Self).ToList();
+        isWitness = all.Any(member => member is { Self: true, Witness: true });
         Voters = (await client.GetAsync(VotersPath, cancel)).Texts("voters");
         var alive = members.Where(member => member.State is "Alive" or "Suspect").ToList();
         var known = members.Select(member => member.Name).Union(Voters)
             .Except(members.Where(member => member.State == "Left").Select(member => member.Name).Append(name)).ToList();
         IsLast = known.Count == 0;
-        HasReplica = alive.Any(member => !member.Conditions.Any(condition => condition.Split(':')[0] is "NotReady" or "StoreDamaged"));
+        HasReplica = alive.Where(member => !member.Witness)
+            .Any(member => !member.Conditions.Any(condition => condition.Split(':')[0] is "NotReady" or "StoreDamaged"));
         if (alive.Count == 0 && !IsLast)
             throw new CliFailure($"no other member is reachable ({string.Join(", ", known)}) to take over from {name}");
         return [.. alive.Select(member => member.Name)];
@@ -93,6 +98,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 
     async Task MoveVolumesAsync(bool hasOthers, CancellationToken cancel)
     {
+        if (isWitness) return;
         using var mover = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
         await new VolumeDeparture(mover, name, Volumes, timeout).RunAsync(hasOthers, cancel);
     }

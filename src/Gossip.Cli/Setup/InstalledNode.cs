@@ -53,9 +53,12 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
     public IPEndPoint Bind => new(IPAddress.Parse(Flags["--bind"]!.Trim('[', ']')),
         AddressReader.TryReadPort(Flags["--port"] ?? "", out var port) ? port : GossipOptions.DefaultPort);
 
+    [JsonIgnore]
+    public bool IsWitness => Flags.Has("--witness");
+
     /// <summary>By default on the node's own address, where pods and other machines reach it.</summary>
     [JsonIgnore]
-    public string Api => Flags["--api"] ?? new IPEndPoint(Bind.Address, ApiPort).ToString();
+    public string Api => Flags["--api"] ?? new IPEndPoint(IsWitness ? IPAddress.Loopback : Bind.Address, ApiPort).ToString();
 
     /// <summary>The API, for clients on this machine.</summary>
     [JsonIgnore]

@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Doctor;
+using Gossip.Core.Membership;
 using Gossip.Node;
 using Gossip.Node.Transport;
 
@@ -14,12 +16,16 @@ sealed record SetupReport(
 {
     /// <summary>The first of the pool, if a node holds it.</summary>
     public string? FloatingAddress { get; init; }
+
+    public bool Witness { get; init; }
 }
 
 /// <summary>Performs a <see cref="SetupPlan"/>. If the node does not come up, the machine is put back as it was.</summary>
 /// <param name="floating">Addresses to add to the pool.</param>
 sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
 {
+    static readonly TimeSpan VoterTimeout = TimeSpan.FromSeconds(45);
+
     readonly InstalledNode node = plan.Node;
     readonly NodeService service = new(paths, plan.Node);
     readonly bool hadKey = File.Exists(paths.KeyFile), hadLog = File.Exists(paths.Log);
@@ -38,6 +44,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
             await StartAsync(client, cancel);
             members = await client.MembersAsync(cancel);
             first = await FloatAsync(client, cancel);
+            if (node.IsWitness) await UntilVoterAsync(client, members, cancel);
         }
         catch (Exception error)
         {
@@ -52,12 +59,32 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
         var address = members.First(member => member.Self).Address;
         return new SetupReport(
             node.Name, plan.IsNew ? "created" : IsUpdate ? "updated" : "unchanged", address, node.ApiUrl.GetLeftPart(UriPartial.Authority),
-            node.Service, node.Data, paths.KeyFile, service.Log, await AdminKubeconfig.WriteAsync(current, plan.Key.Keyring),
+            node.Service, node.Data, paths.KeyFile, service.Log,
+            node.IsWitness ? [] : await AdminKubeconfig.WriteAsync(current, plan.Key.Keyring),
             members.Count(member => member.State == "Alive"),
             JoinCommand(address, node.Cluster) + (node.Flags.Transport == TransportKind.Lidgren ? " --transport lidgren" : ""))
         {
             FloatingAddress = first,
+            Witness = node.IsWitness,
         };
+    }
+
+    /// <summary>Whoever has installed a witness may pull a plug next.</summary>
+    async Task UntilVoterAsync(NodeClient client, IReadOnlyList<MemberInfo> members, CancellationToken cancel)
+    {
+        if (members.FirstOrDefault(one => one.State == "Alive" && Protocol.LevelOf(one.Version) < ProtocolLevel.V3) is { } old)
+            Output.Note($"warning: {old.Name} runs release {old.Version}, which may put copies of queues on a witness. Upgrade it");
+        var hasThree = members.Count(member => member.State == "Alive") >= 3;
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(200, cancel))
+        {
+            var voters = (await client.GetAsync("gossip/v1/voters", cancel)).Texts("voters");
+            if (voters.Length >= 3 && voters.Contains(node.Name)) return;
+            if (hasThree && voters.Length is 1 or 2 && clock.Elapsed < VoterTimeout) continue;
+            Output.Note(!hasThree ? "the witness gets its vote when the cluster has two other nodes"
+                : voters.Length >= 3 ? $"the cluster has enough voters ({string.Join(", ", voters)}), so the witness is a spare"
+                : "warning: the cluster does not have three voters yet: see 'gossip voters'");
+            return;
+        }
     }
 
     /// <returns>The pool's first address; null unless a node holds it.</returns>
@@ -105,7 +132,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
                     + $"Open the gossip port of both machines for {node.Flags.Transport.Protocols()}, "
                     + $"and check that the seed can reach {node.Bind}");
         // A node of this name that left earlier was drained, and its cordon is still there.
-        if (plan.IsNew && (await client.GetAsync($"gossip/v1/nodes/{node.Name}/pods", cancel)).Flag("unschedulable"))
+        if (plan.IsNew && !node.IsWitness && (await client.GetAsync($"gossip/v1/nodes/{node.Name}/pods", cancel)).Flag("unschedulable"))
             await NodeDrain.CordonAsync(client, node.Name, on: false, cancel);
     }
 

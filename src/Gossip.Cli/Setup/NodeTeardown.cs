@@ -35,7 +35,8 @@ static class NodeTeardown
         var facts = new RuntimeFacts(node.Data, NodeId.Of(node.Name), Loopback, [], _ => { });
         if (Directory.Exists(node.Data)) await StopPodsAsync(node, facts);
         await Volumes.Replication.ReplicationFeature.RemoveAllAsync(node.Data);
-        if (Environment.IsPrivilegedProcess && node.Flags["--network"] is null or "auto" or "kernel") await RemoveNetworkAsync(facts);
+        if (Environment.IsPrivilegedProcess && !node.IsWitness && node.Flags["--network"] is null or "auto" or "kernel")
+            await RemoveNetworkAsync(facts);
     }
 
     static async Task StopPodsAsync(InstalledNode node, RuntimeFacts facts)

@@ -90,6 +90,8 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
             throw new CliFailure($"{service} already starts a node. Stop that service and remove the file first. "
                 + "To keep its data, pass its --name, --data and --key-file to this command");
         if (before is null) return;
+        if (given.Has("--witness") && before is { HasLeft: false, IsWitness: false })
+            throw new CliFailure($"node {before.Name} may have pods and data, so it cannot become a witness. Run 'gossip leave' first", 2);
         if (!joins && before is { HasLeft: true, WasLast: false })
             throw new CliFailure($"{before.Data} holds data from the cluster that this machine left. "
                 + "Return to it with 'gossip join SEED', or delete the data, including any volumes, with 'gossip leave --delete-data'");

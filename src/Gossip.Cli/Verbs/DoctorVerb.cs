@@ -63,7 +63,7 @@ static class DoctorVerb
         var installed = InstalledNode.Load(paths) is { HasLeft: false } found ? found : null;
         var node = installed ?? new InstalledNode(RunFlags.None.With("--bind", "0.0.0.0"), ServiceKind.None, OwnsData: false);
         var isRunning = installed is not null && new NodeService(paths, installed).IsRunning;
-        var flags = isRunning ? await WithClusterRangesAsync(node, paths, cancel) : node.AllFlags;
+        var flags = isRunning && !node.IsWitness ? await WithClusterRangesAsync(node, paths, cancel) : node.AllFlags;
         var findings = await MachineCheck.RunAsync(flags, checksPorts: !isRunning, cancel);
         var isHealthy = findings.All(finding => finding.Status != Severity.Error);
         if (asJson) Output.Json(new DoctorReport(isHealthy, findings), ReportJson.Default.DoctorReport);

@@ -26,6 +26,7 @@ static class JoinVerb
             Examples:
               sudo gossip join 10.0.0.5
               sudo gossip join 10.0.0.5 --key-file cluster.key
+              sudo gossip join 10.0.0.5 --witness
               ssh root@10.0.0.5 cat /etc/gossip/cluster.key | sudo gossip join 10.0.0.5
             """) { seeds };
         var options = new SetupOptions(command, bind: "the one that leads to the seed", key: "standard input or a prompt");

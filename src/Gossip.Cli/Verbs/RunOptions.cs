@@ -138,6 +138,12 @@ sealed class RunOptions
         Description = "A program to run when this node takes a floating address, with the address and the interface as arguments",
     };
 
+    readonly Option<bool> witness = new("--witness")
+    {
+        Description = "Only vote, so that either of two other machines may fail: no pods, API or copies of data",
+        Arity = ArgumentArity.Zero,
+    };
+
     readonly Option<string[]> legacy = new("--legacy")
     {
         Description = "A behaviour of release 0.2.0 to keep, by its name on the manual's upgrade page; repeatable",
@@ -160,7 +166,8 @@ sealed class RunOptions
         name, cluster, bind, port, advertise, join, discover, transport, expect, api, apiName, insecureApi, tokenFile, podSecurity,
         auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
-        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, takeover, .. registries.All, legacy, untilInputEnds,
+        docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, takeover, witness,
+        .. registries.All, legacy, untilInputEnds,
     ];
 
     /// <summary>Parses the arguments of a <c>gossip run</c> that is to be started later.</summary>
@@ -201,14 +208,16 @@ sealed class RunOptions
             if (LegacyNames.Add(options, behavior) is { } problem) throw Wrong("--legacy", problem);
         ReadScheduling(parsed, options);
         registries.Read(parsed, options);
-        var engines = ReadRuntimes(parsed, options);
-        var usesOci = ReadOci(parsed, options, hasEngine: engines.Length > 0);
+        options.IsWitness = parsed.GetValue(witness);
+        var engines = options.IsWitness ? [] : ReadRuntimes(parsed, options);
+        var usesOci = !options.IsWitness && ReadOci(parsed, options, hasEngine: engines.Length > 0);
         var hasContainers = engines.Length > 0 || (usesOci && OciRuntime.MayRun);
         var at = ApiAddress(parsed.GetValue(api)!, parsed.GetValue(insecureApi));
         var sites = Listen("--ingress", parsed.GetValue(ingress));
         var securedSites = Listen("--ingress-tls", parsed.GetValue(ingressTls));
         if (sites is not null || securedSites is not null) options.Labels.TryAdd(LoadBalancers.IngressLabel, "true");
-        var forPods = ApiForPods(parsed, at, address, hasContainers);
+        if (options.IsWitness) CheckWitness(parsed, at, options);
+        var forPods = options.IsWitness ? null : ApiForPods(parsed, at, address, hasContainers);
         return new NodeHost.Settings(at, options)
         {
             ApiForPods = forPods,
@@ -230,6 +239,17 @@ sealed class RunOptions
             KeyArguments = parsed.GetValue(keyFile) is { } named ? $" --key-file {Display.ShellWord.Quote(Path.GetFullPath(named))}"
                 : found.File is not null && options.Cluster != "gossip" ? $" --cluster {options.Cluster}" : "",
         };
+    }
+
+    void CheckWitness(ParseResult parsed, IPEndPoint at, GossipOptions options)
+    {
+        if (options.Seeds.Count == 0 && !options.Discover)
+            throw Wrong("--witness", "cannot create a cluster. Run 'gossip init' elsewhere, then 'gossip join SEED --witness' here");
+        if (!IPAddress.IsLoopback(at.Address)) throw Wrong("--api", $"{at}: a witness reports its status on loopback only. Remove --api");
+        if (Array.Find<Option>([ingress, ingressTls, takeover], option => parsed.GetResult(option) is not null) is { } serving)
+            throw Wrong(serving.Name, "cannot be used with --witness: a witness serves no clients");
+        if (options.DataFolder is { } directory && Setup.DataDirectory.Claims(directory) is [var claim, ..])
+            throw Wrong("--witness", $"would strand the volume of claim {claim} in {directory}. Move it first, or use another --data");
     }
 
     /// <returns>The address to bind.</returns>
@@ -265,6 +285,7 @@ sealed class RunOptions
 
     IEnumerable<string> Warnings(ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options, bool isApiHidden)
     {
+        if (TakeoverProblem(options.TakeoverCommand) is { } problem) yield return problem;
         if (isApiHidden && IPAddress.IsLoopback(at.Address) && !parsed.GetValue(insecureApi))
             yield return "containers cannot reach the API on loopback. If they need it, give --api an address of this machine";
         if (!IPAddress.IsLoopback(address) || options.Advertise is not null) yield break;
@@ -288,7 +309,7 @@ sealed class RunOptions
         if (options.PodRange is { } forPods && ClusterRanges.PodsError(forPods) is { } badPods) throw Wrong("--pod-range", badPods);
         if (options.ServiceRange is { } forServices && ClusterRanges.ServicesError(forServices) is { } badServices)
             throw Wrong("--service-range", badServices);
-        if (parsed.GetValue(takeover) is { } program) options.TakeoverCommand = Executable("--takeover-command", program);
+        if (parsed.GetValue(takeover) is { } program) options.TakeoverCommand = FullPath("--takeover-command", program);
         var encrypted = parsed.GetValue(encrypt);
         options.Network = parsed.GetValue(network) switch
         {
@@ -350,10 +371,13 @@ sealed class RunOptions
         return AddressReader.TryReadListen(text, out var at, out var problem) ? at : throw Wrong(option, problem);
     }
 
-    static string Executable(string option, string path) =>
-        File.Exists(path) && (OperatingSystem.IsWindows() || File.GetUnixFileMode(path).HasFlag(UnixFileMode.UserExecute))
-            ? Path.GetFullPath(path)
-            : throw Wrong(option, $"'{path}' is not an executable file. Put a command with arguments into a script");
+    /// <summary>Null if the node could run it. A node starts all the same, because a missing script must not cost its pods.</summary>
+    public static string? TakeoverProblem(string? path) =>
+        path is null || File.Exists(path) && (OperatingSystem.IsWindows() || File.GetUnixFileMode(path).HasFlag(UnixFileMode.UserExecute))
+            ? null
+            : $"--takeover-command '{path}' is not an executable file. Put a command with arguments into a script";
+
+    static string FullPath(string option, string path) => path.Length > 0 ? Path.GetFullPath(path) : throw Wrong(option, "needs a path");
 
     static CliFailure Wrong(string option, string problem) => new($"{option} {problem}", 2);
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gossip.Cli.Client;
+using Gossip.Cli.Setup;
 
 namespace Gossip.Cli.Verbs;
 
@@ -12,8 +13,12 @@ static class ServerOption
     public static Option<string> Create() => new("--server", "-s")
     {
         Description = $"The API URL of any node; default: ${Variable}, then kubectl's current server, then {Default}",
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable) ?? Kubeconfig.CurrentServer ?? Default,
+        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable) ?? Kubeconfig.CurrentServer ?? OfWitness() ?? Default,
     };
+
+    /// <summary>The machine of a witness gets no kubeconfig.</summary>
+    static string? OfWitness() =>
+        InstalledNode.Load(NodePaths.Current) is { HasLeft: false, IsWitness: true } node ? Failover.NameOf(node.ApiUrl) : null;
 
     /// <summary>A client that moves to another node when its own is lost, unless the user named a node on the command line.</summary>
     public static NodeClient Connect(this Option<string> server, ParseResult parsed, TimeSpan? timeout = null) =>

@@ -31,6 +31,7 @@ sealed class SetupOptions
             ["--data"] = "The data directory; default: /var/lib/gossip for root, else ~/.local/share/gossip/data",
             ["--key-file"] = $"A file with the cluster key, or - for standard input; default: ${ClusterKey.Variable}, else {key}",
         };
+        if (command.Name == "join") shown["--witness"] = "Join as a witness: a third voter for two machines, with no pods, API or data";
         foreach (var option in options)
         {
             option.Hidden = !shown.TryGetValue(option.Name, out var description);
@@ -48,6 +49,7 @@ sealed class SetupOptions
         await Task.Yield(); // so that System.CommandLine has the task, and Ctrl-C waits for the rollback
         var flags = RunFlags.Given(parsed, options);
         if (seeds.Length > 0) flags = flags.With("--join", seeds);
+        if (RunOptions.TakeoverProblem(flags["--takeover-command"]) is { } missing) throw new CliFailure(missing, 2);
         var paths = NodePaths.Current;
         var pool = parsed.GetValue(floating) ?? [];
         if (FloatingPool.TryParse(pool, out _) is { } problem) throw new CliFailure($"--floating-address: {problem}", 2);
@@ -63,13 +65,14 @@ sealed class SetupOptions
         var sudo = AdminKubeconfig.SudoUser is null ? "" : "sudo ";
         Output.Line($"Node {report.Node} " + report.Status switch
         {
+            "created" when report.Witness => $"joined the cluster as a witness. The cluster now has {report.Members} nodes.",
             "created" when joined => $"joined the cluster, which now has {report.Members} nodes.",
             "created" => "is running.",
             "updated" => "was restarted with the new options.",
             _ => "was already set up, and is running.",
         });
         Output.Line($"  address:    {report.Address}");
-        Output.Line($"  API:        {report.Api}");
+        if (!report.Witness) Output.Line($"  API:        {report.Api}");
         if (report.FloatingAddress is { } address) Output.Line($"  floating:   {address}");
         Output.Line($"  data:       {report.Data}");
         Output.Line($"  log:        {report.Log}");

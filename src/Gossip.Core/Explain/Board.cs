@@ -31,7 +31,7 @@ sealed class Board
         nodeOfClaim = NodesOfClaims(view).GetValueOrDefault;
         foreach (var node in view.Nodes)
         {
-            if (!node.Member.IsLive) continue;
+            if (!node.Member.IsLive || node.Member.IsWitness) continue;
             var settings = new NodeSettings(node.Labels, node.Taints, node.Unschedulable);
             byId.Add(node.Member.Id, new BoardNode(node.Member, settings));
             placed.OnNode(node.Member.Id, new PlacedNode(node.Member.Name, settings), []);

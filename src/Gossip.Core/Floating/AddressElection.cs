@@ -129,7 +129,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, ViewBuilder v
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
         foreach (var state in addresses.Values)
-            if ((state.VacantSince is null || peers.Position < Reporters)
+            if ((state.VacantSince is null || peers.Position < Reporters && !Self.IsWitness)
                 && state.ProblemSince(now.Monotonic - ProblemDelay, Self.Name) is { } problem) problems.Add(problem);
     }
 
@@ -197,7 +197,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, ViewBuilder v
         if (now >= due)
         {
             (state.Holding, state.WantedSince, due) = (new Holding(++state.Epoch, now, ++takeovers), null, null);
-            turn.Note(new NodeNote(NoteLevel.Information, "AddressTaken", $"{address}", "this node holds the floating address"));
+            turn.Note(new NodeNote(NoteLevel.Information, "FloatingAddressTaken", $"{address}", "this node holds it"));
         }
         state.VacantSince = state.Holding is null && other is null ? state.VacantSince ?? now : null;
         state.UnmetSince = state.Holding is not null && !state.Need.Unmet.IsEmpty ? state.UnmetSince ?? now : null;
@@ -238,7 +238,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, ViewBuilder v
     static void Release(AddressState state, string why, Turn turn)
     {
         state.Holding = null;
-        turn.Note(new NodeNote(NoteLevel.Information, "AddressReleased", $"{state.Need.Address}", why));
+        turn.Note(new NodeNote(NoteLevel.Information, "FloatingAddressReleased", $"{state.Need.Address}", why));
     }
 
     int PenaltyOf(AddressState state) =>

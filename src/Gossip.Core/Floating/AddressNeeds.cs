@@ -57,7 +57,7 @@ sealed class AddressNeeds(IMemberList members, IRowWriter writer)
     bool IsRecorder()
     {
         foreach (var member in members.Live)
-            if (member.Id == members.Self || member.Supports(Protocol.FloatingAddresses) && member.Capacity.Disk == DiskState.Healthy)
+            if ((member.Id == members.Self || member.Supports(Protocol.FloatingAddresses)) && member.Capacity.Disk == DiskState.Healthy)
                 return member.Id == members.Self;
         return false;
     }

@@ -26,7 +26,8 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
         get
         {
             foreach (var member in members.All)
-                if (!member.IsLive && member.State != MemberState.Left && !members.IsDeleted(member.Id)) return true;
+                if (member is { IsLive: false, IsWitness: false, State: not MemberState.Left } && !members.IsDeleted(member.Id))
+                    return true;
             return members.Missed > 0;
         }
     }
@@ -64,7 +65,7 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
         var (seed, self) = (StableHash.Of(group), members.Find(members.Self)!);
         List<CopyCandidate> candidates = [Candidate(self)];
         foreach (var member in members.Live)
-            if (member.Id != self.Id && member.Supports(protocol)) candidates.Add(Candidate(member));
+            if (member.Id != self.Id && !member.IsWitness && member.Supports(protocol)) candidates.Add(Candidate(member));
         return candidates;
 
         CopyCandidate Candidate(Member member) => new(

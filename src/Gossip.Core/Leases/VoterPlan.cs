@@ -45,7 +45,8 @@ sealed class VoterPlan(
             .Where(member => !list.Has(member.Id))
             .Where(member => member.Id != removed || member.LiveSince > changedAt || now >= changedAt + AddBackAfter)
             .OrderBy(member => !member.Supports(Protocol.GrantTransfer))
-            .ThenBy(member => Zones.VotersBeside(member.Id)).ThenBy(member => member.Incarnation.Boot),
+            .ThenBy(member => Zones.VotersBeside(member.Id)).ThenBy(member => !member.IsWitness)
+            .ThenBy(member => member.Incarnation.Boot),
     ];
 
     /// <summary>The voters that are alive and not stopping.</summary>
@@ -88,7 +89,9 @@ sealed class VoterPlan(
         if (!IsEven || removed is not { } last || Stays(members.Find(last))) return null;
         if (CanAdd) return VoterMove.Add;
         var shrinks = (HasLeft(last) || list.Names.Length > SafeSize) && list.Names.Length > desired;
-        return shrinks ? First(IsAbsent) ?? First(id => id == Oldest()) : null;
+        // A witness as the only voter would be a second machine that must not fail.
+        return !shrinks ? null
+            : First(IsAbsent) ?? First(id => list.Names.Length == 2 && members.Find(id)!.IsWitness) ?? First(id => id == Oldest());
     }
 
     public static bool CanVote(Member member) =>

@@ -190,6 +190,9 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     /// <summary>A connection to its machine is likely to work. Whoever has a choice of peers or endpoints prefers these.</summary>
     internal bool IsReachable => State != MemberState.Suspect && !IsUnanswered && (DownPaths & LinkPaths.Streams) == 0;
 
+    /// <inheritdoc cref="Witness"/>
+    internal bool IsWitness => Witness.Is(Card);
+
     /// <summary>The card's name.</summary>
     public string Name => Card.Name;
 

@@ -169,7 +169,7 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
     {
         var staying = host.Members.Live.ToArray()
             .Where(member => member.Id != host.Members.Self && !member.Capacity.IsStopping && member.Supports(Protocol.Groups))
-            .Select(member => member.Id).ToHashSet();
+            .Where(member => !member.IsWitness).Select(member => member.Id).ToHashSet();
         var declared = shards.Reports().Where(one => staying.Contains(one.Host.Id) && !one.Report.IsLeaving)
             .SelectMany(one => one.Report.Bids.Keys).ToHashSet(StringComparer.Ordinal);
         if (host.Server.Groups.Any(group => declared.Contains(OwnBids.GroupOf(group)) && host.Records.Copy(group) is { } record

@@ -316,7 +316,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Tells a node's labels and taints to whoever counts by them; a node that is not live is in no domain.</summary>
     void Place(NodeId node, Now now)
     {
-        var placed = members.Find(node) is { IsLive: true } member ? new PlacedNode(member.Name, SettingsOf(node)) : null;
+        var placed = members.Find(node) is { IsLive: true } member ? new PlacedNode(member.Name, SettingsOf(node), member.IsWitness) : null;
         var admitted = AdmissionsOf(node).Select(admission => admission.Run.Pod);
         foreach (var observer in observers) observer.OnNode(node, placed, admitted);
         foreach (var daemon in catalog.OfRole(KindRole.Workload))

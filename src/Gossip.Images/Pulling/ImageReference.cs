@@ -1,5 +1,7 @@
 using System.Net;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Images.Formats;
@@ -33,8 +35,9 @@ sealed record ImageReference(string Registry, string Repository, string Tag, Dig
     {
         if (name.Registry.Equals(ImageName.ClusterRegistry, StringComparison.OrdinalIgnoreCase)) return true;
         if (!Uri.TryCreate($"https://{name.Registry}", UriKind.Absolute, out var named)) return false;
+        var isFloating = Ipv4.TryParse(named.Host) is { } host && host == FloatingPool.FirstOf(view);
         return view.Nodes.Any(node => Uri.TryCreate(node.Member.Card.ApiUrl, UriKind.Absolute, out var api) && api.Port == named.Port
-            && (named.Host == api.Host || (IsLocalhost(named) && (IsLocalhost(api) || node.Member.Id == view.Self))));
+            && (isFloating || named.Host == api.Host || (IsLocalhost(named) && (IsLocalhost(api) || node.Member.Id == view.Self))));
 
         static bool IsLocalhost(Uri url) => url.Host == "localhost"
             || (IPAddress.TryParse(url.Host, out var ip) && (ip.Equals(IPAddress.Loopback) || ip.Equals(IPAddress.IPv6Loopback)));

@@ -27,7 +27,7 @@ sealed class TargetGuard
     readonly Lazy<ILookup<string, (Party Pod, string Machine)>> pods;
     readonly Lazy<ILookup<int, string>> machinesByPort;
     readonly Lazy<NetworkPlan> plan;
-    readonly Lazy<Ipv4[]> sources;
+    readonly Lazy<Ipv4[]> sources, floating;
 
     /// <param name="policies">Null if the cluster has none.</param>
     /// <param name="planner">Shared by the guards of all views, so that it plans only what changed.</param>
@@ -38,6 +38,7 @@ sealed class TargetGuard
         here = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host ?? "";
         checksPorts = !planner.Legacy.HasFlag(LegacyBehaviors.UncheckedTargets);
         (pods, sources) = (new(PodsByAddress), new(SourceAddresses));
+        floating = new(() => [.. FloatingPool.Of(view)]);
         machinesByPort = new(() => Nodes.SelectMany(PortsOf, (node, port) => (node.Address.Host, Port: port))
             .ToLookup(one => one.Port, one => one.Host));
         plan = new(() =>
@@ -70,8 +71,10 @@ sealed class TargetGuard
             ? [node.Address.Port, api.Port]
             : [node.Address.Port];
 
-    bool IsAddressOf(string machine, IPAddress address) =>
-        machine == address.ToString() || machine == here && MachineFacts.CanSendFrom(address);
+    /// <summary>Any machine may have a floating address next.</summary>
+    bool IsAddressOf(string machine, IPAddress address) => machine == address.ToString()
+        || Ipv4.TryParse(address.ToString()) is { } v4 && floating.Value.Contains(v4)
+        || machine == here && MachineFacts.CanSendFrom(address);
 
     /// <summary>Follows the address as the kernel and the proxies of host ports would: every pod that it may lead to must agree.</summary>
     bool IsAdmitted(IPEndPoint at)

@@ -95,6 +95,9 @@ sealed class KubernetesApi
     /// <summary>They are asked first, in order, whether a request is theirs.</summary>
     public IReadOnlyList<IApiModule> Modules { get; init; } = [];
 
+    /// <summary>Sees each request first, and returns null to let it pass.</summary>
+    public Func<HttpRequest, ApiAnswer?>? Filter { get; init; }
+
     internal Histories Histories { get; }
 
     /// <summary>Those of the server, which it tells of each.</summary>
@@ -115,7 +118,7 @@ sealed class KubernetesApi
             WatchPaths.Rewrite(context.Request);
             var action = DashboardAction.Rewrite(context.Request);
             if (module is null) QueryValues.KeepFirst(context);
-            answer = await door.AnswerAsync(context);
+            answer = Filter?.Invoke(context.Request) ?? await door.AnswerAsync(context);
             if (answer is null && action is not null) await dashboard.TranslateAsync(action, context);
             if (answer is null && module is not null)
             {

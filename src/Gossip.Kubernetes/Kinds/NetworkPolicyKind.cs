@@ -21,7 +21,8 @@ sealed class NetworkPolicyKind() : StoredKind(typeof(V1NetworkPolicy), "netpol")
     {
         string[] open =
         [
-            .. cluster.Nodes.Where(node => node.Member.HasPods && node.Labels[NetworkTerms.PoliciesLabel] != "true")
+            .. cluster.Nodes.Where(node => node.Member is { HasPods: true, IsWitness: false }
+                    && node.Labels[NetworkTerms.PoliciesLabel] != "true")
                 .Select(node => node.Member.Name),
         ];
         if (open.Length == 0) return "";

@@ -31,7 +31,7 @@ static class PodOutlook
             yield return $"needs runtime '{runtime}' (no node was asked)";
             yield break;
         }
-        var nodes = view.Nodes.Where(node => node.Member.IsLive).ToArray();
+        var nodes = view.Nodes.Where(node => node.Member is { IsLive: true, IsWitness: false }).ToArray();
         if (nodes.Length == 0) yield return "no node is alive: pods will be pending";
         bool Runs(NodeCard card) => hosted is null ? card.Runtimes.Contains(runtime) : HostedWorkloads.Has(card.Runtimes, hosted);
         if (Narrow(ref nodes, node => Runs(node.Member.Card)) is false)

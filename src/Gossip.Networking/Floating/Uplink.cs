@@ -11,6 +11,7 @@ sealed record Uplink(string Name, int Index, byte[] Hardware, bool IsUp, Ipv4 Ad
     [
         .. from device in NetworkInterface.GetAllNetworkInterfaces()
            where device.NetworkInterfaceType != NetworkInterfaceType.Loopback && device.Supports(NetworkInterfaceComponent.IPv4)
+           where !device.Name.StartsWith("gsp-", StringComparison.Ordinal) // there is one for each pod
            let properties = device.GetIPProperties()
            from unicast in properties.UnicastAddresses
            where unicast.Address.AddressFamily == AddressFamily.InterNetwork

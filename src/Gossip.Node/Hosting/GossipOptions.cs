@@ -212,6 +212,9 @@ public sealed class GossipOptions
     /// <summary>Set by <c>gossip run --pod-security</c>.</summary>
     internal bool RestrictsPods { get; set; }
 
+    /// <inheritdoc cref="Witness"/>
+    internal bool IsWitness { get; set; }
+
     /// <summary>The program to run when this node takes a floating address; null for none.</summary>
     internal string? TakeoverCommand { get; set; }
 

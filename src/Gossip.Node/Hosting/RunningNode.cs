@@ -366,7 +366,7 @@ sealed class RunningNode
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(
-            WorkloadCheck.Fit(card, options), seeds, options.Timings,
+            WorkloadCheck.Fit(options.IsWitness ? Witness.CardOf(card) : card, options), seeds, options.Timings,
             app.Sandbox?.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(randomSeed),
             (ulong)app.Time.GetUtcNow().ToUnixTimeSeconds())
         {

@@ -178,7 +178,7 @@ public sealed class PodAccess
     {
         var view = await look(cancel).ConfigureAwait(false);
         var found = ImmutableArray.CreateBuilder<(string, ImmutableArray<NetworkFinding>)>();
-        foreach (var some in view.Nodes.Where(node => node.Member.IsLive).Chunk(NodesAtOnce))
+        foreach (var some in view.Nodes.Where(node => node.Member is { IsLive: true, IsWitness: false }).Chunk(NodesAtOnce))
             found.AddRange(await Task.WhenAll(some.Select(node => CheckAtAsync(node.Member, cancel))).ConfigureAwait(false));
         return found.DrainToImmutable();
     }

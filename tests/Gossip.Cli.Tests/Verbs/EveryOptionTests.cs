@@ -53,6 +53,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("voters add", ["n1"], ["--server", "--json"]),
         ("voters remove", ["n1"], ["--server", "--json"]),
         ("voters found", ["n1"], ["--server", "--json"]),
+        ("address", [], ["--server", "--json"]),
+        ("address add", ["192.0.2.50"], ["--server", "--json"]),
+        ("address remove", ["192.0.2.50"], ["--server", "--json"]),
         ("why", ["pod"], ["--server", "--json"]),
         ("net", [], ["--server", "--json"]),
         ("net check", [], ["--server", "--json"]),
@@ -138,6 +141,8 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            from option in (string[])["--namespace", "--server", "--json"]
            select (verb, option, "VolumeTests"),
         ("volume cp", "--node", "VolumeTests"), ("drain", "--move-volumes", "VolumeTests"),
+        ("init", "--floating-address", "FloatingAddressTests"), ("join", "--floating-address", "FloatingAddressTests"),
+        ("join", "--witness", "WitnessTests"),
         ("logs", "--no-prefix", "EverydayTests"),
         ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),
@@ -298,6 +303,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
               "data": {"objects": "Deployment/default/web", "record.service": "web.service"}}]}
             """),
         "/api/v1/namespaces/default/pods" or "/apis/apps/v1/namespaces/default/deployments" => new("""{"items": []}"""),
+        "/gossip/v1/addresses" => new("""{"addresses": [], "pending": []}"""),
         "/gossip/v1/voters" => new("""{"voters": ["n1"], "version": 1}"""),
         "/gossip/v1/plan" => new("""
             {"faults": [], "warnings": [], "steps": [], "placement": {"workloads": [], "evictions": 0, "fits": true}}

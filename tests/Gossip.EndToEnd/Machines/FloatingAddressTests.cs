@@ -51,7 +51,7 @@ public sealed class FloatingAddressTests
     public FloatingAddressTests() => Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
 
     [Fact]
-    public async Task Services_the_Ingress_and_the_API_stay_at_their_addresses_through_a_drain_a_pulled_plug_and_a_crash()
+    public async Task Services_the_Ingress_and_the_API_stay_at_their_addresses_through_planned_and_unplanned_stops()
     {
         await using var link = await Link.CreateAsync(3);
         await using var a = await FreshMachine.StartAsync(link.Machines[0]);
@@ -59,7 +59,8 @@ public sealed class FloatingAddressTests
         const string Options = "--docker none --oci off --takeover-command /run/bin/takeover";
         await a.OkAsync($"{Takeover}; gossip init --name a --data /var/lib/fa {Options} --ingress 0.0.0.0:80 --floating-address {First}");
         var key = (await a.OkAsync("cat /etc/gossip/cluster.key")).Trim();
-        await b.OkAsync($"{Takeover}; echo {key} | gossip join 192.0.2.1 --name b --data /var/lib/fb {Options} --ingress 192.0.2.2:80");
+        await b.OkAsync($"{Takeover}; echo {key} | gossip join 192.0.2.1 --name b --data /var/lib/fb {Options} --ingress 192.0.2.2:80 "
+            + $"--floating-address {First}");
         foreach (var machine in (FreshMachine[])[a, b]) Assert.Contains($"https://{First}:6443", await machine.OkAsync("cat .kube/config"));
         await a.UntilAsync("cat /var/log/takeovers", $"{First} eth0");
 
@@ -69,6 +70,8 @@ public sealed class FloatingAddressTests
         await UntilServedAsync(link);
         Assert.Equal("hello\n", await link.Machines[2].Browser.GetStringAsync("http://192.0.2.2:9000"));
         await Assert.ThrowsAsync<HttpRequestException>(() => link.Machines[2].Browser.GetStringAsync($"http://{Second}:9000"));
+
+        await AssertNoIngressLeadsToTheApiAsync(b, link);
 
         await a.OkAsync("gossip drain a; gossip uncordon a");
         Assert.Equal(["b", "b"], (await b.JsonAsync("gossip address --json"))["addresses"]!.AsArray().Select(one => $"{one!["holder"]}"));
@@ -81,14 +84,34 @@ public sealed class FloatingAddressTests
         await link.PlugAsync(1, isIn: true);
         await b.UntilAsync("gossip members -s https://192.0.2.2:6443 | grep -c Alive", "2");
 
+        await a.OkAsync(": >/var/log/gossip.log; gossip init --label restarted=yes");
+        Assert.Contains("b holds it now", await a.OkAsync("cat /var/log/gossip.log"));
+        await b.OkAsync("gossip drain b; gossip uncordon b");
+        await a.UntilAsync("ip address", First);
+
         await b.OkAsync("touch /run/broken");
         await a.OkAsync("for process in /proc/[0-9]*; do test $(cat $process/comm) != gossip || kill -KILL ${process#/proc/}; done");
         await LocalCluster.UntilAsync("the address expires", async () => !(await a.OkAsync("ip address")).Contains(First));
         await b.UntilAsync("gossip members || true", "AddressTakeoverFailed");
         await UntilServedAsync(link);
 
+        await b.OkAsync("ip address del 192.0.2.2/24 dev eth0; ip address add 192.0.2.22/24 dev eth0");
+        await b.UntilAsync("gossip members || true", "192.0.2.22:7373");
         await b.OkAsync($"gossip address remove {First} {Second}; kubectl get nodes");
-        Assert.Contains("https://192.0.2.2:6443", await b.OkAsync("cat .kube/config"));
+        Assert.Contains("https://192.0.2.22:6443", await b.OkAsync("cat .kube/config"));
+    }
+
+    static async Task AssertNoIngressLeadsToTheApiAsync(FreshMachine standby, Link link)
+    {
+        await standby.OkAsync($"""
+            kubectl create service externalname api --external-name {First}
+            kubectl create ingress api --rule '/api*=api:6443'
+            """);
+        await LocalCluster.UntilAsync("the Ingress rejects the backend", async () =>
+        {
+            using var response = await link.Machines[2].Browser.GetAsync("http://192.0.2.2/api");
+            return (await response.Content.ReadAsStringAsync()).Contains("which no Ingress may lead to", StringComparison.Ordinal);
+        });
     }
 
     static async Task UntilServedAsync(Link link)

@@ -26,7 +26,7 @@ sealed class Domains(string identity, string topologyKey, string[] alsoKeys, Pod
     public string? Of(PlacedNode node)
     {
         var labels = node.Settings.Labels;
-        if (labels[topologyKey] is not { } domain) return null;
+        if (node.IsWitness || labels[topologyKey] is not { } domain) return null;
         foreach (var key in alsoKeys)
             if (labels[key] is null) return null;
         if (affinity is not null && !(labels.Contains(affinity.NodeSelector) && affinity.NodeAffinity.Admits(labels, node.Name)))

@@ -7,4 +7,4 @@ namespace Gossip.Core.Tables.Topology;
 readonly record struct Place(NodeId Node, bool Leaves);
 
 /// <summary>A live node as topology sees it.</summary>
-sealed record PlacedNode(string Name, NodeSettings Settings);
+sealed record PlacedNode(string Name, NodeSettings Settings, bool IsWitness = false);

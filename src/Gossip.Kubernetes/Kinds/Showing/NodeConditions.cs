@@ -40,7 +40,7 @@ static class NodeConditions
     public static List<NodeCondition> ListOf(NodeView node, ClusterIndex cluster)
     {
         List<NodeCondition> conditions = [ReadyCondition(node)];
-        if (node.Member.Card.Runtimes.Length > 0)
+        if (node.Member is { Card.Runtimes.Length: > 0, IsWitness: false })
             conditions.Add(LostOf(node) is { Length: > 0 } lost
                 ? Condition("RuntimeReady", "False", "RuntimeLost",
                     $"the engine of {string.Join(", ", lost)} does not respond; its pods move, other pods keep running")
@@ -63,7 +63,7 @@ static class NodeConditions
                 ? Condition("ProcessIsolation", "False", "PlainProcesses",
                     "process pods share this machine's network, files and process ids")
                 : Condition("ProcessIsolation", "True", "Isolated", $"process pods are isolated by {isolation}"));
-        if (node.Labels[NetworkTerms.PoliciesLabel] is { } isolates)
+        if (node.Labels[NetworkTerms.PoliciesLabel] is { } isolates && !node.Member.IsWitness)
             conditions.Add(isolates == "true"
                 ? Condition("NetworkPolicies", "True", "Enforced", "NetworkPolicies are enforced")
                 : Condition("NetworkPolicies", "False", "NoMachineNetwork",
