@@ -8,6 +8,8 @@ namespace Gossip.Cli;
 /// <param name="standard">Prints the help of each single command.</param>
 sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousCommandLineAction
 {
+    const int RareInFirstLine = 8;
+
     /// <summary>These are only named, in the last lines.</summary>
     static readonly string[] Rare =
     [
@@ -25,8 +27,8 @@ sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousComman
         Output.Line("Usage: gossip COMMAND [OPTIONS] | gossip COMMAND --help | gossip --version");
         foreach (var command in root.Subcommands.Where(command => !Rare.Contains(command.Name)))
             Output.Line($"  {command.Name,-11} {Summary(command)}");
-        Output.Line($"More commands: {string.Join(", ", Rare[..(Rare.Length / 2)])},");
-        Output.Line($"  {string.Join(", ", Rare[(Rare.Length / 2)..])}");
+        Output.Line($"More commands: {string.Join(", ", Rare[..RareInFirstLine])},");
+        Output.Line($"  {string.Join(", ", Rare[RareInFirstLine..])}");
         return 0;
     }
 }

@@ -89,7 +89,7 @@ sealed class FloatingAssignment
         if (one.Requested.Length > 0)
         {
             if (Ipv4.TryParse(one.Requested) is not { } address || !Pool.Contains(address))
-                Reject(one, "NotInPool", $"loadBalancerIP {one.Requested} is not in the pool: add it with 'gossip address add'");
+                Reject(one, "NotInPool", $"loadBalancerIP {one.Requested} is not in the pool: run 'gossip address add ADDRESS'");
             else if (Conflict(one, address) is { } conflict) Reject(one, "PortTaken", $"{conflict}: use another port or loadBalancerIP");
             else Give(one, address);
             return;
@@ -103,7 +103,7 @@ sealed class FloatingAssignment
         }
         var why = Conflict(one, Pool[0]);
         if (one.Ports.Any(port => LoadBalancers.IsNodePort(port.Number))) Reject(one, "PortTaken", $"{why}: use another");
-        else Reject(one, "PoolExhausted", $"the pool of floating addresses is exhausted ({why}): run 'gossip address add'");
+        else Reject(one, "PoolExhausted", $"the pool of floating addresses is exhausted ({why}): run 'gossip address add ADDRESS'");
     }
 
     string? Conflict(Applicant one, Ipv4 address)

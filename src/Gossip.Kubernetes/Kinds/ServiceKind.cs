@@ -42,7 +42,7 @@ sealed class ServiceKind : ServedKind
         root.Below("spec", "loadBalancerIP").AsText() is { Length: > 0 } requested && TypeOf(root) == "LoadBalancer"
         && root.Below("spec", "loadBalancerClass").AsText().Length == 0
         && !(Ipv4.TryParse(requested) is { } address && FloatingPool.Of(cluster).Contains(address))
-            ? $"spec.loadBalancerIP: {requested} is not a floating address of this cluster; add it with 'gossip address add'"
+            ? $"spec.loadBalancerIP: {requested} is not a floating address of this cluster; run 'gossip address add ADDRESS'"
             : base.CaveatOf(root, cluster);
 
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) =>

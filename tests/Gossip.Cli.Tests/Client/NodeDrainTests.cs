@@ -27,6 +27,7 @@ public sealed class NodeDrainTests
         {
             if (asked.Path.EndsWith("/groups", StringComparison.Ordinal)) return new Answer("""{"groups": []}""");
             if (asked.Path.StartsWith("/gossip/v1/volumes", StringComparison.Ordinal)) return new Answer("""{"volumes": []}""");
+            if (asked.Path == "/gossip/v1/addresses") return new Answer("""{"addresses": [], "pending": []}""");
             lock (gate)
             {
                 if (asked.Method == "PATCH")

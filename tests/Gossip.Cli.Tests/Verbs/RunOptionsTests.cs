@@ -121,6 +121,8 @@ public sealed class RunOptionsTests : IDisposable
             ["--registry-ca"] = ([AuthorityFile()], settings => Images(settings, images => images.AuthorityFiles)),
             ["--registry-http"] = (["registry.test:5000"], settings => Images(settings, images => images.PlainHttpRegistries)),
             ["--legacy"] = (["shared-images"], settings => settings.Options.Legacy.ToString()),
+            ["--takeover-command"] = (["/take"], settings => settings.Options.TakeoverCommand ?? ""),
+            ["--witness"] = (["--join", "[::1]:7373"], settings => $"{settings.Options.IsWitness} {settings.Options.Runtimes.Count}"),
             ["--until-input-ends"] = ([], settings => settings.UntilInputEnds.ToString()),
         };
         var declared = new RunOptions().All.Select(option => option.Name);
