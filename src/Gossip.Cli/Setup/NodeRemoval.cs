@@ -52,7 +52,7 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
     /// <returns>Null if the node is not running and the user forces it out.</returns>
     async Task<ClusterDeparture?> DepartAsync(CancellationToken cancel)
     {
-        if (IsForced && !service.IsRunning)
+        if (IsForced && !service.IsRunning && Volumes != VolumeChoice.Move)
         {
             Output.Note($"warning: {node.Name} is not running, so the others will see it as dead. "
                 + $"If it is a voter, run 'gossip voters remove {node.Name}' on one of them");

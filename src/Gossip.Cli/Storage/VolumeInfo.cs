@@ -62,7 +62,7 @@ sealed record VolumeInfo(JsonNode Json)
     public static string Size(long bytes)
     {
         var unit = bytes < 1024 ? 0 : Math.Min(5, (int)long.Log2(bytes) / 10);
-        return string.Create(CultureInfo.InvariantCulture, $"{bytes / Math.Pow(1024, unit):0.#}{(unit == 0 ? "" : $"{" KMGTP"[unit]}i")}");
+        return string.Create(CultureInfo.InvariantCulture, $"{bytes / Math.Pow(1024, unit):0.#}{(unit == 0 ? "B" : $"{" KMGTP"[unit]}i")}");
     }
 
     public override string ToString() => $"{Namespace}/{Name}";

@@ -59,9 +59,11 @@ static class DrainVerb
                 if (asJson) Write(name, false, drain, groups, volumes);
                 string[] pods = [.. drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString())];
                 string[] moving = [.. groups.Groups.Where(group => group.State == "moving").Select(group => group.ToString())];
-                var left = pods.Length == 0 && moving.Length > 0 ? "singletons, shards or queues"
-                    : pods.Length == 0 && volumes.Volumes.Any(volume => volume.State != "moved") ? "volumes" : "pods";
-                throw new CliFailure($"{name} is cordoned, but still has {left} after {most.TotalSeconds:0} s:", 1, [.. pods, .. moving]);
+                string[] staying = [.. volumes.Volumes.Where(volume => volume.State != "moved").Select(volume => volume.ToString())];
+                var left = pods.Length > 0 ? "pods" : moving.Length > 0 ? "singletons, shards or queues"
+                    : staying.Length > 0 ? "volumes" : "pods";
+                throw new CliFailure(
+                    $"{name} is cordoned, but still has {left} after {most.TotalSeconds:0} s:", 1, [.. pods, .. moving, .. staying]);
             }
             if (asJson) Write(name, drain.Unconfirmed == 0, drain, groups, volumes);
             if (drain.Unconfirmed > 0)

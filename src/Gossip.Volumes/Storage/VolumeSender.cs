@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Images.Layers;
 using Gossip.Volumes.Peers;
 
 namespace Gossip.Volumes.Storage;
