@@ -39,8 +39,13 @@ public sealed class BackupScheduleTests
         Assert.Equal($"{latest} complete", $"{listed["id"]} {listed["status"]}");
         await LocalCluster.UntilAsync("the problem ends", async () => !await HasProblemAsync());
 
-        async Task<bool> HasProblemAsync() =>
-            (await node.Api.GetStringAsync($"api/v1/nodes/{node.Name}")).Contains("BackupFailed", StringComparison.Ordinal);
+        async Task<bool> HasProblemAsync()
+        {
+            using var stream = new StreamReader(await node.Api.GetStreamAsync("gossip/v1/dashboard/stream"));
+            while (true)
+                if (JsonNode.Parse((await stream.ReadLineAsync())!)!["problems"] is { } problems)
+                    return problems["items"]!.AsArray().Any(problem => $"{problem!["kind"]}" == "backup");
+        }
 
         async Task<string> StatusAsync(string key) =>
             $"{(await node.GetAsync("api/v1/namespaces/kube-system/configmaps/gossip-backup-status"))["data"]![key]}";

@@ -97,7 +97,8 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             warnings = await Nodes.CheckAsync(settings, call, cancel);
         }
         var hasSettings = saved is not null || settings.Repository.Length > 0;
-        if (hasSettings && settings.Schedule is null && settings[BackupSchedule.Key].Length > 0) settings.Checked();
+        // A schedule whose Secret somebody has spoiled can still be turned off.
+        if (hasSettings && saved?.Problem() is null) settings.Checked();
         var status = await store.UpdateAsync((old, _) =>
         {
             var isFresh = settings.Schedule is null || saved?.Repository != settings.Repository;

@@ -18,6 +18,9 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
     /// <summary>What changed in workloads, a line each.</summary>
     public List<string> Notes { get; } = [];
 
+    /// <summary>For a node that is down, but has a volume that stays.</summary>
+    public void Keep(string node) => successors.TryAdd(node, node);
+
     /// <summary>Changes the documents: claims get their nodes, and workloads the new names.</summary>
     /// <param name="oldNodes">For each claim that is to get a node, the one that it had.</param>
     /// <param name="settled">The nodes of the claims that the cluster has already.</param>

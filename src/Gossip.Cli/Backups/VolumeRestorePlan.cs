@@ -67,7 +67,9 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
         if (live.Count > 0)
             throw new CliFailure($"the cluster already has volumes for {string.Join(", ", live.Take(30))}. Nothing was changed.", 2,
                 "Pass '--existing-volumes replace' to roll them back to the backup, or '--existing-volumes keep' to leave them.");
+        if (only.Length > 0) WarnOfPins(backup, oldNodes.Keys, nodes);
         var placement = new VolumePlacement(nodes, successors);
+        foreach (var kept in Outcomes) placement.Keep(kept.Text("node"));
         placement.Place(backup.Documents, oldNodes, settled);
         foreach (var note in only.Length == 0 ? placement.Notes : []) Output.Note(note);
         foreach (var step in steps) Mark(step.Document);
@@ -111,6 +113,15 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
             {
                 Failures.Add($"{step.Claim}: {failed.Message}");
             }
+    }
+
+    /// <summary>A restore of single volumes changes no workload.</summary>
+    static void WarnOfPins(ClusterBackup backup, IReadOnlyCollection<string> claims, TargetNode[] nodes)
+    {
+        foreach (var document in backup.Documents)
+            if (NodePins.Of(document).ToArray() is [var first, ..] pins && !nodes.Any(one => pins.Contains(one.Name))
+                && ClaimDocuments.UsesOf(document, claims).Any(use => use.Claims.Any(claims.Contains)))
+                Output.Note($"warning: {new BackupItem(0, document)} required node {first}, which is gone: apply it with the new node");
     }
 
     /// <param name="isNamed">The user asked for this volume, and not for the rest of an interrupted restore.</param>

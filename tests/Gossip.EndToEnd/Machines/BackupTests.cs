@@ -19,6 +19,12 @@ public sealed class BackupTests
     const string Files = "cd /files; echo one >a; ln a b; ln -s a c; truncate -s 1G sparse; chown 7:8 . a; chmod 750 .; chmod 4640 a";
     const string ShowFiles = "cd /files; echo $(stat -c %u:%g:%a . a) $(stat -c %h b) $(readlink c) $(stat -c %s:%b sparse) $(cat c)";
 
+    const string HostApps = """
+        {"type":"gossip-backup","format":1}
+        {"type":"item","queue":"mail","id":"one","payload":"e30=","dueAt":0,"isDead":false,"failures":0,"error":"","trace":""}
+        {"type":"end","lines":2}
+        """;
+
     /// <summary>The log has a claim of its own, so the database recovers only if both are from one instant.</summary>
     static readonly string Database = $$$"""
         apiVersion: apps/v1
@@ -83,6 +89,7 @@ public sealed class BackupTests
         await BoxImage.WriteAsync(Path.Combine(folder.FullName, "box.tar"), "box:1");
         await ShellAsync(link, $"""
             umask 077; echo correct horse >password; echo '{BackupTools.Credentials}' >credentials
+            echo '{HostApps}' >items; gossip restore --from items
             gossip image push box.tar box:1; gossip apply -f compose.yaml --wait; gossip exec -n shop files -- sh -ec '{Files}'
             """);
         await UntilAnswersAsync(link);
@@ -118,7 +125,9 @@ public sealed class BackupTests
             {GossipProgram.Executable} restore {Options} >first.log 2>&1 & restore=$!
             until grep -q 'shop-files created' first.log; do kill -0 $restore; sleep 0.1; done; kill -9 $restore
             """);
-        Assert.Contains("gossip backup --schedule @yearly", (await ShellAsync(link, $"gossip restore {Options} 2>&1")).Replace("'", ""));
+        var output = await ShellAsync(link, $"gossip restore {Options} 2>&1");
+        Assert.Contains("gossip backup --schedule @yearly", output.Replace("'", ""));
+        Assert.Contains("1 queue item, 0 schedules and 0 states restored", output);
 
         await UntilAnswersAsync(link);
         Assert.Equal("t|100000|t", await ShellAsync(link, $"""
@@ -152,7 +161,7 @@ public sealed class BackupTests
         $"{DatabaseImages.Postgres}/bin/psql -XAt -U postgres -h {string.Join(',', link.Machines.Select(machine => machine.Address))} -c";
 
     async Task<string> ShellAsync(Link link, string script) => (await link.Machines[0].RunAsync("bash", "-ec", $$"""
-        cd {{folder.FullName}}; export GOSSIP_SERVER=http://127.0.0.1:8080
+        cd {{folder.FullName}}; export GOSSIP_SERVER=http://127.0.0.1:8080 PGDATABASE=postgres
         gossip() { {{GossipProgram.Executable}} "$@"; }
         {{script}}
         """)).Trim();
