@@ -95,8 +95,8 @@ public sealed class BackupTests
         await UntilAnswersAsync(link);
         var pgbench = $"{DatabaseImages.Postgres}/bin/pgbench -h {link.Machines[1].Address} -U postgres";
         await ShellAsync(link, $"{pgbench} -i -q -I dtGp 2>&1");
-        await LocalCluster.UntilAsync("S3 is up", async () =>
-            (await ShellAsync(link, $"gossip backup --schedule @yearly {Options}")).Contains("keep-daily 7", StringComparison.Ordinal));
+        await LocalCluster.UntilAsync("S3 is up", async () => await ShellAsync(link, $"sleep 0.1; : </dev/tcp/{Link.Outside}/8333") == "");
+        Assert.Contains("keep-daily 7", await ShellAsync(link, $"gossip backup --schedule @yearly {Options}"));
 
         var output = await ShellAsync(link, $$"""
             {{pgbench}} -n -c 2 -R 100 -T 600 >load.log 2>&1 & load=$!; trap 'kill $load' EXIT

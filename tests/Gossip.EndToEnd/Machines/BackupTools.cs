@@ -19,7 +19,8 @@ sealed class BackupTools : IAsyncDisposable
     {
         var start = new ProcessStartInfo(link.EnterOutside[0],
         [
-            .. link.EnterOutside[1..], "sh", "-c", "exec \"$@\" >log 2>&1", "sh", $"{Programs}/weed", "server", "-dir=.", "-s3",
+            .. link.EnterOutside[1..], "sh", "-c", "ip link set lo up; exec \"$@\" >log 2>&1", "sh",
+            $"{Programs}/weed", "server", "-dir=.", "-s3",
             $"-ip={Link.Outside}", "-master.telemetry=false", "-master.volumeSizeLimitMB=256", "-volume.max=40",
         ])
         { WorkingDirectory = folder.FullName };
