@@ -5,7 +5,6 @@ using Gossip.Cli.Display;
 using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
-using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Backups;
