@@ -12,7 +12,8 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     readonly string point = Path.Combine(directory, "mount"), fusePoint = Path.Combine(directory, "fuse");
-    string? device, completed, errorsAtMount;
+    string? device, errorsAtMount;
+    (string Reads, string Writes) completed;
     long progressAt = Stopwatch.GetTimestamp();
 
     public string Files => Path.Combine(point, VolumeStore.FilesDirectory);
@@ -52,13 +53,15 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         VolumeStore.CreateFiles(Files);
     }
 
-    /// <summary>For how long the device has had writes waiting, and completed none.</summary>
+    /// <summary>For how long the device has had writes or flushes waiting, and completed none.</summary>
     public TimeSpan MeasureStall()
     {
-        var counters = Daemon.TextOf($"/sys/block/{device}/stat")?.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var (writes, waiting) = counters is { Length: > 8 } ? (counters[4], counters[8]) : ("", "0");
-        if (waiting == "0" || writes != completed) progressAt = Stopwatch.GetTimestamp();
-        completed = writes;
+        if (Counters("stat") is not [var reads, _, _, _, var writes, _, _, _, var waiting, ..]) return TimeSpan.Zero;
+
+        // A flush does not count as a write in flight, so it shows only while no read completes either.
+        var waits = Counters("inflight") is [_, not "0"] || waiting != "0" && reads == completed.Reads;
+        if (!waits || writes != completed.Writes) progressAt = Stopwatch.GetTimestamp();
+        completed = (reads, writes);
         return Stopwatch.GetElapsedTime(progressAt);
     }
 
@@ -88,6 +91,9 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         File.WriteAllText($"/sys/fs/ext4/{device}/extent_max_zeroout_kb", "0");
         errorsAtMount = Setting("errors_count");
     }
+
+    string[] Counters(string file) =>
+        (Daemon.TextOf($"/sys/block/{device}/{file}") ?? "").Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
     string? Setting(string name) => Daemon.TextOf($"/sys/fs/ext4/{device}/{name}")?.Trim();
 

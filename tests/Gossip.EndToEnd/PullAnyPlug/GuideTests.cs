@@ -58,8 +58,7 @@ public sealed class GuideTests
         await client.CheckRowsAsync();
 
         // The owner goes on alone, since no new copy can connect, and then it is lost.
-        await owner.RunAsync("nft 'add table inet cut; add chain inet cut out { type filter hook output priority 0; };"
-            + "add rule inet cut out tcp dport 7400-7499 reject'");
+        await owner.FilterAsync("tcp dport 7400-7499 reject");
         await replica.PowerOffAsync();
         await client.UntilCommittingAsync();
         await owner.PowerOffAsync();
@@ -73,6 +72,10 @@ public sealed class GuideTests
         await Shop.UntilAsync("the older copy is promoted", async () =>
             (await shop.GossipAsync("volume", "promote", Shop.Claim, replica.Name, "--accept-loss")).Contains("continues"));
         await client.UntilCommittingAsync();
+
+        await shop.GossipAsync("delete", "--volumes", "-f", shop.PathOf("compose.yaml"));
+        foreach (var machine in shop.Machines.Where(machine => machine.IsOn))
+            await Shop.UntilAsync("no daemon is left", async () => (await machine.DaemonsAsync("")).Length == 0);
     }
 
     static FileInfo[] ImagesOn(Machine machine) =>

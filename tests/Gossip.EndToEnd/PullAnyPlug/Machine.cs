@@ -59,6 +59,12 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
     public Task StopNodeAsync(string signal) =>
         RunAsync("node=$(</run/node.pid); kill -$1 $node; while kill -0 $node 2>/dev/null; do sleep 0.05; done", signal);
 
+    /// <summary>Replaces the test's nftables rule for what the machine sends.</summary>
+    public Task FilterAsync(string rule) => RunAsync("""
+        nft "add table inet test; add chain inet test out { type filter hook output priority 0; }; flush chain inet test out
+          add rule inet test out $1"
+        """, rule);
+
     public Task PlugAsync(bool isIn) => link.PlugAsync(index, isIn);
 
     /// <summary>Nothing more is sent, and what is only in the page cache never reaches the disk.</summary>

@@ -16,7 +16,7 @@ public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
         await using var shop = await Shop.StartAsync();
         await shop.DeployAsync();
         await using var client = await OrderClient.StartAsync(shop, [.. shop.Machines.Select(machine => machine.Address)]);
-        var faults = new VolumeFaults(shop, client, random);
+        var faults = new VolumeFaults(shop, random);
         await RestartNodesAsync(shop, client);
 
         // In random order, and each kind once before any comes again.

@@ -3,7 +3,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 /// <summary>
 /// Each fault lasts for a random time, so some end before they are noticed and some long after. Each repairs what it broke.
 /// </summary>
-sealed class VolumeFaults(Shop shop, OrderClient client, Random random)
+sealed class VolumeFaults(Shop shop, Random random)
 {
     /// <summary>
     /// The daemons share a small control group with a process that fills the volume's page cache, and one that takes memory.
@@ -44,10 +44,8 @@ sealed class VolumeFaults(Shop shop, OrderClient client, Random random)
         .. OfEither("loses power during a resync", (machine, role) => DuringResyncAsync(machine, role, LosePowerAsync)),
         .. OfEither("is cut off during a resync",
             (machine, role) => DuringResyncAsync(machine, role, one => ForAWhileAsync(isOn => one.PlugAsync(!isOn)))),
-        ("the owner and the replica cannot reach each other", (owner, replica) => ForAWhileAsync(isOn => owner.RunAsync(isOn
-            ? "nft \"add table inet cut; add chain inet cut in { type filter hook prerouting priority -400; };"
-                + "add rule inet cut in ip saddr $1 drop\""
-            : "nft delete table inet cut", replica.Address))),
+        ("the owner and the replica cannot reach each other", (owner, replica) =>
+            ForAWhileAsync(isOn => owner.FilterAsync(isOn ? $"ip daddr {replica.Address} drop" : "accept"))),
         ("all machines lose power", async (_, _) =>
         {
             await Task.WhenAll(shop.Machines.Select(machine => machine.PowerOffAsync()));
@@ -75,20 +73,19 @@ sealed class VolumeFaults(Shop shop, OrderClient client, Random random)
         await set(false);
     }
 
-    /// <summary>
-    /// The first fault ends the replica's daemon. The owner then writes a lot, so that the next session has much to copy.
-    /// </summary>
+    /// <summary>The owner is cut off from all replicas and writes a lot. Then it catches one up over a slow link.</summary>
     async Task DuringResyncAsync(Machine replica, bool hitsOwner, Func<Machine, Task> second)
     {
         var owner = (await shop.CopiesAsync(replica)).Owner;
+        await owner.FilterAsync("tcp dport 7400-7499 reject with tcp reset");
         await replica.RunAsync("kill -KILL $1", await replica.DaemonsAsync("chardev=replica"));
-        var connected = (await owner.DaemonsAsync("quorum")).Single();
-        await owner.RunAsync("while kill -0 $1 2>/dev/null; do sleep 0.02; done", connected);
-        await owner.RunAsync("to=$(echo $1/volumes/replicated/*/mount)/junk; head -c 60M /dev/urandom >$to; sync $to; rm $to", owner.Data);
+        await owner.RunAsync("to=$(echo $1/volumes/replicated/*/mount)/junk; head -c 40M /dev/urandom >$to; sync $to; rm $to", owner.Data);
+        await owner.FilterAsync("tcp dport 7400-7499 limit rate over 3 mbytes/second drop");
         await Shop.UntilAsync("a new session has begun", async () => (await owner.DaemonsAsync("quorum")).Length > 0);
+        await Task.Delay(TimeSpan.FromSeconds(2 * random.NextDouble()));
         var now = await shop.CopiesAsync(owner);
         if (now is { Replica: not null, IsInSync: false }) DuringResync++;
         await second(hitsOwner ? owner : now.Replica ?? replica);
-        await client.UntilCommittingAsync();
+        await owner.FilterAsync("accept");
     }
 }
