@@ -48,12 +48,14 @@ sealed class ReplicatedVolumes(
             var name = $"{volume.Claim.Namespace}/{volume.Claim.Name}";
             if (NodeId.Of(volume.Node) == members.Self && volume.Replica is { IsInSync: false } status)
                 problems.Add(new HealthProblem("VolumeDegraded", $"the volume of claim {name} has only one copy: {status.Problem}"));
-            else if (members.Live[0].Id == members.Self && volume.Replica is { IsInSync: false }
+            else if (IsFirstAble() && volume.Replica is { IsInSync: false }
                 && planner.IsLost(volume.Node, [], now.Monotonic))
                 problems.Add(new HealthProblem("VolumeUnavailable",
                     $"the only current copy of claim {name} is on node {volume.Node}. Start that node, or see kubectl describe pvc"));
         }
     }
+
+    bool IsFirstAble() => (Array.Find(members.Live.ToArray(), ReplicaNodes.IsAble) ?? members.Live[0]).Id == members.Self;
 
     static ObjectName RecordName(Uid claim) => TextRegisters.NameOf(RecordPrefix + claim);
 

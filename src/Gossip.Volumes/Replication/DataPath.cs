@@ -70,7 +70,16 @@ sealed class DataPath : IDisposable
     /// <summary>Writes wait meanwhile.</summary>
     public async Task RestartWriterAsync(string image, string[] arguments)
     {
-        if (writer is not null) await writer.KillAsync();
+        try
+        {
+            if (writer is not null) await writer.KillAsync();
+        }
+        catch (VolumeException)
+        {
+            // It may wait for memory that only a write to this volume can free. Failing those writes ends the deadlock.
+            await Mount.AbortAsync();
+            throw;
+        }
         Dispose();
 
         // The new daemon skips a flush if it has not written since, though the old one may have.

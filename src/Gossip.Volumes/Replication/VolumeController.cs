@@ -27,6 +27,8 @@ sealed class VolumeController : IDisposable
 
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200), Retry = TimeSpan.FromSeconds(1);
 
+    const string Promote = "gossip volume promote CLAIM NODE --accept-loss";
+
     readonly VolumeContext context;
     readonly DataPath path;
     readonly LocalCopy copy;
@@ -122,7 +124,7 @@ sealed class VolumeController : IDisposable
         if (Record is null || VolumeRules.Force(Self, Record, Observe()) is not { } forced)
             throw new VolumeException($"node {Self} has no whole copy of this volume. Try another node, or restore a backup");
         if (Record.Owner == Self ? path.State == MountState.Mounted : await IsServedAsync(Record.Owner, cancel))
-            throw new VolumeException($"the volume works on node {Record.Owner}. To change its node, use 'gossip volume move'");
+            throw new VolumeException($"the volume works on node {Record.Owner}. To change its node, use 'gossip volume move CLAIM NODE'");
         await UnmountAsync(cancel);
         await SwapAsync(forced, cancel);
         if (Record != forced) throw new VolumeException("the volume's copies have just changed: see 'gossip volume list'");
@@ -266,8 +268,8 @@ sealed class VolumeController : IDisposable
                 return false;
             case VolumeAction.WaitForOperator:
                 Report(copy.HasFiles
-                    ? "that copy is older than the cluster's record, as after a restore. To use it anyway, run 'gossip volume promote'"
-                    : "that copy is gone. Restore a backup, or use an older copy with 'gossip volume promote'");
+                    ? "that copy is older than the cluster's record, as after a restore. To use it anyway: " + Promote
+                    : "that copy is gone. Restore a backup, or use an older copy: " + Promote);
                 return false;
             default:
                 return false;

@@ -67,11 +67,16 @@ sealed class VolumeMount(string directory, Daemon? fuse)
 
     public void Sync() => VolumeTool.Run("sync", ["-f", point], Timeout);
 
-    /// <summary>Requests that wait fail first, or unmounting would wait for them.</summary>
-    public async Task UnmountAsync()
+    /// <summary>Fails the requests that wait, and all later ones.</summary>
+    public async Task AbortAsync()
     {
         VolumeCalls.Abort(fusePoint);
         if (fuse is not null) await fuse.KillAsync();
+    }
+
+    public async Task UnmountAsync()
+    {
+        await AbortAsync(); // or unmounting would wait for those requests
         foreach (var mount in (string[])[point, fusePoint])
         {
             VolumeCalls.Unmount(mount);

@@ -140,6 +140,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         .. from verb in (string[])["volume", "volume list", "volume cp", "volume move"]
            from option in (string[])["--namespace", "--server", "--json"]
            select (verb, option, "VolumeTests"),
+        .. from option in (string[])["--namespace", "--server", "--json", "--accept-loss"] select ("volume promote", option, "GuideTests"),
         ("volume cp", "--node", "VolumeTests"), ("drain", "--move-volumes", "VolumeTests"),
         ("init", "--floating-address", "FloatingAddressTests"), ("join", "--floating-address", "FloatingAddressTests"),
         ("join", "--witness", "WitnessTests"),

@@ -70,7 +70,9 @@ public sealed class GuideTests
         await Assert.ThrowsAsync<CommandFailed>(() => shop.GossipAsync("volume", "promote", Shop.Claim, replica.Name));
         Assert.Equal(owner, (await shop.CopiesAsync(replica)).Owner);
         await Shop.UntilAsync("the older copy is promoted", async () =>
-            (await shop.GossipAsync("volume", "promote", Shop.Claim, replica.Name, "--accept-loss")).Contains("continues"));
+            (await shop.GossipAsync(
+                "volume", "promote", Shop.Claim, replica.Name, "--accept-loss", "--namespace", "shop", "--json",
+                "--server", $"https://{replica.Address}:6443")).Contains(replica.Name));
         await client.UntilCommittingAsync();
 
         await shop.GossipAsync("delete", "--volumes", "-f", shop.PathOf("compose.yaml"));

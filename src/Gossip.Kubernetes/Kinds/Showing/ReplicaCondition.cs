@@ -30,7 +30,7 @@ static class ReplicaCondition
     public static string WithoutOwner(LocalVolume volume) => volume.Replica is { IsInSync: true } replica
         ? $"node {volume.Node} is gone. Node {replica.Node} takes over if it runs and reaches a majority of the voters"
         : $"its only current copy is on node {volume.Node}, which is gone: its pods wait for that node. To go on from an older copy and "
-            + "lose the writes since, run 'gossip volume promote'";
+            + "lose the writes since, run 'gossip volume promote CLAIM NODE --accept-loss'";
 
     static bool IsLive(string node, ClusterView view) => view.Nodes.Any(one => one.Member.Name == node && one.Member.HasPods);
 }
