@@ -35,17 +35,6 @@ static class ClaimImages
         }
     }
 
-    /// <summary>A file system lives on for a moment after its last unmount, and writes to the image when it ends.</summary>
-    /// <exception cref="IOException">It is still mounted somewhere.</exception>
-    public static void WaitUntilUnused(string image)
-    {
-        for (var tries = 0; VolumeTool.Run("losetup", ["--associated", image], Patience).Length > 0; tries++)
-        {
-            if (tries == 50) throw new IOException($"{image} is still mounted");
-            Thread.Sleep(100);
-        }
-    }
-
     /// <summary>Under another name first: what a crash leaves half made is not taken for an image.</summary>
     static void Make(string image, long bytes)
     {

@@ -68,7 +68,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
             }
             File.Move(unfinished, Image);
         }
-        ClaimImages.WaitUntilUnused(Image);
+        WaitUntilUnmounted();
         FileCalls.Allocate(Image, Size);
         FileCalls.Sync(Image);
         StoreVersion(1);
@@ -81,7 +81,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
     public void Grow(long size)
     {
         store.Mount(Image, size).Dispose();
-        ClaimImages.WaitUntilUnused(Image);
+        WaitUntilUnmounted();
         FileCalls.Allocate(Image, Size);
     }
 
@@ -115,5 +115,15 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         StoreVersion(CopyState.None);
         File.Delete(Image);
         File.Delete(versionFile);
+    }
+
+    /// <summary>A file system lives on for a moment after its last unmount, and writes to the image when it ends.</summary>
+    void WaitUntilUnmounted()
+    {
+        for (var tries = 0; ImageMounts.IsMounted(Image); tries++)
+        {
+            if (tries == 100) throw new VolumeException($"{Image} is still mounted: unmount it");
+            Thread.Sleep(100);
+        }
     }
 }

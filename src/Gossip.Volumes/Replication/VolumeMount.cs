@@ -43,8 +43,10 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         OwnerOnly.CreateFolder(point);
         OwnerOnly.CreateFolder(fusePoint);
         var file = $"fuse/{Guid.NewGuid():N}"; // tells its loop device from those of earlier mounts
-        fuse = await Daemon.StartAsync(
-            directory, ReplicaPrograms.NbdFuse, ["-C", "1", file, $"nbd+unix:///volume?socket={QemuArguments.Front}.nbd"]);
+
+        // Every mount of a loop device reads the attributes of all others' files. Cached, they do not wait for a stalled volume.
+        string[] arguments = ["-C", "1", "-o", "attr_timeout=1000000000", file, $"nbd+unix:///volume?socket={QemuArguments.Front}.nbd"];
+        fuse = await Daemon.StartAsync(directory, ReplicaPrograms.NbdFuse, arguments);
         await fuse.WaitUntilAsync(() => Task.FromResult(DeviceAt(fusePoint) is not null));
         const string Options = "loop,nosuid,nodev,noinit_itable,errors=remount-ro";
         VolumeTool.Run("mount", ["-t", "ext4", "-o", Options, "--", Path.Combine(directory, file), point], Timeout);
