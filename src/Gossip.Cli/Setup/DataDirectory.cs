@@ -20,6 +20,9 @@ static class DataDirectory
            select $"{space.Name}/{claim.Name.Split(LocalClaims.ImageEnding)[0].Split('_')[0]}",
     ];
 
+    public static bool HasReplicas(string data) => Entries(Path.Combine(data, LocalClaims.Folder)).SelectMany(one => Entries(one.FullName))
+        .Any(file => file.Name.EndsWith(Volumes.Replication.LocalCopy.VersionEnding, StringComparison.Ordinal));
+
     /// <exception cref="CliFailure">Something is still mounted below it. Its files may be a file server's.</exception>
     public static void Delete(string data)
     {

@@ -42,7 +42,9 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
     }
 
     string? ReasonToKeep(ClusterDeparture? departure) =>
-        DataDirectory.Claims(node.Data) is { Length: > 0 } claims ? $"it holds the only copy of these claims: {string.Join(", ", claims)}"
+        DataDirectory.Claims(node.Data) is { Length: > 0 } claims
+            ? $"it {(DataDirectory.HasReplicas(node.Data) ? "may hold" : "holds")} the only copy of these claims: "
+                + string.Join(", ", claims.Distinct())
         : departure is { OnlyImages: [_, ..] images } ? $"it holds the only copy of these images: {string.Join(", ", images)}"
         : node.WasLast ? "it holds the last copy of the cluster"
         : departure is not { HasReplica: true } ? "it may hold the last copy of the cluster"

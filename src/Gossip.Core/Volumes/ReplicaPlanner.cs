@@ -27,12 +27,18 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         var pods = claims.PodsOf(volume.Claim).ToList();
         if (NodeId.Of(record.Owner) != members.Self) return new VolumeGoals { IsOwnerLost = IsLost(record.Owner, pods, now) };
 
-        var group = GroupOf(volume, pods);
+        var group = GroupOf(volume);
         var candidates = Candidates(group.Min(one => one.Uid), pods).Where(one => !request.Avoid.Contains(one.Member.Name)).ToList();
         var wanted = request.MoveTo.Length > 0 ? request.MoveTo : Leader(volume, group, now);
-        if (wanted is null && BidOf(members.Find(members.Self)!, pods).Tier == BidTier.Rejected)
+        if (wanted is null && IsUnwelcome(pods))
             wanted = candidates.Where(one => one.Bid.Tier == BidTier.Ready).Select(one => one.Member.Name).FirstOrDefault();
-        if (candidates.Exists(one => one.Member.Name == wanted)) return new VolumeGoals { Replica = wanted!, HandsOver = true };
+        if (wanted is not null && candidates.Exists(one => one.Member.Name == wanted))
+        {
+            // The pods stop once, when all that they need has arrived.
+            var together = group.Where(one => one.IsReplicated && one.Uid != volume.Uid && one.Node == record.Owner);
+            var areReady = together.All(one => one.Replica is { IsInSync: true } replica && replica.Node == wanted);
+            return new VolumeGoals { Replica = wanted, HandsOver = areReady };
+        }
 
         var best = candidates.Where(one => one.Bid.Tier is not (BidTier.BadDisk or BidTier.Leaving)).FirstOrDefault();
         var isUnsuited = candidates.Exists(one =>
@@ -41,6 +47,11 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
             && !(isUnsuited && best is { Member: not null, Bid.Tier: BidTier.Ready });
         return new VolumeGoals { Replica = stays ? record.Replica : best.Member?.Name ?? "" };
     }
+
+    /// <summary>The pods cannot start on this node. A cordon or a taint alone moves none that runs.</summary>
+    bool IsUnwelcome(List<Slot> pods) => pods.Count > 0 && BidOf(members.Find(members.Self)!, pods).Tier is var tier
+        && (tier == BidTier.Rejected
+            || tier == BidTier.Reserved && !pods.Exists(pod => pod.Admissions.Any(one => one.Node == members.Self)));
 
     public void Forget(Uid claim) => separatedSince.Remove(claim);
 
@@ -70,14 +81,17 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         return bid.ForCopy(member.Capacity);
     }
 
-    /// <summary>This volume and those that its pods need on the same node.</summary>
-    List<LocalVolume> GroupOf(LocalVolume volume, List<Slot> pods) =>
-    [
-        volume,
-        .. pods.SelectMany(pod => pod.Template.Volumes.OfType<ClaimVolume>().Select(one => ClaimBook.NameOf(one, pod))
-                .Concat(ClaimBook.CompanionsOf(pod)))
-            .Select(name => slots.Objects.Find(name) is { } claim ? LocalVolume.Of(claim) : null).OfType<LocalVolume>(),
-    ];
+    /// <summary>This volume and those that must be on the same node, because pods use them together, directly or not.</summary>
+    List<LocalVolume> GroupOf(LocalVolume volume)
+    {
+        List<ObjectName> names = [volume.Claim];
+        for (var i = 0; i < names.Count; i++)
+            foreach (var pod in claims.PodsOf(names[i]))
+                names.AddRange([.. pod.Template.Volumes.OfType<ClaimVolume>().Select(one => ClaimBook.NameOf(one, pod))
+                    .Concat(ClaimBook.CompanionsOf(pod)).Except(names)]);
+        var others = names.Skip(1).Select(name => slots.Objects.Find(name) is { } claim ? LocalVolume.Of(claim) : null);
+        return [volume, .. others.OfType<LocalVolume>()];
+    }
 
     /// <summary>The node to follow the group to, if it is another. A volume that is not replicated cannot follow, so it leads.</summary>
     string? Leader(LocalVolume volume, List<LocalVolume> group, Instant now)

@@ -57,7 +57,8 @@ sealed class ReplicatedVolumes(
 
     bool IsFirstAble() => (Array.Find(members.Live.ToArray(), ReplicaNodes.IsAble) ?? members.Live[0]).Id == members.Self;
 
-    static ObjectName RecordName(Uid claim) => TextRegisters.NameOf(RecordPrefix + claim);
+    /// <summary>Not in the claim's namespace, whose users could then promote a stale copy.</summary>
+    static ObjectName RecordName(Uid? claim) => TextRegisters.NameOf(RecordPrefix + claim) with { Namespace = "kube-system" };
 
     void Swap(RequestId id, SwapVolumeRecord swap, Turn turn) => registers.Update(
         RecordName(swap.Claim), (text, _) => VolumeRecord.Parse(text) == swap.Expected ? swap.Next?.ToText() : null, turn,
@@ -120,7 +121,7 @@ sealed class ReplicatedVolumes(
     {
         if (turn.Monotonic < collectAt) return;
         collectAt = turn.Monotonic + CollectEvery;
-        var first = TextRegisters.NameOf(RecordPrefix);
+        var first = RecordName(null);
         foreach (var record in slots.Objects.Between(first, first with { Name = RecordPrefix + "g" }).ToArray())
             if (Uid.TryParse(record.Name.Name[RecordPrefix.Length..]) is { } claim && IsDeleted(claim))
                 proposer.Take(new DeleteObject(record.Name, null), null, turn);

@@ -23,15 +23,20 @@ static class VolumeRules
     public static bool MayConfirm(CopyState copy, long session) => copy.Serving == session;
 
     /// <summary>For an operator who accepts the loss of the writes that this copy lacks; null if it is not whole.</summary>
-    public static VolumeRecord? Force(string self, VolumeRecord record, CopyState copy) =>
-        copy is { HasFiles: true, Version: > CopyState.None } ? new VolumeRecord(record.Epoch + 1, record.Version + 1, self) : null;
+    public static VolumeRecord? Force(string self, LocalVolume volume, VolumeRecord? record, CopyState copy) =>
+        copy is { HasFiles: true, Version: > CopyState.None }
+            ? new VolumeRecord((record?.Epoch ?? volume.Epoch) + 1, (record?.Version ?? copy.Version.Value) + 1, self)
+            : null;
 
     static VolumeStep Found(string self, LocalVolume volume, CopyState copy)
     {
         if (volume.Node != self) return VolumeAction.Nothing;
         if (copy.Version is null && (copy.HasFiles || volume.State == FilesState.New)) return VolumeAction.Create;
-        return copy is { HasFiles: true, Version: > CopyState.None and var version }
-            ? new VolumeStep(VolumeAction.Swap, new VolumeRecord(volume.Epoch + 1, version, self))
+
+        // If the record was lost, a replica may have taken over before that, unless there was none.
+        var isOnlyCopy = copy is { Version: 1 } or { Mount: MountState.Mounted, Writer: CopyState.None };
+        return isOnlyCopy && copy is { HasFiles: true, Version: { } version }
+            ? Swap(new VolumeRecord(volume.Epoch + 1, version, self))
             : VolumeAction.WaitForOperator;
     }
 
@@ -41,7 +46,7 @@ static class VolumeRules
         if (copy.Serving is { } session && (record.Replica != self || record.Session != session)) return VolumeAction.StopServing;
         if (record.Replica == self)
             return record.IsInSync && goals.IsOwnerLost && IsCurrent(copy, record) ? Swap(record.Promoted) : VolumeAction.Nothing;
-        return record.IsInSync && copy is { HasFiles: true, Version: not null } ? VolumeAction.RemoveCopy : VolumeAction.Nothing;
+        return record.IsInSync && copy.HasFiles && copy.Version < record.Version ? VolumeAction.RemoveCopy : VolumeAction.Nothing;
     }
 
     static VolumeStep AsOwner(VolumeRecord record, CopyState copy, VolumeGoals goals)

@@ -6,7 +6,7 @@ namespace Gossip.Simulation.Volumes;
 
 /// <summary>
 /// Runs <see cref="VolumeRules"/> on three machines, one step at a time. Failure detection is random, so a node may take any other for
-/// dead. Swaps and requests arrive late, and a pod writes on every machine that has the volume mounted.
+/// dead. Swaps and requests arrive late, the record can be lost, and a pod writes wherever the volume is mounted.
 /// </summary>
 sealed class FencingRun(ulong seed)
 {
@@ -16,7 +16,7 @@ sealed class FencingRun(ulong seed)
     readonly List<Action> late = [];
     readonly List<(VolumeMachine Machine, int[] Disk, long Version)> snapshots = [];
     VolumeRecord? register;
-    bool isCalm;
+    bool isCalm, wasUsed;
 
     /// <summary>How often each step was taken, to show that a run reached it.</summary>
     public Dictionary<VolumeAction, int> Steps { get; } = [];
@@ -37,8 +37,10 @@ sealed class FencingRun(ulong seed)
         isCalm = true;
         while (late.Count > 0) Deliver();
         for (var i = 0; i < 200; i++) Step(machines[i % machines.Length]);
-        if (Find(register!.Owner).Version < register.Version) return; // its only copy was restored, and it waits for an operator
-        var (owner, replica) = (Find(register.Owner), register.IsInSync ? Find(register.Replica) : null);
+
+        // Its record was lost or its only copy was restored, so it waits for an operator.
+        if (register is null ? wasUsed : Find(register.Owner).Version < register.Version) return;
+        var (owner, replica) = (Find(register!.Owner), register.IsInSync ? Find(register.Replica) : null);
         RunPod(owner);
         if (owner.Mount != MountState.Mounted || replica is null || !owner.Cache.SequenceEqual(replica.Cache))
             throw new InvariantBroken($"the copies did not become equal: {register}");
@@ -76,11 +78,16 @@ sealed class FencingRun(ulong seed)
             case 5 when machine.Mount == MountState.Mounted:
                 machine.Mount = MountState.Broken;
                 break;
+            case 5 when random.Chance(0.05):
+                late.Clear();
+                (register, wasUsed) = (null, wasUsed || register is not null);
+                break;
             case 6 when machine is { Disk: { } disk, Version: { } version }:
                 snapshots.Add((machine, [.. disk], version));
                 break;
             case 7 when random.Chance(0.2)
-                && snapshots.FindLastIndex(one => one.Machine == machine && one.Version < register?.Version) is >= 0 and var at:
+                && snapshots.FindLastIndex(one => one.Machine == machine && one.Version != 1 && one.Version < register?.Version)
+                    is >= 0 and var at:
                 machine.LosePower(random);
                 (machine.Cache, machine.Version) = ([.. snapshots[at].Disk], snapshots[at].Version);
                 machine.Sync();
@@ -121,7 +128,7 @@ sealed class FencingRun(ulong seed)
         };
         if (machine.Writer?.Replica is { IsRunning: false } && !Fails(0.8))
             machine.Memory.Facts = machine.Memory.Facts with { Replica = ReplicaState.Gone };
-        var volume = new LocalVolume(default, Uid.None, machines[0].Name, "", 0, FilesState.New, 0, IsReplicated: true);
+        var volume = new LocalVolume(default, Uid.None, machines[0].Name, "", 0, wasUsed ? FilesState.Used : FilesState.New, 0, true);
         var step = VolumeRules.Next(
             machine.Name, volume, record, machine.State with { IsStalled = Fails(0.005), IsIdle = Fails(0.5) }, goals);
         Steps[step.Action] = Steps.GetValueOrDefault(step.Action) + 1;

@@ -112,22 +112,21 @@ sealed class GroupMove(VolumeContext context, ClaimLocks locks, MoveRecords reco
             Progress.Begin(MoveProgress.Waiting, $"for {obstacle}");
             await Task.Delay(BudgetPoll, cancel);
         }
-        foreach (var volume in volumes.Where(volume => volume.IsReplicated))
-        {
-            Progress.Begin(MoveProgress.Copying, $"{volume.Claim.Name} to {(target.Length > 0 ? target : "the node of its replica")}");
-            var request = new JsonObject { ["claim"] = volume.Uid.ToString(), ["node"] = target };
-            await using (var channel = await context.Peers.OpenAsync(Self, "replica.move", request, cancel))
-                while (await channel.ReadAsync(cancel) is var frame && (bool?)frame["done"] != true)
-                    Progress.Set((long?)frame["copied"] ?? 0, (long?)frame["total"] ?? 0);
-            if (target.Length == 0) target = await NextOwnerAsync(volume, cancel);
-        }
-    }
+        LocalVolume[] replicated = [.. volumes.Where(volume => volume.IsReplicated)];
+        if (target.Length == 0 && replicated[0].Replica is var replica)
+            target = replica is { Node.Length: > 0 } ? replica.Node
+                : throw new VolumeException($"no other node can take the volume of {replicated[0].Claim.Name}: {replica?.Problem}");
+        Progress.Begin(MoveProgress.Copying, $"{string.Join(", ", replicated.Select(volume => volume.Claim.Name))} to {target}");
 
-    async Task<string> NextOwnerAsync(LocalVolume volume, CancellationToken cancel)
-    {
-        for (var view = await context.Cluster.LookAsync(cancel); ; view = await context.Cluster.ChangesSince(view.Version, cancel))
-            if ((view.ObjectIndex.Find(volume.Uid)?.LocalVolume ?? throw new VolumeException("its claim was deleted")).Node is var node
-                && node != Self) return node;
+        // All at once, because none is handed over before all have arrived.
+        var options = new ParallelOptions { MaxDegreeOfParallelism = replicated.Length, CancellationToken = cancel };
+        await Parallel.ForEachAsync(replicated, options, async (volume, stop) =>
+        {
+            var request = new JsonObject { ["claim"] = volume.Uid.ToString(), ["node"] = target };
+            await using var channel = await context.Peers.OpenAsync(Self, Replication.ReplicationFeature.Move, request, stop);
+            while (await channel.ReadAsync(stop) is var frame && (bool?)frame["done"] != true)
+                if ((long?)frame["total"] is > 0 and var total) Progress.Set((long?)frame["copied"] ?? 0, total);
+        });
     }
 
     async Task CleanUpAsync(LocalVolume[] local, CancellationToken cancel)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
 using Gossip.Volumes.Storage;
 
@@ -9,8 +10,7 @@ namespace Gossip.Volumes.Replication;
 /// <summary>Starts and ends the daemons of one volume on this node. Disposing it leaves them running.</summary>
 sealed class DataPath : IDisposable
 {
-    /// <summary>A replica listens on the first free one.</summary>
-    public const int FirstPort = 7400, LastPort = 7499;
+    public const int FirstPort = ReplicaNodes.FirstPort, LastPort = ReplicaNodes.LastPort;
 
     static readonly SemaphoreSlim Ports = new(1);
 

@@ -12,9 +12,11 @@ namespace Gossip.Volumes.Replication;
 /// </summary>
 sealed class LocalCopy(VolumeStore store, LocalVolume volume)
 {
+    public const string VersionEnding = LocalClaims.ImageEnding + ".version";
+
     static readonly TimeSpan CopyTimeout = TimeSpan.FromHours(24);
 
-    readonly string directory = store.DirectoryOf(volume), versionFile = store.ImageOf(volume) + ".version";
+    readonly string directory = store.DirectoryOf(volume), versionFile = store.DirectoryOf(volume) + VersionEnding;
 
     public string Image { get; } = store.ImageOf(volume);
 

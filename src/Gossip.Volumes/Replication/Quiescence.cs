@@ -1,17 +1,24 @@
-using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
 
 namespace Gossip.Volumes.Replication;
 
 /// <summary>Stops a volume's pods and syncs its file system. That needs the replica, so the controller must stay free to drop it.</summary>
 sealed class Quiescence : IAsyncDisposable
 {
+    static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
+
     readonly CancellationTokenSource end = new();
     readonly Task<IAsyncDisposable> hold;
     readonly Task synced;
 
-    public Quiescence(VolumeContext context, Uid claim, string reason, VolumeMount mount)
+    public Quiescence(VolumeContext context, LocalVolume volume, string reason, VolumeMount mount)
     {
-        hold = context.HoldAsync(claim, reason, end.Token);
+        var cancel = end.Token;
+        hold = Task.Run(async () =>
+        {
+            while (context.Store.Gate.IsUsed([volume])) await Task.Delay(Poll, cancel); // by a backup or a copy
+            return await context.HoldAsync(volume.Uid, reason, cancel);
+        });
         synced = Task.Run(async () =>
         {
             await hold;

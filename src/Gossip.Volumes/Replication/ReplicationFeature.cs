@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
@@ -129,20 +128,16 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
     }
 
     /// <summary>The target becomes the replica, and then the owner. If this is interrupted, the volume stays where it is.</summary>
-    /// <param name="node">Empty for the node of the replica.</param>
-    async Task<JsonObject> MoveAsync(VolumeController controller, Uid claim, string node, VolumeChannel channel, CancellationToken cancel)
+    async Task<JsonObject> MoveAsync(
+        VolumeController controller, Uid claim, string target, VolumeChannel channel, CancellationToken cancel)
     {
-        var volume = await context.OwnVolumeAsync(claim, cancel);
-        var target = node.Length > 0 ? node : controller.Goals.Replica;
-        if (target.Length == 0)
-            throw new VolumeException($"no other node can take the volume of {volume.Claim.Name}: {volume.Replica?.Problem}");
         controller.MoveTo = target;
         try
         {
             var deadline = Environment.TickCount64 + MoveStart.TotalMilliseconds;
             while ((await context.Cluster.LookAsync(cancel)).ObjectIndex.Find(claim)?.LocalVolume is { } now && now.Node != target)
             {
-                if (controller.Record?.Owner == target || controller.Goals is { HandsOver: true } goals && goals.Replica == target)
+                if (controller.Record?.Owner == target || controller.Goals.Replica == target)
                     deadline = Environment.TickCount64 + MoveStart.TotalMilliseconds;
                 if (controller.Session is { Failure: { } failure } failed && failed.Node == target) throw new VolumeException(failure);
                 if (Environment.TickCount64 > deadline)

@@ -121,11 +121,12 @@ sealed class VolumeController : IDisposable
     public Task<JsonObject> ForceAsync(CancellationToken cancel) => ExclusiveAsync(async () =>
     {
         await SwapAsync(null, cancel);
-        if (Record is null || VolumeRules.Force(Self, Record, Observe()) is not { } forced)
+        if (VolumeRules.Force(Self, volume, Record, Observe()) is not { } forced)
             throw new VolumeException($"node {Self} has no whole copy of this volume. Try another node, or restore a backup");
-        if (Record.Owner == Self ? path.State == MountState.Mounted : await IsServedAsync(Record.Owner, cancel))
-            throw new VolumeException($"the volume works on node {Record.Owner}. To change its node, use 'gossip volume move CLAIM NODE'");
-        await UnmountAsync(cancel);
+        var owner = Record?.Owner ?? volume.Node;
+        if (owner == Self ? Record is not null && IsMounted : await IsServedAsync(owner, cancel))
+            throw new VolumeException($"the volume works on node {owner}. To change its node, use 'gossip volume move CLAIM NODE'");
+        if (owner != Self) await UnmountAsync(cancel);
         await SwapAsync(forced, cancel);
         if (Record != forced) throw new VolumeException("the volume's copies have just changed: see 'gossip volume list'");
         copy.StoreVersion(forced.Version);
@@ -258,7 +259,7 @@ sealed class VolumeController : IDisposable
             case VolumeAction.Connect:
                 return await ConnectAsync(session!);
             case VolumeAction.Quiesce:
-                quiescence ??= new Quiescence(context, volume.Uid, Goals.Grows ? "is growing" : "is being moved", path.Mount);
+                quiescence ??= new Quiescence(context, volume, Goals.Grows ? "is growing" : "is being moved", path.Mount);
                 return false;
             case VolumeAction.CatchUp:
                 session!.BeginCatchUp(path, copy.Image);
@@ -267,9 +268,9 @@ sealed class VolumeController : IDisposable
                 session!.BeginConfirm(step.Record!.Version, Record!.IsInSync);
                 return false;
             case VolumeAction.WaitForOperator:
-                Report(copy.HasFiles
-                    ? "that copy is older than the cluster's record, as after a restore. To use it anyway: " + Promote
-                    : "that copy is gone. Restore a backup, or use an older copy: " + Promote);
+                Report(!copy.HasFiles ? "that copy is gone. Restore a backup, or use an older copy: " + Promote
+                    : Record is null ? "the record of its copies is lost. Name the node that ran its pods last: " + Promote
+                    : "that copy is older than the cluster's record, as after a restore. To use it anyway: " + Promote);
                 return false;
             default:
                 return false;

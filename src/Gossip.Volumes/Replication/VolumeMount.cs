@@ -12,6 +12,10 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     readonly string point = Path.Combine(directory, "mount"), fusePoint = Path.Combine(directory, "fuse");
+
+    /// <summary>Its target is the number of errors that ext4 had counted before the mount. A link needs no block of a full disk.</summary>
+    readonly string errorsLink = Path.Combine(directory, "errors");
+
     string? device, errorsAtMount;
     (string Reads, string Writes) completed;
     long progressAt = Stopwatch.GetTimestamp();
@@ -51,6 +55,8 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         const string Options = "loop,nosuid,nodev,noinit_itable,errors=remount-ro";
         VolumeTool.Run("mount", ["-t", "ext4", "-o", Options, "--", Path.Combine(directory, file), point], Timeout);
         device = Path.GetFileName(DeviceAt(point));
+        File.Delete(errorsLink);
+        File.CreateSymbolicLink(errorsLink, Setting("errors_count") ?? "0");
         Tune();
         VolumeStore.CreateFiles(Files);
     }
@@ -79,6 +85,10 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     public async Task UnmountAsync()
     {
         await AbortAsync(); // or unmounting would wait for those requests
+
+        // A backup may have frozen it, and could not find it any more to thaw it.
+        if (DeviceAt(point) is not null && VolumeTool.Find("fsfreeze") is not null)
+            VolumeTool.Run("fsfreeze", ["--unfreeze", point], Timeout, worstCode: 1);
         foreach (var mount in (string[])[point, fusePoint])
         {
             VolumeCalls.Unmount(mount);
@@ -96,7 +106,7 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     {
         VolumeTool.Run("losetup", ["--direct-io=on", $"/dev/{device}"], Timeout);
         File.WriteAllText($"/sys/fs/ext4/{device}/extent_max_zeroout_kb", "0");
-        errorsAtMount = Setting("errors_count");
+        errorsAtMount = new FileInfo(errorsLink).LinkTarget;
     }
 
     string[] Counters(string file) =>

@@ -99,7 +99,7 @@ sealed class Shop : IAsyncDisposable
     /// <summary>By the record that the voters have.</summary>
     public async Task<(Machine Owner, Machine? Replica, bool IsInSync)> CopiesAsync(Machine at)
     {
-        var leases = (await GetAsync(at, "apis/coordination.k8s.io/v1/namespaces/default/leases"))["items"]!.AsArray();
+        var leases = (await GetAsync(at, "apis/coordination.k8s.io/v1/namespaces/kube-system/leases"))["items"]!.AsArray();
         var text = leases.SingleOrDefault(lease => $"{lease!["metadata"]!["name"]}".StartsWith("gossip-volume-", StringComparison.Ordinal))
             ?? throw new CommandFailed("the volume has no record yet");
         var record = Core.Volumes.VolumeRecord.Parse((string?)text["metadata"]!["annotations"]!["gossip.dev/state"])!;

@@ -33,6 +33,8 @@ internal static class VolumeMutants
             "copy.Version >= next.Version", "true", Tests),
         new("volume: a replica that missed a write stays in sync", "Volumes/VolumeRules.AsOwner",
             "copy.ReplicaMissedWrite", "false", Tests),
+        new("volume: a former owner replaces a lost record", "Volumes/VolumeRules.Found",
+            "copy is { Version: 1 } or { Mount: MountState.Mounted, Writer: CopyState.None }", "copy.HasFiles", Tests),
         new("volume: an operator can promote half a copy", "Volumes/VolumeRules.Force",
             "copy is { HasFiles: true, Version: > CopyState.None }", "copy.HasFiles", Tests),
     ];

@@ -11,6 +11,7 @@ public class FencingTests
     static readonly VolumeRecord Paired = new(1, 5, "a", "b", 3, IsInSync: true);
 
     [Fact]
+    [SystemTest]
     public void No_synced_write_is_lost_and_the_copies_end_equal()
     {
         var (steps, commits) = (new HashSet<VolumeAction>(), 0);
@@ -53,7 +54,7 @@ public class FencingTests
         foreach (var record in (VolumeRecord[])[Paired, Paired.Alone, Paired.Alone.With("b")])
         {
             Assert.Equal(VolumeAction.Nothing, VolumeRules.Next("b", Volume, record, copy, new VolumeGoals { IsOwnerLost = true }).Action);
-            Assert.Equal(mayBeForced ? "b" : null, VolumeRules.Force("b", record, copy)?.Owner);
+            Assert.Equal(mayBeForced ? "b" : null, VolumeRules.Force("b", Volume, record, copy)?.Owner);
         }
     }
 
