@@ -10,6 +10,7 @@ using Gossip.Bench.Peers.Queues;
 using Gossip.Bench.Peers.Schedules;
 using Gossip.Bench.Peers.Singletons;
 using Gossip.Bench.Peers.State;
+using Gossip.Bench.Peers.Volumes;
 
 // Each benchmark starts this program again as `host KIND ARGS`, once for each of its hosts.
 Dictionary<string, Func<string[], Task>> hosts = new()
@@ -63,7 +64,8 @@ if (args is ["host", var kind, .. var rest])
 }
 if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
 if (args is ["kubernetes", ..]) return await KubernetesCommand.RunAsync(args);
-if (args is ["move", ..]) return await Gossip.Bench.Peers.Volumes.MoveCommand.RunAsync(args);
+if (args is ["move", ..]) return await MoveCommand.RunAsync(args);
+if (args is ["replicated-volume", ..]) return await ReplicatedVolumeCommand.RunAsync(args);
 if (args is ["floating-address", ..]) return await FloatingAddressCommand.RunAsync(args);
 if (BenchOptions.Parse(args) is not { } options) return 2;
 var (names, asTsv) = (options.Names, options.AsTsv);
@@ -76,6 +78,7 @@ if (!names.All(benchmarks.ContainsKey))
     Console.Error.WriteLine("For the gossip executable beside serf and Akka.DistributedData: Gossip.Bench.Peers convergence --help");
     Console.Error.WriteLine("Beside Kubernetes: Gossip.Bench.Peers kubernetes --help");
     Console.Error.WriteLine("A volume's move beside rsync: Gossip.Bench.Peers move --help");
+    Console.Error.WriteLine("Beside GlusterFS and a local volume: Gossip.Bench.Peers replicated-volume --help");
     Console.Error.WriteLine("Beside keepalived: Gossip.Bench.Peers floating-address --help");
     return names is ["--help"] ? 0 : 2;
 }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Bench.Peers.Kubernetes;
+using Gossip.Bench.Peers.Machines;
 
 namespace Gossip.Bench.Peers.Floating;
 
@@ -28,19 +29,10 @@ static class FloatingAddressCommand
         command.SetAction(async (parsed, cancel) =>
         {
             if (!KubernetesCommand.HasBridge) return await KubernetesCommand.EnterNamespaceAsync(args, cancel);
-            var state = Directory.CreateTempSubdirectory("gossip-bench-");
-            try
-            {
-                var script = Path.Combine(AppContext.BaseDirectory, "Floating", "machines.sh");
-                var line = await FirstLineAsync("bash", script, parsed.GetValue(gossip)!.FullName, state.FullName, Ours, Theirs);
-                if (line != "ready") throw new IOException($"the machines did not start: {line}");
-                await MeasureAsync(parsed.GetValue(runs));
-                return 0;
-            }
-            finally
-            {
-                state.Delete(recursive: true);
-            }
+            await using var machines = new MachineScript("Floating/keepalived.sh", parsed.GetValue(gossip)!.FullName, Ours, Theirs);
+            await machines.UntilReadyAsync();
+            await MeasureAsync(parsed.GetValue(runs));
+            return 0;
         });
         return new RootCommand { command }.Parse(args).InvokeAsync();
     }
@@ -70,12 +62,12 @@ static class FloatingAddressCommand
         await Task.Delay(TimeSpan.FromSeconds(5 + Random.Shared.NextDouble()));
         await UntilConnectsAsync(address);
         var neighbor = await FirstLineAsync("ip", "neighbor", "show", address);
-        var port = $"port{neighbor.Split("lladdr 02:00:00:00:00:0")[1][0]}";
-        await FirstLineAsync("ip", "link", "set", port, "down");
+        var holder = neighbor.Split("lladdr 02:00:00:00:00:0")[1][0] - '0';
+        await MachineScript.PlugAsync(holder, isIn: false);
         var clock = Stopwatch.StartNew();
         await UntilConnectsAsync(address);
         var seconds = clock.Elapsed.TotalSeconds;
-        await FirstLineAsync("ip", "link", "set", port, "up");
+        await MachineScript.PlugAsync(holder, isIn: true);
         return seconds;
     }
 

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Bench.Peers.Machines;
 
 namespace Gossip.Bench.Peers.Kubernetes;
 
@@ -15,18 +16,13 @@ sealed class Cluster : IAsyncDisposable
 
     static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
-    readonly DirectoryInfo state = Directory.CreateTempSubdirectory("gossip-bench-");
-    readonly Process script;
+    readonly MachineScript script;
     readonly HttpClient http;
 
     Cluster(string system, string programs, string nodes)
     {
         var token = RandomNumberGenerator.GetHexString(32);
-        var file = Path.Combine(AppContext.BaseDirectory, "Kubernetes", "cluster.sh");
-        string[] args = [file, system, programs, state.FullName, token, nodes];
-        var start = new ProcessStartInfo("bash", args) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        start.Environment.Clear(); // no proxies
-        script = Process.Start(start)!;
+        script = new MachineScript("Kubernetes/cluster.sh", system, programs, token, nodes);
 
         // The network namespace has nothing but this cluster.
         var handler = new SocketsHttpHandler { UseProxy = false };
@@ -42,11 +38,8 @@ sealed class Cluster : IAsyncDisposable
         var cluster = new Cluster(system, programs, emptyNodes is { } count ? $"{count}" : "machines");
         try
         {
-            var line = await cluster.script.StandardOutput.ReadLineAsync().WaitAsync(MaxWait);
-            if (line?.Split(' ') is not ["ready", var server]) throw new IOException($"{system} did not start: {line}");
-            cluster.http.BaseAddress = new Uri(server);
-            await UntilAsync("the nodes are ready", async () =>
-                (await cluster.ListAsync("api/v1/nodes")).Count(IsReady) == (emptyNodes ?? 3));
+            cluster.http.BaseAddress = new Uri(await cluster.script.UntilReadyAsync());
+            await cluster.UntilReadyAsync(emptyNodes ?? 3);
             await Task.Delay(TimeSpan.FromSeconds(10)); // for what follows a start: caches, voters, address ranges
             return cluster;
         }
@@ -55,6 +48,11 @@ sealed class Cluster : IAsyncDisposable
             await cluster.DisposeAsync();
             throw;
         }
+    }
+
+    public Task UntilReadyAsync(int nodes)
+    {
+        return UntilAsync("the nodes are ready", async () => (await ListAsync("api/v1/nodes")).Count(IsReady) == nodes);
 
         static bool IsReady(JsonNode? node) => node!["spec"]?["taints"] is null or JsonArray { Count: 0 }
             && node["status"]!["conditions"]!.AsArray().Any(one => ((string?)one!["type"], (string?)one["status"]) == ("Ready", "True"));
@@ -80,19 +78,9 @@ sealed class Cluster : IAsyncDisposable
 
     public async Task<StreamReader> WatchAsync(string query) => new(await http.GetStreamAsync(query).WaitAsync(MaxWait));
 
-    /// <summary>Takes a machine off the bridge, so that nothing even refuses a connection.</summary>
-    public static async Task UnplugAsync(int machine)
-    {
-        using var ip = Process.Start("ip", ["link", "set", $"port{machine}", "down"]);
-        await ip.WaitForExitAsync();
-    }
-
     public async ValueTask DisposeAsync()
     {
         http.Dispose();
-        script.StandardInput.Close();
-        await script.WaitForExitAsync();
-        script.Dispose();
-        state.Delete(recursive: true);
+        await script.DisposeAsync();
     }
 }

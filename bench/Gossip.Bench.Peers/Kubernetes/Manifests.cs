@@ -24,9 +24,9 @@ static class Manifests
             """);
     }
 
-    public static string Service(string name) => $$$"""
+    public static string Service(string name, int port = 8080) => $$$"""
         {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "{{{name}}}"},
-         "spec": {"type": "NodePort", "selector": {"app": "{{{name}}}"}, "ports": [{"port": 80, "targetPort": 8080}]}}
+         "spec": {"type": "NodePort", "selector": {"app": "{{{name}}}"}, "ports": [{"port": 80, "targetPort": {{{port}}} }]}}
         """;
 
     public static string OnePerNode(string name) => $$"""
@@ -42,7 +42,7 @@ static class Manifests
 
     static string Selector(string name) => $$"""{"matchLabels": {"app": "{{name}}"} }""";
 
-    static string Deployment(string name, int replicas, string pod) => $$"""
+    public static string Deployment(string name, int replicas, string pod) => $$"""
         {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "{{name}}"},
          "spec": {"replicas": {{replicas}}, "selector": {{Selector(name)}},
           "template": {"metadata": {"labels": {"app": "{{name}}"} }, "spec": { {{pod}} } } } }

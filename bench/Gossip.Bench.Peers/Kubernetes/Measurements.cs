@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Gossip.Bench.Peers.Machines;
 
 namespace Gossip.Bench.Peers.Kubernetes;
 
@@ -105,7 +106,7 @@ sealed class Measurements(string system, string programs, bool isQuick, Action<s
         int[] hosts = [.. (await cluster.ListAsync(Cluster.Pods)).Select(pod => ((string)pod!["spec"]!["nodeName"]!)[1] - '0')];
         app.Entry = Random.Shared.GetItems<int>([.. Enumerable.Range(1, 3).Except(hosts)], 1)[0];
         await Task.Delay(TimeSpan.FromSeconds(3 + Random.Shared.NextDouble())); // out of step with the probes
-        await Cluster.UnplugAsync(hosts[Random.Shared.Next(replicas)]);
+        await MachineScript.PlugAsync(hosts[Random.Shared.Next(replicas)], isIn: false);
 
         // At least 15 s, since calls might fail again while the lost replica is replaced. At most 10 minutes.
         var calls = await app.LoadAsync(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(250), started =>
