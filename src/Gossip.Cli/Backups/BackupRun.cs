@@ -5,8 +5,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Core.Kinds;
+using Gossip.Core.Network;
 using Gossip.Core.Tables.Claims;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes;
@@ -73,6 +73,10 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
     {
         call.Progress = "saving objects";
         var objects = await ClusterBackup.OfAsync(node, cancel, hasOwnedClaims: true);
+        var view = await context.Cluster.LookAsync(cancel);
+        index.NodePathClaims = BackupScope.NodePathClaims(objects.Documents);
+        index.Addresses = [.. FloatingPool.Of(view).Select(address => address.ToString())];
+        objects = new ClusterBackup(BackupScope.Without(objects.Documents, BackupScope.Finished(view)));
         index.Objects = objects.Documents.Count;
         try
         {
@@ -106,13 +110,13 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
     async Task SaveVolumesAsync(ClusterBackup objects, CancellationToken cancel)
     {
         var view = await context.Cluster.LookAsync(cancel);
-        var wanted = objects.Documents.Where(ClaimDocuments.IsClaim).Select(ClaimDocuments.NameOf).ToHashSet();
+        var wanted = objects.Documents.Where(ClaimDocuments.IsClaim).Select(ClaimDocuments.NameOf)
+            .Except(index.NodePathClaims).ToHashSet();
         var claims = view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind).Where(claim => !claim.NameConflict)
             .Select(claim => (Name: $"{claim.Name.Namespace}/{claim.Name.Name}", Claim: claim)).Where(one => wanted.Contains(one.Name))
             .DistinctBy(one => one.Name).ToDictionary(one => one.Name, one => one.Claim);
-        index.LeftOut.AddRange(claims.Where(one => one.Value.Volume.Length > 0)
-            .Select(one => $"the files of claim {one.Key}, which are in PersistentVolume {one.Value.Volume}"));
-        index.LeftOut.AddRange(HostPaths(view));
+        index.LeftOut.AddRange(BackupScope.Uncovered(view));
+        await LeaveOutEmptyAsync(claims, view, cancel);
         var uses = view.Pods.Select(pod => ClaimGroup.MountedBy(pod).Select(claim => $"{pod.Namespace}/{claim}")).ToArray();
         var byNode = claims.Where(one => one.Value.LocalVolume is not null).GroupBy(one => one.Value.LocalVolume!.Node, one => one.Key);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = ParallelNodes, CancellationToken = cancel };
@@ -122,6 +126,22 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
                 await SaveGroupAsync([.. group.Select(name => claims[name].LocalVolume!)], token);
         });
         index.Volumes.Sort((one, other) => string.CompareOrdinal(one.Claim, other.Claim));
+    }
+
+    async Task LeaveOutEmptyAsync(Dictionary<string, ObjectView> claims, ClusterView view, CancellationToken cancel)
+    {
+        StoredBackup[]? all = null;
+        foreach (var (name, claim) in claims.Where(one => one.Value.LocalVolume is not null).ToArray())
+        {
+            var hasNode = view.Nodes.Any(node => node.Member.Name == claim.LocalVolume!.Node && !node.Member.IsWitness);
+            if (WhyEmpty([]) is null || WhyEmpty(all ??= await restic.ListAsync(cancel)) is not { } why) continue;
+            claims.Remove(name);
+            index.LeftOut.Add($"the volume of {name}, which no pod has used: {why}");
+
+            string? WhyEmpty(StoredBackup[] backups) => BackupScope.WhyEmpty(
+                claim.LocalVolume!.State, hasNode, BackupScope.Annotation(claim, ClaimRestore.Unfinished),
+                BackupScope.Annotation(claim, ClaimRestore.Finished), id => backups.Any(backup => backup.Id == id));
+        }
     }
 
     async Task SaveGroupAsync(LocalVolume[] volumes, CancellationToken cancel)
@@ -156,12 +176,4 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
                 }
         }
     }
-
-    /// <summary>Those that may hold data: a pod writes there, and it is not one of the machine's own directories.</summary>
-    static IEnumerable<string> HostPaths(ClusterView view) => (
-        from pod in view.Pods
-        from host in pod.Template.Volumes.OfType<HostPathVolume>()
-        where host.Path.Split('/') is not (["", "dev" or "proc" or "sys" or "run" or "tmp", ..] or ["", "var", "run" or "log", ..])
-        where pod.Template.AllContainers.Any(container => container.Mounts.Any(mount => mount.Volume == host.Name && !mount.ReadOnly))
-        select $"the node's path {host.Path}, which {pod.Owner} mounts").Distinct();
 }

@@ -87,6 +87,8 @@ sealed class BackupScheduler(VolumeContext context, BackupSources sources)
             (now, _) => now.Node.Length == 0 && schedule.DueAt(now) <= store.Now ? now with { Node = Self } : null, stop);
         if (begun is null) return;
         var index = (await PerformAsync(settings, begun, mayCreate: false, counts: true, BackupCall.Unwatched, stop)).Index;
+        foreach (var left in index.LeftOut)
+            context.Facts.Note(new NodeNote(NoteLevel.Warning, "BackupLeftOut", index.Id, $"the backup lacks {left}"));
         if (index.Missing.Count > 0) throw new VolumeException(Lacks(index));
         context.Facts.Note(new NodeNote(NoteLevel.Information, "BackupCompleted", index.Id, $"{BackupCall.Size(index.Bytes)} saved"));
     }

@@ -40,6 +40,8 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
                 "backup.run" => Json(await scheduler.RunNowAsync(settings, IsSet(request, "create"), call, token)),
                 "backup.schedule" => await ScheduleAsync(settings, request, call, token),
                 "backup.nodes" => await Nodes.DescribeAsync(settings, request["snapshot"].AsText(), call, token),
+                "backup.filled" => await WorkloadRollback.DescribeAsync(
+                    context, request["claims"].Deserialize(RepositoryJson.Default.StringArray)!, token),
                 _ => await UseAsync(operation, Open(settings), request, call, token),
             };
             return result;
@@ -89,12 +91,16 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
         var (saved, adopted) = (await store.SettingsAsync(cancel), request["adopt"].AsText());
         if (adopted.Length > 0 && saved is not null) return new JsonObject { ["isSaved"] = false };
         if (settings[BackupSchedule.Key] == "off") settings = settings.With(BackupSchedule.Key, "");
+        // A trial restore must not write as the original, so the id waits for a schedule.
+        var continued = settings.Schedule is null ? "" : settings[BackupSettings.ContinuesKey];
+        if (adopted.Length > 0 || continued.Length > 0) settings = settings.With(BackupSettings.ContinuesKey, adopted);
         List<string> warnings = [];
         if (settings.Schedule is not null || IsSet(request, "create") && adopted.Length == 0)
         {
             call.Progress = "opening the repository";
             await Open(settings).OpenAsync(IsSet(request, "create"), cancel);
             warnings = await Nodes.CheckAsync(settings, call, cancel);
+            warnings.AddRange(BackupScope.Uncovered(await context.Cluster.LookAsync(cancel)).Select(left => $"backups lack {left}"));
         }
         var hasSettings = saved is not null || settings.Repository.Length > 0;
         // A schedule whose Secret somebody has spoiled can still be turned off.
@@ -103,7 +109,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
         {
             var isFresh = settings.Schedule is null || saved?.Repository != settings.Repository;
             var next = isFresh ? old with { Error = "", PruneError = "", Failures = 0 } : old;
-            return next with { Since = store.Now, Cluster = adopted.Length > 0 ? adopted : old.Cluster };
+            return next with { Since = store.Now, Cluster = continued.Length > 0 ? continued : old.Cluster };
         }, cancel);
         if (hasSettings) await store.SaveAsync(settings, cancel);
         return new JsonObject

@@ -64,12 +64,21 @@ sealed class RepositoryRestore(BackupClient client, StoredBackup stored, BackupI
     public async Task AdoptAsync(CancellationToken cancel)
     {
         var policy = new BackupSettings(index.Policy);
-        if (policy[BackupSchedule.Key] is not { Length: > 0 } schedule) return;
+        if (policy.Schedule is null && policy.Retention is null) return;
+        var schedule = policy.Schedule is null ? "daily" : policy[BackupSchedule.Key];
         var settings = client.Given.Over(policy).With(BackupSchedule.Key, "off");
         var result = await client.CallAsync("schedule", new() { ["settings"] = settings.ToJson(), ["adopt"] = stored.Cluster }, cancel);
         if (result.Flag("isSaved"))
             Output.Note("warning: scheduled backups are off. If this cluster replaces the old one, run: "
                 + $"gossip backup --schedule {ShellWord.Quote(schedule)}");
+    }
+
+    /// <summary>The pool is not restored: the old cluster may still hold its addresses, or the new one be on another network.</summary>
+    public async Task WarnOfAddressesAsync(NodeClient node, CancellationToken cancel)
+    {
+        if (index.Addresses.Count > 0 && (await AddressPool.ReadAsync(node, cancel)).Addresses.Count == 0)
+            Output.Note("warning: floating addresses are not restored. If this cluster replaces the old one on its network, run: "
+                + $"gossip address add {string.Join(' ', index.Addresses.Select(ShellWord.Quote))}");
     }
 
     /// <summary>What must exist before the volumes are filled: nothing in it starts a pod.</summary>

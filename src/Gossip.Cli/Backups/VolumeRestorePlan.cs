@@ -5,6 +5,7 @@ using Gossip.Cli.Display;
 using Gossip.Core.Kinds;
 using Gossip.Core.Tables.Claims;
 using Gossip.Formats;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes.Backups;
 
@@ -19,7 +20,16 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
     /// <param name="Saved">Null if the backup lacks the files.</param>
     sealed record Step(string Claim, JsonObject Document, JsonObject? Present, SavedVolume? Saved);
 
+    /// <summary>Ends the mark of a claim that had files of its own, until they are replaced.</summary>
+    const string Replacing = " replacing";
+
     readonly List<Step> steps = [];
+
+    /// <summary>Claims of a node's path that the cluster has, and that the user sends to another node.</summary>
+    readonly List<Step> movedPaths = [];
+
+    /// <summary>Claims that have their files and are still marked, with their nodes.</summary>
+    readonly List<(string Claim, string Node)> filled = [];
 
     /// <summary>Claims of nodes that are gone. They are deleted, and created again on another node.</summary>
     readonly List<string> stranded = [];
@@ -58,6 +68,8 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
                 Add(claim, ClaimDocuments.NodeOf(held!), why);
                 continue;
             }
+            if (hasVolume && WhyNotReplaced(held!, existing) is { } obstacle)
+                throw new CliFailure($"claim {claim} cannot be restored, and nothing was changed.", 2, obstacle);
             if (hasVolume && held!.Annotation(ClaimRestore.Unfinished).Length == 0 && existing is null) live.Add(claim);
             if (hasVolume && !settled.ContainsKey(claim)) stranded.Add(claim);
             if (!settled.ContainsKey(claim)) oldNodes[claim] = files?.Node ?? ClaimDocuments.NodeOf(document);
@@ -68,9 +80,13 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
             throw new CliFailure($"the cluster already has volumes for {string.Join(", ", live.Take(30))}. Nothing was changed.", 2,
                 "Pass '--existing-volumes replace' to roll them back to the backup, or '--existing-volumes keep' to leave them.");
         if (only.Length > 0) WarnOfPins(backup, oldNodes.Keys, nodes);
+        foreach (var others in Companions(backup.Documents, saved.Keys.Concat(index.MissingVolumes), only))
+            Output.Note($"warning: pods use this volume together with {others}. If their data must match, pass --volume for those too");
+        if (only.Length == 0) PlaceNodePaths(backup, present, settled, nodes, successors);
         var placement = new VolumePlacement(nodes, successors);
         foreach (var kept in Outcomes) placement.Keep(kept.Text("node"));
         placement.Place(backup.Documents, oldNodes, settled);
+        foreach (var step in movedPaths) ClaimDocuments.Bind(step.Document, settled[step.Claim]);
         foreach (var note in only.Length == 0 ? placement.Notes : []) Output.Note(note);
         foreach (var step in steps) Mark(step.Document);
         Documents.AddRange(backup.Documents.Where(document => ClaimDocuments.IsClaim(document)
@@ -78,6 +94,26 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
                 ? step.Present is null && !stranded.Contains(step.Claim)
                 : only.Length == 0 && !present.ContainsKey(ClaimDocuments.NameOf(document))
             : only.Length == 0 || IsNamespaceOf(document, only.Where(claim => !present.ContainsKey(claim)))));
+    }
+
+    /// <summary>Why a claim that has a volume cannot be filled, with the remedy; null if it can.</summary>
+    public static string? WhyNotReplaced(JsonObject held, string? existing) =>
+        held.Below("spec", "volumeName").AsText() is var volume && volume != LocalVolumes.Prefix + held.Below("metadata", "uid").AsText()
+            ? $"It uses your PersistentVolume {volume}. Pass '--existing-volumes keep', or delete the claim first."
+        : held.Annotation(ClaimRestore.Unfinished).EndsWith(Replacing, StringComparison.Ordinal) && existing != "replace"
+            ? "An interrupted restore was replacing its files. Pass '--existing-volumes replace' to finish that. To keep what it has "
+                + $"now, which in a replicated volume may be only a part, remove its annotation {ClaimRestore.Unfinished}."
+        : (held.Below("status", "conditions") as JsonArray ?? []).Any(one => one.Below("type").AsText() == "Replicated"
+            && one.Below("message").AsText().Contains("gossip volume promote", StringComparison.Ordinal))
+            ? "Its node has no usable copy: see 'kubectl describe pvc'. To give up its copies, delete the claim and run the restore again."
+        : null;
+
+    /// <summary>For each group of claims that pods use together and that is restored only in part, the rest.</summary>
+    public static IEnumerable<string> Companions(IReadOnlyList<JsonObject> documents, IEnumerable<string> volumes, string[] only)
+    {
+        string[] all = [.. volumes];
+        return VolumeGroups.Of(all, documents.SelectMany(document => ClaimDocuments.UsesOf(document, all)).Select(use => use.Claims))
+            .Where(group => group.Any(only.Contains) && !group.All(only.Contains)).Select(group => string.Join(", ", group.Except(only)));
     }
 
     /// <summary>For a dry run.</summary>
@@ -95,15 +131,20 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
     {
         foreach (var outcome in Outcomes) report(Line(outcome!));
         // All are marked first, so that no pod starts with one old volume and one restored.
-        foreach (var step in steps.Where(step => step.Present is not null))
+        foreach (var step in steps.Where(step => step.Present is not null && !IsFilled(step)))
             await AnnotateAsync(step.Claim, ClaimDocuments.NodeOf(step.Present!).Length > 0
-                ? new() { [ClaimRestore.Unfinished] = index.Id, [ClaimRestore.Finished] = null }
+                ? new() { [ClaimRestore.Unfinished] = MarkOf(step.Present!), [ClaimRestore.Finished] = null }
                 : step.Document.Below("metadata", "annotations")!.DeepClone().AsObject(), cancel);
-        foreach (var alike in steps.GroupBy(step => step.Claim.Split('/')[0])) await RecreateAsync(alike.Key, alike, cancel);
+        foreach (var alike in steps.Concat(movedPaths).GroupBy(step => step.Claim.Split('/')[0]))
+            await RecreateAsync(alike.Key, alike, cancel);
         foreach (var step in steps)
             try
             {
-                if (step.Saved is not null) report(Line(Add(step.Claim, await FillAsync(step, cancel), "restored")));
+                if (step.Saved is not null)
+                {
+                    filled.Add((step.Claim, IsFilled(step) ? ClaimDocuments.NodeOf(step.Present!) : await FillAsync(step, cancel)));
+                    report(Line(Add(step.Claim, filled[^1].Node, IsFilled(step) ? "restored earlier" : "restored")));
+                }
                 else
                     Failures.Add($"{step.Claim}: the backup lacks its files. Take them from another with "
                         + $"'gossip restore --volume {step.Claim} --backup ID'. "
@@ -114,6 +155,58 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
                 Failures.Add($"{step.Claim}: {failed.Message}");
             }
     }
+
+    /// <summary>Lets pods use the filled volumes. Call it once all <see cref="Documents"/> are written.</summary>
+    public async Task ReleaseAsync(CancellationToken cancel)
+    {
+        var rollback = new WorkloadRollback(node, client, Documents);
+        foreach (var claims in filled.GroupBy(one => one.Node, one => one.Claim))
+            try
+            {
+                await rollback.PerformAsync(claims.Key, [.. claims], cancel);
+                foreach (var claim in claims) await AnnotateAsync(claim, new() { [ClaimRestore.Unfinished] = null }, cancel);
+            }
+            catch (CliFailure failed)
+            {
+                Failures.Add($"{string.Join(", ", claims)}: {failed.Message}");
+            }
+    }
+
+    /// <summary>No backup has the files of a node's path, so only the user can say that another node has them.</summary>
+    void PlaceNodePaths(
+        ClusterBackup backup, Dictionary<string, JsonObject> present, Dictionary<string, string> settled, TargetNode[] nodes,
+        IReadOnlyDictionary<string, string> successors)
+    {
+        foreach (var document in backup.Documents.Where(ClaimDocuments.IsClaim))
+        {
+            var claim = ClaimDocuments.NameOf(document);
+            var held = present.GetValueOrDefault(claim);
+            if (!index.NodePathClaims.Contains(claim) || settled.ContainsKey(claim)) continue;
+            if (ClaimDocuments.NodeOf(held ?? document) is not { Length: > 0 } old) continue;
+            if ((successors.GetValueOrDefault(old) ?? Array.Find(nodes, one => one.Name == old)?.Name) is not { } next)
+            {
+                var problem = $"claim {claim} keeps a service on node {old}, for a path whose files are in no backup";
+                var remedy = $"That node is gone. Put the files on another, and pass '--node {old}=NODE'.";
+                if (held is null) throw new CliFailure($"{problem}. Nothing was changed.", 2, remedy);
+                Output.Note($"warning: {problem}, so the service waits. {remedy}");
+                continue;
+            }
+            settled[claim] = next;
+            Output.Note($"warning: the service of claim {claim} starts with the files that its path has on node {next}");
+            if (held is null) continue;
+            stranded.Add(claim);
+            movedPaths.Add(new Step(claim, document, null, null));
+        }
+    }
+
+    /// <summary>By an interrupted restore of this backup. No pod has started since.</summary>
+    bool IsFilled(Step step) => existing != "replace"
+        && step.Present?.Annotation(ClaimRestore.Unfinished) == index.Id && step.Present.Annotation(ClaimRestore.Finished) == index.Id;
+
+    string MarkOf(JsonObject held) =>
+        held.Annotation(ClaimRestore.Unfinished) is var mark && (mark.Length == 0 || mark.EndsWith(Replacing, StringComparison.Ordinal))
+            ? index.Id + Replacing
+            : index.Id;
 
     /// <summary>A restore of single volumes changes no workload.</summary>
     static void WarnOfPins(ClusterBackup backup, IReadOnlyCollection<string> claims, TargetNode[] nodes)
@@ -143,7 +236,7 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
         };
         if ((bool?)await client.CallAsync("restore", request, cancel) == false)
             Output.Note($"warning: sparse files in {step.Claim} now take their full size, because restic is older than 0.15");
-        await AnnotateAsync(step.Claim, new() { [ClaimRestore.Unfinished] = null, [ClaimRestore.Finished] = index.Id }, cancel);
+        await AnnotateAsync(step.Claim, new() { [ClaimRestore.Unfinished] = index.Id, [ClaimRestore.Finished] = index.Id }, cancel);
         return ClaimDocuments.NodeOf(claim);
     }
 

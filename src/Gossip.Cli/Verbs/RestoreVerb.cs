@@ -100,6 +100,8 @@ sealed class RestoreVerb
         var hostApps = isWhole ? HostAppsOf(backup.File, patient, parsed) : null;
         var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
         var plan = await RestorePlan.CheckAsync(new ClusterBackup(volumes.Documents), node, cancel);
+        string[] lacks = isWhole ? [.. backup.Index.Missing, .. backup.Index.LeftOut] : [];
+        foreach (var missing in lacks) Output.Note($"warning: the backup lacks {missing}");
         if (parsed.GetValue(dryRun)) volumes.Describe(report);
         else
         {
@@ -107,11 +109,11 @@ sealed class RestoreVerb
             if (isWhole) await backup.RestoreImagesAsync(report, cancel);
             await volumes.PerformAsync(report, cancel);
             await plan.PerformAsync(report, cancel, item => !RepositoryRestore.ComesFirst(item));
+            await volumes.ReleaseAsync(cancel);
             if (isWhole) await backup.AdoptAsync(cancel);
             if (hostApps is not null) counts = await hostApps.PerformAsync(cancel);
         }
-        string[] lacks = isWhole ? [.. backup.Index.Missing, .. backup.Index.LeftOut] : [];
-        foreach (var missing in lacks) Output.Note($"warning: the backup lacks {missing}");
+        if (isWhole) await backup.WarnOfAddressesAsync(node, cancel);
         Report(plan.Count, counts.Restored, counts.Kept, parsed, new()
         {
             ["backup"] = backup.Index.Id,

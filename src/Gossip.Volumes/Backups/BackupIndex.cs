@@ -40,6 +40,12 @@ sealed class BackupIndex
     /// <summary>Files that pods use and no backup covers.</summary>
     public List<string> LeftOut { get; set; } = [];
 
+    /// <summary>Empty claims that only keep a Compose service on the node that has its path.</summary>
+    public List<string> NodePathClaims { get; set; } = [];
+
+    /// <summary>The pool of floating addresses.</summary>
+    public List<string> Addresses { get; set; } = [];
+
     /// <summary>See <see cref="BackupSettings.Policy"/>.</summary>
     public Dictionary<string, string> Policy { get; set; } = [];
 

@@ -14,13 +14,16 @@ sealed partial class BackupSettings(IEnumerable<KeyValuePair<string, string>> va
 {
     public const string RepositoryKey = "repository", PasswordKey = "password", KeyId = "AWS_ACCESS_KEY_ID", Key = "AWS_SECRET_ACCESS_KEY";
 
+    /// <summary>The id of the cluster that this one was restored from. It becomes its own when a schedule is turned on.</summary>
+    public const string ContinuesKey = "continues";
+
     public const int MaxLength = 8192, MaxKept = 10_000;
 
     public static readonly string[] Variables = [KeyId, Key, "AWS_SESSION_TOKEN", "AWS_DEFAULT_REGION"];
 
     public static readonly string[] KeepKeys = ["keep-last", "keep-hourly", "keep-daily", "keep-weekly", "keep-monthly", "keep-yearly"];
 
-    static readonly string[] Keys = [RepositoryKey, PasswordKey, BackupSchedule.Key, .. KeepKeys, .. Variables];
+    static readonly string[] Keys = [RepositoryKey, PasswordKey, ContinuesKey, BackupSchedule.Key, .. KeepKeys, .. Variables];
 
     readonly ImmutableSortedDictionary<string, string> values =
         values.Where(one => one.Value.Length > 0).ToImmutableSortedDictionary(StringComparer.Ordinal);

@@ -30,6 +30,20 @@ sealed class LocalCopy : IAsyncDisposable
         });
     }
 
+    /// <summary>The most that a copy takes on the disk. A replicated image is allocated in full, but only its data is copied.</summary>
+    public static long BytesOf(string source, CancellationToken cancel)
+    {
+        if (Directory.Exists(source)) return FileTrees.AllocatedBytes(source, cancel);
+        using var image = File.OpenHandle(source, share: FileShare.ReadWrite);
+        var (length, bytes) = (RandomAccess.GetLength(image), 0L);
+        for (var offset = FileCalls.NextData(image, 0); offset < length; bytes += ChunkHasher.ChunkBytes)
+        {
+            cancel.ThrowIfCancellationRequested();
+            offset = FileCalls.NextData(image, (offset / ChunkHasher.ChunkBytes + 1) * ChunkHasher.ChunkBytes);
+        }
+        return bytes;
+    }
+
     /// <inheritdoc cref="VolumeSender.PassAsync"/>
     public Task PassAsync(Action<long> progress, CancellationToken cancel) => sender.PassAsync(progress, cancel);
 

@@ -15,6 +15,15 @@ sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume sa
     /// <summary>On the file system of the claims, so that the files can be renamed. No namespace has a '+'.</summary>
     public static string ScratchIn(VolumeContext context) => Path.Combine(context.Facts.Folder, LocalClaims.Folder, "+restore");
 
+    /// <summary>Whether a restore has begun to write in the volume, and has not ended.</summary>
+    public static bool HasBegun(VolumeStore store, Uid claim) => File.Exists(NoteOf(store, claim));
+
+    /// <summary>From now on the files are the pods'.</summary>
+    public static void Forget(VolumeStore store, Uid claim)
+    {
+        if (HasBegun(store, claim)) File.Delete(NoteOf(store, claim));
+    }
+
     /// <returns>False if sparse files lost their holes.</returns>
     public async Task<bool> RestoreAsync(Uid claim, bool mayReplace, CancellationToken cancel)
     {
@@ -83,13 +92,15 @@ sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume sa
     /// <summary>Remembers that any files are this restore's own, so that it can be repeated. A new claim may find retained ones.</summary>
     void Begin(LocalVolume volume, bool mayWrite)
     {
-        var note = Path.Combine(store.WorkDirectory, "restored", volume.Uid.ToString());
+        var note = NoteOf(store, volume.Uid);
         if (!mayWrite && !(File.Exists(note) && File.ReadAllText(note) == saved.Snapshot))
             throw new VolumeException(
                 $"node {context.Cluster.Node} has files for this claim already. To overwrite them, pass '--existing-volumes replace'");
         OwnerOnly.CreateFolder(Path.GetDirectoryName(note)!);
         OwnerOnly.Write(note, saved.Snapshot);
     }
+
+    static string NoteOf(VolumeStore store, Uid claim) => Path.Combine(store.WorkDirectory, "restored", claim.ToString());
 
     bool IsEmpty(LocalVolume volume)
     {

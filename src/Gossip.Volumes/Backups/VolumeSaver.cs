@@ -74,7 +74,7 @@ sealed class VolumeSaver(VolumeContext context, Restic restic, string[] tags, Ba
         }
         string[] paths = [.. sources.Select(one => freezes ? one.Open.Image! : one.Open.Directory)];
         if (!OperatingSystem.IsLinux()) return false;
-        var (total, done) = (paths.Sum(path => FileTrees.AllocatedBytes(VolumeCalls.RealPath(path), cancel)), 0L);
+        var (total, done) = (paths.Sum(path => LocalCopy.BytesOf(path, cancel)), 0L);
         // Volumes are sparse, so their pods need the free space too.
         if (total + Reserve > new DriveInfo(context.Store.WorkDirectory).AvailableFreeSpace / 2) return false;
         LocalCopy[] copies = [.. paths.Zip(sources, (path, source) => new LocalCopy(path, source.Copied))];
@@ -141,8 +141,13 @@ sealed class VolumeSaver(VolumeContext context, Restic restic, string[] tags, Ba
     }
 
     /// <summary>Asked again after the copy: a deletion, a takeover or a restore may have removed files meanwhile.</summary>
-    async Task<LocalVolume> OwnAsync(Uid claim, CancellationToken cancel) =>
-        ClaimRestore.IsUnfinished((await context.Cluster.LookAsync(cancel)).ObjectIndex.Find(claim)?[Fields.Annotations] ?? default)
+    async Task<LocalVolume> OwnAsync(Uid claim, CancellationToken cancel)
+    {
+        var volume = await context.OwnVolumeAsync(claim, cancel);
+        var annotations = (await context.Cluster.LookAsync(cancel)).ObjectIndex.Find(claim)?[Fields.Annotations] ?? default;
+        // The mark alone changes no file, and any user of the claim can set it.
+        return ClaimRestore.IsUnfinished(annotations) && (volume.State == FilesState.New || VolumeRestorer.HasBegun(context.Store, claim))
             ? throw new VolumeException("its restore has not finished: run 'gossip restore' again")
-            : await context.OwnVolumeAsync(claim, cancel);
+            : volume;
+    }
 }

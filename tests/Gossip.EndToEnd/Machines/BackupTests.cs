@@ -120,13 +120,14 @@ public sealed class BackupTests
         await LocalCluster.UntilAsync("both take pods", async () => await cluster.GetAsync(0, "gossip/v1/members") is var members
             && members["members"]!.AsArray().Count == 2 && LocalCluster.NoneIsStarting(members));
 
-        // The first attempt is killed once it has created the claims.
+        // The first attempt is killed once it has filled one volume. Two more and the workloads are still to come.
         await ShellAsync(link, $"""
             {GossipProgram.Executable} restore {Options} >first.log 2>&1 & restore=$!
-            until grep -q 'shop-files created' first.log; do kill -0 $restore; sleep 0.1; done; kill -9 $restore
+            until grep -q '^volume .* restored' first.log; do kill -0 $restore; sleep 0.1; done; kill -9 $restore
             """);
         var output = await ShellAsync(link, $"gossip restore {Options} 2>&1");
         Assert.Contains("gossip backup --schedule @yearly", output.Replace("'", ""));
+        Assert.Matches("volume .* restored earlier", output);
         Assert.Contains("1 queue item, 0 schedules and 0 states restored", output);
 
         await UntilAnswersAsync(link);

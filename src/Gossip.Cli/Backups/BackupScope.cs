@@ -1,0 +1,106 @@
+using System.Text.Json.Nodes;
+using Gossip.Cli.Client;
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Gossip.Formats;
+using Gossip.Formats.Compose.Lookup;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Cli.Backups;
+
+/// <summary>What a backup to a repository leaves out on purpose.</summary>
+static class BackupScope
+{
+    static readonly string[] Dependencies = [AnnotationReader.AfterJobs, AnnotationReader.AfterStarted];
+
+    /// <summary>Files that pods use and no backup covers.</summary>
+    public static IEnumerable<string> Uncovered(ClusterView view) => view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind)
+        .Where(claim => claim is { NameConflict: false, Deleting: false, Volume.Length: > 0 })
+        .Select(claim => $"the files of claim {claim.Name.Namespace}/{claim.Name.Name}, which are in PersistentVolume {claim.Volume}")
+        .Concat(HostPaths(view));
+
+    /// <summary>Jobs and bare pods that have ended.</summary>
+    public static HashSet<ObjectName> Finished(ClusterView view) =>
+    [
+        .. view.ObjectIndex.OfKind(JobKind.Kind).Where(job => job.Job?.EndedAt is not null).Select(job => job.Name),
+        .. view.Pods.Where(pod => pod.HasEnded && pod.Owner.Kind == PodKind.Kind).Select(pod => pod.Owner),
+    ];
+
+    /// <summary>A backup has no status, so these would run again on the restored volumes. Those that others wait for must.</summary>
+    public static JsonObject[] Without(IReadOnlyList<JsonObject> documents, IEnumerable<ObjectName> finished)
+    {
+        var dropped = finished.ToHashSet();
+        while (true)
+        {
+            JsonObject[] kept = [.. documents.Where(document => !dropped.Contains(NameOf(document)))];
+            var awaited =
+                from document in kept
+                from key in Dependencies
+                from name in ContainerAnnotations.Split(ClaimDocuments.TemplateOf(document)?.Annotation(key))
+                select new ObjectName(JobKind.Kind, NameOf(document).Namespace, name);
+            if (awaited.Count(dropped.Remove) == 0) return kept;
+        }
+    }
+
+    /// <summary>The empty claims that keep Compose services on the node that has their path. Pods declare them and mount nothing.</summary>
+    public static List<string> NodePathClaims(IReadOnlyList<JsonObject> documents)
+    {
+        var isMounted = (
+            from document in documents
+            let spec = ClaimDocuments.TemplateOf(document).Below("spec")
+            from volume in spec.Below("volumes") as JsonArray ?? []
+            select (Claim: $"{NameOf(document).Namespace}/{volume.Below("persistentVolumeClaim", "claimName").AsText()}",
+                IsMounted: MountsOf(spec).Contains(volume.Below("name").AsText()))).ToLookup(one => one.Claim, one => one.IsMounted);
+        return
+        [
+            .. from claim in documents
+               where ClaimDocuments.IsClaim(claim) && claim.Annotation(ObjectMeta.BindMount) == "true"
+               let name = ClaimDocuments.NameOf(claim)
+               where isMounted.Contains(name) ? !isMounted[name].Contains(true) : claim.Annotation(ProjectFacts.FirstNode).Length > 0
+               select name,
+        ];
+
+        static IEnumerable<string> MountsOf(JsonNode? spec) =>
+            from list in (string[])["containers", "initContainers"]
+            from container in spec.Below(list) as JsonArray ?? []
+            from mount in container.Below("volumeMounts") as JsonArray ?? []
+            select mount.Below("name").AsText();
+    }
+
+    /// <summary>
+    /// Why a claim that cannot be saved has nothing to save; null if it may have. Its user wrote these annotations, and must not make
+    /// the whole cluster's backups incomplete by that.
+    /// </summary>
+    /// <param name="isBackup">Whether the repository has a backup of that id, whose files the claim may have or await.</param>
+    public static string? WhyEmpty(FilesState state, bool hasNode, string restoring, string restored, Func<string, bool> isBackup) =>
+        state != FilesState.New || isBackup(restoring.Split(' ')[0]) || isBackup(restored) ? null
+        : !hasNode ? "its node is not in the cluster"
+        : restoring.Length > 0 ? $"its annotation {ClaimRestore.Unfinished} names no backup of this repository"
+        : null;
+
+    public static string Annotation(ObjectView claim, string key) =>
+        (JsonTexts.TryParse(claim[Fields.Annotations] ?? default) is { } all ? JsonTexts.Text(all, key) : null) switch
+        {
+            null => "",
+            "" => " ", // it is set, which is all that a mark needs
+            var value => value,
+        };
+
+    public static ObjectName NameOf(JsonObject document)
+    {
+        var item = new BackupItem(0, document);
+        return new ObjectName(item.Kind, item.Namespace, item.Name);
+    }
+
+    /// <summary>Those that may hold data: a pod writes there, and it is not one of the machine's own directories.</summary>
+    static IEnumerable<string> HostPaths(ClusterView view) => (
+        from pod in view.Pods
+        from host in pod.Template.Volumes.OfType<HostPathVolume>()
+        where host.Path.Split('/') is not (["", "dev" or "proc" or "sys" or "run" or "tmp", ..] or ["", "var", "run" or "log", ..])
+        where pod.Template.AllContainers.Any(container => container.Mounts.Any(mount => mount.Volume == host.Name && !mount.ReadOnly))
+        select $"the node's path {host.Path}, which {pod.Owner} mounts").Distinct();
+}

@@ -1,0 +1,75 @@
+using System.Text.Json.Nodes;
+using Gossip.Cli.Backups;
+using Gossip.Core.Tables.Claims;
+
+namespace Gossip.Cli.Tests.Backups;
+
+public sealed class BackupRulesTests
+{
+    [Fact]
+    public void Finished_jobs_are_left_out_unless_something_that_stays_waits_for_them()
+    {
+        JsonObject[] jobs = [Workload("Job", "migrate", "seed"), Workload("Job", "seed"), Workload("Job", "a", "b"), Workload("Job", "b")];
+        var kept = BackupScope.Without([Workload("Deployment", "web", "migrate"), .. jobs], jobs.Select(BackupScope.NameOf));
+
+        Assert.Equal(["web", "migrate", "seed"], kept.Select(one => BackupScope.NameOf(one).Name));
+    }
+
+    [Fact]
+    public void Only_a_bind_claim_that_pods_declare_and_do_not_mount_is_of_a_node_path()
+    {
+        const string Bind = "\"gossip.dev/bind-mount\": \"true\"";
+        JsonObject[] documents = [Claim("mounted", Bind), Claim("declared", Bind), Claim("unused", Bind), Workload("Deployment", "db")];
+
+        Assert.Equal(["shop/declared"], BackupScope.NodePathClaims(documents));
+        Assert.Empty(BackupScope.NodePathClaims([Claim("declared"), documents[^1]]));
+    }
+
+    [Theory]
+    [InlineData(true, false, "", "", true)]
+    [InlineData(true, true, "x", "", true)]
+    [InlineData(true, true, "", "", false)]
+    [InlineData(true, true, "id replacing", "", false)]
+    [InlineData(true, false, "", "id", false)]
+    [InlineData(false, false, "x", "", false)]
+    public void A_claim_is_left_out_only_if_it_has_and_awaits_no_data(bool isNew, bool hasNode, string mark, string done, bool isLeft) =>
+        Assert.Equal(isLeft, BackupScope.WhyEmpty(isNew ? FilesState.New : FilesState.Used, hasNode, mark, done, id => id == "id") != null);
+
+    [Fact]
+    public void Files_that_the_user_may_want_are_not_replaced()
+    {
+        var interrupted = Claim("a", "\"gossip.dev/restoring\": \"id replacing\"");
+        Assert.Contains("interrupted", VolumeRestorePlan.WhyNotReplaced(interrupted, "keep"));
+        Assert.Contains("interrupted", VolumeRestorePlan.WhyNotReplaced(interrupted, null));
+        Assert.Null(VolumeRestorePlan.WhyNotReplaced(interrupted, "replace"));
+        Assert.Null(VolumeRestorePlan.WhyNotReplaced(Claim("a", "\"gossip.dev/restoring\": \"id\""), "keep"));
+
+        var other = Claim("a");
+        other["status"] = JsonNode.Parse("""{"conditions": [{"type": "Replicated", "message": "use gossip volume promote"}]}""");
+        Assert.Contains("no usable copy", VolumeRestorePlan.WhyNotReplaced(other, "replace"));
+        other["spec"]!["volumeName"] = "nfs";
+        Assert.Contains("PersistentVolume nfs", VolumeRestorePlan.WhyNotReplaced(other, "replace"));
+    }
+
+    [Fact]
+    public void The_other_volumes_of_a_pod_are_named()
+    {
+        string[] all = ["shop/mounted", "shop/declared", "shop/other"];
+
+        Assert.Equal(["shop/declared"], VolumeRestorePlan.Companions([Workload("Deployment", "db")], all, all[..1]));
+        Assert.Empty(VolumeRestorePlan.Companions([Workload("Deployment", "db")], all, all[..2]));
+    }
+
+    static JsonObject Claim(string name, string annotations = "") => JsonNode.Parse($$"""
+        {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "spec": {"volumeName": "pvc-1"},
+         "metadata": {"name": "{{name}}", "namespace": "shop", "uid": "1", "annotations": { {{annotations}} } } }
+        """)!.AsObject();
+
+    static JsonObject Workload(string kind, string name, string after = "") => JsonNode.Parse($$"""
+        {"kind": "{{kind}}", "metadata": {"name": "{{name}}", "namespace": "shop"}, "spec": {"template": {
+          "metadata": {"annotations": {"gossip.dev/after-jobs": "{{after}}"} },
+          "spec": {"containers": [{"name": "a", "image": "a", "volumeMounts": [{"name": "a", "mountPath": "/a"}]}], "volumes": [
+            {"name": "a", "persistentVolumeClaim": {"claimName": "mounted"} },
+            {"name": "b", "persistentVolumeClaim": {"claimName": "declared"} }]} } } }
+        """)!.AsObject();
+}
