@@ -3,14 +3,14 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Cli;
 
-/// <summary>A witness has no API. On loopback it serves only what <c>join</c>, <c>leave</c>, <c>members</c> and monitoring need.</summary>
+/// <summary>A witness has no API. On loopback it serves only what setup, key rotation, <c>members</c> and monitoring need.</summary>
 static class WitnessPaths
 {
     static readonly string[] Status = ["/healthz", "/livez", "/readyz", "/metrics", "/version", "/gossip/v1/members"];
 
     /// <summary>Null for a request that it serves.</summary>
     public static ApiAnswer? Reject(HttpRequest request, string node) =>
-        request.Path.Value is var path && (path == "/gossip/v1/voters" || HttpMethods.IsGet(request.Method)
+        request.Path.Value is var path && (path is "/gossip/v1/voters" or "/gossip/v1/keys" || HttpMethods.IsGet(request.Method)
             && (Status.Contains(path) || path == $"/api/v1/nodes/{node}"))
             ? null
             : Statuses.Missing($"{node} is a witness, which serves no API: use another node");

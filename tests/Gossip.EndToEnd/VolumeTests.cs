@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd;
@@ -62,7 +63,8 @@ public sealed class VolumeTests
         await kubectl.OkAsync("wait job done --for=condition=Complete --timeout=55s");
         await kubectl.OkAsync("create -f -", Job("writer"));
         await user.UntilStartedAsync(1, "node-1");
-        Assert.Matches(@"default +data +Bound +32Mi +\d\S* +node-1 +writer-", await user.OkAsync("volume", "list"));
+        await LocalCluster.UntilAsync("the list has the volume's use and its pod", async () =>
+            Regex.IsMatch(await user.OkAsync("volume", "list"), @"default +data +Bound +32Mi +\d\S* +node-1 +writer-"));
 
         Assert.Contains("needs label disk=ssd", (await user.RunAsync("volume", "move", "data", "node-3")).Error);
         Assert.Equal(

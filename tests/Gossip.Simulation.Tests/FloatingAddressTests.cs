@@ -38,6 +38,17 @@ public class FloatingAddressTests
         AssertStaysWith(next, 15.Seconds());
     }
 
+    [Fact]
+    public void Host_apps_do_not_delay_a_takeover()
+    {
+        Start(20, 14, hostApps: 18);
+        var lost = Holder;
+        lost.LosePower();
+        Assert.True(Until(() => HoldersOf(First).Any(node => node != lost), 3.Seconds()));
+        world.RunFor(5.Seconds());
+        AssertStaysWith(Holder, 10.Seconds());
+    }
+
     [Theory]
     [InlineData(true), InlineData(false)]
     public void After_a_partition_the_holder_that_others_reached_keeps_it_and_announces_it_again(bool cutsHolder)
@@ -163,9 +174,14 @@ public class FloatingAddressTests
         }
     }
 
-    void Start(int nodes, ulong seed)
+    void Start(int nodes, ulong seed, int hostApps = 0)
     {
         world = new(nodes, seed, NodeTimings.Lan, at => Manifests.Node(at, 4), () => "", WorldFaults.None with { Seeds = 1 });
+        foreach (var node in world.Nodes.OrderBy(one => one.Config.Card.Id.Value).Take(hostApps))
+        {
+            node.Config = node.Config with { Card = node.Config.Card with { Labels = Labels.Of((NetworkTerms.PoliciesLabel, "false")) } };
+            troubles[node] = ("it has no kernel network", "");
+        }
         foreach (var node in world.Nodes)
         {
             node.Config = node.Config with { Release = Releases.Current };

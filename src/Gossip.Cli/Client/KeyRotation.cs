@@ -24,9 +24,11 @@ sealed class KeyRotation(string file, Action<string> tell)
     enum Stage { Old, Accepts, Uses, New }
 
     /// <param name="without">Members that get no new key, and so are shut out.</param>
+    /// <returns>An API for the user's new kubeconfig.</returns>
     /// <exception cref="CliFailure">A node is away, or refuses. What was done stays, and the next call goes on from there.</exception>
-    public async Task PerformAsync(string server, IReadOnlyCollection<string> without, CancellationToken cancel)
+    public async Task<string> PerformAsync(string server, IReadOnlyCollection<string> without, CancellationToken cancel)
     {
+        var (isUnused, api) = (!File.Exists(beside), server);
         var next = NextKey();
         var old = ClusterKey.Read(file, file).Keyring.Without(next);
         // A node takes a certificate of any key that it knows: one of the old keys until the last step, one of the new after the first.
@@ -34,9 +36,11 @@ sealed class KeyRotation(string file, Action<string> tell)
         try
         {
             var nodes = await NodesAsync(clients, server, without, cancel);
+            isUnused = false;
+            if (nodes.Exists(node => node.IsWitness) && nodes.Find(node => !node.IsWitness).Url is { } other) api = Failover.NameOf(other);
             foreach (var (stage, ring, what) in Steps(old, next))
             {
-                foreach (var (name, url) in nodes)
+                foreach (var (name, url, _) in nodes)
                 {
                     if (StageOf(await AskAsync(clients, name, new Uri(url, Keys), null, cancel), next) >= stage) continue;
                     var told = await AskAsync(clients, name, new Uri(url, Keys), new JsonObject { ["keyring"] = ring.Reveal() }, cancel);
@@ -48,8 +52,10 @@ sealed class KeyRotation(string file, Action<string> tell)
         finally
         {
             foreach (var client in clients) client.Dispose();
+            if (isUnused) File.Delete(beside);
         }
         File.Move(beside, file, overwrite: true);
+        return api;
     }
 
     static IEnumerable<(Stage Stage, Keyring Ring, string What)> Steps(Keyring? old, Keyring next)
@@ -76,7 +82,7 @@ sealed class KeyRotation(string file, Action<string> tell)
     }
 
     /// <summary>Each member with its API, once it has said its name there.</summary>
-    async Task<List<(string Name, Uri Url)>> NodesAsync(
+    async Task<List<(string Name, Uri Url, bool IsWitness)>> NodesAsync(
         HttpClient[] clients, string server, IReadOnlyCollection<string> without, CancellationToken cancel)
     {
         var members = await MembersAsync(server, server);
@@ -87,14 +93,18 @@ sealed class KeyRotation(string file, Action<string> tell)
         if (members.Where(member => member.State != "Alive").Select(member => member.Name).ToList() is { Count: > 0 } away)
             throw new CliFailure($"not running: {string.Join(", ", away)}. A node that misses the rotation is locked out. "
                 + "Wait until it is back, or exclude it with --without");
-        var nodes = new List<(string Name, Uri Url)>();
+        var nodes = new List<(string Name, Uri Url, bool IsWitness)>();
         foreach (var member in members)
         {
-            var there = await MembersAsync(member.Name, member.ApiUrl);
+            if (member is { Witness: true, Self: false })
+                throw new CliFailure($"{member.Name} is a witness, which takes a new key only on its own machine: run this command there. "
+                    + "Other witnesses must leave first, and join again afterwards");
+            var url = member.Witness ? server : member.ApiUrl;
+            var there = await MembersAsync(member.Name, url);
             if (there.SingleOrDefault(one => one.Self)?.Name != member.Name)
-                throw new CliFailure($"the node at {member.ApiUrl} is not {member.Name}. Its API must be reachable from here: "
+                throw new CliFailure($"the node at {url} is not {member.Name}. Its API must be reachable from here: "
                     + "start it with --api ADDRESS:PORT");
-            nodes.Add((member.Name, new Uri(member.ApiUrl)));
+            nodes.Add((member.Name, new Uri(url), member.Witness));
         }
         return nodes;
 

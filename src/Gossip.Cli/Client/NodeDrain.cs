@@ -36,6 +36,20 @@ sealed class NodeDrain(NodeClient client, string node)
     /// <summary>Pods of a node that does not answer. They are replaced, and may still run there.</summary>
     public int Unconfirmed { get; private set; }
 
+    public bool IsCordoned { get; private set; }
+
+    /// <summary>Called once, when the node is cordoned and the waiting starts.</summary>
+    public Action? Cordoned { get; init; }
+
+    /// <summary>Cordons the node, and waits for its floating addresses to move: that breaks the connections through them.</summary>
+    public async Task BeginAsync(bool warns, CancellationToken cancel)
+    {
+        await CordonAsync(client, node, on: true, cancel, warns);
+        await AddressPool.UntilHandedOverAsync(client, node, cancel);
+        if (!IsCordoned) Cordoned?.Invoke();
+        IsCordoned = true;
+    }
+
     /// <param name="warns">Whether to show the node's warnings about pods that their volumes tie to it.</param>
     public static Task CordonAsync(NodeClient client, string node, bool on, CancellationToken cancel, bool warns = true) =>
         client.PatchAsync(
@@ -46,8 +60,7 @@ sealed class NodeDrain(NodeClient client, string node)
     /// <exception cref="CliFailure">The node is unknown, or a pod cannot be evicted at all.</exception>
     public async Task RunAsync(Action<DrainedPod> changed, CancellationToken cancel)
     {
-        await CordonAsync(client, node, on: true, cancel);
-        await AddressPool.UntilHandedOverAsync(client, node, cancel);
+        await BeginAsync(warns: true, cancel);
         for (var silent = 0; ; await Task.Delay(Look, cancel))
         {
             var there = await client.GetAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/pods", cancel);

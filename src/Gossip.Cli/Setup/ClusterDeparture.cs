@@ -18,7 +18,8 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 
     bool isWitness;
 
-    public VolumeChoice Volumes { get; init; }
+    /// <summary>The user's answer replaces <see cref="VolumeChoice.Ask"/>.</summary>
+    public VolumeChoice Volumes { get; set; }
 
     /// <summary>The user has chosen to delete the volumes that stay.</summary>
     public bool DeletesData { get; init; }
@@ -100,7 +101,9 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
     {
         if (isWitness) return;
         using var mover = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
-        await new VolumeDeparture(mover, name, Volumes, timeout).RunAsync(hasOthers, cancel);
+        var departure = new VolumeDeparture(mover, name, Volumes, timeout) { DeletesData = DeletesData };
+        await departure.RunAsync(hasOthers, cancel);
+        Volumes = departure.Choice;
     }
 
     async Task DrainAsync(CancellationToken cancel)

@@ -12,12 +12,14 @@ static class DataDirectory
     public static bool HasStore(string data) => File.Exists(Path.Combine(data, "lock")) && File.Exists(Path.Combine(data, "log"));
 
     /// <summary>The claims that have files here, as <c>namespace/name</c>.</summary>
-    public static string[] Claims(string data) =>
+    public static string[] Claims(string data, bool exceptReplicas = false) =>
     [
         .. from space in Entries(Path.Combine(data, LocalClaims.Folder))
            where space.Name != Volumes.Storage.VolumeStore.Incoming
            from claim in Entries(space.FullName)
-           select $"{space.Name}/{claim.Name.Split(LocalClaims.ImageEnding)[0].Split('_')[0]}",
+           let name = claim.Name.Split(LocalClaims.ImageEnding)[0]
+           where !exceptReplicas || !File.Exists(Path.Combine(space.FullName, name + Volumes.Replication.LocalCopy.VersionEnding))
+           select $"{space.Name}/{name.Split('_')[0]}",
     ];
 
     public static bool HasReplicas(string data) => Entries(Path.Combine(data, LocalClaims.Folder)).SelectMany(one => Entries(one.FullName))

@@ -34,12 +34,19 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
             node.Save(paths);
         }
         var voters = departure is { IsLast: false } ? departure.Voters : [];
-        if (!DeletesData && ReasonToKeep(departure) is { } reason) return new LeaveReport(node.Name, node.Data, reason, voters);
+        if ((DeletesData ? Unmoved(departure) : ReasonToKeep(departure)) is { } reason)
+            return new LeaveReport(node.Name, node.Data, reason, voters);
         DataDirectory.Delete(node.Data);
         foreach (var file in (string[])[paths.Log, paths.KeyFile, paths.SettingsFile])
             if (File.Exists(file)) File.Delete(file);
         return new LeaveReport(node.Name, null, null, voters);
     }
+
+    /// <summary>Whoever asks to move the volumes does not mean to delete one. Replicas count as moved only in this run.</summary>
+    string? Unmoved(ClusterDeparture? departure) => (departure?.Volumes ?? Volumes) == VolumeChoice.Move
+        && DataDirectory.Claims(node.Data, exceptReplicas: departure is { HasReplica: true }) is [_, ..] claims
+            ? $"no other node has confirmed that it has these claims: {string.Join(", ", claims.Distinct())}"
+            : null;
 
     string? ReasonToKeep(ClusterDeparture? departure) =>
         DataDirectory.Claims(node.Data) is { Length: > 0 } claims

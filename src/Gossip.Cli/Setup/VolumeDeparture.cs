@@ -19,20 +19,29 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
 {
     readonly VolumeDrain drain = new(client, node);
 
+    public VolumeChoice Choice => choice;
+
+    /// <summary>The volumes that stay will be deleted.</summary>
+    public bool DeletesData { get; init; }
+
+    static bool IsUnattended => Console.IsInputRedirected || Console.IsErrorRedirected;
+
     /// <exception cref="CliFailure">A pod would stop without the user's consent.</exception>
     public async Task RunAsync(bool hasOthers, CancellationToken cancel)
     {
         var found = await drain.ListAsync(isRequired: choice == VolumeChoice.Move, cancel);
         if (found.Length == 0) return;
-        var local = found.Where(volume => !volume.IsReplicated || !hasOthers);
-        await DecideAsync(local.Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, "")), hasOthers, cancel);
+        var local = found.Where(volume => !volume.IsReplicated || !hasOthers)
+            .Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, ""));
+        // A script that says --delete-data has answered already.
+        if (!DeletesData || !IsUnattended) await DecideAsync(local, hasOthers, cancel);
         if (!hasOthers && choice != VolumeChoice.Move) return;
         if (!hasOthers) throw new CliFailure($"there is no other node to take the volumes of {node}: join one, or use --keep-volumes");
         await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
         await MoveAsync(cancel);
         if (choice != VolumeChoice.Ask) return;
         // A replicated volume may have failed to move.
-        await DecideAsync(drain.Volumes.Where(volume => volume.State != "moved"), hasOthers, cancel);
+        await DecideAsync(drain.Volumes.Where(volume => volume.Why.Length > 0), hasOthers, cancel);
         if (choice == VolumeChoice.Move) await MoveAsync(cancel);
     }
 
@@ -57,17 +66,18 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
     {
         string[] used = [.. staying.Where(volume => volume.Pods.Count > 0).Select(volume => volume.ToString())];
         if (choice != VolumeChoice.Ask || used.Length == 0) return;
-        var problem = $"leaving would stop pods whose volumes are on {node}";
-        if (Console.IsInputRedirected || Console.IsErrorRedirected)
-            throw new CliFailure(
-                $"{problem}. Add {(canMove ? "--move-volumes to move them, or " : "")}--keep-volumes to stop the pods", 1, used);
+        var (problem, option, answer) = DeletesData
+            ? ($"leaving would delete volumes on {node} that pods use", "--force to delete them", "'delete' to delete them")
+            : ($"leaving would stop pods whose volumes are on {node}", "--keep-volumes to stop the pods", "'stop' to stop the pods");
+        if (IsUnattended) throw new CliFailure($"{problem}. Add {(canMove ? "--move-volumes to move them, or " : "")}{option}", 1, used);
         Output.Note($"{problem}:");
         foreach (var line in used) Output.Detail(line);
-        Output.Note($"type {(canMove ? "'move' to move the volumes to other nodes, " : "")}'stop' to stop the pods, or Enter to cancel:");
+        Output.Note($"type {(canMove ? "'move' to move the volumes to other nodes, " : "")}{answer}, or Enter to cancel:");
         choice = (await Task.Run(Console.ReadLine, cancel).WaitAsync(cancel))?.Trim().ToLowerInvariant() switch
         {
             "move" or "m" when canMove => VolumeChoice.Move,
-            "stop" or "s" => VolumeChoice.Keep,
+            "stop" or "s" when !DeletesData => VolumeChoice.Keep,
+            "delete" when DeletesData => VolumeChoice.Ask, // the answer covers only the volumes that were listed
             _ => throw new CliFailure($"cancelled: {node} is still a member"),
         };
     }

@@ -36,6 +36,8 @@ sealed class VolumeCopy(NodeClient client, string claim, string path, string loc
         {
             throw new CliFailure($"the copy is incomplete: {error.Message}");
         }
+        if (result.Cleared > 0)
+            Output.Note($"warning: cleared the setuid and setgid bits of {result.Cleared} of the files. To keep them, copy to -");
         return new JsonObject
         {
             ["files"] = result.Files,
@@ -76,7 +78,7 @@ sealed class VolumeCopy(NodeClient client, string claim, string path, string loc
         if (OperatingSystem.IsLinux() && Libc.IsSupported)
         {
             Directory.CreateDirectory(Path.GetDirectoryName(FullLocal) ?? "/");
-            return ArchiveExtractor.Extract(archive, top, "/", FullLocal);
+            return ArchiveExtractor.Extract(archive, top, "/", FullLocal, clearsSetId: true);
         }
         return new Extracted(Unpacking.UnpackAsync(archive, local, Output.Note, cancel).GetAwaiter().GetResult(), archive.Bytes, []);
     }

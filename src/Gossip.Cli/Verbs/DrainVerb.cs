@@ -10,6 +10,9 @@ namespace Gossip.Cli.Verbs;
 /// <summary>Empties a node, as its pods' disruption budgets allow.</summary>
 static class DrainVerb
 {
+    /// <summary>The least time for the requests up to the cordon, which <c>--timeout</c> does not count.</summary>
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
+
     public static Command Create()
     {
         var node = new Argument<string>("NODE") { Description = "The node's name" };
@@ -39,13 +42,14 @@ static class DrainVerb
             // An eviction is answered when the pod is gone.
             using var client = server.Connect(parsed, Timeout.InfiniteTimeSpan);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            if (most > TimeSpan.Zero) patience.CancelAfter(most);
-            var (drain, groups, volumes) = (new NodeDrain(client, name), new GroupDrain(client, name), new VolumeDrain(client, name));
+            if (most > TimeSpan.Zero) patience.CancelAfter(most > StartTimeout ? most : StartTimeout);
+            var drain = new NodeDrain(client, name) { Cordoned = most > TimeSpan.Zero ? () => patience.CancelAfter(most) : null };
+            var (groups, volumes) = (new GroupDrain(client, name), new VolumeDrain(client, name));
             var asJson = parsed.GetValue(json);
             try
             {
                 await groups.NoteAsync(patience.Token);
-                await MoveVolumesAsync(client, name, volumes, parsed.GetValue(move), asJson, patience.Token);
+                await MoveVolumesAsync(drain, volumes, parsed.GetValue(move), asJson, patience.Token);
                 if (asJson && volumes.Volumes.Any(volume => volume.State == "failed")) Write(name, false, drain, groups, volumes);
                 volumes.CheckMoved();
                 if (asJson) await drain.RunAsync(_ => { }, patience.Token);
@@ -57,6 +61,8 @@ static class DrainVerb
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 if (asJson) Write(name, false, drain, groups, volumes);
+                if (!drain.IsCordoned)
+                    throw new CliFailure($"the node at {client.Server} did not respond in time, so {name} may not be cordoned: try again");
                 string[] pods = [.. drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString())];
                 string[] moving = [.. groups.Groups.Where(group => group.State == "moving").Select(group => group.ToString())];
                 string[] staying = [.. volumes.Volumes.Where(volume => volume.State != "moved").Select(volume => volume.ToString())];
@@ -80,12 +86,10 @@ static class DrainVerb
         : Duration.TryRead(text, out var time) && time >= TimeSpan.Zero ? time
         : throw new CliFailure($"--timeout '{text}' is not a duration such as 90s or 10m", 2);
 
-    static async Task MoveVolumesAsync(
-        NodeClient client, string node, VolumeDrain volumes, bool movesLocal, bool asJson, CancellationToken cancel)
+    static async Task MoveVolumesAsync(NodeDrain drain, VolumeDrain volumes, bool movesLocal, bool asJson, CancellationToken cancel)
     {
         var found = await volumes.ListAsync(isRequired: movesLocal, cancel);
-        if (found.Any(volume => movesLocal || volume.IsReplicated))
-            await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
+        if (found.Any(volume => movesLocal || volume.IsReplicated)) await drain.BeginAsync(warns: false, cancel);
         await volumes.RunAsync(found, movesLocal, asJson, cancel);
         if (asJson) return;
         foreach (var volume in volumes.Volumes.Where(volume => volume.State != "failed")) Output.Line(volume.ToString());

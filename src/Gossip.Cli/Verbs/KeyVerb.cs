@@ -33,9 +33,10 @@ static class KeyVerb
         {
             var file = parsed.GetValue(keyFile) ?? ClusterKey.InstalledFile
                 ?? throw new CliFailure("--key-file is required: this user has no installed node on this machine", 2);
-            await new KeyRotation(file, Output.Line).PerformAsync(parsed.GetValue(server)!, parsed.GetValue(without) ?? [], cancel);
+            var api = await new KeyRotation(file, Output.Line)
+                .PerformAsync(parsed.GetValue(server)!, parsed.GetValue(without) ?? [], cancel);
             Output.Line($"{file} holds the new key. Old certificates no longer work. To get a new one, run:");
-            Output.Line($"  gossip kubeconfig --merge --key-file {ShellWord.Quote(file)} --server {parsed.GetValue(server)}");
+            Output.Line($"  gossip kubeconfig --merge --key-file {ShellWord.Quote(file)} --server {api}");
             return 0;
         });
         return new Command("key", "Rotate the key of a running cluster.") { rotate };

@@ -32,7 +32,8 @@ static class LeaveVerb
             to another node, and removes the service, network rules, routes, devices,
             mounts, key and data. The key and data are kept if they hold claims or the
             last copy of the cluster. If pods would stop because their volumes are here,
-            it asks first; without a terminal it needs --move-volumes or --keep-volumes.
+            it asks first; without a terminal it needs --move-volumes, --keep-volumes
+            or --delete-data.
 
             Examples:
               sudo gossip leave
@@ -44,6 +45,8 @@ static class LeaveVerb
             var (paths, drainTimeout) = (NodePaths.Current, DrainVerb.ReadTimeout(parsed.GetValue(timeout)!));
             if (parsed.GetValue(move) && parsed.GetValue(keep))
                 throw new CliFailure("use only one of --move-volumes and --keep-volumes", 2);
+            if (parsed.GetValue(delete) && parsed.GetValue(keep))
+                throw new CliFailure("--delete-data deletes the volumes that --keep-volumes would keep: use only one", 2);
             var report = await SetupLock.RunAsync(paths, async () => InstalledNode.Load(paths) is not { } node
                 ? NothingInstalled()
                 : await new NodeRemoval(paths, node)

@@ -17,8 +17,17 @@ static class ServerOption
     };
 
     /// <summary>The machine of a witness gets no kubeconfig.</summary>
-    static string? OfWitness() =>
-        InstalledNode.Load(NodePaths.Current) is { HasLeft: false, IsWitness: true } node ? Failover.NameOf(node.ApiUrl) : null;
+    static string? OfWitness()
+    {
+        try
+        {
+            return InstalledNode.Load(NodePaths.Current) is { HasLeft: false, IsWitness: true } node ? Failover.NameOf(node.ApiUrl) : null;
+        }
+        catch (Exception error) when (error is CliFailure or FormatException)
+        {
+            return null; // the parser handles no error; a command that needs the file reports it
+        }
+    }
 
     /// <summary>A client that moves to another node when its own is lost, unless the user named a node on the command line.</summary>
     public static NodeClient Connect(this Option<string> server, ParseResult parsed, TimeSpan? timeout = null) =>

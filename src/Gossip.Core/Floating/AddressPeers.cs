@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -13,7 +14,7 @@ sealed class AddressPeers(IMemberList members, Outbox outbox)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>So many live members, and as many dead ones, get every report. The rest of a large cluster gets fewer.</summary>
+    /// <summary>So many live members, likely holders and dead members get every report. The rest of a large cluster gets fewer.</summary>
     const int Watchers = 16, Slowdown = 8;
 
     /// <summary>With 10 % loss, five reports in a row are lost once in 14 hours.</summary>
@@ -26,8 +27,24 @@ sealed class AddressPeers(IMemberList members, Outbox outbox)
 
     public Instant LastHeard { get; private set; }
 
-    /// <summary>This node's place among the live members.</summary>
-    public int Position => members.Successor(members.Self.Value);
+    /// <summary>This node's place among the likely holders if it is one, and else among all live members.</summary>
+    public int Position
+    {
+        get
+        {
+            var before = members.Successor(members.Self.Value);
+            if (members.Find(members.Self) is not { } self || !HasKernelNetwork(self)) return before;
+            var likely = 0;
+            foreach (var member in members.Live[..before])
+                if (IsLikelyHolder(member)) likely++;
+            return likely;
+        }
+    }
+
+    static bool IsLikelyHolder(Member member) => member.Supports(Protocol.FloatingAddresses) && HasKernelNetwork(member);
+
+    /// <summary>Only the kernel network enforces policies, so the label rules out host apps and nodes without root.</summary>
+    static bool HasKernelNetwork(Member member) => !member.IsWitness && member.Card.Labels[NetworkTerms.PoliciesLabel] != "false";
 
     /// <summary>How long a report counts. Only half of the watchers rely on being one, because member lists may differ.</summary>
     public TimeSpan Timeout => Interval * MissedReports * (Position < Watchers / 2 ? 1 : Slowdown);
@@ -71,11 +88,12 @@ sealed class AddressPeers(IMemberList members, Outbox outbox)
     public void Report(ImmutableArray<AddressClaim> claims, bool isNews, Turn turn)
     {
         var isForAll = isNews || ++beats % Slowdown == 0;
-        var (live, dead) = (0, 0);
+        var (live, dead, likely) = (0, 0, 0);
         foreach (var member in members.All)
         {
             if (!member.IsLive && member.State != MemberState.Dead) continue;
             var isWatcher = (member.IsLive ? live++ : dead++) < Watchers;
+            if (member.IsLive && IsLikelyHolder(member) && likely++ < Watchers) isWatcher = true;
             if (member.Id != members.Self && member.Supports(Protocol.FloatingAddresses) && (isWatcher || isForAll && member.IsLive))
                 Send(member.Address, claims, wantsReply: isWatcher, turn);
         }

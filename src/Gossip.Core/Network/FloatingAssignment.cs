@@ -29,7 +29,8 @@ sealed class FloatingAssignment
         public IEnumerable<(int Number, PortProtocol Protocol)> Ports =>
             Spec.Ports.SelectMany(port => port.Numbers, (port, number) => (number, port.Protocol));
 
-        public string Selector => System.Text.Encoding.UTF8.GetString((Service[Fields.Selector] ?? default).Span);
+        public string Selector =>
+            $"{Service.Name.Namespace}/{System.Text.Encoding.UTF8.GetString((Service[Fields.Selector] ?? default).Span)}";
     }
 
     FloatingAssignment(ImmutableArray<Ipv4> pool) => Pool = pool;
@@ -50,10 +51,14 @@ sealed class FloatingAssignment
         foreach (var ((port, protocol), owner) in LoadBalancers.ReservedBy(view.Nodes.Select(node => node.Member.Card)))
             assignment.taken[(first, port, protocol)] = owner;
         ObjectView[] services = [.. view.ObjectIndex.OfKind(ServiceKind.Kind).OrderBy(one => one.CreatedAt).ThenBy(one => one.Name)];
-        var waiting = services.Where(LoadBalancers.IsOne).Select(one => new Applicant(one, ServiceSpec.Of(one), RequestOf(one)))
-            .Where(one => !assignment.TryKeep(one)).ToList();
-        foreach (var spec in services.Where(one => !one.NameConflict && ExternalAddresses.NamesAny(one)).Select(ServiceSpec.Of))
-            assignment.AddExternal(spec);
+        List<Applicant> waiting = [];
+        // In one pass, so that no edit of a younger Service takes a port from an older one.
+        foreach (var service in services)
+        {
+            if (LoadBalancers.IsOne(service) && new Applicant(service, ServiceSpec.Of(service), RequestOf(service)) is var applicant
+                && !assignment.TryKeep(applicant)) waiting.Add(applicant);
+            if (!service.NameConflict && ExternalAddresses.NamesAny(service)) assignment.AddExternal(ServiceSpec.Of(service));
+        }
         foreach (var one in waiting.OrderBy(one => one.Requested.Length == 0)) assignment.Assign(one);
         return assignment;
     }

@@ -7,7 +7,8 @@ namespace Gossip.Volumes.Files;
 
 /// <param name="Files">Those written, with links.</param>
 /// <param name="Skipped">Devices and pipes; only the first few are named.</param>
-sealed record Extracted(long Files, long Bytes, IReadOnlyList<string> Skipped);
+/// <param name="Cleared">How many files lost a setuid or setgid bit.</param>
+sealed record Extracted(long Files, long Bytes, IReadOnlyList<string> Skipped, long Cleared = 0);
 
 /// <summary>
 /// Extracts a tar archive as <c>cp -a</c> would copy it. The archive and the directory may both be hostile, and a pod may change the
@@ -26,16 +27,18 @@ sealed class ArchiveExtractor
     readonly OpenDirectory destination;
     readonly TarReader archive;
     readonly (string From, string To)? top;
-    long files, bytes;
+    readonly bool clearsSetId;
+    long files, bytes, cleared;
 
-    ArchiveExtractor(OpenDirectory destination, Stream input, (string, string)? top) =>
-        (this.destination, archive, this.top) = (destination, new TarReader(input), top);
+    ArchiveExtractor(OpenDirectory destination, Stream input, (string, string)? top, bool clearsSetId) =>
+        (this.destination, archive, this.top, this.clearsSetId) = (destination, new TarReader(input), top, clearsSetId);
 
     /// <param name="root">Links on the way to the path are resolved as if this were <c>/</c>.</param>
     /// <param name="path">A directory to copy into, if it is one or ends with a slash. Otherwise the copy's own name.</param>
     /// <param name="top">See <see cref="ArchiveWriter.TopOf"/>.</param>
+    /// <param name="clearsSetId">Outside a volume, a pod's setuid program would give its rights to every user of the machine.</param>
     /// <exception cref="IOException">The files before the error stay.</exception>
-    public static Extracted Extract(Stream input, string top, string root, string path)
+    public static Extracted Extract(Stream input, string top, string root, string path, bool clearsSetId = false)
     {
         using var inside = OpenFile.At(root);
         using var existing = inside.Find("/" + path);
@@ -45,7 +48,7 @@ sealed class ArchiveExtractor
         (string, string)? names = top == OpenDirectory.Self ? null : (FileTrees.NameOf(top), FileTrees.NameOf(isInto ? top : parts[^1]));
         try
         {
-            return new ArchiveExtractor(destination, input, names).ExtractAll(ownsDestination: existing is null);
+            return new ArchiveExtractor(destination, input, names, clearsSetId).ExtractAll(ownsDestination: existing is null);
         }
         catch (InvalidDataException bad)
         {
@@ -101,7 +104,7 @@ sealed class ArchiveExtractor
             directory.SetTime(OpenDirectory.Self, attributes.Modified);
         }
         destination.SyncFileSystem();
-        return new Extracted(files, bytes, skipped);
+        return new Extracted(files, bytes, skipped, cleared);
     }
 
     string[] PathOf(string name)
@@ -130,19 +133,27 @@ sealed class ArchiveExtractor
     {
         if (path.Length == 0) throw new IOException("it has no name");
         using var directory = Walk(path.AsSpan(..^1));
-        if (directory.Status(path[^1]) is { Type: not (FileStatus.Regular or FileStatus.Symlink) } other)
+        var old = directory.Status(path[^1]);
+        if (old is { Type: not (FileStatus.Regular or FileStatus.Symlink) } other)
             throw new IOException($"its target is a {(other.IsDirectory ? "directory" : "device, pipe or socket")}, and is not replaced");
         try
         {
-            if (entry.Kind == TarKind.HardLink) Link(directory, PathOf(entry.LinkTarget));
+            if (entry.Kind == TarKind.HardLink)
+            {
+                Link(directory, PathOf(entry.LinkTarget));
+                if (old is not null) directory.SyncFileSystem();
+            }
             else
             {
                 using var file = entry.Kind == TarKind.File ? directory.CreateFile(temporary) : null;
                 if (file is null) directory.CreateSymlink(temporary, entry.LinkTarget);
                 else WriteData(entry, file);
-                var keptBits = SetOwner(directory, temporary, entry.Attributes) ? ~0u : ~SetUserAndGroup;
+                var keptBits = SetOwner(directory, temporary, entry.Attributes) && !clearsSetId ? ~0u : ~SetUserAndGroup;
+                if (file is not null && (entry.Attributes.Mode & ~keptBits) != 0) cleared++;
                 if (file is not null) File.SetUnixFileMode(file, (UnixFileMode)(entry.Attributes.Mode & keptBits));
                 directory.SetTime(temporary, entry.Attributes.Modified);
+                // Or a power cut could leave neither the old content nor the new. Other files wait for the one sync at the end.
+                if (file is not null && old is not null) RandomAccess.FlushToDisk(file);
             }
             directory.Rename(temporary, path[^1]);
             files++;

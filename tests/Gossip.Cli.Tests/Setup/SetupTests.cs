@@ -77,6 +77,18 @@ public sealed class SetupTests : IDisposable
     }
 
     [Fact]
+    public void The_files_of_local_claims_are_told_from_replicas()
+    {
+        var space = directory.CreateSubdirectory("data/claims/default");
+        space.CreateSubdirectory("logs_1");
+        foreach (var file in (string[])["db_2+ext4", "copy_3+ext4", "copy_3+ext4.version"])
+            File.WriteAllText(Path.Combine(space.FullName, file), "");
+
+        Assert.Equal(["default/db", "default/logs"], DataDirectory.Claims(Paths.DefaultData, exceptReplicas: true).Order());
+        Assert.Contains("default/copy", DataDirectory.Claims(Paths.DefaultData));
+    }
+
+    [Fact]
     public void Deleting_a_data_directory_follows_no_link()
     {
         var outside = directory.CreateSubdirectory("outside");

@@ -46,16 +46,38 @@ public class FloatingPoolTests
         Verdicts(Service(1, 8080), Requesting(2, "192.0.2.50"), Requesting(3, "192.0.2.50"), Requesting(4, "192.0.2.99")));
 
     [Fact]
-    public void A_Service_answers_at_the_nodes_too_and_externalIPs_take_no_port_from_it_or_from_the_API()
+    public void A_Service_answers_at_the_nodes_too_and_younger_externalIPs_take_no_port_from_it_or_from_the_API()
     {
         const string Pool = """["192.0.2.50"]""";
         var plan = new NetworkPlanner().Plan(View(
-            Service(1, 8080, "ClusterIP", "spec.externalIPs", Pool), Service(2, 6443, "ClusterIP", "spec.externalIPs", Pool),
-            Service(3, 8080) with { FloatingAddress = Ipv4.TryParse("192.0.2.50") }));
+            Service(2, 8080, "ClusterIP", "spec.externalIPs", Pool), Service(3, 6443, "ClusterIP", "spec.externalIPs", Pool),
+            Service(1, 8080) with { FloatingAddress = Ipv4.TryParse("192.0.2.50") }));
 
-        Assert.Equal(["default/s1 at 192.0.2.50:8080", "default/s2 at 192.0.2.50:6443"], plan.RejectedAddresses);
+        Assert.Equal(["default/s2 at 192.0.2.50:8080", "default/s3 at 192.0.2.50:6443"], plan.RejectedAddresses);
         var balancer = Assert.Single(plan.Balancers, one => one.Name.StartsWith("default/s", StringComparison.Ordinal));
         Assert.Equal(["", "192.0.2.50"], balancer.At.Select(at => $"{at.Address}"));
+    }
+
+    [Fact]
+    public void A_Service_that_changes_its_port_to_that_of_older_externalIPs_loses_its_address() => Assert.Equal(
+        ["192.0.2.51"],
+        Verdicts(
+            Service(1, 8080, "ClusterIP", "spec.externalIPs", """["192.0.2.50"]"""),
+            Service(2, 8080) with { FloatingAddress = Ipv4.TryParse("192.0.2.50") }));
+
+    [Theory]
+    [InlineData("default", 1), InlineData("other", 2)]
+    public void Local_Services_with_one_selector_share_an_address_only_within_a_namespace(string space, int addresses)
+    {
+        var verdicts = Verdicts(Local(1) with { FloatingAddress = Ipv4.TryParse("192.0.2.50") }, Local(2) with
+        {
+            Name = new ObjectName("Service", space, "s2"),
+            FloatingAddress = Ipv4.TryParse("192.0.2.50"),
+        });
+
+        Assert.Equal(addresses, verdicts.Distinct().Count());
+
+        static ObjectView Local(int age) => Service(age, 8080 + age, field: "spec.externalTrafficPolicy", json: "\"Local\"");
     }
 
     static string[] Verdicts(params ObjectView[] services) =>

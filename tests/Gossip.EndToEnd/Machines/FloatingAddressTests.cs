@@ -73,9 +73,11 @@ public sealed class FloatingAddressTests
 
         await AssertNoIngressLeadsToTheApiAsync(b, link);
 
-        await a.OkAsync("gossip drain a; gossip uncordon a");
-        Assert.Equal(["b", "b"], (await b.JsonAsync("gossip address --json"))["addresses"]!.AsArray().Select(one => $"{one!["holder"]}"));
-        Assert.DoesNotContain(First, await a.OkAsync("ip address"));
+        await a.OkAsync("gossip drain a");
+        await LocalCluster.UntilAsync("b alone holds both addresses", async () =>
+            (await b.JsonAsync("gossip address --json"))["addresses"]!.AsArray().Count(one => $"{one!["holder"]}" == "b") == 2
+            && !(await a.OkAsync("ip address")).Contains(First));
+        await a.OkAsync("gossip uncordon a");
         await UntilServedAsync(link);
 
         await link.PlugAsync(1, isIn: false);

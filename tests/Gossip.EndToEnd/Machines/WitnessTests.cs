@@ -40,6 +40,11 @@ public sealed class WitnessTests
         await w.UntilAsync("gossip members | grep -c Alive", "3");
 
         Assert.Contains("restarted", await w.OkAsync("gossip join 192.0.2.1 --label site=attic"));
+        await a.UntilAsync("gossip members | grep -c Alive", "3");
+        Assert.Contains("run this command there", (await a.RunAsync("gossip key rotate")).Error);
+        await w.UntilAsync("gossip key rotate", "--server https://192.0.2.1:6443");
+        Assert.Equal(await w.OkAsync("cat /etc/gossip/cluster.key"), await a.OkAsync("cat /etc/gossip/cluster.key*"));
+        await a.OkAsync("gossip kubeconfig --merge --server https://192.0.2.1:6443");
         await w.OkAsync("gossip leave");
         Assert.Equal("", await w.TracesAsync());
         await a.UntilAsync(Lease, "created");

@@ -38,6 +38,16 @@ public sealed class ArchiveTests : IDisposable
         Assert.Equal(shell.Describe("from/d", Seconds), shell.Describe("d", Seconds));
     }
 
+    [Fact]
+    public void A_copy_for_a_client_has_no_setuid_or_setgid_file()
+    {
+        shell.Run("mkdir from/d; echo new >from/d/a; echo old >to/a; ln from/d/a from/d/b; touch to/b; chmod 6755 from/d/a");
+
+        var copied = ArchiveExtractor.Extract(Archive("d/."), ".", shell["to"], "/", clearsSetId: true);
+
+        Assert.Equal(("755\n755\nnew\nnew\n", 1L), (shell.Run("cd to; stat -c %a a b; cat a b"), copied.Cleared));
+    }
+
     [Theory]
     [InlineData("d/f", "new", "new")]
     [InlineData("d/f", "there", "there/f")]

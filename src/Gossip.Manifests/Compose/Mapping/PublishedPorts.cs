@@ -137,6 +137,9 @@ sealed class PublishedPorts(Target target)
             if (entry["mode"].Text != "host")
                 diagnostics.Warn(entry, isAnywhere
                     ? $"answers only on the pod's node, since machines may need port {published}: publish another to have it on all"
+                    : !isLocal && address.AddressFamily == AddressFamily.InterNetwork
+                    ? $"answers only if {address} is the pod's node's own: for port {published} of a floating address, "
+                        + "write a LoadBalancer Service with loadBalancerIP"
                     : $"answers only at {address} of the pod's node: use kubectl port-forward from elsewhere");
             var hostPort = published == 0 ? port.Number : published;
             return port with { IsPublic = !isLocal, HostPort = hostPort, HostIp = isAnywhere ? null : $"{address}" };
