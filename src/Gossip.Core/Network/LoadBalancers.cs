@@ -2,7 +2,6 @@ using System.Globalization;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 
@@ -61,8 +60,6 @@ static class LoadBalancers
             taken[(card.Address.Port, Tcp)] = taken[(card.Address.Port, Udp)] = "gossip";
             if (Uri.TryCreate(card.ApiUrl, UriKind.Absolute, out var api) && !api.IsLoopback) taken[(api.Port, Tcp)] = "the API";
             if (card.Labels[IngressLabel] is not null) taken[(80, Tcp)] = taken[(443, Tcp)] = "Ingresses";
-            if (card.Labels[ReplicaNodes.Label] is not null && !taken.ContainsKey((ReplicaNodes.LastPort, Tcp)))
-                for (var port = ReplicaNodes.FirstPort; port <= ReplicaNodes.LastPort; port++) taken[(port, Tcp)] = "replicated volumes";
         }
         return taken;
     }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
 using Gossip.Volumes.Storage;
 
@@ -10,7 +9,7 @@ namespace Gossip.Volumes.Replication;
 /// <summary>Starts and ends the daemons of one volume on this node. Disposing it leaves them running.</summary>
 sealed class DataPath : IDisposable
 {
-    public const int FirstPort = ReplicaNodes.FirstPort, LastPort = ReplicaNodes.LastPort;
+    public const int FirstPort = 7400, LastPort = 7499;
 
     static readonly SemaphoreSlim Ports = new(1);
 
@@ -97,7 +96,9 @@ sealed class DataPath : IDisposable
         await Ports.WaitAsync();
         try
         {
-            var port = Enumerable.Range(FirstPort, LastPort - FirstPort + 1).FirstOrDefault(port => IsFree(new IPEndPoint(address, port)));
+            // At random, because a Service may forward a port that looks free. The next session then gets another.
+            var port = Enumerable.Range(FirstPort, LastPort - FirstPort + 1).Shuffle()
+                .FirstOrDefault(port => IsFree(new IPEndPoint(address, port)));
             if (port == 0) throw new VolumeException($"none of the ports {FirstPort} to {LastPort} is free at {address}");
             replica = await StartAsync(QemuArguments.OfReplica(session, new IPEndPoint(address, port)));
             return port;

@@ -8,9 +8,6 @@ static class ReplicaNodes
     /// <summary>On the nodes that found the programs when they started.</summary>
     public const string Label = "gossip.dev/replicated-volumes";
 
-    /// <summary>A replica listens on the first free one of these TCP ports.</summary>
-    public const int FirstPort = 7400, LastPort = 7499;
-
     public const string Remedy = "'gossip doctor' on a machine names what it lacks. Install that, and restart its node";
 
     public static bool IsAble(Member member) => member.Card.Labels[Label] == "true";
