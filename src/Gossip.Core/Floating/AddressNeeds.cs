@@ -39,7 +39,7 @@ sealed class AddressNeeds(IMemberList members, IRowWriter writer)
         if (IsRecorder()) Record(view, turn);
     }
 
-    static bool Matters(ObjectView changed) => changed.Name.Kind is ServiceKind.Kind or FloatingPoolKind.Kind;
+    static bool Matters(ObjectView changed) => ObjectKinds.RoleOf(changed.Name) is KindRole.Service or KindRole.FloatingPool;
 
     bool LacksPod(ObjectName service, ClusterView view) =>
         view.EndpointIndex.Find(service) is { Ready: [_, ..] ready } && !ready.Any(pod => NodeId.Of(pod.NodeName) == members.Self)

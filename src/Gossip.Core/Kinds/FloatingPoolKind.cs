@@ -1,7 +1,7 @@
 namespace Gossip.Core.Kinds;
 
 /// <summary>The cluster's floating addresses, in one object.</summary>
-static class FloatingPoolKind
+sealed class FloatingPoolKind : ObjectKind
 {
     /// <summary>It has a group, like a custom kind, so older releases store it without reporting newer data.</summary>
     public const string Kind = "FloatingPool.gossip.dev";
@@ -11,4 +11,6 @@ static class FloatingPoolKind
 
     /// <summary>A cell of a Service: the address that it was given, as text.</summary>
     public const string AssignedField = "gossip.floating";
+
+    public override KindRole Role => KindRole.FloatingPool;
 }

@@ -57,6 +57,9 @@ enum KindRole
 
     /// <summary>It holds the labels and annotations that were written to a derived pod.</summary>
     PodMetadata,
+
+    /// <summary>It lists the floating addresses.</summary>
+    FloatingPool,
 }
 
 /// <summary>

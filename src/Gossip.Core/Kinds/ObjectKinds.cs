@@ -28,6 +28,7 @@ static class ObjectKinds
         [ServiceAccountKind.Kind] = new ServiceAccountKind(),
         [NodeKind.Kind] = new NodeKind(),
         [NodeStatusKind.Kind] = new NodeStatusKind(),
+        [FloatingPoolKind.Kind] = new FloatingPoolKind(),
         [DeletedNodeKind.Kind] = new DeletedNodeKind(),
         [NamespaceKind.Kind] = new NamespaceKind(),
         [PodDisruptionBudgetKind.Kind] = new PodDisruptionBudgetKind(),

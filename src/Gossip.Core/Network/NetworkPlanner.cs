@@ -129,7 +129,7 @@ sealed class NetworkPlanner
             var name = (before ?? after)!.Name;
             if (ObjectKinds.RoleOf(name) == KindRole.Service) changed.Add(name);
             isWritten |= ObjectKinds.RoleOf(name) is KindRole.GivenEndpoints or KindRole.ClusterRanges;
-            isReassigned |= name.Kind is ServiceKind.Kind or FloatingPoolKind.Kind;
+            isReassigned |= ObjectKinds.RoleOf(name) is KindRole.Service or KindRole.FloatingPool;
         }
         if (isReassigned || floating is null)
         {

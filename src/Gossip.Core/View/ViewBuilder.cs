@@ -137,7 +137,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             Volume = ClaimBook.VolumeOf(held),
             WhyLost = ClaimFiles.WhyLost(held),
             LocalVolume = LocalVolume.Of(held),
-            FloatingAddress = held.Name.Kind == ServiceKind.Kind
+            FloatingAddress = ObjectKinds.RoleOf(held.Name) == KindRole.Service
                 ? Ipv4.TryParse(System.Text.Encoding.UTF8.GetString(held.Json(FloatingPoolKind.AssignedField).Span)) : null,
             LastTick = held.LastTick,
             LastSuccess = held.LastSuccess,

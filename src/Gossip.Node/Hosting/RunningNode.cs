@@ -74,9 +74,7 @@ sealed class RunningNode
 
             var notes = new NoteLog(app.Logger);
             note = one => notes.Write(one);
-            if (files?.MigrationCopy is { } copy)
-                notes.Write(new NodeNote(NoteLevel.Warning, "DataMigrated", Folder,
-                    $"migrated from format 1. The old files are in {copy}, unencrypted. Delete them when you no longer need to roll back"));
+            if (files?.MigrationCopy is { } copy) notes.Write(MigrationNote.Of(Folder, copy));
             var facts = new RuntimeFacts(
                 Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note) { Legacy = options.Legacy };
             var runner = CreateRunner();

@@ -68,9 +68,11 @@ public sealed class WorkloadConformanceTests(TwoNodes nodes)
             {"metadata":{"name":"work"},"spec":{"template":{ {{{metadata}}}
              "spec":{"restartPolicy":"Never","nodeSelector":{"no":"where"},"containers":[{"name":"main","image":"one"}]} } } }
             """;
+        var tried = await nodes.OkAsync("POST", $"{client.Jobs}?dryRun=All", manifest);
         var job = await nodes.OkAsync("POST", client.Jobs, manifest);
         var pods = Items(await nodes.OkAsync("GET", $"{client.Core}/pods"));
 
+        Assert.Equal("work", tried["spec", "template", "metadata", "labels", "job-name"]);
         Assert.Equal(("work", "work"), (job["metadata", "labels", "job-name"], job["spec", "template", "metadata", "labels", "job-name"]));
         await nodes.OkAsync("PUT", $"{client.Jobs}/work", job.Body.ToJsonString());
         await nodes.OkAsync("PUT", $"{client.Jobs}/work", manifest);
