@@ -35,6 +35,9 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
     /// <summary>The pushed images that no other live node holds.</summary>
     public string[] OnlyImages { get; private set; } = [];
 
+    /// <summary>The replicated claims, as <c>namespace/name</c>, that another running node owned at the end.</summary>
+    public string[] OwnedElsewhere { get; private set; } = [];
+
     /// <param name="isForced">Turns each error into a warning.</param>
     /// <exception cref="CliFailure">It is not safe to leave. The node is still a member.</exception>
     public async Task RunAsync(bool isForced, CancellationToken cancel)
@@ -51,6 +54,8 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         await StepAsync(() => HandOverImagesAsync(isForced, cancel));
         await StepAsync(() => HandOverAsync(cancel));
         await StepAsync(() => CheckAsync(cancel)); // the others may have failed meanwhile
+        if (Volumes == VolumeChoice.Move && DeletesData)
+            await StepAsync(async () => OwnedElsewhere = await ListOwnedElsewhereAsync(cancel));
 
         async Task StepAsync(Func<Task> step)
         {
@@ -105,6 +110,13 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         await departure.RunAsync(hasOthers, cancel);
         Volumes = departure.Choice;
     }
+
+    async Task<string[]> ListOwnedElsewhereAsync(CancellationToken cancel) =>
+    [
+        .. from volume in await Storage.VolumeInfo.ListAsync(client, null, null, cancel) ?? []
+           where volume.IsReplicated && volume.Json.Text("node") != name && volume.Json.Text("status") is "Bound" or "Degraded"
+           select $"{volume.Namespace}/{volume.Name}",
+    ];
 
     async Task DrainAsync(CancellationToken cancel)
     {

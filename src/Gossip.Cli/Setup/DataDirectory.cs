@@ -12,14 +12,17 @@ static class DataDirectory
     public static bool HasStore(string data) => File.Exists(Path.Combine(data, "lock")) && File.Exists(Path.Combine(data, "log"));
 
     /// <summary>The claims that have files here, as <c>namespace/name</c>.</summary>
-    public static string[] Claims(string data, bool exceptReplicas = false) =>
+    /// <param name="exceptReplicasOf">Replicated claims that another node is known to own.</param>
+    public static string[] Claims(string data, string[]? exceptReplicasOf = null) =>
     [
         .. from space in Entries(Path.Combine(data, LocalClaims.Folder))
            where space.Name != Volumes.Storage.VolumeStore.Incoming
            from claim in Entries(space.FullName)
            let name = claim.Name.Split(LocalClaims.ImageEnding)[0]
-           where !exceptReplicas || !File.Exists(Path.Combine(space.FullName, name + Volumes.Replication.LocalCopy.VersionEnding))
-           select $"{space.Name}/{name.Split('_')[0]}",
+           let shown = $"{space.Name}/{name.Split('_')[0]}"
+           where exceptReplicasOf?.Contains(shown) != true
+               || !File.Exists(Path.Combine(space.FullName, name + Volumes.Replication.LocalCopy.VersionEnding))
+           select shown,
     ];
 
     public static bool HasReplicas(string data) => Entries(Path.Combine(data, LocalClaims.Folder)).SelectMany(one => Entries(one.FullName))

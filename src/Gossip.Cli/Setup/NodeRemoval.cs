@@ -44,7 +44,7 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
 
     /// <summary>Whoever asks to move the volumes does not mean to delete one. Replicas count as moved only in this run.</summary>
     string? Unmoved(ClusterDeparture? departure) => (departure?.Volumes ?? Volumes) == VolumeChoice.Move
-        && DataDirectory.Claims(node.Data, exceptReplicas: departure is { HasReplica: true }) is [_, ..] claims
+        && DataDirectory.Claims(node.Data, departure?.OwnedElsewhere) is [_, ..] claims
             ? $"no other node has confirmed that it has these claims: {string.Join(", ", claims.Distinct())}"
             : null;
 

@@ -33,8 +33,8 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
         if (found.Length == 0) return;
         var local = found.Where(volume => !volume.IsReplicated || !hasOthers)
             .Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, ""));
-        // A script that says --delete-data has answered already.
-        if (!DeletesData || !IsUnattended) await DecideAsync(local, hasOthers, cancel);
+        // A script that says --delete-data has answered already, and so has one that removes the last node.
+        if (!IsUnattended || !DeletesData && hasOthers) await DecideAsync(local, hasOthers, cancel);
         if (!hasOthers && choice != VolumeChoice.Move) return;
         if (!hasOthers) throw new CliFailure($"there is no other node to take the volumes of {node}: join one, or use --keep-volumes");
         await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);

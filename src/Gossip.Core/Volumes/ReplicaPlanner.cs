@@ -30,7 +30,7 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         var group = GroupOf(volume);
         var candidates = Candidates(group.Min(one => one.Uid), pods).Where(one => !request.Avoid.Contains(one.Member.Name)).ToList();
         var wanted = request.MoveTo.Length > 0 ? request.MoveTo : Leader(volume, group, now);
-        if (wanted is null && IsUnwelcome(pods))
+        if (wanted is null && group.TrueForAll(one => one.IsReplicated) && IsUnwelcome(pods))
             wanted = candidates.Where(one => one.Bid.Tier == BidTier.Ready).Select(one => one.Member.Name).FirstOrDefault();
         if (wanted is not null && candidates.Exists(one => one.Member.Name == wanted))
         {

@@ -124,7 +124,10 @@ sealed class FencingRun(ulong seed)
         var goals = new VolumeGoals
         {
             Replica = record is { Replica.Length: > 0 } && !Fails(0.01) ? record.Replica : Fails(0.3) ? "" : Pick(others),
-            IsOwnerLost = Fails(0.03), HandsOver = Fails(0.02), Grows = Fails(0.005), IsVersionDue = Fails(0.3),
+            IsOwnerLost = Fails(0.03),
+            HandsOver = Fails(0.02),
+            Grows = Fails(0.005),
+            IsVersionDue = Fails(0.3),
         };
         if (machine.Writer?.Replica is { IsRunning: false } && !Fails(0.8))
             machine.Memory.Facts = machine.Memory.Facts with { Replica = ReplicaState.Gone };

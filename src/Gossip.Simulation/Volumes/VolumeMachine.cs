@@ -27,7 +27,11 @@ sealed class VolumeMachine(string name)
 
     public CopyState State => Memory.Facts with
     {
-        HasFiles = Disk is not null, Version = Version, Mount = Mount, Writer = Writer?.Session, Serving = Serving?.Session,
+        HasFiles = Disk is not null,
+        Version = Version,
+        Mount = Mount,
+        Writer = Writer?.Session,
+        Serving = Serving?.Session,
     };
 
     public void Sync() => Disk = [.. Cache];

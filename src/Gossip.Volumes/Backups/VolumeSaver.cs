@@ -145,8 +145,9 @@ sealed class VolumeSaver(VolumeContext context, Restic restic, string[] tags, Ba
     {
         var volume = await context.OwnVolumeAsync(claim, cancel);
         var annotations = (await context.Cluster.LookAsync(cancel)).ObjectIndex.Find(claim)?[Fields.Annotations] ?? default;
-        // The mark alone changes no file, and any user of the claim can set it.
-        return ClaimRestore.IsUnfinished(annotations) && (volume.State == FilesState.New || VolumeRestorer.HasBegun(context.Store, claim))
+        // The mark alone changes no file, and any user of the claim can set it. But a replica's node cannot tell what its owner began.
+        return ClaimRestore.IsUnfinished(annotations)
+            && (volume.State == FilesState.New || volume.IsReplicated || VolumeRestorer.HasBegun(context.Store, claim))
             ? throw new VolumeException("its restore has not finished: run 'gossip restore' again")
             : volume;
     }

@@ -93,8 +93,13 @@ sealed class CatchUp(DataPath path, string image)
     {
         await monitor.RunAsync("blockdev-backup", new()
         {
-            ["job-id"] = Job, ["device"] = QemuArguments.Top, ["target"] = QemuArguments.CatchUpTarget, ["sync"] = "bitmap",
-            ["bitmap"] = Bitmap, ["bitmap-mode"] = "never", ["auto-dismiss"] = false,
+            ["job-id"] = Job,
+            ["device"] = QemuArguments.Top,
+            ["target"] = QemuArguments.CatchUpTarget,
+            ["sync"] = "bitmap",
+            ["bitmap"] = Bitmap,
+            ["bitmap-mode"] = "never",
+            ["auto-dismiss"] = false,
         }, cancel);
         while (true)
         {

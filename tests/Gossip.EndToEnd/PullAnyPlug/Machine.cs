@@ -40,7 +40,8 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
         string[] enter = [.. link.Machines[index].Enter, "unshare", "--pid", "--mount", "--fork", "--kill-child", "--mount-proc"];
         boot = Process.Start(new ProcessStartInfo(enter[0], [.. enter[1..], "bash", "-ec", Script, disk, Root])
         {
-            RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         })!;
         Assert.NotNull(await boot.StandardOutput.ReadLineAsync());
         await PlugAsync(true);

@@ -74,7 +74,9 @@ sealed class OrderClient : IAsyncDisposable
         {
             using var psql = Process.Start(new ProcessStartInfo(shop.Link.EnterOutside[0], [.. shop.Link.EnterOutside[1..], .. Psql()])
             {
-                RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
             })!;
             try
             {

@@ -67,8 +67,10 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     /// <summary>The replicated volumes that are mounted on this node. Looked up only.</summary>
     public HashSet<Uid> Usable { get; } = [];
 
+    /// <summary>Without those that have finished.</summary>
     public IEnumerable<Slot> PodsOf(ObjectName claim) => claimants.Values
-        .Where(slot => slot.IsDesired
+        .Where(slot => slot is { IsDesired: true, Succeeded: false, IsLost: false } && objects.Find(slot.Id.Workload)?.End is null
+            && !slot.Admissions.Any(admission => slot.Counts(admission) && admission.Status.HasEnded)
             && slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim));
 
     public bool AsksForReplication(ClaimTerms terms) => StorageClassKind.Replicates(

@@ -22,7 +22,10 @@ static class ReplicaCondition
         };
         return new JsonObject
         {
-            ["type"] = "Replicated", ["status"] = reason == "InSync" ? "True" : "False", ["reason"] = reason, ["message"] = message,
+            ["type"] = "Replicated",
+            ["status"] = reason == "InSync" ? "True" : "False",
+            ["reason"] = reason,
+            ["message"] = message,
         };
     }
 
