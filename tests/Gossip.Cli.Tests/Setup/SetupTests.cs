@@ -84,7 +84,8 @@ public sealed class SetupTests : IDisposable
         foreach (var file in (string[])["db_2+ext4", "copy_3+ext4", "copy_3+ext4.version"])
             File.WriteAllText(Path.Combine(space.FullName, file), "");
 
-        Assert.Equal(["default/db", "default/logs"], DataDirectory.Claims(Paths.DefaultData, exceptReplicasOf: ["default/copy", "default/db"]).Order());
+        Assert.Equal(
+            ["default/db", "default/logs"], DataDirectory.Claims(Paths.DefaultData, ["default/copy", "default/db"]).Order());
         Assert.Contains("default/copy", DataDirectory.Claims(Paths.DefaultData, exceptReplicasOf: ["default/db"]));
         Assert.Contains("default/copy", DataDirectory.Claims(Paths.DefaultData));
     }

@@ -8,6 +8,8 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 [SystemTest]
 public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
 {
+    static readonly string[] Few = ["the owner is cut off", "the replica has a full disk", "the owner loses power during a resync"];
+
     [Fact]
     public async Task No_acknowledged_commit_is_lost_and_the_copies_end_equal()
     {
@@ -20,9 +22,11 @@ public sealed class ReplicatedVolumeTests(ITestOutputHelper output)
         await RestartNodesAsync(shop, client);
 
         // In random order, and each kind once before any comes again.
-        var plan = Enumerable.Range(0, int.MaxValue).SelectMany(_ => faults.All.OrderBy(_ => random.Next()));
+        var plan = Setting("GOSSIP_VOLUME_FAULTS") is { } count
+            ? Enumerable.Range(0, count).SelectMany(_ => faults.All.OrderBy(_ => random.Next())).Take(count)
+            : Few.Select(name => faults.All.Single(fault => fault.Name == name));
         var (owner, replica) = await CheckAsync(shop, client);
-        foreach (var (number, (name, inflict)) in plan.Take(Setting("GOSSIP_VOLUME_FAULTS") ?? 3).Index())
+        foreach (var (number, (name, inflict)) in plan.Index())
         {
             var (what, clock) = ($"{number + 1}. {name} (owner {owner.Name}, replica {replica.Name})", Stopwatch.StartNew());
             output.WriteLine($"{DateTime.UtcNow:T} {what}");
