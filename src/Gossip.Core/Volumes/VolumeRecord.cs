@@ -24,6 +24,9 @@ sealed record VolumeRecord(uint Epoch, long Version, string Owner, string Replic
     public string ToText() =>
         string.Create(CultureInfo.InvariantCulture, $"{Epoch} {Version} {Owner} {Replica} {Session} {(IsInSync ? "in-sync" : "behind")}");
 
+    /// <summary>The generated one would print <see cref="Next"/> without end.</summary>
+    public override string ToString() => ToText();
+
     public static VolumeRecord? Parse(string? text) =>
         text?.Split(' ') is [var epoch, var version, var owner, var replica, var session, var state, ..]
         && uint.TryParse(epoch, CultureInfo.InvariantCulture, out var e) && long.TryParse(version, CultureInfo.InvariantCulture, out var v)

@@ -21,21 +21,24 @@ sealed class DurabilityChecker
     public void OnMount(VolumeMachine machine)
     {
         mounted = machine;
-        Check(machine);
+        Check(machine, machine.Cache);
     }
 
     public void OnCommit(VolumeMachine machine)
     {
         if (machine != mounted) throw new InvariantBroken($"{machine.Name} confirmed an fsync after {mounted?.Name} mounted the volume");
-        Check(machine);
+        Check(machine, machine.Cache);
         Commits++;
         for (var block = 0; block < allowed.Length; block++) allowed[block] = [machine.Cache[block]];
     }
 
-    void Check(VolumeMachine machine)
+    /// <summary>A replica that may take over has those writes on its disk.</summary>
+    public void OnInSync(VolumeMachine replica) => Check(replica, replica.Disk ?? []);
+
+    void Check(VolumeMachine machine, int[] blocks)
     {
         for (var block = 0; block < allowed.Length; block++)
-            if (machine.Cache.Length == 0 || !allowed[block].Contains(machine.Cache[block]))
+            if (blocks.Length == 0 || !allowed[block].Contains(blocks[block]))
                 throw new InvariantBroken($"{machine.Name} lacks the last synced write of block {block}");
     }
 }

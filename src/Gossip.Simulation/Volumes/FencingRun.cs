@@ -16,7 +16,7 @@ sealed class FencingRun(ulong seed)
     readonly List<Action> late = [];
     readonly List<(VolumeMachine Machine, int[] Disk, long Version)> snapshots = [];
     VolumeRecord? register;
-    bool isCalm, wasUsed;
+    bool isCalm, wasUsed, wasRestored;
 
     /// <summary>How often each step was taken, to show that a run reached it.</summary>
     public Dictionary<VolumeAction, int> Steps { get; } = [];
@@ -33,13 +33,15 @@ sealed class FencingRun(ulong seed)
             else if (late.Count > 0 && random.Chance(0.04)) Deliver();
             else if (random.Chance(0.3)) RunPod(machine);
             else Step(machine);
+            if (register is { IsInSync: true } && Find(register.Replica) is var copy && copy.Version >= register.Version)
+                checker.OnInSync(copy);
         }
         isCalm = true;
         while (late.Count > 0) Deliver();
         for (var i = 0; i < 200; i++) Step(machines[i % machines.Length]);
 
         // Its record was lost or its only copy was restored, so it waits for an operator.
-        if (register is null ? wasUsed : Find(register.Owner).Version < register.Version) return;
+        if (register is null ? wasUsed : wasRestored && Find(register.Owner).Version < register.Version) return;
         var (owner, replica) = (Find(register!.Owner), register.IsInSync ? Find(register.Replica) : null);
         RunPod(owner);
         if (owner.Mount != MountState.Mounted || replica is null || !owner.Cache.SequenceEqual(replica.Cache))
@@ -90,6 +92,7 @@ sealed class FencingRun(ulong seed)
                     is >= 0 and var at:
                 machine.LosePower(random);
                 (machine.Cache, machine.Version) = ([.. snapshots[at].Disk], snapshots[at].Version);
+                wasRestored = true;
                 machine.Sync();
                 break;
         }
