@@ -64,7 +64,7 @@ public sealed class VolumeTests
         await kubectl.OkAsync("create -f -", Job("writer"));
         await user.UntilStartedAsync(1, "node-1");
         await LocalCluster.UntilAsync("the list has the volume's use and its pod", async () =>
-            Regex.IsMatch(await user.OkAsync("volume", "list"), @"default +data +Bound +32Mi +\d\S* +node-1 +writer-"));
+            Regex.IsMatch(await user.OkAsync("volume", "list"), @"default +data +Bound +32Mi +\d\S* +node-1 +- +writer-"));
 
         Assert.Contains("needs label disk=ssd", (await user.RunAsync("volume", "move", "data", "node-3")).Error);
         Assert.Equal(
