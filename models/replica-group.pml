@@ -1,5 +1,5 @@
 /*
- * The durable state of one group (src/Gossip.Core/State): primary-backup replication, configured by a register with compare-and-swap.
+ * The durable state of one group (src/Gossip.Core/Library/State): primary-backup replication, configured by a register with compare-and-swap.
  *
  * Checked: each epoch has one owner, an owner starts with every acknowledged write, and a former owner acknowledges none that its
  * successor lacks.

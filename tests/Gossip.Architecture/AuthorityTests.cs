@@ -10,6 +10,6 @@ public class AuthorityTests
 
     [Fact]
     public void Every_workload_controller_that_edits_or_deletes_objects_reads_the_authority() => Assert.Empty(
-        RoutingTests.FilesWith(@"\bwriter\.(Edit|Remove)\(|\bObjectEnd\.Begin\(", "src/Gossip.Core/Workloads")
-            .Except(RoutingTests.FilesWith(@"\bmembers\.Authority\b", "src/Gossip.Core/Workloads")));
+        RoutingTests.FilesWith(@"\bwriter\.(Edit|Remove)\(|\bObjectEnd\.Begin\(", "src/Gossip.Core/Controllers/Workloads")
+            .Except(RoutingTests.FilesWith(@"\bmembers\.Authority\b", "src/Gossip.Core/Controllers/Workloads")));
 }

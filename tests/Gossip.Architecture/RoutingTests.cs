@@ -10,15 +10,16 @@ public class RoutingTests
 
     [Fact]
     public void Only_the_outbox_and_its_router_send() => Assert.Equal(
-        ["Links/LinkRouter.cs", "Turns/Outbox.cs", "Turns/Turn.cs"], FilesWith(DirectSend, "src/Gossip.Core"));
+        ["Foundation/Turns/Outbox.cs", "Foundation/Turns/Turn.cs", "Membership/Links/LinkRouter.cs"],
+        FilesWith(DirectSend, "src/Gossip.Core"));
 
     [Fact]
     public void A_node_has_one_outbox_and_one_router() =>
-        Assert.Equal(["NodeMachine.cs"], FilesWith(@"new Outbox\(|Outbox \w+ = new|\.Router =", "src/Gossip.Core"));
+        Assert.Equal(["Node/NodeMachine.cs"], FilesWith(@"new Outbox\(|Outbox \w+ = new|\.Router =", "src/Gossip.Core"));
 
     [Fact]
     public void Features_do_not_judge_links() => Assert.All(
-        FilesWith(@"\b(PeerLink|LinkPaths|DownPaths)\b", "src"), file => Assert.Matches("^Gossip.Core/(Links|Membership)/", file));
+        FilesWith(@"\b(PeerLink|LinkPaths|DownPaths)\b", "src"), file => Assert.Matches("^Gossip.Core/Membership/", file));
 
     internal static IEnumerable<string> FilesWith(string pattern, string folder) => Repository.Sources(folder)
         .Where(file => Regex.IsMatch(File.ReadAllText(file), pattern))

@@ -42,7 +42,7 @@ internal sealed class CoreSources
         var wanted = Pattern(mutant.From);
         foreach (var (path, tree) in trees)
         {
-            if (Path.GetDirectoryName(path) != mutant.Folder) continue;
+            if (NamespaceOf(tree) != mutant.Namespace) continue;
             foreach (var member in Members(tree, mutant))
             {
                 members++;
@@ -70,6 +70,9 @@ internal sealed class CoreSources
         if (emitted.Success) return;
         throw new DoesNotApply(string.Join("; ", emitted.Diagnostics.Where(one => one.Severity == DiagnosticSeverity.Error).Take(3)));
     }
+
+    static string? NamespaceOf(SyntaxTree tree) =>
+        tree.GetCompilationUnitRoot().Members.OfType<BaseNamespaceDeclarationSyntax>().FirstOrDefault()?.Name.ToString();
 
     static SyntaxNode Pattern(string text)
     {

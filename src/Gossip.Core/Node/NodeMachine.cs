@@ -109,7 +109,8 @@ sealed class NodeMachine
         var hearsay = new Hearsay(slots, Typical, swim);
         var moves = new MoveReasons();
         var leases = new LeaseHolder(config, Voters, swim, outbox);
-        keeper = new PodKeeper(config, slots, Placed, services, Ranges, hearsay, swim, replicator, replicator, room, moves, leases, trace);
+        keeper = new PodKeeper(config, slots, Placed, services, Ranges, hearsay, swim, replicator, replicator, room, moves, leases,
+            trace is null ? null : trace.OnPreempted);
         Auctioneer = new Auctioneer(config, slots, Placed, Typical, swim, replicator, replicator, random.For("auction"), outbox, rules);
         bidder.OnInvited = Auctioneer.OnInvited;
         var budgetKeeper = new BudgetKeeper(config, slots, Budgets, swim, replicator, replicator, outbox);
@@ -315,7 +316,7 @@ sealed class NodeMachine
         var sync = new ObjectSync(slots.Objects, replicator);
         var homes = new HomeClient(sync, swim, outbox);
         var order = new WriteOrder(swim, homes);
-        var handler = new RequestHandler(slots, Gangs, services, replicator, replicator, workloads, views, order);
+        var handler = new RequestHandler(slots, Gangs, services.Complete, replicator, replicator, workloads, views, order);
         return [new HomeServer(sync, swim, outbox), homes, order, handler, new ConflictReporter(replicator, slots.Objects)];
     }
 

@@ -6,6 +6,7 @@ namespace Gossip.Architecture.Folders;
 /// <summary>
 /// Who uses whom among the first folders below a project. A file that lies in no folder is a node of its own, under its file
 /// name. A use is a name, a call, an operator or an expression whose type, or the type of whose member, another folder declares.
+/// Core's first folders are groups, so there the nodes are one level deeper.
 /// Words in documentation are no uses.
 /// </summary>
 sealed class FolderGraph
@@ -94,7 +95,11 @@ sealed class FolderGraph
         }
     }
 
-    static string NodeOf(string root, string file) => Path.GetRelativePath(root, file).Replace('\\', '/').Split('/')[0];
+    static string NodeOf(string root, string file)
+    {
+        var path = Path.GetRelativePath(root, file).Replace('\\', '/').Split('/');
+        return Path.GetFileName(root) == "Gossip.Core" ? CoreGroups.PartOf(path) : path[0];
+    }
 
     sealed class ArrowOrder : IComparer<(string From, string To)>
     {

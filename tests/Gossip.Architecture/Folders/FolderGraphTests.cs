@@ -27,7 +27,7 @@ public class FolderGraphTests
         var uses = Core.Arrows.Values.SelectMany(each => each).ToList();
 
         Assert.All(uses, each => Assert.NotEqual(each.From, each.To));
-        Assert.Contains(uses, each => each is { File: "NodeMachine.cs", To: "Membership" });
+        Assert.Contains(uses, each => each is { File: "Node/NodeMachine.cs", To: "Membership" });
         Assert.True(Core.Nodes.Count(FolderGraph.IsFolder) >= 10);
     }
 }

@@ -3,7 +3,7 @@ namespace Gossip.Architecture.Kinds;
 /// <summary>A new kind edits its own file and the list: nobody else asks which kind an object is of.</summary>
 public class KindNamesTests
 {
-    const string Folder = "src/Gossip.Core/Kinds";
+    const string Folder = "src/Gossip.Core/Objects/Kinds";
 
     static readonly IReadOnlySet<string> Names = KindNames.DeclaredIn(Folder);
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Gossip.Core.Kinds;
-using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -19,8 +18,8 @@ namespace Gossip.Core.Requests;
 /// </summary>
 /// <param name="order">Extends that order to other nodes. Null where there is no network.</param>
 sealed class RequestHandler(
-    SlotTable slots, Gangs gangs, ServiceBook services, ITables tables, IRowWriter writer, WorkloadReader workloads, ViewBuilder views,
-    WriteOrder? order = null) : INodePart
+    SlotTable slots, Gangs gangs, CompleteFields complete, ITables tables, IRowWriter writer, WorkloadReader workloads,
+    ViewBuilder views, WriteOrder? order = null) : INodePart
 {
     /// <summary>Writes that may wait for others of the same name.</summary>
     const int QueueMax = 256;
@@ -202,7 +201,7 @@ sealed class RequestHandler(
             if (held is not null && !held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(fields, fixedField).Span))
                 return new Refused(
                     RefusedBecause.Invalid, $"{fixedField}: cannot be changed: delete the object and create it again", fixedField);
-        return services.Complete(name, fields, held, out completed);
+        return complete(name, fields, held, out completed);
     }
 
     /// <summary>The cells to write so that the object has these fields and no others; null for those that go.</summary>

@@ -16,7 +16,7 @@ public class FrozenWireTests
         using var frozen = new StreamReader(stream);
         if (frozen.ReadToEnd() != actual)
             Assert.Fail(
-                $"The wire changed. If it is meant to, and nodes of other builds can still read it, tests/Gossip.Core.Tests/Wire/frozen.txt becomes:\n{actual}");
+                $"The wire changed. If it is meant to, and nodes of other builds can still read it, tests/Gossip.Core.Tests/Foundation/Wire/frozen.txt becomes:\n{actual}");
     }
 
     [Fact]

@@ -159,7 +159,7 @@ sealed class TestCluster
         Voters = new VoterBook(Slots.Objects, Slots.ById);
         Slots.Load(Placed, Budgets, Gangs, Voters, Services, Claims = new ClaimBook(Slots.Objects, Members));
         Views = new ViewBuilder(Slots, Budgets, Members);
-        RequestHandler = new RequestHandler(Slots, Gangs, Services, Tables, Tables, workloads, Views);
+        RequestHandler = new RequestHandler(Slots, Gangs, Services.Complete, Tables, Tables, workloads, Views);
         for (var i = 0; i < nodes; i++)
         {
             Member($"n{i}", MemberState.Alive);
