@@ -17,6 +17,7 @@ sealed class AppProcess(Action<IServiceCollection> configure) : IObserver<Diagno
     readonly TaskCompletionSource exit = new();
     volatile IHost? host;
     volatile IHostApplicationLifetime? lifetime;
+    Action<bool> onMainWaits = _ => { };
 
     /// <summary>Null until the app has built it.</summary>
     public IHost? Host => host;
@@ -34,7 +35,12 @@ sealed class AppProcess(Action<IServiceCollection> configure) : IObserver<Diagno
     }
 
     /// <param name="run">Builds a host and runs it until it stops. It may block.</param>
-    public void Start(PoolWork pool, Func<Task> run) => pool.StartThread(() => _ = RunAsync(run));
+    public void Start(PoolWork pool, Func<Task> run) => pool.StartThread(() =>
+    {
+        var main = Thread.CurrentThread;
+        onMainWaits = waits => pool.ExpectBlocking(main, waits);
+        _ = RunAsync(run);
+    });
 
     /// <summary>Like SIGTERM. The app's callbacks run on the thread pool, because they may block.</summary>
     public void Stop() => _ = Task.Run(() => lifetime?.StopApplication());
@@ -66,6 +72,7 @@ sealed class AppProcess(Action<IServiceCollection> configure) : IObserver<Diagno
             {
                 services.RemoveAll<IHostLifetime>().AddSingleton<IHostLifetime, NoSignals>();
                 configure(services);
+                ObservedHost.Register(services, onMainWaits);
             });
         if (value is { Key: "HostBuilt", Value: IHost built })
             (lifetime, host) = (built.Services.GetRequiredService<IHostApplicationLifetime>(), built);

@@ -49,7 +49,7 @@ sealed class PoolWork
         ofThread = owner;
     }
 
-    /// <summary>Starts a thread that counts as at rest whenever it blocks.</summary>
+    /// <summary>Starts a thread that is followed like a work item.</summary>
     public void StartThread(Action work)
     {
         var thread = new Thread(() =>
@@ -62,7 +62,21 @@ sealed class PoolWork
         lock (gate)
         {
             thread.Start();
-            running[thread] = true;
+            running[thread] = false;
+        }
+    }
+
+    /// <summary>
+    /// Sets whether a thread from <see cref="StartThread"/> is at rest as soon as it blocks. A wait for the cluster cannot be told from a
+    /// wait for a contended lock, so this must be true only while the thread has nothing else to do.
+    /// </summary>
+    public void ExpectBlocking(Thread thread, bool isExpected)
+    {
+        lock (gate)
+        {
+            if (!running.ContainsKey(thread)) return;
+            running[thread] = isExpected;
+            changes++;
         }
     }
 
