@@ -44,7 +44,7 @@ sealed class Inbox(
         while (Envelope.TryNext(ref rest, out var kind, out var body, out verdict))
         {
             var message = new Message(kind, body, sender, from);
-            trace?.OnMessage(message);
+            if (!isStale) trace?.OnMessage(message);
             // The reply to a name query is read before the node starts; a late one is no news.
             if (!parts.Reads(kind) && kind != MessageKind.NameAnswer) newer.OnSkipped(message, NewerData.Messages, turn);
             try

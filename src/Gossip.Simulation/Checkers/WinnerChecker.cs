@@ -160,8 +160,14 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
     {
         var key = (auctioneer.Index, auction);
         if (!rounds.TryGetValue(key, out var round)) rounds.Add(key, round = new Seen(run));
-        if (!round.IsJudged && round.Lead == run && !round.Answers.Exists(known => known.Node == answer.Node)) round.Answers.Add(answer);
+        if (round.IsJudged || round.Lead != run || round.Answers.Exists(known => known.Node == answer.Node)) return;
+        if (!HoldsWinner(auctioneer, auction, run)) round.Answers.Add(answer);
     }
+
+    /// <summary>A gang's winner is chosen when its round closes, but the award leaves only once the whole gang has bids.</summary>
+    static bool HoldsWinner(SimNode auctioneer, ulong round, PodRun run) =>
+        auctioneer.Machine!.Slots.Find(run.Pod) is { Gang: not null }
+        && auctioneer.Machine.Auctioneer.Auctions.Any(auction => auction.Stage == AuctionStage.Held && auction.Round.Number == round);
 
     void OnAsk(SimNode auctioneer, NodeId asked, in Ask ask)
     {
