@@ -1,8 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
-using System.Text.Json;
 
 namespace Gossip.Bench.Idle;
 
@@ -10,7 +7,6 @@ namespace Gossip.Bench.Idle;
 sealed class IdleNode : IAsyncDisposable
 {
     readonly Process process;
-    readonly HttpClient http = new() { Timeout = TimeSpan.FromSeconds(5) };
     readonly TaskCompletionSource<string> api = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     IdleNode(string name, Process process)
@@ -56,26 +52,10 @@ sealed class IdleNode : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Waits until the node counts so many live members.</summary>
-    public async Task AgreesAsync(int members, CancellationToken cancel)
-    {
-        var url = await api.Task.WaitAsync(cancel);
-        while (true)
-        {
-            await using (var answer = await http.GetStreamAsync($"{url}/gossip/v1/members", cancel))
-            using (var list = await JsonDocument.ParseAsync(answer, default, cancel))
-                if (list.RootElement.GetProperty("members").EnumerateArray()
-                    .Count(member => member.GetProperty("state").GetString() == "Alive") == members)
-                    break;
-            await Task.Delay(200, cancel);
-        }
-    }
-
     public NodeReading Read() => NodeReading.Of(process);
 
     public async ValueTask DisposeAsync()
     {
-        http.Dispose();
         if (!process.HasExited) process.Kill();
         await process.WaitForExitAsync();
         process.Dispose();
