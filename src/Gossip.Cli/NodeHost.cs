@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Backups;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
 using Gossip.Core.Network;
@@ -124,10 +125,11 @@ static class NodeHost
                 ?? throw new InvalidOperationException("the node is starting"),
             security: security, audit: audit, podSecurity: new(settings.PodSecurity, options.Legacy), keys: keys)
         {
-            Modules = [registry, new Volumes.Api.VolumesApi(() => node), new Backups.BackupApi(() => node)],
+            Modules = [registry, new Volumes.Api.VolumesApi(() => node), new BackupApi(() => node)],
             Filter = options.IsWitness ? request => WitnessPaths.Reject(request, node?.Name ?? "this node") : null,
         };
-        if (!options.IsWitness) options.Volumes = Backups.BackupSources.VolumeServiceOf(api, security, () => node);
+        var export = new Backups.ObjectExport(api, security);
+        if (!options.IsWitness) options.Volumes = new BackupSources(export.ListAsync, export.SaveAsync, () => node).CreateVolumeService;
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Manifests;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Tables;
 using Gossip.Kubernetes.Manifests;

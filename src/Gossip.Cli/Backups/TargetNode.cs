@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
-using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Backups;
@@ -34,20 +33,6 @@ sealed record TargetNode(string Name, string? Problem, Labels Labels, Taint[] Ta
             : !Runtimes.Contains(pod.RuntimeClass) ? $"lacks the runtime {pod.RuntimeClass}"
             : Taints.Where(taint => taint.Effect != TaintEffect.PreferNoSchedule && !pod.Tolerates(taint))
                 .Select(taint => $"has the taint {taint}").FirstOrDefault());
-
-    public static JsonObject ToJson(NodeView node, long claimed, string? problem) => new()
-    {
-        ["name"] = node.Member.Name,
-        ["problem"] = problem,
-        ["isCordoned"] = node.Unschedulable,
-        ["labels"] = new JsonObject(node.Labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value))),
-        ["taints"] = new JsonArray([.. node.Taints.Select(
-            taint => new JsonObject { ["key"] = taint.Key, ["value"] = taint.Value, ["effect"] = (int)taint.Effect })]),
-        ["runtimes"] = new JsonArray([.. node.Member.Card.Runtimes.Select(runtime => (JsonNode)runtime)]),
-        ["disk"] = node.Allocatable.Disk.Value - claimed,
-        ["memory"] = node.Allocatable.Memory.Value,
-        ["milliCpu"] = node.Allocatable.Cpu.Value,
-    };
 
     public static TargetNode Read(JsonNode? json) => new(
         json.Text("name"), (string?)json!["problem"],

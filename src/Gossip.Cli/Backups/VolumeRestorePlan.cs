@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Kinds;

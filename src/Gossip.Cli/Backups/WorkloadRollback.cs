@@ -1,14 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Gossip.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
-using Gossip.Core.Requests;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Volumes;
-using Gossip.Volumes.Backups;
-using Gossip.Volumes.Moving;
 
 namespace Gossip.Cli.Backups;
 
@@ -22,28 +19,6 @@ sealed class WorkloadRollback(NodeClient node, BackupClient client, IReadOnlyLis
     static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200), MaxWait = TimeSpan.FromMinutes(2);
 
     readonly Dictionary<ObjectName, JsonObject> documents = written.DistinctBy(BackupScope.NameOf).ToDictionary(BackupScope.NameOf);
-
-    /// <summary>Runs on the node of the claims, because its view decides which pods start.</summary>
-    /// <returns>The workloads whose pods use them.</returns>
-    public static async Task<JsonNode?> DescribeAsync(VolumeContext context, string[] claims, CancellationToken cancel)
-    {
-        foreach (var owner in Users(await context.Cluster.LookAsync(cancel)))
-            await context.Cluster.Ask(new RefreshObject(owner.Key), cancel);
-        var view = await context.Cluster.LookAsync(cancel);
-        foreach (var claim in view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind))
-            if (claims.Contains($"{claim.Name.Namespace}/{claim.Name.Name}")) VolumeRestorer.Forget(context.Store, claim.Uid);
-        return new JsonArray([.. Users(view).Select(pods => new JsonObject
-        {
-            ["kind"] = pods.Key.Kind,
-            ["namespace"] = pods.Key.Namespace,
-            ["name"] = pods.Key.Name,
-            ["isOutdated"] = pods.Any(pod => view.ObjectIndex.Find(pod.OwnerUid)?.TemplateHash is { } hash && hash != pod.Id.Template),
-        })]);
-
-        IEnumerable<IGrouping<ObjectName, Core.View.PodView>> Users(Core.View.ClusterView seen) => seen.Pods
-            .Where(pod => !pod.Deleting && !pod.HasEnded && ClaimGroup.MountedBy(pod).Any(one => claims.Contains($"{pod.Namespace}/{one}")))
-            .GroupBy(pod => pod.Owner);
-    }
 
     /// <summary>Returns when the backup's workloads have only the backup's templates on these claims.</summary>
     /// <exception cref="CliFailure">They still have others.</exception>

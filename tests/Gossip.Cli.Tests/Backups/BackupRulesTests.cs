@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Backups;
 using Gossip.Cli.Backups;
 using Gossip.Core.Tables.Claims;
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Cli.Client;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -10,7 +9,7 @@ using Gossip.Formats;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <summary>What a backup to a repository leaves out on purpose.</summary>
 static class BackupScope
@@ -90,11 +89,8 @@ static class BackupScope
             var value => value,
         };
 
-    public static ObjectName NameOf(JsonObject document)
-    {
-        var item = new BackupItem(0, document);
-        return new ObjectName(item.Kind, item.Namespace, item.Name);
-    }
+    public static ObjectName NameOf(JsonObject document) =>
+        new(document["kind"].AsText(), document.Below("metadata", "namespace").AsText(), document.Below("metadata", "name").AsText());
 
     /// <summary>Those that may hold data: a pod writes there, and it is not one of the machine's own directories.</summary>
     static IEnumerable<string> HostPaths(ClusterView view) => (

@@ -6,7 +6,7 @@ using Gossip.Core.View;
 using Gossip.Volumes;
 using Gossip.Volumes.Backups;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <summary>Finds out which nodes can use a repository.</summary>
 sealed class BackupNodes(VolumeContext context)
@@ -65,7 +65,7 @@ sealed class BackupNodes(VolumeContext context)
             .ToLookup(volume => volume!.Node, volume => volume!.Size);
         var problems = (await ProbeAsync(view, settings, snapshot, call, cancel))
             .ToDictionary(one => one.Node.Member.Name, one => one.Problem);
-        return new JsonArray([.. view.Nodes.Where(node => node.Member.HasPods).Select(node => TargetNode.ToJson(
+        return new JsonArray([.. view.Nodes.Where(node => node.Member.HasPods).Select(node => Describe(
             node, claimed[node.Member.Name].Sum(), problems.GetValueOrDefault(
                 node.Member.Name, $"node {node.Member.Name} is stopped, runs an earlier release, or is a witness or a host app")))]);
     }
@@ -97,4 +97,18 @@ sealed class BackupNodes(VolumeContext context)
         });
         return found;
     }
+
+    static JsonObject Describe(NodeView node, long claimed, string? problem) => new()
+    {
+        ["name"] = node.Member.Name,
+        ["problem"] = problem,
+        ["isCordoned"] = node.Unschedulable,
+        ["labels"] = new JsonObject(node.Labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value))),
+        ["taints"] = new JsonArray([.. node.Taints.Select(
+            taint => new JsonObject { ["key"] = taint.Key, ["value"] = taint.Value, ["effect"] = (int)taint.Effect })]),
+        ["runtimes"] = new JsonArray([.. node.Member.Card.Runtimes.Select(runtime => (JsonNode)runtime)]),
+        ["disk"] = node.Allocatable.Disk.Value - claimed,
+        ["memory"] = node.Allocatable.Memory.Value,
+        ["milliCpu"] = node.Allocatable.Cpu.Value,
+    };
 }

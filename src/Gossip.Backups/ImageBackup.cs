@@ -1,7 +1,6 @@
 using System.Formats.Tar;
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Cli.Client;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -14,7 +13,7 @@ using Gossip.Volumes;
 using Gossip.Volumes.Backups;
 using TarEntry = System.Formats.Tar.TarEntry;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <summary>The pushed images as one tar file: a list of manifests with their tags, and then each blob once.</summary>
 sealed class ImageBackup(ImageService images, ClusterLink cluster)
@@ -65,7 +64,7 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
         await using var tar = new TarReader(input, leaveOpen: true);
         var list = await tar.GetNextEntryAsync(cancellationToken: cancel) is { Name: ListFile, DataStream: { } first }
             ? await JsonNode.ParseAsync(first, cancellationToken: cancel)
-            : throw new VolumeException("the images in the backup are damaged: restore another backup");
+            : throw Damaged();
         List<IDisposable> holds = [];
         try
         {
@@ -80,11 +79,11 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
                 await writer.CommitAsync(digest, cancel);
             }
             // First, so that no repository of a namespace is public for a moment.
-            foreach (var owner in list.Texts("owners"))
+            foreach (var owner in Items(list, "owners").Select(Text))
                 if (await cluster.Ask(new CreateObject(
                     new ObjectName(ImageKinds.Owner, "", owner), ImageKinds.ApiVersion, [new("private", "true"u8.ToArray())]), cancel)
                     is Refused { Because: not RefusedBecause.AlreadyExists } refused) throw new VolumeException(refused.Message);
-            await PutAsync(list.Items("manifests"), call, cancel);
+            await PutAsync(Items(list, "manifests"), call, cancel);
         }
         finally
         {
@@ -94,7 +93,7 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
 
     async Task PutAsync(JsonArray listed, BackupCall call, CancellationToken cancel)
     {
-        var waiting = listed.ToDictionary(one => (Repository: one.Text("repository"), Digest: Digest.Parse(one.Text("digest"))));
+        var waiting = listed.ToDictionary(one => (Repository: Text(one?["repository"]), Digest: Digest.Parse(Text(one?["digest"]))));
         foreach (var (repository, digest) in waiting.Keys.ToArray()) await PutOneAsync(repository, digest);
 
         async Task PutOneAsync(string repository, Digest digest)
@@ -107,7 +106,7 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
             call.Progress = $"restoring image {repository}";
             try
             {
-                await images.Pushed.PutManifestAsync(repository, manifest, entry.Texts("tags"), cancel);
+                await images.Pushed.PutManifestAsync(repository, manifest, [.. Items(entry, "tags").Select(Text)], cancel);
             }
             catch (PushException broken) when (broken.Error == PushError.BlobUnknown)
             {
@@ -117,6 +116,12 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
             }
         }
     }
+
+    static JsonArray Items(JsonNode? parent, string field) => (parent as JsonObject)?[field] as JsonArray ?? throw Damaged();
+
+    static string Text(JsonNode? node) => node is JsonValue value && value.TryGetValue(out string? text) ? text : throw Damaged();
+
+    static VolumeException Damaged() => new("the images in the backup are damaged: restore another backup");
 
     async Task<string?> WhyNotFetchedAsync(PushedManifest manifest, CancellationToken cancel)
     {

@@ -7,7 +7,7 @@ using Gossip.Volumes;
 using Gossip.Volumes.Backups;
 using Gossip.Volumes.Peers;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <summary>A node's part in backups and restores. Each request carries the repository's settings.</summary>
 sealed class BackupService(VolumeContext context, BackupSources sources) : IVolumeFeature
@@ -40,7 +40,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
                 "backup.run" => Json(await scheduler.RunNowAsync(settings, IsSet(request, "create"), call, token)),
                 "backup.schedule" => await ScheduleAsync(settings, request, call, token),
                 "backup.nodes" => await Nodes.DescribeAsync(settings, request["snapshot"].AsText(), call, token),
-                "backup.filled" => await WorkloadRollback.DescribeAsync(
+                "backup.filled" => await RestoredClaims.DescribeAsync(
                     context, request["claims"].Deserialize(RepositoryJson.Default.StringArray)!, token),
                 _ => await UseAsync(operation, Open(settings), request, call, token),
             };

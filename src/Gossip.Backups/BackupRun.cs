@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Cli.Client;
 using Gossip.Core.Kinds;
 using Gossip.Core.Network;
 using Gossip.Core.Tables.Claims;
@@ -13,7 +11,7 @@ using Gossip.Volumes;
 using Gossip.Volumes.Backups;
 using Gossip.Volumes.Moving;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <param name="Claims">The uids of those whose volumes it has.</param>
 /// <param name="Removed">How many old backups the retention removed.</param>
@@ -41,7 +39,7 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
         index.Policy = settings.Policy().ToJson().ToDictionary(one => one.Key, one => one.Value.AsText());
         tags = StoredBackup.TagsOf(index.Id, cluster, now);
 
-        var objects = await sources.WithApiAsync(node => SaveObjectsAsync(node, cancel), cancel);
+        var objects = await SaveObjectsAsync(cancel);
         // Before the volumes: the image that seeds a volume is removed once the volume has its files.
         await sources.Images(context).SaveAsync(index, write => SaveAsync(BackupIndex.ImagesFile, "images", write, cancel), call, cancel);
         await SaveVolumesAsync(objects, cancel);
@@ -68,34 +66,16 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
         }
     }
 
-    /// <summary>restic encrypts them, so a restore needs no cluster key.</summary>
-    async Task<ClusterBackup> SaveObjectsAsync(NodeClient node, CancellationToken cancel)
+    async Task<JsonObject[]> SaveObjectsAsync(CancellationToken cancel)
     {
         call.Progress = "saving objects";
-        var objects = await ClusterBackup.OfAsync(node, cancel, hasOwnedClaims: true);
+        var all = await sources.ListObjects(cancel);
         var view = await context.Cluster.LookAsync(cancel);
-        index.NodePathClaims = BackupScope.NodePathClaims(objects.Documents);
+        index.NodePathClaims = BackupScope.NodePathClaims(all);
         index.Addresses = [.. FloatingPool.Of(view).Select(address => address.ToString())];
-        objects = new ClusterBackup(BackupScope.Without(objects.Documents, BackupScope.Finished(view)));
-        index.Objects = objects.Documents.Count;
-        try
-        {
-            using var download = new HostAppDownload();
-            if (await download.StartAsync(node, cancel))
-            {
-                index.ObjectsSnapshot = await SaveAsync(BackupIndex.ObjectsFile, "objects",
-                    file => BackupFile.WriteAsync(file, objects, download.ReadAsync(_ => { }, cancel), keyring: null), cancel);
-                index.HostApps = download.Summary;
-            }
-            index.Missing.AddRange(download.LeftOut);
-        }
-        catch (CliFailure failed)
-        {
-            index.Missing.Add($"the queues, schedules and state of host apps ({failed.Message})");
-        }
-        if (index.HostApps is null)
-            index.ObjectsSnapshot = await SaveAsync(BackupIndex.ObjectsFile, "objects",
-                file => file.WriteAsync(Encoding.UTF8.GetBytes(objects.ToJson(keyring: null)), cancel).AsTask(), cancel);
+        var objects = BackupScope.Without(all, BackupScope.Finished(view));
+        index.Objects = objects.Length;
+        await sources.SaveObjects(objects, index, write => SaveAsync(BackupIndex.ObjectsFile, "objects", write, cancel), cancel);
         return objects;
     }
 
@@ -107,10 +87,10 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
         return snapshot;
     }
 
-    async Task SaveVolumesAsync(ClusterBackup objects, CancellationToken cancel)
+    async Task SaveVolumesAsync(JsonObject[] objects, CancellationToken cancel)
     {
         var view = await context.Cluster.LookAsync(cancel);
-        var wanted = objects.Documents.Where(ClaimDocuments.IsClaim).Select(ClaimDocuments.NameOf)
+        var wanted = objects.Where(ClaimDocuments.IsClaim).Select(ClaimDocuments.NameOf)
             .Except(index.NodePathClaims).ToHashSet();
         var claims = view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind).Where(claim => !claim.NameConflict)
             .Select(claim => (Name: $"{claim.Name.Namespace}/{claim.Name.Name}", Claim: claim)).Where(one => wanted.Contains(one.Name))

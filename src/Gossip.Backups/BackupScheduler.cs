@@ -6,7 +6,7 @@ using Gossip.Core.Wire;
 using Gossip.Volumes;
 using Gossip.Volumes.Backups;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <summary>Starts the backups that are due, one in the cluster at a time, and records how each ends.</summary>
 sealed class BackupScheduler(VolumeContext context, BackupSources sources)

@@ -12,7 +12,7 @@ using Gossip.Volumes.Backups;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <summary>Completes an administrator's request with the saved settings, and passes it to a node that can use the repository.</summary>
 /// <param name="node">Null while it starts.</param>

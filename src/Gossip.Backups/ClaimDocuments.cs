@@ -7,7 +7,7 @@ using Gossip.Formats;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Kubernetes.Manifests;
 
-namespace Gossip.Cli.Backups;
+namespace Gossip.Backups;
 
 /// <summary>Reads claims, and the workloads that use them, in a backup's documents. A claim's name is <c>NAMESPACE/NAME</c>.</summary>
 static class ClaimDocuments
