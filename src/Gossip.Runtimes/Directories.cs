@@ -5,6 +5,9 @@ namespace Gossip.Runtimes;
 /// <summary>Directories that containers have written to.</summary>
 static class Directories
 {
+    /// <summary>A volume may have many millions of files.</summary>
+    static readonly TimeSpan Timeout = TimeSpan.FromHours(24);
+
     /// <summary>Deletes one with all that is in it, and follows no link. Nothing may be mounted below it.</summary>
     /// <exception cref="IOException">Some of it remains.</exception>
     public static void Delete(string path)
@@ -16,9 +19,7 @@ static class Directories
         catch (IOException) when (OperatingSystem.IsLinux() && File.Exists("/bin/rm"))
         {
             // .NET cannot name a file whose name is not UTF-8, or whose path exceeds PATH_MAX.
-            using var rm = ChildProcess.Start(new ProcessStartInfo("/bin/rm", ["-rf", "--", path]) { RedirectStandardError = true });
-            rm.StandardError.BaseStream.CopyTo(Stream.Null);
-            rm.WaitForExit();
+            ProgramRunner.RunAsync(new ProcessStartInfo("/bin/rm", ["-rf", "--", path]), Timeout).GetAwaiter().GetResult();
             if (Directory.Exists(path)) throw;
         }
     }

@@ -2,4 +2,6 @@
 extern alias runtimes;
 
 global using runtimes::Gossip.Runtimes.Volumes;
-global using ChildProcess = runtimes::Gossip.Runtimes.ChildProcess;
+global using ChildProcess = runtimes::Gossip.ChildProcess;
+global using ProgramRunner = runtimes::Gossip.ProgramRunner;
+global using ProgramTimeoutException = runtimes::Gossip.ProgramTimeoutException;

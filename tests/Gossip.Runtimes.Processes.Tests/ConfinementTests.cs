@@ -56,7 +56,7 @@ public sealed class ConfinementTests
         var parser = Executable.TryFind("apparmor_parser", IsolationTools.SearchPath, "/");
         Assert.SkipWhen(parser is null, "needs apparmor_parser: run scripts/install-test-tools");
 
-        Assert.Equal("", await Tool.RunAsync([parser, "--skip-kernel-load", "--skip-cache"], AppArmor.Profile));
+        Assert.Equal("", await IsolationTools.RunAsync([parser, "--skip-kernel-load", "--skip-cache"], AppArmor.Profile));
     }
 
     [Theory]

@@ -145,7 +145,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
     public async Task Mounts_propagate_only_as_the_manifest_says(string propagation, bool goesIn, bool comesOut)
     {
         var shared = Directory.CreateTempSubdirectory("gossip-shared-").FullName;
-        Task<string> OnMachineAsync(string script) => Tool.RunAsync(["sh", "-ec", script, shared], "");
+        Task<string> OnMachineAsync(string script) => IsolationTools.RunAsync(["sh", "-ec", script, shared], "");
         Assert.Equal("", await OnMachineAsync("mount -t tmpfs x $0; mount --make-shared $0; mkdir $0/in $0/out"));
         try
         {

@@ -59,7 +59,7 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
     /// <summary>Switches the machine on, and starts its node.</summary>
     public async Task PowerOnAsync()
     {
-        machine = Start("unshare", redirectInput: true,
+        machine = Start("unshare",
             "--net", "--pid", "--mount", "--mount-proc", "--fork", "--kill-child", "sh", "-c", "ip link set lo up && echo up; cat");
         if (await machine.StandardOutput.ReadLineAsync() != "up")
             throw new CliFailure($"cannot create namespaces: {(await machine.StandardError.ReadToEndAsync()).Trim()}. Run it as root");
@@ -82,7 +82,7 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
             "--bind", AddressOf(index), "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", Api, "--insecure-api",
             "--join", $"{AddressOf(0)}:{Port}", "--join", $"{AddressOf(1)}:{Port}", "--expect", $"{nodes}",
             "--cpu", "4", "--memory", "8Gi", "--process-isolation", "none", "--docker", "none", "--oci", "off"));
-        node = Start("nsenter", redirectInput: true,
+        node = Start("nsenter",
         [
             "--target", first.ToString(CultureInfo.InvariantCulture), "--net", "--pid", "--mount", "--",
             self.FileName, .. self.ArgumentList,
@@ -185,18 +185,16 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
         return int.Parse(children.Split(' ', StringSplitOptions.RemoveEmptyEntries)[0], CultureInfo.InvariantCulture);
     }
 
-    static Process Start(string program, bool redirectInput, params IEnumerable<string> arguments) =>
+    static Process Start(string program, params IEnumerable<string> arguments) =>
         Process.Start(new ProcessStartInfo(program, arguments)
         {
-            RedirectStandardInput = redirectInput, RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
         })!;
 
     static async Task RunAsync(string program, params IEnumerable<string> arguments)
     {
-        using var process = Start(program, redirectInput: false, arguments);
-        var said = await process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        if (process.ExitCode != 0) throw new CliFailure($"{program} {string.Join(' ', arguments)}: {said.Trim()}");
+        var result = await ProgramRunner.RunAsync(new ProcessStartInfo(program, arguments), TimeSpan.FromMinutes(10));
+        if (result.ExitCode != 0) throw new CliFailure($"{program} {string.Join(' ', arguments)}: {result.Errors.Trim()}");
     }
 
     async Task ShutDownAsync()

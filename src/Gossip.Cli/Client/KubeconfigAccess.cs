@@ -60,8 +60,7 @@ sealed record KubeconfigAccess(X509Certificate2Collection Roots, X509Certificate
         var command = plugin["command"].AsText();
         var start = new ProcessStartInfo(
             Path.GetFileName(command) == command ? command : Path.Combine(directory, command),
-            (plugin["args"] as JsonArray ?? []).Select(argument => argument.AsText()))
-        { RedirectStandardOutput = true };
+            (plugin["args"] as JsonArray ?? []).Select(argument => argument.AsText()));
         foreach (var variable in plugin["env"] as JsonArray ?? [])
             start.Environment[variable.Below("name").AsText()] = variable.Below("value").AsText();
         start.Environment["KUBERNETES_EXEC_INFO"] = new JsonObject
@@ -70,14 +69,12 @@ sealed record KubeconfigAccess(X509Certificate2Collection Roots, X509Certificate
             ["kind"] = "ExecCredential",
             ["spec"] = new JsonObject { ["interactive"] = !Console.IsInputRedirected },
         }.ToJsonString();
-        using var process = Process.Start(start)!;
-        var output = process.StandardOutput.ReadToEndAsync();
-        if (!process.WaitForExit(PluginTimeout) || !output.Wait(PluginTimeout))
-        {
-            process.Kill();
-            throw new IOException($"'{command}' did not finish within {PluginTimeout.TotalSeconds:0} s");
-        }
-        if (process.ExitCode != 0) throw new IOException($"'{command}' failed with exit code {process.ExitCode}");
-        return JsonNode.Parse(output.Result);
+        var output = "";
+        // It shares our input and errors, because it may prompt the user.
+        var exitCode = ProgramRunner.StreamAsync(
+            start, PluginTimeout, write: null, async stream => output = await ProgramRunner.ReadTextAsync(stream), readErrors: null)
+            .GetAwaiter().GetResult();
+        if (exitCode != 0) throw new IOException($"'{command}' failed with exit code {exitCode}");
+        return JsonNode.Parse(output);
     }
 }

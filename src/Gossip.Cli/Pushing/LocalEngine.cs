@@ -11,6 +11,8 @@ sealed class LocalEngine(string program)
 {
     public const string Variable = "GOSSIP_BUILDER";
 
+    static readonly TimeSpan Timeout = TimeSpan.FromHours(24);
+
     static string[] Programs => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } named ? [named] : ["docker", "podman"];
 
     /// <summary>The first one that works.</summary>
@@ -33,39 +35,41 @@ sealed class LocalEngine(string program)
             // BuildKit's provenance has the time in it, which would give an unchanged build a new digest.
             start.Environment["BUILDX_NO_DEFAULT_ATTESTATIONS"] = "1";
             foreach (var (name, value) in build.Environment) start.Environment[name] = value;
-            using var process = Start(start);
-            await using var stop = cancel.Register(process.Kill);
-            await Task.WhenAll(RelayAsync(process.StandardOutput), RelayAsync(process.StandardError), process.WaitForExitAsync(cancel));
-            if (process.ExitCode != 0)
-                throw new CliFailure($"'{program} build' failed for {build.Name} with exit code {process.ExitCode}: nothing was applied");
+            var exitCode = await RunAsync(start, RelayAsync, RelayAsync, cancel);
+            if (exitCode != 0)
+                throw new CliFailure($"'{program} build' failed for {build.Name} with exit code {exitCode}: nothing was applied");
         }
         finally
         {
             if (inline is not null) File.Delete(inline);
         }
 
-        static async Task RelayAsync(StreamReader lines)
-        {
-            while (await lines.ReadLineAsync() is { } line) Output.Detail(line);
-        }
+        static Task RelayAsync(Stream lines) => ProgramRunner.ReadLinesAsync(lines, Output.Detail);
     }
 
     /// <param name="image">With its tag. Without one, Docker saves every tag of the repository.</param>
     public Task<ImageArchive> SaveAsync(string image, CancellationToken cancel) => ImageArchive.OpenAsync($"'{program} save'", async () =>
     {
-        using var process = Start(new ProcessStartInfo(program, ["save", "--", image]));
-        await using var stop = cancel.Register(process.Kill);
-        var errors = process.StandardError.ReadToEndAsync(cancel);
+        ArchiveFiles? files = null;
+        var errors = "";
         try
         {
-            return await ArchiveFiles.ReadAsync(process.StandardOutput.BaseStream, cancel);
+            await RunAsync(
+                new ProcessStartInfo(program, ["save", "--", image]),
+                async archive => files = await ArchiveFiles.ReadAsync(archive, cancel),
+                async stream => errors = await ProgramRunner.ReadTextAsync(stream), cancel);
         }
         catch (InvalidDataException)
         {
-            process.Kill();
-            var details = (await errors).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            throw new CliFailure($"'{program} save {image}' wrote no complete archive", 1, details);
+            // Reported below, with the engine's errors.
         }
+        catch
+        {
+            files?.Dispose();
+            throw;
+        }
+        var details = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return files ?? throw new CliFailure($"'{program} save {image}' wrote no complete archive", 1, details);
     }, cancel);
 
     static async Task<LocalEngine> FindAsync(string[] probe, string failure)
@@ -84,14 +88,14 @@ sealed class LocalEngine(string program)
         throw new CliFailure(failure, 1, reasons);
     }
 
-    static Process Start(ProcessStartInfo start)
+    static async Task<int> RunAsync(
+        ProcessStartInfo start, Func<Stream, Task> read, Func<Stream, Task> readErrors, CancellationToken cancel)
     {
-        start.RedirectStandardOutput = start.RedirectStandardError = true;
         try
         {
-            return Process.Start(start)!;
+            return await ProgramRunner.StreamAsync(start, Timeout, write: null, read, readErrors, cancel);
         }
-        catch (Win32Exception failed)
+        catch (Exception failed) when (failed is Win32Exception or ProgramTimeoutException)
         {
             throw new CliFailure($"cannot run {start.FileName}: {failed.Message}");
         }

@@ -70,10 +70,10 @@ sealed class RegistryLogin(string registry)
 
     static void Store(string helper, JsonObject credential)
     {
-        using var process = Process.Start(new ProcessStartInfo(helper, ["store"]) { RedirectStandardInput = true })!;
-        process.StandardInput.Write(credential.ToJsonString());
-        process.StandardInput.Close();
-        process.WaitForExit();
-        if (process.ExitCode != 0) throw new IOException($"{helper} failed with exit code {process.ExitCode}");
+        var timeout = TimeSpan.FromMinutes(10); // it may wait for the user to unlock a keychain
+        var exitCode = ProgramRunner.StreamAsync(
+            new ProcessStartInfo(helper, ["store"]), timeout, ProgramRunner.Text(credential.ToJsonString()), read: null, readErrors: null)
+            .GetAwaiter().GetResult();
+        if (exitCode != 0) throw new IOException($"{helper} failed with exit code {exitCode}");
     }
 }

@@ -44,32 +44,19 @@ sealed class TakeoverCommand : IDisposable
 
     async Task<(string Failure, string Output)> RunAsync(string program, string[] arguments)
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, arguments);
         start.Environment.Remove("GOSSIP_KEY");
-        using var process = new Process { StartInfo = start };
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(released.Token);
-        timeout.CancelAfter(Timeout);
         var lastLine = "";
         try
         {
-            process.ErrorDataReceived += (_, line) => lastLine = line.Data is { Length: > 0 } text ? text : lastLine;
-            var exited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            process.EnableRaisingEvents = true;
-            process.Exited += (_, _) => exited.TrySetResult();
-            process.Start();
-            process.StandardInput.Close();
-            process.BeginErrorReadLine();
-            await exited.Task.WaitAsync(timeout.Token).ConfigureAwait(false);
-            if (process.ExitCode == 0) return ("", "");
-            // This waits for the end of its output too, which a child that it left behind may keep open.
-            await process.WaitForExitAsync(timeout.Token).WaitAsync(TimeSpan.FromSeconds(1))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return (FormattableString.Invariant($"{program} exited with code {process.ExitCode}"), lastLine);
+            var exitCode = await ProgramRunner.StreamAsync(
+                start, Timeout, ProgramRunner.Text(""), read: null,
+                errors => ProgramRunner.ReadLinesAsync(errors, line => lastLine = line.Length > 0 ? line : lastLine), released.Token)
+                .ConfigureAwait(false);
+            return exitCode == 0 ? ("", "") : (FormattableString.Invariant($"{program} exited with code {exitCode}"), lastLine);
         }
-        catch (OperationCanceledException)
+        catch (ProgramTimeoutException)
         {
-            process.Kill(entireProcessTree: true);
-            released.Token.ThrowIfCancellationRequested();
             return (FormattableString.Invariant($"{program} did not finish in {Timeout.TotalSeconds} s"), lastLine);
         }
         catch (Win32Exception failed)

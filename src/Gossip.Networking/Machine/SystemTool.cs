@@ -3,13 +3,16 @@ using System.Diagnostics;
 
 namespace Gossip.Networking.Machine;
 
-/// <summary>A small program of the system.</summary>
+/// <summary>An installed network program, whose failures are returned as text.</summary>
 /// <param name="path">Where it is.</param>
 sealed class SystemTool(string path)
 {
     static readonly string[] Folders = ["/usr/sbin", "/sbin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr/local/bin"];
 
     public string Program => path;
+
+    /// <summary>A large rule set loads slowly, and iptables waits for other programs' locks.</summary>
+    TimeSpan Timeout => TimeSpan.FromMinutes(Path.GetFileName(path) is "nft" or "iptables" ? 10 : 2);
 
     /// <summary>Null when the machine does not have it.</summary>
     public static SystemTool? Find(string name) =>
@@ -24,22 +27,10 @@ sealed class SystemTool(string path)
     /// <returns>What it wrote, and what it complained of: empty when all went well.</returns>
     public async Task<(string Output, string Problem)> RunAsync(IEnumerable<string> words, string input = "")
     {
-        var start = new ProcessStartInfo(path, words)
-        {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
-        };
         try
         {
-            using var process = Process.Start(start)!;
-            using StreamReader outputs = process.StandardOutput, errors = process.StandardError; // the process does not close them
-            var output = outputs.ReadToEndAsync();
-            var error = errors.ReadToEndAsync();
-            await process.StandardInput.WriteAsync(input).ConfigureAwait(false);
-            process.StandardInput.Close();
-            var (said, complained) = (await output.ConfigureAwait(false), (await error.ConfigureAwait(false)).Trim());
-            await process.WaitForExitAsync().ConfigureAwait(false);
-            if (process.ExitCode == 0) return (said, "");
-            return (said, complained.Length > 0 ? complained : FormattableString.Invariant($"{path} exited with code {process.ExitCode}"));
+            var result = await ProgramRunner.RunAsync(new ProcessStartInfo(path, words), Timeout, input).ConfigureAwait(false);
+            return (result.Output, result.Problem);
         }
         catch (Exception fault) when (fault is IOException or Win32Exception)
         {

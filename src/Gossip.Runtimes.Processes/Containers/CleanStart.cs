@@ -10,7 +10,10 @@ namespace Gossip.Runtimes.Processes.Containers;
 static class CleanStart
 {
     static readonly string? Env = Executable.TryFind("env", ContainerShell.SystemPath, "/");
-    static readonly Lazy<bool> ResetsSignals = new(() => Env is not null && Succeeds(Env, "--default-signal", "true"));
+
+    /// <summary>This mode does not cache a timeout.</summary>
+    static readonly Lazy<bool> ResetsSignals =
+        new(() => Env is not null && Succeeds(Env, "--default-signal", "true"), LazyThreadSafetyMode.PublicationOnly);
 
     /// <summary>The program and its arguments, with those words before them.</summary>
     /// <remarks>
@@ -37,12 +40,6 @@ static class CleanStart
         name.Length > 0 && !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');
 
     /// <summary>Whether the tool knows the option; busybox' does not.</summary>
-    static bool Succeeds(string program, params string[] arguments)
-    {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true };
-        using var process = ChildProcess.Start(start);
-        process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0;
-    }
+    static bool Succeeds(string program, params string[] arguments) =>
+        ProgramRunner.RunAsync(new ProcessStartInfo(program, arguments), TimeSpan.FromMinutes(1)).GetAwaiter().GetResult().ExitCode == 0;
 }

@@ -52,7 +52,7 @@ sealed record AppArmor(bool IsOn, string Problem)
 
     public static AppArmor Load(string? parser) => new(true, parser is null
         ? "`apparmor_parser` is missing; install apparmor, and restart the node"
-        : Tool.RunAsync([parser, "--replace", "--skip-cache"], Profile, TimeSpan.FromSeconds(30)).GetAwaiter().GetResult());
+        : IsolationTools.RunAsync([parser, "--replace", "--skip-cache"], Profile, TimeSpan.FromSeconds(30)).GetAwaiter().GetResult());
 
     /// <summary>Null for none.</summary>
     public string? ProfileOf(SecuritySettings security) =>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics;
 using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Runtimes.Processes.Containers;
@@ -41,5 +43,23 @@ static class IsolationTools
             if (Find(name) is null)
                 return IsolationSupport.Failed($"isolating pods needs `{name}`; install {package}, and restart the node");
         return TestContainer.Run(runc);
+    }
+
+    /// <param name="timeout">By default two minutes.</param>
+    /// <returns>What went wrong; empty if nothing did.</returns>
+    public static async Task<string> RunAsync(IReadOnlyList<string> command, string input, TimeSpan? timeout = null)
+    {
+        var start = new ProcessStartInfo(command[0], command.Skip(1));
+        // runc acts on the variables that systemd sets for the node, such as NOTIFY_SOCKET.
+        start.Environment.Clear();
+        start.Environment["PATH"] = SearchPath;
+        try
+        {
+            return (await ProgramRunner.RunAsync(start, timeout ?? TimeSpan.FromMinutes(2), input).ConfigureAwait(false)).Problem;
+        }
+        catch (Exception error) when (error is IOException or Win32Exception)
+        {
+            return error.Message;
+        }
     }
 }

@@ -47,7 +47,7 @@ static class PodNetwork
     /// <returns>What went wrong; empty when nothing did.</returns>
     public static async Task<string> ConnectAsync(string ip)
     {
-        var problem = await Tool.RunAsync([Ip!, "-batch", "-"], Outside(ip)).ConfigureAwait(false);
+        var problem = await IsolationTools.RunAsync([Ip!, "-batch", "-"], Outside(ip)).ConfigureAwait(false);
         // Pods reach each other through the machine. Only their own ends forward: what the machine does otherwise stays as it is.
         if (problem.Length > 0) return problem;
         File.WriteAllText($"/proc/sys/net/ipv4/conf/{Device(ip)}/forwarding", "1");
@@ -63,6 +63,6 @@ static class PodNetwork
     public static async Task RemoveAsync(string ip)
     {
         if (Directory.Exists($"/proc/sys/net/ipv4/conf/{Device(ip)}"))
-            await Tool.RunAsync([Ip!, "link", "delete", Device(ip)], "").ConfigureAwait(false);
+            await IsolationTools.RunAsync([Ip!, "link", "delete", Device(ip)], "").ConfigureAwait(false);
     }
 }

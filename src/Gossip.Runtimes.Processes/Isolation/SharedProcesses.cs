@@ -79,7 +79,7 @@ static class SharedProcesses
             ContainerShell.Setsid!, ContainerShell.ShellPath, "-c", Detached, "gossip-pause", $"{bundle.Path}/errors",
             context.Runc, "--root", state, "run", "--detach", "--bundle", bundle.Path, Name,
         ];
-        if (await Tool.RunAsync(command, "", StartTimeout).ConfigureAwait(false) is { Length: > 0 } error)
+        if (await IsolationTools.RunAsync(command, "", StartTimeout).ConfigureAwait(false) is { Length: > 0 } error)
             throw new IOException($"cannot start the pod's pause process: {error}");
     }
 

@@ -57,7 +57,7 @@ static class TestContainer
             spec, volumes: null, first, new Dictionary<string, string>(), (layer.Root, mounts), [], group.Path, PodPolicy.Default));
         layer.Mount();
         string[] command = [runc, "--root", memory.StateOf(Name), "run", "--bundle", folder.Path, Name];
-        return Tool.RunAsync(command, "", Timeout).GetAwaiter().GetResult();
+        return IsolationTools.RunAsync(command, "", Timeout).GetAwaiter().GetResult();
     }
 
     static IsolationSupport Failed(string runc, string error) => IsolationSupport.Failed(

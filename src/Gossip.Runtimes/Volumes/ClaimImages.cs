@@ -17,7 +17,7 @@ static class ClaimImages
     static readonly Lock Gate = new();
 
     public static bool Possible { get; } =
-        MemoryMounts.Possible && File.Exists("/dev/loop-control") && VolumeTool.Find("mkfs.ext4") is not null;
+        MemoryMounts.Possible && File.Exists("/dev/loop-control") && ProgramRunner.Find("mkfs.ext4") is not null;
 
     /// <summary>A file's name has at most 255 bytes, which a retained claim's name with both endings may exceed.</summary>
     public static bool Fits(string image) => Path.GetFileName(image + ".new").Length <= 255;
@@ -31,7 +31,7 @@ static class ClaimImages
         {
             if (!File.Exists(image)) Make(image, bytes);
             else if (new FileInfo(image).Length < bytes) Grow(image, bytes);
-            VolumeTool.Run("mount", ["-t", "ext4", "-o", "loop,nosuid,nodev,discard", "--", image, folder], Patience);
+            ProgramRunner.Run("mount", ["-t", "ext4", "-o", "loop,nosuid,nodev,discard", "--", image, folder], Patience);
         }
     }
 
@@ -41,16 +41,16 @@ static class ClaimImages
         var fresh = image + ".new";
         OwnerOnly.CreateFolder(Path.GetDirectoryName(image)!);
         using (var file = OwnerOnly.Open(fresh, FileMode.Create, FileAccess.Write, FileShare.None)) file.SetLength(bytes);
-        VolumeTool.Run("mkfs.ext4", ["-q", "-m", "0", "-E", "lazy_journal_init=1", fresh], Patience);
+        ProgramRunner.Run("mkfs.ext4", ["-q", "-m", "0", "-E", "lazy_journal_init=1", fresh], Patience);
         File.Move(fresh, image);
-        VolumeTool.Run("sync", [Path.GetDirectoryName(image)!], Patience);
+        ProgramRunner.Run("sync", [Path.GetDirectoryName(image)!], Patience);
     }
 
     /// <summary>While another pod has it mounted it stays as it is, until a later start.</summary>
     static void Grow(string image, long bytes)
     {
-        if (VolumeTool.Run("losetup", ["--associated", image], Patience).Length > 0) return;
-        VolumeTool.Run("e2fsck", ["-f", "-p", image], Patience, worstCode: 1); // 1: it mended something
-        VolumeTool.Run("resize2fs", [image, FormattableString.Invariant($"{bytes >> 20}M")], Patience);
+        if (ProgramRunner.Run("losetup", ["--associated", image], Patience).Length > 0) return;
+        ProgramRunner.Run("e2fsck", ["-f", "-p", image], Patience, worstCode: 1); // 1: it mended something
+        ProgramRunner.Run("resize2fs", [image, FormattableString.Invariant($"{bytes >> 20}M")], Patience);
     }
 }

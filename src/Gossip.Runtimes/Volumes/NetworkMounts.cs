@@ -10,7 +10,7 @@ static class NetworkMounts
 
     /// <exception cref="IOException">It cannot be had now.</exception>
     public static void Mount(NfsVolume share, string folder) =>
-        VolumeTool.Run("mount", Words(share, $"{share.Server}:{share.Path}", folder), Patience);
+        ProgramRunner.Run("mount", Words(share, $"{share.Server}:{share.Path}", folder), Patience);
 
     static string[] Words(NfsVolume share, string what, string folder)
     {

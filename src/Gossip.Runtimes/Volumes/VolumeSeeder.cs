@@ -59,11 +59,11 @@ static class VolumeSeeder
             mount with { SubPath = Path.GetDirectoryName(seed.Path)! }, volumes.PinPath($"{seed.Volume}+seed"));
         var staged = Path.Combine(parent, VolumeSeed.Root);
         // A running container may swap a directory in there for a link. Unlike .NET, rm does not look a path up twice.
-        if (Path.Exists(staged)) VolumeTool.Run("rm", ["-rf", "--", staged], SyncTimeout);
+        if (Path.Exists(staged)) ProgramRunner.Run("rm", ["-rf", "--", staged], SyncTimeout);
         await copyInto(parent).ConfigureAwait(false);
-        VolumeTool.Run("sync", ["-f", parent], SyncTimeout);
+        ProgramRunner.Run("sync", ["-f", parent], SyncTimeout);
         VolumeCalls.Replace(staged, Path.Combine(parent, Path.GetFileName(seed.Path)));
-        VolumeTool.Run("sync", ["-f", parent], SyncTimeout);
+        ProgramRunner.Run("sync", ["-f", parent], SyncTimeout);
         return true;
     }
 }

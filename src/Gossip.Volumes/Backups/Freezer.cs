@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Gossip.Volumes.Storage;
 
@@ -22,15 +23,14 @@ static class Freezer
         exit $code
         """;
 
-    public static bool IsPossible => ((string[])["fsfreeze", "setsid", "timeout", "sh"]).All(tool => VolumeTool.Find(tool) is not null);
+    public static bool IsPossible => ((string[])["fsfreeze", "setsid", "timeout", "sh"]).All(tool => ProgramRunner.Find(tool) is not null);
 
     /// <summary>No write to one can follow a write that waits at another, so together they are as at one instant.</summary>
     public static async Task WhileFrozenAsync(string[] mounts, Func<CancellationToken, Task> work, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(TimeSpan.FromSeconds(MaxSeconds));
-        using var helper = Tool.Start(new ProcessStartInfo(
-            VolumeTool.Find("setsid")!, ["sh", "-c", Script, "gossip-freeze", FormattableString.Invariant($"{MaxSeconds}"), .. mounts]));
+        using var helper = StartHelper(mounts);
         var errors = helper.StandardError.ReadToEndAsync(CancellationToken.None);
         try
         {
@@ -52,16 +52,35 @@ static class Freezer
     /// <summary>For a helper that was killed with the node. The node's own mounts are the only ones that it freezes.</summary>
     public static void ThawLeftovers(VolumeStore store)
     {
-        if (!OperatingSystem.IsLinux() || !Directory.Exists(store.WorkDirectory) || VolumeTool.Find("fsfreeze") is null) return;
+        if (!OperatingSystem.IsLinux() || !Directory.Exists(store.WorkDirectory) || ProgramRunner.Find("fsfreeze") is null) return;
         var own = VolumeCalls.RealPath(store.WorkDirectory) + "/";
         foreach (var mount in MountTable.Read().Where(one => one.Type == "ext4" && one.Path.StartsWith(own, StringComparison.Ordinal)))
             try
             {
-                VolumeTool.Run("fsfreeze", ["--unfreeze", mount.Path], TimeSpan.FromSeconds(5));
+                ProgramRunner.Run("fsfreeze", ["--unfreeze", mount.Path], TimeSpan.FromSeconds(5));
             }
             catch (IOException)
             {
                 // It was not frozen.
             }
+    }
+
+    /// <summary>Never killed, because only it thaws the mounts. Its script has the timeout.</summary>
+    static ChildProcess StartHelper(string[] mounts)
+    {
+        string[] arguments = ["sh", "-c", Script, "gossip-freeze", FormattableString.Invariant($"{MaxSeconds}"), .. mounts];
+        try
+        {
+            return ChildProcess.Start(new ProcessStartInfo(ProgramRunner.Find("setsid")!, arguments)
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            });
+        }
+        catch (Win32Exception unstarted)
+        {
+            throw new VolumeException(unstarted.Message);
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -11,6 +12,9 @@ sealed class Restic(BackupSettings settings, VolumeStore store, string node)
     /// <summary>restic tries an unreachable repository for 15 minutes.</summary>
     static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The first backup of terabytes over a slow link takes weeks.</summary>
+    static readonly TimeSpan TransferTimeout = TimeSpan.FromDays(30);
+
     /// <summary>All that restic gets of the node's environment.</summary>
     static readonly string[] Inherited =
     [
@@ -20,7 +24,7 @@ sealed class Restic(BackupSettings settings, VolumeStore store, string node)
 
     readonly BackupSettings settings = settings.Checked();
 
-    static string? Program => VolumeTool.Find(OperatingSystem.IsWindows() ? "restic.exe" : "restic");
+    static string? Program => ProgramRunner.Find(OperatingSystem.IsWindows() ? "restic.exe" : "restic");
 
     string NoProgram => $"restic is not installed on node {node}: install it there, for example with 'apt install restic'";
 
@@ -84,11 +88,11 @@ sealed class Restic(BackupSettings settings, VolumeStore store, string node)
     {
         var hasSparse = false;
         await RunAsync(["restore", "--help"], cancel,
-            read: output => Tool.ReadLinesAsync(output, line => hasSparse |= line.Contains("--sparse", StringComparison.Ordinal)));
+            read: output => ProgramRunner.ReadLinesAsync(output, line => hasSparse |= line.Contains("--sparse", StringComparison.Ordinal)));
         await RunAsync(
             ["restore", "--no-lock", "--json", .. hasSparse ? (string[])["--sparse"] : [], "--target", Path.GetFullPath(target),
                 Hex(snapshot)], cancel,
-            read: output => Tool.ReadLinesAsync(output, line => progress((long?)Parse(line)?["bytes_restored"] ?? 0)));
+            read: output => ProgramRunner.ReadLinesAsync(output, line => progress((long?)Parse(line)?["bytes_restored"] ?? 0)));
         return hasSparse;
     }
 
@@ -109,7 +113,7 @@ sealed class Restic(BackupSettings settings, VolumeStore store, string node)
         // Without --force, restic skips files whose times are unchanged, and fdatasync does not save those.
         await RunAsync(
             ["backup", "--force", "--json", "--host", StoredBackup.Tag, "--tag", string.Join(',', tags), .. source], cancel,
-            directory, write, output => Tool.ReadLinesAsync(output, line =>
+            directory, write, output => ProgramRunner.ReadLinesAsync(output, line =>
             {
                 var message = Parse(line);
                 if ((string?)message?["message_type"] == "summary") summary = message;
@@ -127,13 +131,20 @@ sealed class Restic(BackupSettings settings, VolumeStore store, string node)
         const int MaxLines = 3, MaxLength = 300;
         if (Problem is { } problem && (Program is null || arguments is not ["init"])) throw new VolumeException(problem);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        if (timeout is { } time) limit.CancelAfter(time);
         List<string> errors = [];
         try
         {
-            if (await Tool.RunAsync(StartInfo(arguments, directory), write, read, Complain, limit.Token) == 0) return;
+            var exitCode = await ProgramRunner.StreamAsync(
+                StartInfo(arguments, directory), timeout ?? TransferTimeout, write ?? ProgramRunner.Text(""),
+                read ?? (_ => Task.CompletedTask), stream => ProgramRunner.ReadLinesAsync(stream, Complain), limit.Token);
+            if (exitCode == 0) return;
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested && limit.IsCancellationRequested)
+        catch (Exception error) when (error is Win32Exception || error is ProgramTimeoutException && timeout is null)
+        {
+            throw new VolumeException(error.Message);
+        }
+        catch (Exception error) when (error is ProgramTimeoutException
+            || error is OperationCanceledException && !cancel.IsCancellationRequested && limit.IsCancellationRequested)
         {
             if (LacksBucket()) throw new NoRepository($"the bucket of {settings.Repository} does not exist: check its name");
             throw new VolumeException(

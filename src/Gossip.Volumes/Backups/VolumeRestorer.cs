@@ -76,7 +76,7 @@ sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume sa
     async Task<bool> FillAsync(string parent, CancellationToken cancel)
     {
         var files = Path.Combine(parent, VolumeStore.FilesDirectory);
-        if (Directory.Exists(files)) await Tool.RunAsync("find", [files, "-mindepth", "1", "-delete"], cancel);
+        if (Directory.Exists(files)) await DiskCommand.RunAsync("find", [files, "-mindepth", "1", "-delete"], cancel);
         call.Progress = $"restoring {saved.Claim}";
         var keptHoles = await restic.RestoreAsync(saved.Snapshot, parent, done =>
             call.Progress = $"restoring {saved.Claim}: {BackupCall.Size(done)} of {BackupCall.Size(saved.Bytes)}", cancel);
@@ -129,5 +129,5 @@ sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume sa
     }
 
     static Task SyncAsync(string path, CancellationToken cancel) =>
-        OperatingSystem.IsLinux() ? Tool.RunAsync("sync", ["-f", path], cancel) : Task.CompletedTask;
+        OperatingSystem.IsLinux() ? DiskCommand.RunAsync("sync", ["-f", path], cancel) : Task.CompletedTask;
 }

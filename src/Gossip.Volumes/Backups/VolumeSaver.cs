@@ -111,7 +111,7 @@ sealed class VolumeSaver(VolumeContext context, Restic restic, string[] tags, Ba
 
     async Task CloneAsync(CancellationToken cancel)
     {
-        foreach (var one in sources) await Tool.RunAsync("cp", ["--reflink=always", "--", one.Open.Image!, one.Copied], cancel);
+        foreach (var one in sources) await DiskCommand.RunAsync("cp", ["--reflink=always", "--", one.Open.Image!, one.Copied], cancel);
     }
 
     async Task WhileStoppedAsync(Func<CancellationToken, Task> work, CancellationToken cancel)

@@ -80,10 +80,10 @@ sealed class CatchUp(DataPath path, string image)
         return ranges;
     }
 
-    void Mark(IEnumerable<(long Offset, long Length)> ranges) => VolumeTool.Run(
+    void Mark(IEnumerable<(long Offset, long Length)> ranges) => ProgramRunner.Run(
         "env",
         [
-            "-C", path.Directory, VolumeTool.Find(ReplicaPrograms.QemuIo) ?? ReplicaPrograms.QemuIo, "-f", "raw",
+            "-C", path.Directory, ProgramRunner.Find(ReplicaPrograms.QemuIo) ?? ReplicaPrograms.QemuIo, "-f", "raw",
             .. ranges.SelectMany(range => (string[])["-c", FormattableString.Invariant($"write -q -z {range.Offset} {range.Length}")]),
             $"nbd+unix:///{QemuArguments.Marks}?socket={QemuArguments.Writer}.nbd",
         ],

@@ -49,7 +49,7 @@ sealed partial class Daemon
         // pages, while the daemon waits for memory.
         _ = ControlProcess(SetIoFlusher, 1, 0, 0, 0);
         const string Script = $"cd \"$0\" || exit; true >{Log}; env -i \"$@\" </dev/null >>{Log} 2>&1 & echo $!";
-        var id = VolumeTool.Run("sh", ["-c", Script, directory, PathOf("setsid"), PathOf(program), .. arguments], Timeout);
+        var id = ProgramRunner.Run("sh", ["-c", Script, directory, PathOf("setsid"), PathOf(program), .. arguments], Timeout);
         return new Daemon(int.Parse(id, CultureInfo.InvariantCulture), directory, [program, .. arguments]);
     }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -98,7 +98,7 @@ sealed partial class Daemon
     }
 
     static string PathOf(string program) =>
-        VolumeTool.Find(program) ?? throw new VolumeException($"{program} is not installed. {ReplicaPrograms.Install}");
+        ProgramRunner.Find(program) ?? throw new VolumeException($"{program} is not installed. {ReplicaPrograms.Install}");
 
     static string? LinkOf(string path)
     {

@@ -47,7 +47,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
     {
         if (LocalClaims.OwnerOf(volume.Path) is null) return "its reclaim policy is Retain. Copy its files to a new claim";
         if (!HasFiles) return volume.State == FilesState.New ? null : "its files are gone";
-        var used = HasImage ? 0 : 1024 * long.Parse(VolumeTool.Run("du", ["-sk", directory], CopyTimeout).Split('\t')[0], null);
+        var used = HasImage ? 0 : 1024 * long.Parse(ProgramRunner.Run("du", ["-sk", directory], CopyTimeout).Split('\t')[0], null);
         return used > volume.Size * 0.8
             ? $"its files take {used >> 20} MiB. Raise the claim's size to at least {(used >> 20) * 3 / 2 + 16}Mi"
             : new DriveInfo(Path.GetDirectoryName(Image)!).AvailableFreeSpace < volume.Size ? "its node's disk has too little space"
@@ -65,8 +65,8 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
             File.Delete(unfinished);
             using (var made = store.Mount(unfinished, size))
             {
-                if (Directory.Exists(directory)) VolumeTool.Run("cp", ["-aT", "--", directory, made.Directory], CopyTimeout);
-                VolumeTool.Run("sync", ["-f", made.Directory], CopyTimeout);
+                if (Directory.Exists(directory)) ProgramRunner.Run("cp", ["-aT", "--", directory, made.Directory], CopyTimeout);
+                ProgramRunner.Run("sync", ["-f", made.Directory], CopyTimeout);
             }
             File.Move(unfinished, Image);
         }

@@ -38,7 +38,7 @@ sealed class VolumeMount(string directory, Daemon? fuse)
             Daemon.TextOf($"/sys/block/{loop}/loop/backing_file")?.TrimEnd().EndsWith(file, StringComparison.Ordinal) == true
             && Directory.Exists($"/sys/fs/ext4/{loop}"));
         if (device is null) return;
-        if (DeviceAt(point) is null) VolumeTool.Run("mount", ["-t", "ext4", "-o", "nosuid,nodev", $"/dev/{device}", point], Timeout);
+        if (DeviceAt(point) is null) ProgramRunner.Run("mount", ["-t", "ext4", "-o", "nosuid,nodev", $"/dev/{device}", point], Timeout);
         Tune();
     }
 
@@ -53,7 +53,7 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         fuse = await Daemon.StartAsync(directory, ReplicaPrograms.NbdFuse, arguments);
         await fuse.WaitUntilAsync(() => Task.FromResult(DeviceAt(fusePoint) is not null));
         const string Options = "loop,nosuid,nodev,noinit_itable,errors=remount-ro";
-        VolumeTool.Run("mount", ["-t", "ext4", "-o", Options, "--", Path.Combine(directory, file), point], Timeout);
+        ProgramRunner.Run("mount", ["-t", "ext4", "-o", Options, "--", Path.Combine(directory, file), point], Timeout);
         device = Path.GetFileName(DeviceAt(point));
         File.Delete(errorsLink);
         File.CreateSymbolicLink(errorsLink, Setting("errors_count") ?? "0");
@@ -73,7 +73,7 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         return Stopwatch.GetElapsedTime(progressAt);
     }
 
-    public void Sync() => VolumeTool.Run("sync", ["-f", point], Timeout);
+    public void Sync() => ProgramRunner.Run("sync", ["-f", point], Timeout);
 
     /// <summary>Fails the requests that wait, and all later ones.</summary>
     public async Task AbortAsync()
@@ -87,8 +87,8 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         await AbortAsync(); // or unmounting would wait for those requests
 
         // A backup may have frozen it, and could not find it any more to thaw it.
-        if (DeviceAt(point) is not null && VolumeTool.Find("fsfreeze") is not null)
-            VolumeTool.Run("fsfreeze", ["--unfreeze", point], Timeout, worstCode: 1);
+        if (DeviceAt(point) is not null && ProgramRunner.Find("fsfreeze") is not null)
+            ProgramRunner.Run("fsfreeze", ["--unfreeze", point], Timeout, worstCode: 1);
         foreach (var mount in (string[])[point, fusePoint])
         {
             VolumeCalls.Unmount(mount);
@@ -104,7 +104,7 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     /// </summary>
     void Tune()
     {
-        VolumeTool.Run("losetup", ["--direct-io=on", $"/dev/{device}"], Timeout);
+        ProgramRunner.Run("losetup", ["--direct-io=on", $"/dev/{device}"], Timeout);
         File.WriteAllText($"/sys/fs/ext4/{device}/extent_max_zeroout_kb", "0");
         errorsAtMount = new FileInfo(errorsLink).LinkTarget;
     }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Gossip.Runtimes;
+namespace Gossip;
 
 /// <summary>
 /// A process whose pipes are closed with it. <see cref="Process.Dispose(bool)"/> leaves a redirected stream open once it was used, and
