@@ -1,13 +1,17 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
+using Gossip.Networking.Machine;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Cli.Chaos;
 
 /// <summary>The calls of Linux that .NET has no word for.</summary>
-static partial class Kernel
+static class Kernel
 {
     public const int Kill = 9, Terminate = 15;
-    const int Stop = 19, Continue = 18, NetworkNamespace = 0x40000000;
+    const int Stop = 19, Continue = 18;
+
+    public static int Signal(int process, int signal) => kill(process, signal);
 
     public static void Pause(int process) => Check(Signal(process, Stop), "SIGSTOP");
     public static void Resume(int process) => Check(Signal(process, Continue), "SIGCONT");
@@ -17,14 +21,14 @@ static partial class Kernel
     {
         using var here = File.OpenHandle("/proc/thread-self/ns/net", share: FileShare.ReadWrite);
         using var there = File.OpenHandle($"/proc/{process}/ns/net", share: FileShare.ReadWrite);
-        Check(Enter((int)there.DangerousGetHandle(), NetworkNamespace), "setns");
+        Check(NetworkNamespace.Enter(there), "setns");
         try
         {
             return what();
         }
         finally
         {
-            Check(Enter((int)here.DangerousGetHandle(), NetworkNamespace), "setns");
+            Check(NetworkNamespace.Enter(here), "setns");
         }
     }
 
@@ -32,10 +36,4 @@ static partial class Kernel
     {
         if (result < 0) throw new Win32Exception(Marshal.GetLastPInvokeError(), $"{call}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    public static partial int Signal(int process, int signal);
-
-    [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
-    private static partial int Enter(int file, int kind);
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using System.Text;
+using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Cli.Chaos;
 
@@ -8,7 +9,7 @@ namespace Gossip.Cli.Chaos;
 /// A network card made of a file: what the machine sends is read here as Ethernet frames, and what is written here arrives there. It ends
 /// with the network namespace that it was moved to.
 /// </summary>
-sealed partial class TapDevice : IDisposable
+sealed class TapDevice : IDisposable
 {
     const int ReadWrite = 2, NameMost = 16, RequestBytes = 40; // of struct ifreq
     const uint SetInterface = 0x400454CA; // TUNSETIFF
@@ -21,35 +22,21 @@ sealed partial class TapDevice : IDisposable
     /// <param name="name">Of the card, at most 15 letters.</param>
     public static TapDevice Create(string name)
     {
-        var file = Open("/dev/net/tun", ReadWrite);
+        var file = open("/dev/net/tun", ReadWrite);
         Kernel.Check(file, "/dev/net/tun");
         var request = new byte[RequestBytes];
         Encoding.ASCII.GetBytes(name, request);
         BinaryPrimitives.WriteInt16LittleEndian(request.AsSpan(NameMost), Tap | NoHeader);
-        Kernel.Check(Control(file, SetInterface, request), $"TUNSETIFF {name}");
+        using var handle = new SafeFileHandle(file, ownsHandle: false);
+        Kernel.Check(ioctl(handle, SetInterface, request.AsSpan()), $"TUNSETIFF {name}");
         return new TapDevice(file);
     }
 
     /// <summary>Waits for a frame; its length, or less than 1 once the card is gone.</summary>
-    public int Receive(byte[] frame) => (int)Read(file, frame, frame.Length);
+    public int Receive(byte[] frame) => (int)read(file, frame, frame.Length);
 
     /// <summary>What the machine does not take is lost, as on any network.</summary>
-    public void Send(byte[] frame, int length) => _ = Write(file, frame, length);
+    public void Send(byte[] frame, int length) => _ = write(file, frame, length);
 
-    public void Dispose() => _ = Close(file);
-
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Open(string path, int flags);
-
-    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
-    private static partial int Control(int file, nuint request, byte[] argument);
-
-    [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
-    private static partial nint Read(int file, byte[] into, nint count);
-
-    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    private static partial nint Write(int file, byte[] from, nint count);
-
-    [LibraryImport("libc", EntryPoint = "close")]
-    private static partial int Close(int file);
+    public void Dispose() => _ = close(file);
 }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Cli.Client;
 
@@ -58,7 +59,8 @@ sealed class RawTerminal : IDisposable
     {
         var size = new ushort[4]; // rows, columns, and the same in pixels
         var ask = OperatingSystem.IsMacOS() ? (nuint)0x40087468 : 0x5413; // TIOCGWINSZ
-        return ioctl(descriptor, ask, size, 0, 0, 0, 0, 0, size) == 0 ? (size[1], size[0]) : (0, 0);
+        using var terminal = new SafeFileHandle(descriptor, ownsHandle: false);
+        return ioctl(terminal, ask, size.AsSpan()) == 0 ? (size[1], size[0]) : (0, 0);
     }
 
     /// <summary>Standard input byte by byte: <see cref="Console"/>'s own stream edits lines.</summary>
@@ -83,12 +85,6 @@ sealed class RawTerminal : IDisposable
 
     [DllImport("libc", SetLastError = true)]
     static extern int tcsetattr(int descriptor, int when, byte[] settings);
-
-    // ioctl is variadic, which P/Invoke cannot express. Apple silicon reads variadic arguments from the stack, after eight registers;
-    // other platforms read the third register. So the buffer is passed in both places.
-    [DllImport("libc", SetLastError = true)]
-    static extern int ioctl(
-        int descriptor, nuint request, [In, Out] ushort[] size, nint x3, nint x4, nint x5, nint x6, nint x7, [In, Out] ushort[] onStack);
 
     [DllImport("libc")]
     static extern void cfmakeraw([In, Out] byte[] settings);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Cli.Client;
 
@@ -24,7 +25,7 @@ static class StandardStream
         {
             while (!buffer.IsEmpty)
             {
-                var written = write(descriptor, in MemoryMarshal.GetReference(buffer), buffer.Length);
+                var written = write(descriptor, buffer, buffer.Length);
                 if (written >= 0) buffer = buffer[(int)written..];
                 else if (Marshal.GetLastPInvokeError() is TryAgain or TryAgainMac) Thread.Sleep(1); // somebody made the terminal not wait
                 else if (Marshal.GetLastPInvokeError() != Interrupted) throw new NobodyReads();
@@ -49,9 +50,6 @@ static class StandardStream
         public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
         public override void SetLength(long value) => throw new NotSupportedException();
     }
-
-    [DllImport("libc", SetLastError = true)]
-    static extern nint write(int descriptor, in byte buffer, nint count);
 }
 
 /// <summary>Whoever read our output has left: there is nobody to tell it to.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Images.Layers;
 
@@ -38,16 +39,23 @@ static partial class Libc
     public static IOException Failure(string action) => new($"cannot {action}: {Marshal.GetPInvokeErrorMessage(Error)}", Error);
 
     // Older C libraries export neither of these two.
-    public static long mknodat(int directory, byte[] name, uint mode, long device) =>
-        syscall(Machine == Architecture.X64 ? 259 : 33, directory, name, mode, device);
+    public static unsafe long mknodat(int directory, byte[] name, uint mode, long device)
+    {
+        fixed (byte* path = name) return syscall(Machine == Architecture.X64 ? 259 : 33, directory, (nint)path, (nint)mode, (nint)device);
+    }
 
-    public static long getdents64(int directory, byte[] buffer) =>
-        syscall(Machine == Architecture.X64 ? 217 : 61, directory, buffer, buffer.Length, 0);
+    public static unsafe long getdents64(int directory, byte[] buffer)
+    {
+        fixed (byte* entries = buffer) return syscall(Machine == Architecture.X64 ? 217 : 61, directory, (nint)entries, buffer.Length, 0);
+    }
 
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial long syscall(long number, long a, [In, Out] byte[] b, long c, long d);
+    public static int ReadStatus(int directory, byte[] name, int flags, out FileStatus status)
+    {
+        const uint BasicStats = 0x7FF;
+        status = default;
+        return statx(directory, name, flags, BasicStats, MemoryMarshal.AsBytes(new Span<FileStatus>(ref status)));
+    }
 
-    [LibraryImport("libc", SetLastError = true)] public static partial int openat(int directory, byte[] name, int flags, uint mode);
     [LibraryImport("libc", SetLastError = true)] public static partial int mkdirat(int directory, byte[] name, uint mode);
     [LibraryImport("libc", SetLastError = true)] public static partial int symlinkat(byte[] target, int directory, byte[] name);
     [LibraryImport("libc", SetLastError = true)] public static partial int linkat(int from, byte[] old, int to, byte[] name, int flags);
@@ -58,22 +66,9 @@ static partial class Libc
     [LibraryImport("libc", SetLastError = true)] public static partial long llistxattr(byte[] path, Span<byte> names, long size);
     [LibraryImport("libc", SetLastError = true)] public static partial int syncfs(int file);
     [LibraryImport("libc", SetLastError = true)] public static partial int ftruncate(SafeFileHandle file, long length);
-    [LibraryImport("libc")] public static partial int close(int file);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial long pwrite(SafeFileHandle file, ReadOnlySpan<byte> data, long count, long offset);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial long readlinkat(int directory, byte[] name, Span<byte> target, long size);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial int fchownat(int directory, byte[] name, uint user, uint group, int flags);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial int utimensat(int directory, byte[] name, ReadOnlySpan<UnixTime> times, int flags);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial int statx(int directory, byte[] name, int flags, uint mask, out FileStatus status);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int lsetxattr(byte[] path, byte[] name, byte[] value, long size, int flags);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using static Gossip.Images.Layers.Libc;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Images.Layers;
 
@@ -25,7 +26,7 @@ sealed class OpenDirectory : IDisposable
 
     /// <summary>Null if there is none.</summary>
     /// <param name="path">All but its last part must be known to be directories, as for each method that takes a path.</param>
-    public FileStatus? Status(string path) => statx(descriptor, Bytes(path), NoFollow, 0x7FF, out var status) == 0 ? status
+    public FileStatus? Status(string path) => ReadStatus(descriptor, Bytes(path), NoFollow, out var status) == 0 ? status
         : Error == NoEntry ? null
         : throw Failure("look it up");
 
@@ -51,7 +52,7 @@ sealed class OpenDirectory : IDisposable
         const int EmptyPath = 0x1000, CloseOnExec = 0x80000;
         var path = (int)Check(openat(descriptor, Single(name), OpenPath, 0), "open it");
         using var owner = new SafeFileHandle(path, ownsHandle: true);
-        Check(statx(path, [0], EmptyPath, 0x7FF, out status), "look it up");
+        Check(ReadStatus(path, [0], EmptyPath, out status), "look it up");
         if (status.Type != FileStatus.Regular) return null;
         var same = Bytes(string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{path}"));
         return new((nint)Check(openat(WorkingDirectory, same, CloseOnExec | (writes ? 1 : 0), 0), "open it"), ownsHandle: true);
@@ -95,7 +96,12 @@ sealed class OpenDirectory : IDisposable
     /// <summary>Not for a symbolic link, which has no mode of its own.</summary>
     public void SetMode(string name, uint mode) => Check(fchmodat(descriptor, Single(name), mode, 0), "set the mode");
 
-    public void SetTime(string name, UnixTime time) => Check(utimensat(descriptor, Single(name), [time, time], NoFollow), "set the time");
+    public void SetTime(string name, UnixTime time)
+    {
+        var seconds = (nint)time.Seconds;
+        var nanoseconds = (nint)time.Nanoseconds;
+        Check(utimensat(descriptor, Single(name), [seconds, nanoseconds, seconds, nanoseconds], NoFollow), "set the time");
+    }
 
     /// <summary>False if such a file cannot have it here. Engines go on without it, such as for the attributes of macOS.</summary>
     public bool TrySetAttribute(string name, string attribute, byte[] value)

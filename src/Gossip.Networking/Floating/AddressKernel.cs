@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Gossip.Core.Primitives;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SocketCalls;
 
 namespace Gossip.Networking.Floating;
 
@@ -10,7 +11,7 @@ namespace Gossip.Networking.Floating;
 /// Adds addresses through rtnetlink(7), and announces them through packet(7). An address is renewed twice a second, which is too often to
 /// start <c>ip</c>, and Debian has no <c>arping</c> by default.
 /// </summary>
-static partial class AddressKernel
+static class AddressKernel
 {
     /// <summary>A node that misses five renewals loses the address to another anyway.</summary>
     const uint LifetimeSeconds = 3;
@@ -76,13 +77,4 @@ static partial class AddressKernel
     }
 
     static string LastError() => Marshal.GetLastPInvokeErrorMessage();
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int socket(int family, int type, int protocol);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial nint sendto(int socket, ReadOnlySpan<byte> bytes, nint length, int flags, ReadOnlySpan<byte> to, int toLength);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial nint recv(int socket, Span<byte> bytes, nint length, int flags);
 }

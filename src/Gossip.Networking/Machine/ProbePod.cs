@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Gossip.Core.Primitives;
+using static Gossip.SocketCalls;
 
 namespace Gossip.Networking.Machine;
 
@@ -11,10 +12,10 @@ namespace Gossip.Networking.Machine;
 /// A network namespace wired like a pod's, from which the node opens sockets. A shell holds it until its input ends, so nothing is left
 /// if the node is killed.
 /// </summary>
-sealed partial class ProbePod : IAsyncDisposable
+sealed class ProbePod : IAsyncDisposable
 {
     const string Hold = """exec 2>&1; printf %s "$1" | "$0" -batch - && echo ready && read -r end""";
-    const int NetworkNamespace = 0x4000_0000, Inet = 2, Stream = 1, Datagram = 2, CloseOnExec = 0x8_0000;
+    const int Inet = 2, Stream = 1, Datagram = 2, CloseOnExec = 0x8_0000;
 
     readonly SystemTool ip;
     readonly Process shell;
@@ -62,8 +63,8 @@ sealed partial class ProbePod : IAsyncDisposable
         var (descriptor, error) = (-1, 0);
         var thread = new Thread(() =>
         {
-            if (SetNamespace(space, NetworkNamespace) == 0)
-                descriptor = CreateSocket(Inet, (protocol == ProtocolType.Udp ? Datagram : Stream) | CloseOnExec, 0);
+            if (NetworkNamespace.Enter(space) == 0)
+                descriptor = socket(Inet, (protocol == ProtocolType.Udp ? Datagram : Stream) | CloseOnExec, 0);
             error = Marshal.GetLastPInvokeError();
         });
         thread.Start();
@@ -102,10 +103,4 @@ sealed partial class ProbePod : IAsyncDisposable
             throw new IOException(failed.Message, failed);
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
-    private static partial int SetNamespace(SafeHandle file, int type);
-
-    [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
-    private static partial int CreateSocket(int family, int type, int protocol);
 }

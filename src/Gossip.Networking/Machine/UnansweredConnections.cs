@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
+using static Gossip.SocketCalls;
 
 namespace Gossip.Networking.Machine;
 
@@ -11,7 +11,7 @@ namespace Gossip.Networking.Machine;
 /// 40 ms, and logs it (NFLOG) if no pod of that range has answered since the previous sample. So healthy traffic never wakes the node.
 /// </summary>
 /// <remarks>The rules have their own table, so that a kernel without these features loses only the early warning.</remarks>
-sealed partial class UnansweredConnections : IDisposable
+sealed class UnansweredConnections : IDisposable
 {
     public const string RemoveScript = "add table ip gossip-unanswered\ndelete table ip gossip-unanswered\n";
 
@@ -118,7 +118,4 @@ sealed partial class UnansweredConnections : IDisposable
         }
         return null;
     }
-
-    [LibraryImport("libc")]
-    private static partial int socket(int family, int type, int protocol);
 }

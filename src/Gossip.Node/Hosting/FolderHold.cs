@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Node;
 
@@ -17,14 +18,11 @@ static class FolderHold
     /// <summary>Null when another one holds it, or there is no such folder.</summary>
     public static SafeFileHandle? TryTake(string path)
     {
-        var handle = new SafeFileHandle(Open(path, OperatingSystem.IsMacOS() ? CloseOnExecMac : CloseOnExec), ownsHandle: true);
+        var handle = new SafeFileHandle(open(path, OperatingSystem.IsMacOS() ? CloseOnExecMac : CloseOnExec), ownsHandle: true);
         if (!handle.IsInvalid && Flock(handle, Exclusive | DoNotWait) == 0) return handle;
         handle.Dispose();
         return null;
     }
-
-    [DllImport("libc", EntryPoint = "open")]
-    static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
 
     [DllImport("libc", EntryPoint = "flock")]
     static extern int Flock(SafeFileHandle handle, int operation);

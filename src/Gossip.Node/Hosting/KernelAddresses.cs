@@ -1,6 +1,6 @@
 using System.Net;
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SocketCalls;
 
 namespace Gossip.Node;
 
@@ -27,7 +27,7 @@ readonly record struct KernelAddress(bool IsSecondary, bool IsSingle, uint Prefe
 }
 
 /// <summary>Lists the machine's addresses through rtnetlink(7).</summary>
-static partial class KernelAddresses
+static class KernelAddresses
 {
     const int Netlink = 16, RawAndCloseOnExec = 3 | 0x8_0000, HeaderBytes = 16, AddressHeaderBytes = 8;
     const ushort NewAddress = 20, GetAddress = 22, DumpRequest = 0x301, PeerAttribute = 1, LocalAttribute = 2, LifetimeAttribute = 6;
@@ -76,10 +76,4 @@ static partial class KernelAddresses
     }
 
     static int Aligned(int length) => (length + 3) & ~3;
-
-    [LibraryImport("libc")] private static partial int socket(int family, int type, int protocol);
-
-    [LibraryImport("libc")] private static partial nint send(int socket, ReadOnlySpan<byte> bytes, nint length, int flags);
-
-    [LibraryImport("libc")] private static partial nint recv(int socket, Span<byte> bytes, nint length, int flags);
 }

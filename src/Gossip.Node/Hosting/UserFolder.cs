@@ -1,5 +1,5 @@
-using System.Runtime.InteropServices;
 using Gossip.Node.Store;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Node;
 
@@ -14,7 +14,7 @@ static class UserFolder
         | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
     /// <summary>The folder's name; it tells users of one machine apart.</summary>
-    public static string Name => OperatingSystem.IsWindows() ? "gossip" : $"gossip-{GetUserId()}";
+    public static string Name => OperatingSystem.IsWindows() ? "gossip" : $"gossip-{geteuid()}";
 
     /// <summary>Makes the folder, or sees to it that the one that is there is this user's alone.</summary>
     /// <exception cref="StoreFault">It is another user's, a link, or a file.</exception>
@@ -49,16 +49,10 @@ static class UserFolder
     {
         if (!OperatingSystem.IsLinux()) return true;
         var stat = new byte[256];
-        return Statx(WorkingFolder, path, NoFollow, UserMask, stat) == 0
-            && BitConverter.ToUInt32(stat, UserAt) == GetUserId();
+        return statx(WorkingFolder, CString(path), NoFollow, UserMask, stat) == 0
+            && BitConverter.ToUInt32(stat, UserAt) == geteuid();
     }
 
     // man 2 statx: AT_FDCWD, AT_SYMLINK_NOFOLLOW, STATX_UID, and where in its answer the field lies.
     const int WorkingFolder = -100, NoFollow = 0x100, UserMask = 0x8, UserAt = 20;
-
-    [DllImport("libc", EntryPoint = "statx")]
-    static extern int Statx(int folder, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, int mask, [Out] byte[] stat);
-
-    [DllImport("libc", EntryPoint = "geteuid")]
-    static extern uint GetUserId();
 }

@@ -1,11 +1,12 @@
 using System.Runtime.InteropServices;
 using Gossip.Core.Primitives;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Node.Store;
 
 /// <summary>Calls of the system that .NET does not make, or whose errors it does not tell.</summary>
-static partial class Posix
+static class Posix
 {
     const int Interrupted = 4; // EINTR
     const int CloseOnExec = 0x80000, CloseOnExecMac = 0x1000000; // O_CLOEXEC
@@ -30,8 +31,9 @@ static partial class Posix
     public static void SyncFolder(string path)
     {
         if (OperatingSystem.IsWindows()) return; // NTFS journals its folders
-        using var folder = open(path, OperatingSystem.IsLinux() ? CloseOnExec : OperatingSystem.IsMacOS() ? CloseOnExecMac : 0);
-        if (folder.IsInvalid) throw new IOException($"cannot open the directory {path}", Marshal.GetLastPInvokeError());
+        var descriptor = open(path, OperatingSystem.IsLinux() ? CloseOnExec : OperatingSystem.IsMacOS() ? CloseOnExecMac : 0);
+        if (descriptor < 0) throw new IOException($"cannot open the directory {path}", Marshal.GetLastPInvokeError());
+        using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
         Sync(folder);
     }
 
@@ -43,17 +45,9 @@ static partial class Posix
     public static (ulong Identity, ulong Change) IdentityOf(string path)
     {
         Span<byte> stat = stackalloc byte[256];
-        if (OperatingSystem.IsLinux() && statx(WorkingFolder, path, 0, StatInode | StatBirth | StatChange, ref stat[0]) == 0)
+        if (OperatingSystem.IsLinux() && statx(WorkingFolder, CString(path), 0, StatInode | StatBirth | StatChange, stat) == 0)
             return (
                 StableHash.Of(stat.Slice(InodeAt, 8)) ^ StableHash.Of(stat.Slice(BirthAt, 12)), StableHash.Of(stat.Slice(ChangeAt, 12)));
         return ((ulong)File.GetCreationTimeUtc(path).Ticks, (ulong)File.GetLastWriteTimeUtc(path).Ticks);
     }
-
-    [LibraryImport("libc", SetLastError = true)] private static partial int fsync(SafeFileHandle file);
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial SafeFileHandle open(string path, int flags);
-
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int statx(int folder, string path, int flags, int mask, ref byte stat);
 }

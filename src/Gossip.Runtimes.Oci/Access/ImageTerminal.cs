@@ -1,14 +1,13 @@
-using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Gossip.Core.Ports;
 using Gossip.Runtimes.Oci.Containers;
 using Gossip.Runtimes.Volumes;
-using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Runtimes.Oci.Access;
 
 /// <summary>The terminal of a container with <c>tty: true</c>, for a client that attaches. runc holds its master side.</summary>
-static partial class ImageTerminal
+static class ImageTerminal
 {
     const nuint SetWindowSize = 0x5414; // TIOCSWINSZ
     const uint TerminalMajor = 136;
@@ -34,12 +33,9 @@ static partial class ImageTerminal
         using var device = root.Find("/dev/console");
         if (device is not { Type: FileType.CharacterDevice, Device.Major: TerminalMajor }) return;
         using var terminal = device.OpenTerminal();
-        ReadOnlySpan<ushort> window = [size.Rows, size.Columns, 0, 0];
-        _ = ioctl(terminal, SetWindowSize, in window[0]);
+        Span<ushort> window = [size.Rows, size.Columns, 0, 0];
+        _ = ioctl(terminal, SetWindowSize, window);
     }
-
-    [LibraryImport("libc")]
-    private static partial int ioctl(SafeFileHandle terminal, nuint request, in ushort window);
 
     sealed class LineEnds(Stream output) : Stream
     {

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Gossip.Core.Ports;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Runtimes.Processes.Access;
 
@@ -38,7 +39,7 @@ sealed partial class PseudoTerminal : IDisposable
     public void Resize(TerminalSize size)
     {
         Span<ushort> window = [size.Rows, size.Columns, 0, 0];
-        _ = ioctl(master, SetWindowSize, ref window[0]);
+        _ = ioctl(master, SetWindowSize, window);
     }
 
     public async Task FollowSizesAsync(ChannelReader<TerminalSize> sizes, CancellationToken cancel)
@@ -74,5 +75,4 @@ sealed partial class PseudoTerminal : IDisposable
     [LibraryImport("libc")] private static partial int grantpt(SafeSocketHandle master);
     [LibraryImport("libc")] private static partial int unlockpt(SafeSocketHandle master);
     [LibraryImport("libc")] private static partial int ptsname_r(SafeSocketHandle master, ref byte name, nuint length);
-    [LibraryImport("libc")] private static partial int ioctl(SafeSocketHandle master, nuint request, ref ushort window);
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Runtimes.Processes.Kernel;
 
@@ -8,7 +9,7 @@ static unsafe partial class Libc
 {
     public const int Kill = 9;
     public const int Term = 15;
-    const long PidfdOpenNumber = 434; // the same on every architecture; glibc has a name for it only since 2.36
+    const nint PidfdOpenNumber = 434; // the same on every architecture; glibc has a name for it only since 2.36
     const int CloseOnExec = 0x80000;
     const short Readable = 1;
     const int WriteOnly = 1, NonBlocking = 0x800;
@@ -56,7 +57,7 @@ static unsafe partial class Libc
     public static bool Signal(int pid, int signal) => kill(pid, signal) == 0;
 
     /// <summary>A descriptor that becomes readable when the process ends; negative when there is no such process.</summary>
-    public static int OpenPid(int pid) => (int)syscall(PidfdOpenNumber, pid, 0);
+    public static int OpenPid(int pid) => (int)syscall(PidfdOpenNumber, pid, 0, 0, 0);
 
     /// <summary>A descriptor that <see cref="Ring"/> makes readable and <see cref="Hush"/> makes silent again.</summary>
     public static int OpenBell() => eventfd(0, CloseOnExec);
@@ -64,13 +65,13 @@ static unsafe partial class Libc
     public static void Ring(int bell)
     {
         var one = 1UL;
-        _ = write(bell, &one, sizeof(ulong));
+        _ = write(bell, new ReadOnlySpan<byte>(&one, sizeof(ulong)), sizeof(ulong));
     }
 
     public static void Hush(int bell)
     {
         ulong count;
-        _ = read(bell, &count, sizeof(ulong));
+        _ = read(bell, new Span<byte>(&count, sizeof(ulong)), sizeof(ulong));
     }
 
     /// <summary>Waits until one of the entries is readable, or so many milliseconds; -1 for no end.</summary>
@@ -87,10 +88,7 @@ static unsafe partial class Libc
 
     public static void Forget(int events, int watch) => _ = inotify_rm_watch(events, watch);
 
-    public static int Read(int descriptor, Span<byte> into)
-    {
-        fixed (byte* first = into) return (int)read(descriptor, first, (nuint)into.Length);
-    }
+    public static int Read(int descriptor, Span<byte> into) => (int)read(descriptor, into, into.Length);
 
     /// <summary>Gives a file's head back to the disk; offsets stay. False where the file system knows no holes.</summary>
     public static bool PunchHole(SafeFileHandle file, long length) => fallocate(file, KeepSize | Punch, 0, length) == 0;
@@ -113,22 +111,12 @@ static unsafe partial class Libc
 
     public static void Close(int descriptor) => _ = close(descriptor);
 
-    [LibraryImport("libc")] private static partial uint geteuid();
-    [LibraryImport("libc")] private static partial uint getegid();
-    [LibraryImport("libc")] private static partial int kill(int pid, int signal);
-    [LibraryImport("libc")] private static partial long syscall(long number, long first, long second);
     [LibraryImport("libc")] private static partial int eventfd(uint initial, int flags);
     [LibraryImport("libc")] private static partial int poll(PollEntry* entries, nuint count, int timeout);
-    [LibraryImport("libc")] private static partial nint read(int descriptor, void* into, nuint count);
-    [LibraryImport("libc")] private static partial nint write(int descriptor, void* from, nuint count);
-    [LibraryImport("libc")] private static partial int close(int descriptor);
     [LibraryImport("libc")] private static partial int inotify_init1(int flags);
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int inotify_add_watch(int events, string path, uint mask);
     [LibraryImport("libc")] private static partial int inotify_rm_watch(int events, int watch);
-    [LibraryImport("libc")] private static partial int fallocate(SafeFileHandle file, int mode, long offset, long length);
-    [LibraryImport("libc")] private static partial long lseek(SafeFileHandle file, long offset, int whence);
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)] private static partial int mkfifo(string path, uint mode);
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)] private static partial int rmdir(string path);
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)] private static partial int open(string path, int flags);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Runtimes.Volumes;
 
@@ -21,7 +22,7 @@ enum FileType
 /// what is used.
 /// </summary>
 /// <remarks>Errors: <see cref="IOException"/>.</remarks>
-sealed partial class OpenFile : IDisposable
+sealed class OpenFile : IDisposable
 {
     const nint OpenAt2 = 437; // Linux 5.6; the same on every architecture
     const int CurrentDirectory = -100, EmptyPath = 0x1000, BasicStats = 0x7FF;
@@ -37,7 +38,7 @@ sealed partial class OpenFile : IDisposable
     OpenFile(SafeFileHandle handle)
     {
         this.handle = handle;
-        if (statx(Descriptor, "", EmptyPath, BasicStats, out status) == 0) return;
+        if (statx(Descriptor, [0], EmptyPath, BasicStats, MemoryMarshal.AsBytes(new Span<Status>(ref status))) == 0) return;
         var error = Error("statx");
         handle.Dispose();
         throw error;
@@ -63,7 +64,7 @@ sealed partial class OpenFile : IDisposable
         get
         {
             Span<byte> target = stackalloc byte[4096]; // PATH_MAX
-            var length = readlinkat(Descriptor, "", ref target[0], (nuint)target.Length);
+            var length = readlinkat(Descriptor, [0], target, target.Length);
             return length < 0 ? throw Error("readlink") : Encoding.UTF8.GetString(target[..(int)length]);
         }
     }
@@ -97,14 +98,14 @@ sealed partial class OpenFile : IDisposable
 
     public void ChangeOwner(uint user, uint group)
     {
-        if (fchownat(Descriptor, "", user, group, EmptyPath) != 0) throw Error("chown");
+        if (fchownat(Descriptor, [0], user, group, EmptyPath) != 0) throw Error("chown");
     }
 
     public void SetModified(DateTimeOffset time)
     {
         var seconds = (nint)time.ToUnixTimeSeconds();
         ReadOnlySpan<nint> accessedAndModified = [seconds, 0, seconds, 0];
-        if (utimensat(CurrentDirectory, Path, in accessedAndModified[0], 0) != 0) throw Error("utimensat");
+        if (utimensat(CurrentDirectory, CString(Path), accessedAndModified, 0) != 0) throw Error("utimensat");
     }
 
     public void Dispose() => handle.Dispose();
@@ -114,17 +115,25 @@ sealed partial class OpenFile : IDisposable
     static SafeFileHandle? TryOpen(int directory, string path, ulong flags, ulong resolve)
     {
         if (path.Contains('\0')) return null;
+        var name = CString(path);
         ReadOnlySpan<ulong> how = [flags | CloseOnExec, 0, resolve];
         while (true)
         {
             var descriptor = resolve == 0
-                ? openat(directory, path, (int)how[0], 0) // also on kernels without openat2
-                : syscall(OpenAt2, directory, path, in how[0], (nuint)(how.Length * sizeof(ulong)));
+                ? openat(directory, name, (int)how[0], 0) // also on kernels without openat2
+                : OpenResolved(directory, name, how);
             if (descriptor >= 0) return new SafeFileHandle(descriptor, ownsHandle: true);
             var error = Marshal.GetLastPInvokeError();
             if (error is NoEntry or NotDirectory) return null;
             if (error != TryAgain) throw Error($"cannot open {path}"); // that one means that something was renamed or mounted meanwhile
         }
+    }
+
+    static unsafe nint OpenResolved(int directory, byte[] path, ReadOnlySpan<ulong> how)
+    {
+        fixed (byte* name = path)
+        fixed (ulong* fields = how)
+            return syscall(OpenAt2, directory, (nint)name, (nint)fields, how.Length * sizeof(ulong));
     }
 
     static IOException Error(string what) => new($"{what}: {Marshal.GetLastPInvokeErrorMessage()}");
@@ -141,22 +150,4 @@ sealed partial class OpenFile : IDisposable
         [FieldOffset(128)] public uint Major;
         [FieldOffset(132)] public uint Minor;
     }
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial nint syscall(nint number, nint directory, string path, in ulong how, nuint size);
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int openat(int directory, string path, int flags, uint mode);
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int statx(int directory, string path, int flags, uint mask, out Status status);
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial nint readlinkat(int directory, string path, ref byte target, nuint size);
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int fchownat(int directory, string path, uint user, uint group, int flags);
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int utimensat(int directory, string path, in nint times, int flags);
 }

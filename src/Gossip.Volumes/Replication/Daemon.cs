@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Volumes.Replication;
 
@@ -76,7 +77,7 @@ sealed partial class Daemon
     /// <exception cref="IOException">It still runs.</exception>
     public async Task KillAsync()
     {
-        if (IsRunning) _ = Kill(Id, KillSignal);
+        if (IsRunning) _ = kill(Id, KillSignal);
         using var timeout = new CancellationTokenSource(Timeout);
         while (IsRunning)
         {
@@ -117,9 +118,6 @@ sealed partial class Daemon
         && text[(text.LastIndexOf(')') + 2)..].Split(' ') is var fields
             ? (fields[0] is "Z" or "X" && fields[17] is "0" or "1", fields[19])
             : null;
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int process, int signal);
 
     [LibraryImport("libc", EntryPoint = "prctl")]
     private static partial int ControlProcess(int option, nuint first, nuint second, nuint third, nuint fourth);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using static Gossip.SystemCalls;
 
 namespace Gossip.Volumes.Replication;
 
@@ -10,24 +11,21 @@ namespace Gossip.Volumes.Replication;
 /// </summary>
 static partial class SocketTuning
 {
-    const long OpenProcess = 434, CopyDescriptor = 438; // pidfd_open and pidfd_getfd, on every architecture
+    const nint OpenProcess = 434, CopyDescriptor = 438; // pidfd_open and pidfd_getfd, on every architecture
 
     /// <summary>Connections that it accepts later inherit the option. Without Linux 5.6 nothing changes.</summary>
     public static void SendAtOnce(Daemon daemon)
     {
-        using var process = new SafeFileHandle(Call(OpenProcess, daemon.Id, 0, 0), ownsHandle: true);
+        using var process = new SafeFileHandle(syscall(OpenProcess, daemon.Id, 0, 0, 0), ownsHandle: true);
         foreach (var entry in new DirectoryInfo($"/proc/{daemon.Id}/fd").GetFileSystemInfos())
         {
             if (entry.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) != true) continue;
             using var socket = new SafeFileHandle(
-                Call(CopyDescriptor, process.DangerousGetHandle(), int.Parse(entry.Name, CultureInfo.InvariantCulture), 0),
+                syscall(CopyDescriptor, process.DangerousGetHandle(), int.Parse(entry.Name, CultureInfo.InvariantCulture), 0, 0),
                 ownsHandle: true);
             _ = SetOption(socket, (int)SocketOptionLevel.Tcp, (int)SocketOptionName.NoDelay, 1, sizeof(int));
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "syscall")]
-    private static partial nint Call(long number, nint first, nint second, nint third);
 
     [LibraryImport("libc", EntryPoint = "setsockopt")]
     private static partial int SetOption(SafeFileHandle socket, int level, int name, in int value, int length);
