@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Runtimes.Processes.Isolation;
-using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Oci.Containers;
 
