@@ -13,7 +13,7 @@ namespace Gossip.Kubernetes.Applying;
 static class Ownership
 {
     /// <summary>Owns what was there before anybody applied.</summary>
-    const string BeforeFirstApply = "before-first-apply";
+    public const string BeforeFirstApply = "before-first-apply";
 
     const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration", Kubectl = "kubectl";
 

@@ -7,14 +7,16 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Patching;
 using Gossip.Node;
+using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Embedding;
 
 /// <summary>The cluster's objects, through the API server's write service, so that they get the same checks as from kubectl.</summary>
 sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
 {
-    static readonly FieldManager Manager = new("gossip-app", Applies: false, "");
+    static readonly FieldManager Manager = new(AppliedKeys.HostManager, Applies: false, "");
 
     readonly Lazy<ClusterAccess> cluster = new(() => new ClusterAccess(node.AskAsync, node.ClusterTime, null, node.ChangesSinceAsync));
 
@@ -53,6 +55,28 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
         var path = new ResourcePath(ServedKinds.Of(name.Kind)!, name.Namespace, name.Name, "");
         var options = new DeleteOptions(Grace: null, Uid: "", Version: "", DryRun: false, Orphans: false);
         return (await CallAsync(name, [404], () => new Deleter(cluster.Value).DeleteAsync(path, options, cancel), cancel)).Code < 300;
+    }
+
+    /// <summary>A forced server-side apply.</summary>
+    /// <param name="expected">As for <see cref="CallAsync"/>.</param>
+    public Task<ApiAnswer> ApplyAsync(ObjectName name, JsonObject document, string dryRun, int[] expected, CancellationToken cancel)
+    {
+        var context = new DefaultHttpContext { RequestAborted = cancel };
+        context.Request.ContentType = MediaTypes.ApplyPatch;
+        context.Request.QueryString = new QueryString($"?fieldManager={Manager.Name}&force=true&dryRun={dryRun}");
+        var kind = ServedKinds.Of(document)!;
+        var call = new ApiCall(context, new ResourcePath(kind, name.Namespace, name.Name, ""), cluster.Value);
+        return CallAsync(name, expected, async () =>
+        {
+            try
+            {
+                return await ServerSideApply.AnswerAsync(call, JsonBytes.Plain(document), live => HostOwnership.Adopt(live, kind));
+            }
+            catch (BadPatch bad)
+            {
+                return Statuses.BadRequest(bad.Message);
+            }
+        }, cancel);
     }
 
     Task<ApiAnswer> WriteAsync(ObjectName name, JsonObject document, string dryRun, CancellationToken cancel)

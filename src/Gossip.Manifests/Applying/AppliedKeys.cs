@@ -14,8 +14,8 @@ static class AppliedKeys
 
     const string HashKey = "hash", Labels = "metadata.labels", Annotations = "metadata.annotations";
 
-    /// <summary>The field manager under which <c>IGossipManifests</c> of release 0.2.0 applied.</summary>
-    const string FormerManager = "gossip-app";
+    /// <summary>The field manager of host apps. <c>IGossipManifests</c> of release 0.2.0 applied under it.</summary>
+    public const string HostManager = "gossip-app";
 
     static readonly string[] Maps =
         [Labels, Annotations, "spec.template.metadata.labels", "spec.template.metadata.annotations", "data", "binaryData"];
@@ -36,6 +36,12 @@ static class AppliedKeys
     }
 
     public static string HashOf(JsonObject present) => RecordOf(present).Below(HashKey).AsText();
+
+    /// <summary>The path of each label, annotation and data key that the last apply listed.</summary>
+    public static IEnumerable<string[]> ListedKeys(JsonObject present) =>
+        from part in Maps
+        from key in RecordOf(present).Below(part) as JsonArray ?? []
+        select (string[])[.. part.Split('.'), key.AsText()];
 
     public static bool HadReplicas(JsonObject present) =>
         RecordOf(present).Below("spec") is JsonArray keys && keys.Any(key => key.AsText() == "replicas");
@@ -77,7 +83,7 @@ static class AppliedKeys
     static IEnumerable<string> AddedWithoutRecord(JsonObject present, string part, string[] keys, bool isFromFile)
     {
         var managed = (present.Below("metadata", "managedFields") as JsonArray ?? [])
-            .FirstOrDefault(entry => entry.Below("manager").AsText() == FormerManager).Below("fieldsV1");
+            .FirstOrDefault(entry => entry.Below("manager").AsText() == HostManager).Below("fieldsV1");
         if (managed is not null) return keys.Where(key => managed.Below([.. part.Split('.').Append(key).Select(f => $"f:{f}")]) is null);
         // Nothing says who wrote these, and one may be the only copy of a password.
         if (isFromFile && part is "data" or "binaryData" && present.Annotation(ObjectMeta.Checksum).Length == 0) return keys;

@@ -108,7 +108,7 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
 
     static string[] WarningsOf(Conversion conversion) => [.. conversion.Diagnostics.Warnings.Select(warning => warning.ToString())];
 
-    static void ThrowIfInvalid(Diagnostics diagnostics)
+    public static void ThrowIfInvalid(Diagnostics diagnostics)
     {
         if (diagnostics.Errors.Count > 0)
             throw new GossipRefusedException($"The files are invalid, so nothing was changed:\n{string.Join('\n', diagnostics.Errors)}");

@@ -258,6 +258,7 @@ public sealed class RunOptionsTests : IDisposable
     {
         Assert.Equal(LegacyBehaviors.SharedImages | LegacyBehaviors.NoOomScores,
             Node("--key", Key, "--legacy", "shared-images", "--legacy", "NoOomScores").Legacy);
+        Assert.Equal(LegacyBehaviors.ServerSideManifests, Node("--key", Key, "--legacy", "server-side-manifests").Legacy);
         Assert.Contains("baseline-process-pods", Refused("--key", Key, "--legacy", "all"));
     }
 

@@ -54,4 +54,7 @@ public enum LegacyBehaviors
 
     /// <summary>A bare Pod that is preempted is not deleted, and waits for another node.</summary>
     PreemptedPodsWait = 1 << 15,
+
+    /// <summary><c>IGossipManifests</c> merges like a forced server-side apply, which keeps the fields that others set.</summary>
+    ServerSideManifests = 1 << 16,
 }
