@@ -1,3 +1,5 @@
+using System.Formats.Tar;
+using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Gossip.Node.Sealing;
 
@@ -10,9 +12,15 @@ sealed class DataFixture : IDisposable
 
     public static readonly string Key = Convert.ToBase64String("gossip fixture key, not a secret"u8);
 
-    /// <param name="name">Such as <c>format-1/node</c>.</param>
+    /// <param name="name">Such as <c>format-1/node</c>, or an archive such as <c>release-0.3.0/library.tar.gz</c>.</param>
     public DataFixture(string name)
     {
+        if (name.EndsWith(".tar.gz", StringComparison.Ordinal))
+        {
+            using var archive = new GZipStream(File.OpenRead(Original(name)), CompressionMode.Decompress);
+            TarFile.ExtractToDirectory(archive, Folder, overwriteFiles: false);
+            return;
+        }
         foreach (var file in Directory.GetFiles(Original(name), "*", SearchOption.AllDirectories))
         {
             var copy = this[Path.GetRelativePath(Original(name), file)];
@@ -31,7 +39,7 @@ sealed class DataFixture : IDisposable
     public static string Original(string name) => Path.Combine(AppContext.BaseDirectory, "Fixtures", name);
 
     /// <summary>What the earlier release's API listed, by the path of each list.</summary>
-    public static JsonObject Objects(int format) => JsonNode.Parse(File.ReadAllText(Original($"format-{format}/objects.json")))!.AsObject();
+    public static JsonObject Objects(string fixture) => JsonNode.Parse(File.ReadAllText(Original($"{fixture}/objects.json")))!.AsObject();
 
     /// <summary>Every file with its contents, to show that nothing changed.</summary>
     public string[] Files() =>

@@ -7,28 +7,35 @@ namespace Gossip.Cli.Tests;
 /// <summary>Data directories of earlier releases, as users see them through the API and <c>gossip doctor</c>.</summary>
 public sealed class EarlierDataTests
 {
-    /// <summary>Fields that depend on the running node. This one has no runtime.</summary>
+    /// <summary>Fields that depend on the running node. This one has no runtime, and each signs the root certificates anew.</summary>
     static readonly string[] Derived =
-        ["resourceVersion", "nodeName", "creationTimestamp", "gossip.dev/process-isolation", "gossip.dev/network-policies"];
+    [
+        "resourceVersion", "nodeName", "creationTimestamp", "gossip.dev/process-isolation", "gossip.dev/network-policies",
+        "gossip.dev/images", "gossip.dev/replicated-volumes", "kubernetes.io/arch", "kubernetes.io/os", "beta.kubernetes.io/arch",
+        "beta.kubernetes.io/os", "ca.crt", "client-ca-file", "requestheader-client-ca-file",
+    ];
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public async Task The_api_shows_everything_that_the_earlier_release_showed_and_nothing_that_was_deleted(int format)
+    [InlineData("format-1")]
+    [InlineData("format-3")]
+    [InlineData("release-0.2.0")]
+    [InlineData("release-0.3.0")]
+    public async Task The_api_shows_everything_that_the_earlier_release_showed_and_nothing_that_was_deleted(string fixture)
     {
-        using var data = new DataFixture($"format-{format}/node");
-        await using var node = await ServedNode.StartAsync(data);
+        var isFormatOne = fixture == "format-1";
+        using var data = new DataFixture($"{fixture}/node");
+        await using var node = await ServedNode.StartAsync(data, showsAuthority: true);
         await ServedNode.UntilAsync(async () =>
             (await node.GetAsync("api/v1/namespaces/shop/services/web")).Below("spec", "clusterIP") is not null);
-        foreach (var (path, before) in DataFixture.Objects(format))
+        foreach (var (path, before) in DataFixture.Objects(fixture))
         {
             var now = (await node.GetAsync(path))["items"]!.AsArray().ToDictionary(NameOf);
             Assert.DoesNotContain(now.Keys, name => name.Contains("gone", StringComparison.Ordinal));
             foreach (var item in before!.AsArray())
             {
-                if (format == 1 && NameOf(item) == "shop/web" && path == "api/v1/services")
+                if (isFormatOne && NameOf(item) == "shop/web" && path == "api/v1/services")
                     item!["metadata"]!["generation"] = (int)item["metadata"]!["generation"]! + 1; // it was given a cluster IP
-                if (format == 1 && path == "api/v1/pods" && NameOf(item).StartsWith("shop/web-", StringComparison.Ordinal))
+                if (isFormatOne && path == "api/v1/pods" && NameOf(item).StartsWith("shop/web-", StringComparison.Ordinal))
                     item!["metadata"]!.AsObject().Remove("ownerReferences"); // a ReplicaSet now stands between a Deployment and its pods
                 var shown = Assert.Contains(NameOf(item), now);
                 // The end of a pod's uid counts its runs, and a node without a runtime gives up the run that it had.

@@ -3,6 +3,7 @@ using Gossip.Cli.Client;
 using Gossip.Core.Membership;
 using Gossip.Fixtures;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Security;
 using Gossip.Node;
 using Gossip.Registry;
 using Microsoft.Extensions.Options;
@@ -24,7 +25,9 @@ sealed class ServedNode : IAsyncDisposable
     public Uri Url => server.Url;
 
     /// <param name="data">Null for an empty node.</param>
-    public static async Task<ServedNode> StartAsync(DataFixture? data = null, Action<GossipOptions>? configure = null)
+    /// <param name="showsAuthority">Whether the API lists the ConfigMaps with the cluster's root certificate.</param>
+    public static async Task<ServedNode> StartAsync(
+        DataFixture? data = null, Action<GossipOptions>? configure = null, bool showsAuthority = false)
     {
         var options = new GossipOptions
         {
@@ -38,7 +41,8 @@ sealed class ServedNode : IAsyncDisposable
         configure?.Invoke(options);
         var node = new GossipNode(Options.Create(options));
         await node.StartAsync(default);
-        var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync)
+        var keys = showsAuthority ? new ApiSecurity(() => DataFixture.Keyring) : null;
+        var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync, keys: keys)
         {
             Modules = [new RegistryApi(() => node, TimeProvider.System)],
         };

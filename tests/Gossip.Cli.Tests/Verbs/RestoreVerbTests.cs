@@ -47,6 +47,23 @@ public sealed class RestoreVerbTests : IDisposable
         Assert.Matches(OnlyPolicyWarning, (await RestoreAsync(node, $"{written}")).Error);
     }
 
+    [Theory, InlineData("release-0.2.0"), InlineData("release-0.3.0")]
+    public async Task A_backup_of_format_1_that_a_later_release_wrote_restores(string fixture)
+    {
+        var stored = JsonNode.Parse(File.ReadAllText(DataFixture.Original($"{fixture}/backup.json")))!;
+        Assert.Equal(1, (int)stored["formatVersion"]!);
+        await using var node = await ServedNode.StartAsync();
+
+        var run = await RestoreAsync(node, $"{stored}");
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.Equal(stored["items"]!.AsArray().Count, run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
+        var secret = await node.GetAsync("api/v1/namespaces/shop/secrets/password");
+        Assert.Equal("Y29ycmVjdCBob3JzZQ==", (string?)secret["data"]!["password"]);
+        Assert.Equal(3, (int)(await node.GetAsync("apis/apps/v1/namespaces/shop/deployments/web"))["spec"]!["replicas"]!);
+        Assert.Equal(1, (int)(await node.GetAsync("apis/example.com/v1/namespaces/shop/widgets/small"))["spec"]!["size"]!);
+    }
+
     [Fact]
     public async Task A_backup_restores_into_the_cluster_that_it_came_from()
     {

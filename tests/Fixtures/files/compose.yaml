@@ -1,0 +1,3 @@
+name: net
+services:
+  app: { image: "gossip.internal/default/app:v1", command: [serve] }

@@ -1,0 +1,88 @@
+using Gossip.Cli.Client;
+using Gossip.Core.Network;
+using Gossip.Fixtures;
+using Gossip.Formats;
+using Gossip.Formats.Applying;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Cli.Tests;
+
+/// <summary>Applications that release 0.2.0 applied. It recorded neither their keys nor their previous version.</summary>
+public sealed class AppliedDataTests : IDisposable
+{
+    const string WebPath = "apis/apps/v1/namespaces/default/deployments/web";
+
+    readonly DataFixture data = new("release-0.2.0/applied.tar.gz");
+
+    public void Dispose() => data.Dispose();
+
+    [Fact]
+    public async Task Labels_are_merged_and_the_released_version_is_rolled_back_to()
+    {
+        await using var node = await ServedNode.StartAsync(data);
+        var first = DataFixture.Original("files/shop.yaml");
+        Assert.Contains("web unchanged", await RunAsync(node, "apply", "-f", first, "--name", "shop"));
+
+        var second = data["shop.yaml"];
+        await File.WriteAllTextAsync(second, File.ReadAllText(first).Replace("first", "second").Replace("web:1", "web:2"));
+        Assert.Contains("replace Deployment", await RunAsync(node, "plan", "-f", second, "--name", "shop"));
+        await RunAsync(node, "apply", "-f", second, "--name", "shop", "--wait");
+        await AssertAsync("second", 2);
+
+        // With an equal checksum, the CLI of 0.2.0 calls the object unchanged.
+        var released = ManifestReader.Read("released", File.ReadAllText(DataFixture.Original("release-0.2.0/second-shop.yaml")));
+        var checksum = Assert.Single(released.Manifests).Root.Annotation(ObjectMeta.Checksum);
+        Assert.NotEmpty(checksum);
+        Assert.Equal(checksum, (await node.GetAsync(WebPath)).AsObject().Annotation(ObjectMeta.Checksum));
+
+        await RunAsync(node, "rollback", "shop", "--wait");
+        await AssertAsync("first", 1);
+
+        async Task AssertAsync(string label, int version)
+        {
+            var web = await node.GetAsync(WebPath);
+            Assert.Contains($"web:{version}", web["spec"]!.ToJsonString());
+            foreach (var part in (string[])["labels", "annotations"])
+                Assert.Equal(
+                    ["added", label, "stays"],
+                    web["metadata"]![part]!.AsObject().Select(pair => pair.Key).Where(key => !key.Contains('/')).Order());
+        }
+    }
+
+    [Fact]
+    public async Task A_Compose_service_gets_its_address_by_a_plain_apply_and_stays_headless_for_nodes_of_0_2_0()
+    {
+        const string ServicePath = "api/v1/namespaces/net/services/app";
+        await using var node = await ServedNode.StartAsync(data, options => options.UseImages());
+        await ServedNode.UntilAsync(() => Task.FromResult(node.Node.IsSynced));
+        Assert.Equal("", await AddressAsync());
+
+        await RunAsync(node, "apply", "-f", DataFixture.Original("files/compose.yaml"));
+
+        await ServedNode.UntilAsync(async () => await AddressAsync() != "");
+        Assert.StartsWith("10.96.", await AddressAsync());
+        Assert.Equal("None", (await node.GetAsync(ServicePath)).Below("spec", "clusterIP").AsText());
+
+        async Task<string> AddressAsync() => (await node.GetAsync(ServicePath)).AsObject().Annotation(ServiceSpec.AssignedAnnotation);
+    }
+
+    [Fact]
+    public async Task The_readiness_that_a_node_of_0_2_0_reports_is_read()
+    {
+        await using var old = await FakeNode.StartAsync(_ => new Answer("""{"state":"Ready","message":"0 of 0 pods are ready"}"""));
+        using var client = new NodeClient(old.Url);
+
+        var readiness = await new ApiObjectStore(client).ReadinessAsync(new("Deployment", "default", "web"), default);
+
+        Assert.Equal((ReadyState.Ready, "0 of 0 pods are ready"), (readiness.State, readiness.Message));
+        Assert.Empty(readiness.EndedPods);
+        Assert.Null(readiness.Trouble);
+    }
+
+    static async Task<string> RunAsync(ServedNode node, params string[] arguments)
+    {
+        var run = await node.RunAsync(arguments);
+        Assert.True(run.ExitCode == 0, run.Error);
+        return run.Output;
+    }
+}
