@@ -2,14 +2,17 @@ using System.Diagnostics;
 
 namespace Gossip.EndToEnd;
 
-/// <summary>Earlier releases, built from the git history.</summary>
+/// <summary>Earlier releases, built from the git history. <c>scripts/build-release-of --list</c> prints the constants.</summary>
 static class Releases
 {
     /// <summary>The commit whose API, flags and routes every later build must keep.</summary>
-    public const string Latest = "cf45a33";
+    public const string Latest = "b01c83d";
 
     /// <summary>Release 0.1.0, whose promises still hold too.</summary>
     public const string First = "b0fb3bb";
+
+    /// <summary>An early build with data format 1. Adopting its running pods cannot be tested with stored data.</summary>
+    public const string FormatOne = "ee97c85";
 
     public static string Repository { get; } = FindRepository();
 

@@ -103,9 +103,9 @@ public sealed class VolumeTests
     }
 
     [Fact]
-    public async Task A_volume_does_not_move_while_a_member_runs_release_0_2_0()
+    public async Task A_volume_does_not_move_while_a_member_runs_a_release_before_0_3_0()
     {
-        var release = await Releases.DirectoryAsync(Releases.Latest);
+        var release = await Releases.DirectoryAsync(Releases.First);
         await using var cluster = await LocalCluster.StartAsync(1);
         var data = Directory.CreateDirectory(Path.Combine(cluster.Folder, "old")).FullName;
         await using var old = NodeProcess.Launch(cluster[0].Setup with { Name = "old", Data = data, Port = 0, Release = release });

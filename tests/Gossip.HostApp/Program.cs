@@ -31,7 +31,6 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
             Console.WriteLine($"write {context.FencingToken} {value + 1}");
         }
     });
-#if !RELEASED
     gossip.AddSingleton("ledger", async (context, stop) =>
     {
         for (var entry = await context.State.GetAsync<long>("entry", stop) + 1; ; entry++)
@@ -41,7 +40,6 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
             await Task.Delay(20, stop);
         }
     });
-#endif
     gossip.AddQueue<int>(ParkedItems.Failing, (_, _, _) => throw new InvalidOperationException("no"), queue => queue.MaxAttempts = 1);
     gossip.AddSchedule("tick", TimeSpan.FromMilliseconds(250), (tick, _) =>
     {
@@ -79,9 +77,6 @@ void ReadCommands()
         else if (command == "park") _ = ParkedItems.AddAsync(queues, number);
         else if (command == "count") _ = ParkedItems.CountAsync(queues, number);
         else if (command == "dead") _ = CrashingWork.ListDeadAsync(queues);
-#if !RELEASED
-        else if (command == "pause") _ = PauseAsync(host.Services.GetRequiredService<IGossipSchedules>());
-#endif
         else if (command == "stop") host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         else _ = EnqueueAsync(queues, number);
     }
@@ -96,12 +91,3 @@ static async Task EnqueueAsync(IGossipQueues queues, int item)
     await enqueue.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     Console.WriteLine($"{(enqueue.IsCompletedSuccessfully ? "acknowledged" : "failed")} {item}");
 }
-
-#if !RELEASED
-static async Task PauseAsync(IGossipSchedules schedules)
-{
-    var pause = schedules.PauseAsync("tick");
-    await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    Console.Error.WriteLine(pause.Exception?.Message ?? "paused");
-}
-#endif

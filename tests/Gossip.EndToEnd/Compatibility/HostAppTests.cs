@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Cli.Demo;
 using Gossip.Core.Membership;
 using Gossip.Node;
+using Gossip.Node.Schedules;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.Options;
 
@@ -24,6 +25,7 @@ public sealed class HostAppTests
         options.Seeds.Add($"127.0.0.1:{port}");
         options.AddShards("tenants", 4, (shard, stop) => RunAsync($"shard-{shard.Index}", stop));
         options.AddOnEveryHost("agent", (context, stop) => RunAsync(context.Workload, stop));
+        options.AddSchedule("report", TimeSpan.FromDays(1), (_, _) => Task.CompletedTask);
         for (var i = 0; i < 20; i++) options.AddWorkload($"send-mails-{i}", 1, (context, stop) => RunAsync(context.Workload, stop));
 
         await using (var old = NodeProcess.Launch(new NodeSetup("old", Path.Combine(directory.FullName, "old"), keyFile, port, port, [])
@@ -41,6 +43,8 @@ public sealed class HostAppTests
             await LocalCluster.UntilAsync("the named ones run", () => Task.FromResult(running.Count >= named.Length + 4));
             Assert.Equal(named, running.Keys.Where(options.Workloads.ContainsKey).Order(StringComparer.Ordinal));
             Assert.Equal(named.Length, (await node.LookAsync()).Pods.Length);
+            var pause = await Assert.ThrowsAsync<GossipRefusedException>(() => new GossipSchedules(node).PauseAsync("report"));
+            Assert.Contains("old runs a release that would ignore the pause", pause.Message);
 
             await old.StopAsync();
             await LocalCluster.UntilAsync("all run", () => Task.FromResult(running.Count == 21 + 4));

@@ -96,7 +96,7 @@ public sealed class ComposeNetworkTests
     }
 
     [Fact]
-    public async Task A_project_of_release_0_2_0_gets_its_addresses_by_a_plain_apply_while_a_node_still_runs_that_release()
+    public async Task A_project_of_the_latest_release_keeps_its_addresses_through_an_apply_while_a_node_still_runs_that_release()
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
         var release = await Releases.DirectoryAsync(Releases.Latest);
@@ -114,7 +114,7 @@ public sealed class ComposeNetworkTests
         await RunAsync(GossipProgram.Executable, "apply", "--wait", "-f", file);
 
         await CallsAsync("app1", "app2", "(10.96.");
-        await CallsAsync("app2", "app1", "");
+        await CallsAsync("app2", "app1", "(10.96.");
         await cluster.UpgradeAsync(1);
         await CallsAsync("app2", "app1", "(10.96.");
 

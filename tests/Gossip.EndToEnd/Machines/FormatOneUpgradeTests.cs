@@ -18,7 +18,7 @@ public sealed class FormatOneUpgradeTests
     {
         var obstacle = Link.Obstacle ?? DockerEngine.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent);
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
-        var release = await Releases.DirectoryAsync("ee97c85");
+        var release = await Releases.DirectoryAsync(Releases.FormatOne);
         await using var link = await Link.CreateAsync(3);
         await using var engine = new DockerEngine(link.Machines[2].Enter);
         await engine.StartAsync();

@@ -64,8 +64,6 @@ public sealed class RealProcessTests : IDisposable
         await UntilAsync("waiting, delayed and dead items", () => parked == Parked);
 
         await DuringAsync(1, _ => RestartAsync("a", "TERM"));
-        all[^1].Send("pause", 0);
-        await UntilAsync("the rejection of a pause", () => all[^1].HasLogged("would ignore the pause"));
         await DuringAsync(2, _ => RestartAsync("b", "KILL", released));
         await DuringAsync(3, _ => RestartAsync("b", "TERM"));
         await DuringAsync(4, _ => RestartAsync("a", "TERM"));
