@@ -253,7 +253,8 @@ public sealed class EveryCallerTests : IAsyncLifetime
         var files = ApplicationFiles.FromText("shop.yaml", text);
         files.Options.Name = "shop";
         if (caller == Caller.ServerSideManifests) node.Node.Options.Legacy = LegacyBehaviors.ServerSideManifests;
-        if (caller is Caller.Manifests or Caller.ServerSideManifests) await provider.GetRequiredService<IGossipManifests>().ApplyAsync(text);
+        if (caller is Caller.Manifests or Caller.ServerSideManifests)
+            await provider.GetRequiredService<IGossipManifests>().ApplyAsync(text);
         else await provider.GetRequiredService<IGossipApplications>().ApplyAsync(files);
     }
 }

@@ -27,7 +27,7 @@ static partial class JsonFacts
     /// <summary>Fields that hold ids, times, addresses, versions, measurements or prose. Only their type is compared.</summary>
     [GeneratedRegex("""
         (uid|ID|[tT]ime|[tT]imestamp|At|IP)$
-        | \.(resourceVersion|generation|id|ip|address|apiUrl|incarnation|gitVersion|kubeletVersion|score)$
+        | \.(resourceVersion|generation|id|ip|address|apiUrl|incarnation|gitVersion|gitCommit|kubeletVersion|score)$
         | \.(window|milliseconds|usage\.\w+)$ | ^gossip\ top\ .*\.(milliCpu|memory)$ | Pressure\]\.(status|reason)$
         | kubeletEndpoint\.Port$ | members\b.*\]\.version$
         | \.(message|problem|headline|why|remarks\[\]|lines\[\]|outlook\[\])$
