@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
-using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Embedding;
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -48,6 +49,9 @@ public class FieldCensusTests
     const string Ending = """
         "template":{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}
         """;
+
+    /// <summary>The findings of each document without the field under test. The fields of one type mostly share it.</summary>
+    static readonly ConcurrentDictionary<string, (ManifestFault Finding, bool IsError)[]> Baselines = [];
 
     static readonly Lazy<SortedDictionary<string, SortedDictionary<string, Support>>> Census = new(() =>
     {
@@ -163,7 +167,7 @@ public class FieldCensusTests
         }
         ((JsonObject)holder).Remove(path[^1]);
         foreach (var (sibling, value) in FieldSamples.SiblingsOf(path[^1])) holder[sibling] = value!.DeepClone();
-        var without = Findings(root);
+        var without = Baselines.GetOrAdd(root.ToJsonString(), _ => Findings(root));
         holder[path[^1]] = sample;
         var with = Findings(root);
         return [.. with.Except(without)];
