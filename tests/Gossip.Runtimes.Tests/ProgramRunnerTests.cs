@@ -69,6 +69,34 @@ public sealed class ProgramRunnerTests
     }
 
     [Fact]
+    public async Task Data_that_a_filter_writes_after_the_exit_is_read()
+    {
+        var output = "";
+
+        await ProgramRunner.StreamAsync(
+            Shell($"(sleep {ProgramOutput.DefaultGrace.Seconds + 1}; printf late) &"), Timeout, write: null,
+            async stream => output = await ProgramRunner.ReadTextAsync(stream), readErrors: null, readsData: true);
+
+        Assert.Equal("late", output);
+    }
+
+    [Fact]
+    public async Task Errors_and_lines_have_a_maximum_length()
+    {
+        const string Flood = "head -c 3000000 /dev/zero";
+        List<int> lengths = [];
+
+        var result = await ProgramRunner.RunAsync(Shell($"{Flood} >&2"), Timeout);
+        await ProgramRunner.StreamAsync(
+            Shell($@"{Flood}; printf '\r\na\n\nbb\rccc'"), Timeout, write: null,
+            stream => ProgramRunner.ReadLinesAsync(stream, line => lengths.Add(line.Length)), readErrors: null);
+
+        Assert.Equal(0, result.ExitCode);
+        Assert.Equal(ProgramRunner.MaxMessageLength, result.Errors.Length);
+        Assert.Equal([ProgramRunner.MaxMessageLength, 1, 0, 2, 3], lengths);
+    }
+
+    [Fact]
     public async Task Output_that_is_read_after_the_exit_is_whole()
     {
         var output = "";

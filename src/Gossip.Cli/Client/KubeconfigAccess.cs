@@ -72,8 +72,8 @@ sealed record KubeconfigAccess(X509Certificate2Collection Roots, X509Certificate
         var output = "";
         // It shares our input and errors, because it may prompt the user.
         var exitCode = ProgramRunner.StreamAsync(
-            start, PluginTimeout, write: null, async stream => output = await ProgramRunner.ReadTextAsync(stream), readErrors: null)
-            .GetAwaiter().GetResult();
+            start, PluginTimeout, write: null, async stream => output = await ProgramRunner.ReadMessageAsync(stream), readErrors: null,
+            readsData: true).GetAwaiter().GetResult();
         if (exitCode != 0) throw new IOException($"'{command}' failed with exit code {exitCode}");
         return JsonNode.Parse(output);
     }

@@ -57,7 +57,7 @@ sealed class LocalEngine(string program)
             await RunAsync(
                 new ProcessStartInfo(program, ["save", "--", image]),
                 async archive => files = await ArchiveFiles.ReadAsync(archive, cancel),
-                async stream => errors = await ProgramRunner.ReadTextAsync(stream), cancel);
+                async stream => errors = await ProgramRunner.ReadMessageAsync(stream), cancel, readsData: true);
         }
         catch (InvalidDataException)
         {
@@ -89,11 +89,11 @@ sealed class LocalEngine(string program)
     }
 
     static async Task<int> RunAsync(
-        ProcessStartInfo start, Func<Stream, Task> read, Func<Stream, Task> readErrors, CancellationToken cancel)
+        ProcessStartInfo start, Func<Stream, Task> read, Func<Stream, Task> readErrors, CancellationToken cancel, bool readsData = false)
     {
         try
         {
-            return await ProgramRunner.StreamAsync(start, Timeout, write: null, read, readErrors, cancel);
+            return await ProgramRunner.StreamAsync(start, Timeout, write: null, read, readErrors, cancel, readsData);
         }
         catch (Exception failed) when (failed is Win32Exception or ProgramTimeoutException)
         {

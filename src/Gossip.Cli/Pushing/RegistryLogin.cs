@@ -24,7 +24,7 @@ sealed class RegistryLogin(string registry)
     public string DockerAuthority => $"/etc/docker/certs.d/{registry}/ca.crt";
 
     /// <returns>The file, or the credential helper that it names.</returns>
-    public string SavePassword(string password)
+    public string SavePassword(string password, CancellationToken cancel = default)
     {
         const string User = "gossip"; // the registry ignores it, and a real name may have a colon, which basic authentication cannot carry
         var file = File.Exists(DockerConfig) ? File.ResolveLinkTarget(DockerConfig, true)?.FullName ?? DockerConfig : DockerConfig;
@@ -35,7 +35,8 @@ sealed class RegistryLogin(string registry)
             var helper = (string?)(config["credHelpers"]?[registry] ?? config["credsStore"]) is { Length: > 0 } name
                 ? $"docker-credential-{name}"
                 : null;
-            if (helper is not null) Store(helper, new JsonObject { ["ServerURL"] = registry, ["Username"] = User, ["Secret"] = password });
+            if (helper is not null)
+                Store(helper, new JsonObject { ["ServerURL"] = registry, ["Username"] = User, ["Secret"] = password }, cancel);
             (config["auths"] ??= new JsonObject())[registry] = helper is null
                 ? new JsonObject { ["auth"] = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{password}")) }
                 : new JsonObject();
@@ -68,12 +69,12 @@ sealed class RegistryLogin(string registry)
         }
     }
 
-    static void Store(string helper, JsonObject credential)
+    static void Store(string helper, JsonObject credential, CancellationToken cancel)
     {
-        var timeout = TimeSpan.FromMinutes(10); // it may wait for the user to unlock a keychain
+        var timeout = TimeSpan.FromMinutes(2); // it may wait for the user to unlock a keychain
         var exitCode = ProgramRunner.StreamAsync(
-            new ProcessStartInfo(helper, ["store"]), timeout, ProgramRunner.Text(credential.ToJsonString()), read: null, readErrors: null)
-            .GetAwaiter().GetResult();
+            new ProcessStartInfo(helper, ["store"]), timeout, ProgramRunner.Text(credential.ToJsonString()), read: null, readErrors: null,
+            cancel).GetAwaiter().GetResult();
         if (exitCode != 0) throw new IOException($"{helper} failed with exit code {exitCode}");
     }
 }

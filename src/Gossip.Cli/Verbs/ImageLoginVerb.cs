@@ -38,7 +38,7 @@ static class ImageLoginVerb
                 ["expires"] = login["expires"]?.DeepClone(),
             };
             if (parsed.GetValue(print)) result["password"] = password;
-            else Save(url, password, node.Credentials, result);
+            else Save(url, password, node.Credentials, result, cancel);
             if (parsed.GetValue(json)) Output.Json(result.ToJsonString(ResponseJson.Default.Options));
             else if (parsed.GetValue(print)) Output.Line(password);
             else Explain(result);
@@ -47,10 +47,10 @@ static class ImageLoginVerb
         return command;
     }
 
-    static void Save(Uri url, string password, ApiCredentials credentials, JsonObject result)
+    static void Save(Uri url, string password, ApiCredentials credentials, JsonObject result, CancellationToken cancel)
     {
         var files = new RegistryLogin(url.Authority);
-        result["savedIn"] = files.SavePassword(password);
+        result["savedIn"] = files.SavePassword(password, cancel);
         if (credentials.Roots.Count == 0) return; // the system trusts the server
         var pem = credentials.Roots.ExportCertificatePems() + '\n';
         if (!RegistryLogin.TrySaveAuthority(files.UserAuthority, pem)) throw new CliFailure($"cannot write {files.UserAuthority}");

@@ -48,6 +48,8 @@ static class OwnedFields
             var isGone = below.IsIn && owned is null;
             if (from is JsonObject document && FieldSet.FieldOf(step) is { } name)
             {
+                // As in Kubernetes, a structure goes with its last owned field. Otherwise its defaults would keep half of a probe.
+                isGone |= owned is null && document[name] is JsonObject && shape.HasStructureAt(name);
                 if (!isGone) Remove(document[name], below, owned ?? new FieldSet(), shape.Of(name));
                 if (isGone || document[name] is JsonObject { Count: 0 } or JsonArray { Count: 0 }) gone.Add(name);
             }

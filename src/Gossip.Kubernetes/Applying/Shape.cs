@@ -4,6 +4,7 @@ using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
+using k8s;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Applying;
@@ -85,6 +86,10 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
         };
         return new Shape(null, keys, value.Below("x-kubernetes-map-type").AsText() == "atomic") { Schema = value };
     }
+
+    /// <summary>Whether a field has a type with fixed fields. Metadata, <c>spec</c> and <c>status</c> do not count.</summary>
+    public bool HasStructureAt(string field) =>
+        !typeof(IKubernetesObject).IsAssignableFrom(Model) && Of(field).Model is { } model && model != typeof(V1ObjectMeta);
 
     /// <summary>Of one item of the list.</summary>
     public Shape Item => new(Model, IsWhole: IsWhole) { Schema = Schema };

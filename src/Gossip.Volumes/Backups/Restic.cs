@@ -136,7 +136,8 @@ sealed class Restic(BackupSettings settings, VolumeStore store, string node)
         {
             var exitCode = await ProgramRunner.StreamAsync(
                 StartInfo(arguments, directory), timeout ?? TransferTimeout, write ?? ProgramRunner.Text(""),
-                read ?? (_ => Task.CompletedTask), stream => ProgramRunner.ReadLinesAsync(stream, Complain), limit.Token);
+                read ?? (_ => Task.CompletedTask), stream => ProgramRunner.ReadLinesAsync(stream, Complain), limit.Token,
+                readsData: read is not null);
             if (exitCode == 0) return;
         }
         catch (Exception error) when (error is Win32Exception || error is ProgramTimeoutException && timeout is null)

@@ -3,10 +3,13 @@ using System.Diagnostics;
 namespace Gossip;
 
 /// <summary>A program's output, which ends soon after the program does, even if a daemon that it started keeps the pipe open.</summary>
-sealed class ProgramOutput(Stream pipe, CancellationToken exited) : Stream
+/// <param name="grace">The total wait for an empty pipe after the exit. The time that a slow reader takes does not count.</param>
+sealed class ProgramOutput(Stream pipe, TimeSpan grace, CancellationToken exited) : Stream
 {
-    /// <summary>The total wait for an empty pipe after the exit. The time that a slow reader takes does not count.</summary>
-    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan DefaultGrace = TimeSpan.FromSeconds(2);
+
+    /// <summary>For data, which a wrapper script may pass through a filter that ends later than the script.</summary>
+    public static readonly TimeSpan DataGrace = TimeSpan.FromMinutes(1);
 
     TimeSpan waited;
 
@@ -43,12 +46,12 @@ sealed class ProgramOutput(Stream pipe, CancellationToken exited) : Stream
 
     async ValueTask<int> ReadRestAsync(Memory<byte> buffer, CancellationToken cancel)
     {
-        if (waited >= Grace) return 0;
+        if (waited >= grace) return 0;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var read = pipe.ReadAsync(buffer, stop.Token);
         if (read.IsCompleted) return await read.ConfigureAwait(false);
         var started = Stopwatch.GetTimestamp();
-        stop.CancelAfter(Grace - waited);
+        stop.CancelAfter(grace - waited);
         try
         {
             var count = await read.ConfigureAwait(false);
@@ -57,7 +60,7 @@ sealed class ProgramOutput(Stream pipe, CancellationToken exited) : Stream
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            waited = Grace;
+            waited = grace;
             return 0;
         }
     }

@@ -26,6 +26,9 @@ static class ProgramRunner
     /// <summary>For a program that broke its pipe by failing, so that its own exit code is reported.</summary>
     static readonly TimeSpan FailureGrace = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Keeps a program that floods its output from filling our memory.</summary>
+    public const int MaxMessageLength = 1 << 20;
+
     static readonly string[] AdminDirectories = ["/usr/sbin", "/sbin"];
 
     /// <summary>Searches the PATH and then the administrator's directories. Null if the program is not installed.</summary>
@@ -65,18 +68,19 @@ static class ProgramRunner
         var exitCode = await StreamAsync(
             start, timeout, input is null ? null : Text(input),
             async stream => output = await ReadTextAsync(stream).ConfigureAwait(false),
-            async stream => errors = await ReadTextAsync(stream).ConfigureAwait(false), cancel).ConfigureAwait(false);
+            async stream => errors = await ReadMessageAsync(stream).ConfigureAwait(false), cancel).ConfigureAwait(false);
         return new ProgramResult(start.FileName, exitCode, output, errors);
     }
 
     /// <summary>Gives each of the program's streams to a function. With null, the program shares that stream of ours.</summary>
     /// <param name="write">If it fails, the program is killed before its input ends, so that it cannot take a part for the whole.</param>
+    /// <param name="readsData">The output is useless unless it is whole, so its end is awaited for longer after the exit.</param>
     /// <returns>The exit code.</returns>
     /// <exception cref="Win32Exception">It cannot be started.</exception>
     /// <exception cref="ProgramTimeoutException">It took too long.</exception>
     public static async Task<int> StreamAsync(
         ProcessStartInfo start, TimeSpan timeout, Func<Stream, Task>? write, Func<Stream, Task>? read, Func<Stream, Task>? readErrors,
-        CancellationToken cancel = default)
+        CancellationToken cancel = default, bool readsData = false)
     {
         cancel.ThrowIfCancellationRequested();
         start.RedirectStandardInput = write is not null;
@@ -85,8 +89,10 @@ static class ProgramRunner
         using var process = ChildProcess.Start(start);
         using var exited = new CancellationTokenSource();
         var input = write is null ? Task.CompletedTask : FeedAsync(process, write);
-        var output = read is null ? Task.CompletedTask : DrainAsync(process, process.StandardOutput, read, exited.Token);
-        var errors = readErrors is null ? Task.CompletedTask : DrainAsync(process, process.StandardError, readErrors, exited.Token);
+        var grace = ProgramOutput.DefaultGrace;
+        var outputGrace = readsData ? ProgramOutput.DataGrace : grace;
+        var output = read is null ? Task.CompletedTask : DrainAsync(process, process.StandardOutput, read, outputGrace, exited.Token);
+        var errors = readErrors is null ? Task.CompletedTask : DrainAsync(process, process.StandardError, readErrors, grace, exited.Token);
         var pumps = Task.WhenAll(input, output, errors);
         var finished = FinishAsync();
         if (!await EndsWithinAsync(finished, timeout, cancel).ConfigureAwait(false))
@@ -106,7 +112,7 @@ static class ProgramRunner
             await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
             await exited.CancelAsync().ConfigureAwait(false);
             // A daemon that it left behind may hold the input without reading it.
-            if (!await EndsWithinAsync(input, ProgramOutput.Grace, CancellationToken.None).ConfigureAwait(false)) process.CloseInput();
+            if (!await EndsWithinAsync(input, grace, CancellationToken.None).ConfigureAwait(false)) process.CloseInput();
             await pumps.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -131,10 +137,38 @@ static class ProgramRunner
         return await reader.ReadToEndAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Reads no more than <see cref="MaxMessageLength"/> characters.</summary>
+    public static async Task<string> ReadMessageAsync(Stream stream)
+    {
+        using var reader = new StreamReader(stream, leaveOpen: true);
+        var text = new StringBuilder();
+        var buffer = new char[1024];
+        while (text.Length < MaxMessageLength && await reader.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var count)
+            text.Append(buffer, 0, Math.Min(count, MaxMessageLength - text.Length));
+        return text.ToString();
+    }
+
+    /// <summary>Cuts each line at <see cref="MaxMessageLength"/> characters. A line ends with CR, LF or both.</summary>
     public static async Task ReadLinesAsync(Stream stream, Action<string> take)
     {
         using var reader = new StreamReader(stream, leaveOpen: true);
-        while (await reader.ReadLineAsync().ConfigureAwait(false) is { } line) take(line);
+        var line = new StringBuilder();
+        var buffer = new char[1024];
+        var previous = '\0';
+        while (await reader.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var count)
+        {
+            foreach (var character in buffer.AsSpan(0, count))
+            {
+                if (character == '\r' || character == '\n' && previous != '\r')
+                {
+                    take(line.ToString());
+                    line.Clear();
+                }
+                else if (character != '\n' && line.Length < MaxMessageLength) line.Append(character);
+                previous = character;
+            }
+        }
+        if (line.Length > 0) take(line.ToString());
     }
 
     static Task FeedAsync(ChildProcess process, Func<Stream, Task> write) => PumpAsync(process, async () =>
@@ -143,10 +177,10 @@ static class ProgramRunner
         process.CloseInput();
     });
 
-    static Task DrainAsync(ChildProcess process, StreamReader pipe, Func<Stream, Task> read, CancellationToken exited) =>
+    static Task DrainAsync(ChildProcess process, StreamReader pipe, Func<Stream, Task> read, TimeSpan grace, CancellationToken exited) =>
         PumpAsync(process, async () =>
         {
-            var stream = new ProgramOutput(pipe.BaseStream, exited);
+            var stream = new ProgramOutput(pipe.BaseStream, grace, exited);
             await read(stream).ConfigureAwait(false);
             // The program would block on a full pipe.
             await stream.CopyToAsync(Stream.Null, CancellationToken.None).ConfigureAwait(false);
