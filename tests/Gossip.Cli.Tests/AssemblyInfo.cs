@@ -1,2 +1,2 @@
-// Tests of verbs take over the process's console.
-[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
+// Many of these tests wait for a real node, so one class for each processor would leave the processors idle.
+[assembly: Xunit.v3.Parallelization(MaxThreads = 4)]

@@ -1,6 +1,7 @@
 namespace Gossip.Cli.Tests;
 
 /// <summary>How a wrong command line ends: in words, with exit code 2, and with nothing done.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class CommandLineTests
 {
     [Theory]

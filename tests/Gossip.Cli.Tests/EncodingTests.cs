@@ -9,6 +9,7 @@ using Gossip.Node.Sealing;
 namespace Gossip.Cli.Tests;
 
 /// <summary>Files as PowerShell and Windows editors save them.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class EncodingTests : IDisposable
 {
     const string Greeting = "grüße 🙂";

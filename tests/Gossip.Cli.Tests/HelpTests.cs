@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace Gossip.Cli.Tests;
 
 /// <summary>The help texts, and docs/reference/cli.md, which is generated from them. GOSSIP_WRITE_DOCS=1 writes the page.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class HelpTests
 {
     const string Introduction = """

@@ -51,7 +51,12 @@ sealed class ServedNode : IAsyncDisposable
 
     public Task<JsonNode> GetAsync(string path) => Client.GetAsync(path, default);
 
-    public Task<VerbRun> RunAsync(params string[] arguments) => VerbRun.RunAsync($"{server.Url}", arguments);
+    public Task<VerbRun> RunAsync(params string[] arguments)
+    {
+        string[] options = [.. arguments.TakeWhile(argument => argument != "--")];
+        string[] thisNode = options.Contains("--server") ? [] : ["--server", $"{server.Url}"];
+        return VerbRun.RunAsync(null, [.. options, .. thisNode, .. arguments[options.Length..]]);
+    }
 
     /// <summary>Each object that users stored, with its version.</summary>
     public async Task<string[]> StoredAsync() =>

@@ -1,4 +1,5 @@
 using Gossip.Cli.Display;
+using Gossip.Cli.Verbs;
 using Spectre.Console;
 
 namespace Gossip.Cli.Tests;
@@ -8,26 +9,34 @@ sealed record VerbRun(int ExitCode, string Output, string Error)
 {
     const int Wide = 400;
 
-    /// <param name="server">What the environment names as the node to ask.</param>
+    static readonly RoutedWriter StandardOutput = new(Console.Out), StandardError = new(Console.Error);
+
+    static VerbRun()
+    {
+        Console.SetOut(StandardOutput);
+        Console.SetError(StandardError);
+        Screen.Console = On(StandardOutput);
+        Environment.SetEnvironmentVariable(ServerOption.Variable, null);
+    }
+
+    /// <param name="server">What the environment names as the node to ask. Only for tests in <see cref="ChangesTheProcess"/>.</param>
     public static async Task<VerbRun> RunAsync(string? server, params string[] args)
     {
-        var (output, error, screen) = (Console.Out, Console.Error, Screen.Console);
-        var before = Environment.GetEnvironmentVariable("GOSSIP_SERVER");
         using StringWriter heard = new(), complained = new();
+        StandardOutput.RouteTo(heard);
+        StandardError.RouteTo(complained);
+        if (server is not null)
+        {
+            Assert.Equal(typeof(ChangesTheProcess).FullName, TestContext.Current.TestCollection?.TestCollectionClassName);
+            Environment.SetEnvironmentVariable(ServerOption.Variable, server);
+        }
         try
         {
-            Console.SetOut(heard);
-            Console.SetError(complained);
-            Screen.Console = On(heard);
-            Environment.SetEnvironmentVariable("GOSSIP_SERVER", server);
             return new VerbRun(await CommandLine.RunAsync(args), heard.ToString(), complained.ToString());
         }
         finally
         {
-            Console.SetOut(output);
-            Console.SetError(error);
-            Screen.Console = screen;
-            Environment.SetEnvironmentVariable("GOSSIP_SERVER", before);
+            if (server is not null) Environment.SetEnvironmentVariable(ServerOption.Variable, null);
         }
     }
 

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Cli.Tests.Client;
 
 /// <summary>How <c>gossip exec</c> ends, by what the node says at the end; anything may say it.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class ConsoleSessionTests
 {
     const byte Status = 3;

@@ -5,6 +5,7 @@ using Gossip.Node.Sealing;
 namespace Gossip.Cli.Tests.Client;
 
 /// <summary>A user with a kubeconfig and no key, whose node dies.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class FailoverTests : IAsyncLifetime
 {
     const string Voters = """{"voters": ["n1"], "version": 1}""";

@@ -4,6 +4,7 @@ using Gossip.Node.Sealing;
 namespace Gossip.Cli.Tests.Client;
 
 /// <summary><c>gossip kubeconfig --merge</c> for a user who already has a login, as ann.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class KubeconfigMergeTests : IAsyncLifetime
 {
     readonly Keyring key = Keyring.Generate(), otherKey = Keyring.Generate();

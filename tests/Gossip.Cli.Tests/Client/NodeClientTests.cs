@@ -6,6 +6,7 @@ using Gossip.Cli.Client;
 namespace Gossip.Cli.Tests.Client;
 
 /// <summary>Whatever answers at the URL, the person is told in words what it was.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class NodeClientTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using Gossip.Cli.Client;
 namespace Gossip.Cli.Tests.Client;
 
 /// <summary>The loop that empties a node: it cordons, evicts, asks again what a budget forbids, and is done when nothing is left.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class NodeDrainTests
 {
     /// <summary>A node with pods; an eviction is answered by the test, and what is evicted leaves at the look after.</summary>

@@ -5,6 +5,7 @@ using Gossip.Cli.Doctor;
 namespace Gossip.Cli.Tests.Client;
 
 /// <summary>The process has a proxy for every address, as with <c>HTTP_PROXY</c>.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class ProxyTests : IAsyncLifetime
 {
     readonly IWebProxy before = HttpClient.DefaultProxy;

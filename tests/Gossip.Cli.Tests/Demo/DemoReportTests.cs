@@ -5,6 +5,7 @@ using Gossip.Cli.Verbs;
 
 namespace Gossip.Cli.Tests.Demo;
 
+[Collection<ChangesTheProcess>]
 public sealed class DemoReportTests
 {
     [Theory]

@@ -2,6 +2,7 @@ using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Tests.Display;
 
+[Collection<ChangesTheProcess>]
 public sealed class ShownTextTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using Gossip.Node.Sealing;
 namespace Gossip.Cli.Tests.Verbs;
 
 /// <summary>What <c>gossip boot install</c> makes of its arguments and its environment.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class BootVerbTests : IDisposable
 {
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("gossip-boot-");

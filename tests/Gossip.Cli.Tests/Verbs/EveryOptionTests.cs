@@ -11,6 +11,7 @@ namespace Gossip.Cli.Tests.Verbs;
 /// Every option of every verb does something: a run with it is not the run without it, in what is asked of the node, what is written, or
 /// the exit code. An option that is declared and never read fails here, and so does one that has no case here.
 /// </summary>
+[Collection<ChangesTheProcess>]
 public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : IClassFixture<EveryOptionTests.TwoNodes>, IDisposable
 {
     /// <summary>The node that the environment names, and one that an option may name.</summary>

@@ -8,6 +8,7 @@ using Gossip.Node.Schedules;
 namespace Gossip.Cli.Tests.Verbs;
 
 /// <summary><c>backup</c> and <c>restore</c> with queues, schedules and state.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class HostAppBackupTests : IDisposable
 {
     const string Counts = "6 queue items, 1 schedule and 1 state";

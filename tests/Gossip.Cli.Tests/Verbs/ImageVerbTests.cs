@@ -8,6 +8,7 @@ using Gossip.Images.Formats;
 namespace Gossip.Cli.Tests.Verbs;
 
 /// <summary><c>gossip image</c> against a real node. A layer here is any text: nothing unpacks it.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class ImageVerbTests(ImageVerbTests.Cluster cluster) : IClassFixture<ImageVerbTests.Cluster>
 {
     public sealed class Cluster : IAsyncLifetime

@@ -6,6 +6,7 @@ using k8s;
 namespace Gossip.Cli.Tests.Verbs;
 
 /// <summary>Keys and kubeconfigs: what is written, for whom, and that clients read it.</summary>
+[Collection<ChangesTheProcess>]
 public sealed class KubeconfigVerbTests : IDisposable
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-kubeconfig-");
