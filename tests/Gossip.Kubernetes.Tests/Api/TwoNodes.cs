@@ -25,6 +25,18 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
         Cluster = await RealCluster.StartAsync(2);
         await Cluster.UntilAsync("both have met", views => views.All(
             view => view.Nodes.Count(node => node.Member.IsLive && node.Member.Supports(Core.Membership.Protocol.StatusWrites)) == 2));
+
+        // A node that has just joined lets no pod change its owner. An orphaning succeeds once it has caught up.
+        const string Probes = "/api/v1/namespaces/default/replicationcontrollers";
+        for (var node = 0; node < 2; node++)
+        {
+            await OkAsync("POST", Probes, $$$$"""
+                {"metadata":{"name":"probe-{{{{node}}}}"},"spec":{"replicas":0,
+                "template":{"metadata":{"labels":{"app":"probe"}},"spec":{"containers":[{"name":"main","image":"probe"}]}}}
+                }
+                """, node);
+            await OkAsync("DELETE", $"{Probes}/probe-{node}?propagationPolicy=Orphan", node: node);
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -41,7 +53,20 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
         return ($"/api/v1/namespaces/{name}", $"/apis/apps/v1/namespaces/{name}");
     }
 
+    /// <summary>Tries again when the node asks for it, as it does after it has joined or was starved of CPU.</summary>
     public async Task<Response> SendAsync(string method, string path, string? body = null, int node = 0, bool isStrategic = false)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (true)
+        {
+            var response = await SendOnceAsync(method, path, body, node, isStrategic);
+            var isCatchingUp = response.Code == HttpStatusCode.ServiceUnavailable && response["message"].Contains("is catching up");
+            if (!isCatchingUp || timeout.IsCancellationRequested) return response;
+            await Task.Delay(25);
+        }
+    }
+
+    async Task<Response> SendOnceAsync(string method, string path, string? body, int node, bool isStrategic)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(Cluster.UrlOf(node), path));
         var type = method != "PATCH" ? "application/json" : $"application/{(isStrategic ? "strategic-" : "")}merge-patch+json";

@@ -35,6 +35,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     /// <summary>Why this node may not change an owner now; null if it may. Two sides of a partition must not both write the cell.</summary>
     public string? WhyNotChanged(Stamp createdAt) => WhyNotSupported(members.All.ToArray())
         ?? (HasMajority || members.Authority.IsUnshared(createdAt) ? null
+            : members.Authority.State == AuthorityState.Returning ? "this node is catching up with its peers: try again in a few seconds"
             : $"this node {members.Authority}: use a node that reaches the majority");
 
     /// <summary>Whether a workload that is created now gets <see cref="ObjectBirth.IsSinceV3"/>.</summary>
