@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -14,15 +15,18 @@ sealed class Cluster : IAsyncDisposable
     public const string Pods = "api/v1/namespaces/default/pods", Services = "api/v1/namespaces/default/services";
     public const string Deployments = "apis/apps/v1/namespaces/default/deployments";
 
+    /// <summary>For what follows a start: caches, voters, address ranges.</summary>
+    public static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(10);
+
     static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
     readonly MachineScript script;
     readonly HttpClient http;
 
-    Cluster(string system, string programs, string nodes)
+    Cluster(string system, string programs, params string[] nodes)
     {
         var token = RandomNumberGenerator.GetHexString(32);
-        script = new MachineScript("Kubernetes/cluster.sh", system, programs, token, nodes);
+        script = new MachineScript("Kubernetes/cluster.sh", [system, programs, token, .. nodes]);
 
         // The network namespace has nothing but this cluster.
         var handler = new SocketsHttpHandler { UseProxy = false };
@@ -32,15 +36,27 @@ sealed class Cluster : IAsyncDisposable
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
     }
 
-    /// <param name="emptyNodes">So many nodes that run no containers; null for three machines.</param>
-    public static async Task<Cluster> StartAsync(string system, string programs, int? emptyNodes = null)
+    /// <summary>Three machines that run containers.</summary>
+    public static async Task<Cluster> StartAsync(string system, string programs)
     {
-        var cluster = new Cluster(system, programs, emptyNodes is { } count ? $"{count}" : "machines");
+        var cluster = await ConnectAsync(new Cluster(system, programs, "machines"), nodes: 3);
+        await Task.Delay(WarmUp);
+        return cluster;
+    }
+
+    /// <summary>Nodes that run no containers. The caller waits for <see cref="WarmUp"/>, after it has opened its watches.</summary>
+    public static Task<Cluster> StartEmptyAsync(RunSettings settings, int nodes, int podsPerNode)
+    {
+        var cores = settings.IsOnOneCore ? "one-core" : "all-cores";
+        return ConnectAsync(new Cluster(settings.System, settings.Programs, $"{nodes}", $"{podsPerNode}", cores), nodes);
+    }
+
+    static async Task<Cluster> ConnectAsync(Cluster cluster, int nodes)
+    {
         try
         {
             cluster.http.BaseAddress = new Uri(await cluster.script.UntilReadyAsync());
-            await cluster.UntilReadyAsync(emptyNodes ?? 3);
-            await Task.Delay(TimeSpan.FromSeconds(10)); // for what follows a start: caches, voters, address ranges
+            await cluster.UntilReadyAsync(nodes);
             return cluster;
         }
         catch
@@ -76,7 +92,28 @@ sealed class Cluster : IAsyncDisposable
 
     public async Task<JsonArray> ListAsync(string path) => (await SendAsync(HttpMethod.Get, path))["items"]!.AsArray();
 
-    public async Task<StreamReader> WatchAsync(string query) => new(await http.GetStreamAsync(query).WaitAsync(MaxWait));
+    /// <summary>Sends the request again while the server is overloaded. The response is not parsed.</summary>
+    /// <returns>How often it was rejected.</returns>
+    public async Task<int> WriteAsync(HttpMethod method, string path, string json, CancellationToken cancel)
+    {
+        for (var rejected = 0; ; rejected++)
+        {
+            var type = method == HttpMethod.Patch ? "application/strategic-merge-patch+json" : "application/json";
+            using var request = new HttpRequestMessage(method, path) { Content = new StringContent(json, Encoding.UTF8, type) };
+            // As a kubelet does, which spares the server the JSON.
+            if (method == HttpMethod.Patch) request.Headers.Accept.Add(new("application/vnd.kubernetes.protobuf"));
+            using var response = await http.SendAsync(request, cancel);
+            // A write that timed out may have been made.
+            if (response.IsSuccessStatusCode || rejected > 0 && response.StatusCode == HttpStatusCode.Conflict) return rejected;
+            if (response.StatusCode is not (HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError))
+                throw new IOException($"{method} {path}: {await response.Content.ReadAsStringAsync(cancel)}");
+            await Task.Delay(TimeSpan.FromMilliseconds(250), cancel);
+        }
+    }
+
+    public Task<Stream> OpenAsync(string query, CancellationToken cancel) => http.GetStreamAsync(query, cancel);
+
+    public string[] ReadLog(string program) => script.ReadLog(program);
 
     public async ValueTask DisposeAsync()
     {

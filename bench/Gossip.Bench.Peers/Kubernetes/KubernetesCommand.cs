@@ -6,7 +6,7 @@ namespace Gossip.Bench.Peers.Kubernetes;
 /// <summary>The <c>kubernetes</c> command. It runs each system in turn, in namespaces without a way out.</summary>
 static class KubernetesCommand
 {
-    const string Gossip = "gossip", Kubernetes = "kubernetes", IsInside = "GOSSIP_BENCH_HAS_BRIDGE";
+    const string IsInside = "GOSSIP_BENCH_HAS_BRIDGE";
 
     const string Setup = """
         PATH=$PATH:/usr/sbin:/sbin
@@ -16,52 +16,23 @@ static class KubernetesCommand
 
     public static Task<int> RunAsync(string[] args)
     {
-        var gossip = new Option<FileInfo>("--gossip") { Description = "The executable that scripts/release builds", Required = true };
-        var programs = new Option<DirectoryInfo>("--kubernetes")
-        {
-            Description = "The directory with etcd, kubelet and the kube-* programs",
-            DefaultValueFactory = _ => new("/opt/gossip-tools/kubernetes/bin"),
-        };
-        var rows = Convergence.ConvergenceCommand.Choice("--rows", "The measurements to take", Measurements.Rows);
-        var systems = Convergence.ConvergenceCommand.Choice("--systems", "The systems to measure", [Gossip, Kubernetes]);
-        var runs = new Option<int>("--runs") { Description = "New clusters for each row and system", DefaultValueFactory = _ => 1 };
-        var quick = new Option<bool>("--quick") { Description = "A tenth of the nodes and pods, to check that the benchmark works" };
-        var command = new Command(Kubernetes, "Measure placement, pod starts, a rollout, idle cost and failover beside Kubernetes.")
-        {
-            gossip.AcceptExistingOnly(), programs.AcceptExistingOnly(), rows, systems, runs, quick,
-        };
+        var options = new KubernetesOptions();
+        var command = options.Command();
         command.SetAction(async (parsed, cancel) =>
         {
+            if (options.Problem(parsed) is { } problem)
+            {
+                Console.Error.WriteLine(problem);
+                return 2;
+            }
             if (!HasBridge) return await EnterNamespaceAsync(args, cancel);
-            List<(string What, string Unit, string System, double Value)> samples = [];
-            foreach (var row in parsed.GetValue(rows)!)
-                foreach (var system in Enumerable.Repeat(parsed.GetValue(systems)!, parsed.GetValue(runs)).SelectMany(all => all))
-                {
-                    var path = system == Gossip ? parsed.GetValue(gossip)!.FullName : parsed.GetValue(programs)!.FullName;
-                    Console.Error.WriteLine($"running {row} on {system}");
-                    await new Measurements(system, path, parsed.GetValue(quick), (what, unit, value) =>
-                    {
-                        samples.Add((what, unit, system, value));
-                        Console.Error.WriteLine($"{what}\t{system}\t{value:0.###} {unit}");
-                    }).TakeAsync(row);
-                }
-            Print(samples);
-            return 0;
+            var comparison = new Comparison(options.Systems(parsed), parsed.GetValue(options.Runs));
+            foreach (var row in parsed.GetValue(options.Rows)!)
+                await comparison.MeasureAsync(row, options.NodesOf(row, parsed), options.PodsOf(parsed));
+            comparison.Print();
+            return comparison.HasFailed ? 1 : 0;
         });
         return new RootCommand { command }.Parse(args).InvokeAsync();
-    }
-
-    static void Print(List<(string What, string Unit, string System, double Value)> samples)
-    {
-        Console.WriteLine(Row.Header);
-        foreach (var group in samples.GroupBy(sample => (sample.What, sample.Unit)))
-        {
-            var medians = group.GroupBy(sample => sample.System, sample => sample.Value)
-                .ToDictionary(its => its.Key, its => Row.Percentile(its, 50));
-            Result[] peers = medians.TryGetValue(Kubernetes, out var theirs) ? [new("Kubernetes", theirs)] : [];
-            if (!medians.TryGetValue(Gossip, out var ours)) continue;
-            foreach (var line in new Row(group.Key.What, group.Key.Unit, ours, peers).Markdown()) Console.WriteLine(line);
-        }
     }
 
     public static bool HasBridge => Environment.GetEnvironmentVariable(IsInside) is not null;

@@ -5,12 +5,16 @@ static class Manifests
 {
     const string Resources = """ "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}} """;
 
-    /// <summary>Pods that are placed and never start, because a ConfigMap is missing.</summary>
-    public static string Idle(string name, int replicas, string rule) => Deployment(name, replicas, $$$"""
-        {{{rule}}} "runtimeClassName": "process", "volumes": [{"name": "v", "configMap": {"name": "missing"}}],
-        "containers": [{"name": "c", "image": "none", "command": ["true"],
-          "volumeMounts": [{"name": "v", "mountPath": "/v"}], {{{Resources}}} }]
-        """);
+    /// <summary>A pod that gets an address, so that its status is its own. It never starts, because a ConfigMap is missing.</summary>
+    public static string IdleSpec(int milliCpu, int mebibytes) => $$"""
+        "runtimeClassName": "process", "automountServiceAccountToken": false,
+        "containers": [{"name": "c", "image": "none", "command": ["true"], "envFrom": [{"configMapRef": {"name": "missing"} }],
+          "resources": {"requests": {"cpu": "{{milliCpu}}m", "memory": "{{mebibytes}}Mi"} } }]
+        """;
+
+    public static string IdlePod(string name) => $$"""
+        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "{{name}}"}, "spec": { {{IdleSpec(10, 16)}} } }
+        """;
 
     /// <summary>Responds with its version and address. It serves through its grace period, as a server with a preStop hook would.</summary>
     public static string Web(string name, int replicas, int version = 1, string rule = "")
@@ -34,9 +38,16 @@ static class Manifests
           {"topologyKey": "kubernetes.io/hostname", "labelSelector": {{Selector(name)}} }]} },
         """;
 
-    public static string EvenOverZones(string name) => $$"""
+    public static string PreferablyOnePerNode(string name) => $$"""
+        "affinity": {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [
+          {"weight": 100, "podAffinityTerm": {"topologyKey": "kubernetes.io/hostname", "labelSelector": {{Selector(name)}} } }]} },
+        """;
+
+    public static string InZone(string zone) => $$""" "nodeSelector": {"topology.kubernetes.io/zone": "{{zone}}"}, """;
+
+    public static string EvenOverZones(string name, string otherwise = "DoNotSchedule") => $$"""
         "topologySpreadConstraints": [
-          {"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "DoNotSchedule",
+          {"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "{{otherwise}}",
            "labelSelector": {{Selector(name)}} }],
         """;
 

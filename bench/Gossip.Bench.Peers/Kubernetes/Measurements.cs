@@ -1,73 +1,12 @@
 using System.Diagnostics;
-using System.Text.Json.Nodes;
 using Gossip.Bench.Peers.Machines;
 
 namespace Gossip.Bench.Peers.Kubernetes;
 
-/// <summary>The same steps for either system. docs/reference/benchmarks.md describes them.</summary>
-/// <param name="record">Takes what was measured, its unit, and one sample.</param>
-sealed class Measurements(string system, string programs, bool isQuick, Action<string, string, double> record)
+/// <summary>The rows with running pods, by the same steps for either system. docs/reference/benchmarks.md describes them.</summary>
+sealed class Measurements(string system, string programs, bool isQuick, Recorder record)
 {
-    public const string Plain = "placement", Spread = "spread", AntiAffinity = "anti-affinity";
-    public const string Pods = "pods", OneReplica = "failover-1", TwoReplicas = "failover-2";
-
-    public static readonly string[] Rows = [Plain, Spread, AntiAffinity, Pods, OneReplica, TwoReplicas];
-
-    public Task TakeAsync(string row) => row switch
-    {
-        Pods => PodsAsync(),
-        OneReplica or TwoReplicas => FailoverAsync(row == OneReplica ? 1 : 2),
-        _ => PlacementAsync(row),
-    };
-
-    async Task PlacementAsync(string row)
-    {
-        var nodes = isQuick ? 5 : 50;
-        var replicas = 100 * nodes;
-        await using var cluster = await Cluster.StartAsync(system, programs, nodes);
-        string[] deployments = row == AntiAffinity
-            ? [.. Enumerable.Range(0, 100).Select(n => Manifests.Idle($"web-{n}", nodes, Manifests.OnePerNode($"web-{n}")))]
-            : [Manifests.Idle("web", replicas, row == Spread ? Manifests.EvenOverZones("web") : "")];
-        var placed = UntilPlacedAsync(cluster, replicas);
-        var (start, idle) = (ResourceUse.Read(), TimeSpan.FromSeconds(5));
-        await Task.Delay(idle);
-        var before = ResourceUse.Read();
-        var took = await TimeAsync(async () =>
-        {
-            await Parallel.ForEachAsync(deployments, async (one, _) => await cluster.SendAsync(HttpMethod.Post, Cluster.Deployments, one));
-            await placed.WaitAsync(TimeSpan.FromMinutes(10));
-        });
-        record($"{replicas:N0} replicas placed on {nodes} nodes{(row == Plain ? "" : $", with {row}")}", "pods/s", replicas / took);
-        if (row != Plain) return;
-        await Task.Delay(2 * idle); // until every node has every row
-        var after = ResourceUse.Read();
-        record($"Private memory of those {nodes} nodes, empty", "MB", before.Memory / 1e6);
-        record("Their traffic, empty", "kB/s", (before.Traffic - start.Traffic) / idle.TotalSeconds / 1e3);
-        record("Private memory that the replicas add", "MB", (after.Memory - before.Memory) / 1e6);
-        record("Traffic of the placement", "MB", (after.Traffic - before.Traffic) / 1e6);
-        record("CPU time of the placement", "s", (after.Cpu - before.Cpu).TotalSeconds);
-    }
-
-    /// <summary>Either API shows a pod's node only once that is on disk. A server may end a watch that falls behind.</summary>
-    static async Task UntilPlacedAsync(Cluster cluster, int replicas)
-    {
-        HashSet<string> names = [];
-        for (var version = "0"; names.Count < replicas;)
-        {
-            var query = $"watch=true&resourceVersion={version}&fieldSelector=spec.nodeName!=";
-            using var events = await cluster.WatchAsync($"{Cluster.Pods}?{query}");
-            while (names.Count < replicas && await events.ReadLineAsync() is { } line)
-            {
-                if (line.StartsWith("{\"type\":\"ERROR\"", StringComparison.Ordinal)) version = "0";
-                if (!line.StartsWith("{\"type\":\"ADDED\"", StringComparison.Ordinal)) continue;
-                var metadata = JsonNode.Parse(line)!["object"]!["metadata"]!;
-                names.Add((string)metadata["name"]!);
-                version = (string)metadata["resourceVersion"]!;
-            }
-        }
-    }
-
-    async Task PodsAsync()
+    public async Task PodsAsync()
     {
         await using var cluster = await Cluster.StartAsync(system, programs);
         var warmUp = new WebApp(cluster, "warm-up", 3); // every node unpacks the image
@@ -98,7 +37,7 @@ sealed class Measurements(string system, string programs, bool isQuick, Action<s
         record("Failed requests in that rollout", "", calls.Count(call => !call.HasSucceeded));
     }
 
-    async Task FailoverAsync(int replicas)
+    public async Task FailoverAsync(int replicas)
     {
         await using var cluster = await Cluster.StartAsync(system, programs);
         var app = new WebApp(cluster, "web", replicas);

@@ -4,26 +4,29 @@ namespace Gossip.Bench.Peers.Kubernetes;
 
 /// <summary>What the cluster uses: every process in the PID namespace except this one, its scripts and the pods' servers.</summary>
 /// <param name="Memory">Anonymous bytes, with shared pages counted once.</param>
-/// <param name="Cpu">With that of children that have ended.</param>
+/// <param name="CpuByProcess">With that of children that have ended.</param>
 /// <param name="Traffic">Bytes sent on loopback, which is all traffic of nodes without machines.</param>
-sealed record ResourceUse(long Memory, TimeSpan Cpu, long Traffic)
+sealed record ResourceUse(long Memory, Dictionary<long, TimeSpan> CpuByProcess, long Traffic)
 {
+    public TimeSpan Cpu => TimeSpan.FromTicks(CpuByProcess.Values.Sum(time => time.Ticks));
+
     public static ResourceUse Read()
     {
-        long kibibytes = 0, ticks = 0;
+        long kibibytes = 0;
+        Dictionary<long, TimeSpan> cpu = [];
         foreach (var process in Directory.GetDirectories("/proc").Where(path => Path.GetFileName(path).All(char.IsDigit)))
             try
             {
                 if (File.ReadAllText($"{process}/stat").Split('(', ')') is not [var id, var name, .., var rest]) continue;
-                if (Number(id) == Environment.ProcessId || name is "httpd" or "bash" or "unshare" or "nsenter") continue;
-                ticks += rest.Split(' ')[12..16].Sum(Number);
+                if (Number(id) == Environment.ProcessId || name is "httpd" or "bash" or "unshare" or "nsenter" or "perf" or "cat") continue;
+                cpu[Number(id)] = TimeSpan.FromMilliseconds(10 * rest.Split(' ')[12..16].Sum(Number));
                 kibibytes += FirstNumber($"{process}/smaps_rollup", "Pss_Anon:");
             }
             catch (IOException)
             {
                 // It has just ended.
             }
-        return new(kibibytes * 1024, TimeSpan.FromMilliseconds(10 * ticks), FirstNumber("/proc/net/dev", "lo:"));
+        return new(kibibytes * 1024, cpu, FirstNumber("/proc/net/dev", "lo:"));
     }
 
     static long FirstNumber(string file, string label) => File.ReadLines(file)

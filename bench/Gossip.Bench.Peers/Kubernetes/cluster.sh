@@ -1,9 +1,13 @@
 #!/bin/bash
 # Runs a cluster on the bridge bridge0 (10.0.0.254) until its input closes. The API is at 10.0.0.254:6443 or 10.0.0.1:6443.
-# Usage: cluster.sh gossip|kubernetes PROGRAMS TOKEN machines|NODES
+# Usage: cluster.sh gossip|kubernetes PROGRAMS TOKEN machines
+#        cluster.sh gossip|kubernetes PROGRAMS TOKEN NODES PODS_PER_NODE all-cores|one-core
 # "machines" are three, each with its own network, mounts and processes, and with the image. A number gives nodes that run no containers.
 source "${0%/*}/../Machines/machines.sh"
-system=$1 programs=$2 token=$3 nodes=$4
+system=$1 programs=$2 token=$3 nodes=$4 pods=${5:-110}
+cpu=$((4000 * pods / 110))m memory=$((8192 * pods / 110))Mi
+# The last of the cores that this script may use.
+[ "${6:-}" != one-core ] || taskset -cp "$(taskset -cp $$ | grep -oE '[0-9]+$')" $$ >/dev/null
 
 api() { curl -fsSk -m 10 -H "Authorization: Bearer $token" -H 'Content-Type: application/json' "${@:2}" "$server$1"; }
 zone() { echo "z$(($1 % 5))"; }
@@ -22,17 +26,19 @@ build_image() {
 }
 
 run_gossip() {
-  local node=("$programs" run --key-file key --token-file tokens --docker none --pods 110 --cpu 4 --memory 8Gi) join=()
+  local node=("$programs" run --key-file key --token-file tokens --docker none --pods "$pods" --cpu "$cpu" --memory "$memory") join=()
   "$programs" keygen >key
   chmod 600 key tokens
   if [ "$nodes" != machines ]; then
     server=https://10.0.0.254:6443
     for i in $(seq "$nodes"); do
       start "n$i" "${node[@]}" --name "n$i" --data "$PWD/n$i" --bind 10.0.0.254 --port $((7000 + i)) --api "10.0.0.254:$((6442 + i))" \
-        --label "topology.kubernetes.io/zone=$(zone "$i")" --network none --oci off --process-isolation none "${join[@]}"
-      wait_for grep -q '^ready' "n$i.log"
+        --label "topology.kubernetes.io/zone=$(zone "$i")" --network loopback --oci off --process-isolation none "${join[@]}"
+      # The seed first, and then four at a time.
+      ((i % 4 != 1)) || wait_for grep -q '^ready' "n$i.log"
       join=(--join 10.0.0.254:7001)
     done
+    for i in $(seq "$nodes"); do wait_for grep -q '^ready' "n$i.log"; done
     return
   fi
   server=https://10.0.0.1:6443
@@ -72,6 +78,15 @@ run_kubelet() { # NUMBER
     --conntrack-max-per-core 0 --oom-score-adj 0 --kube-api-qps 5000 --kube-api-burst 5000
 }
 
+run_etcd() { # MEMBERS
+  local i peers=
+  for i in $(seq "$1"); do peers+=",e$i=http://127.0.0.1:238$i" etcd+=",http://127.0.0.1:237$i"; done
+  for i in $(seq "$1"); do
+    start "etcd$i" "$programs/etcd" --name "e$i" --data-dir "etcd$i" --initial-cluster "${peers#,}" \
+      --{listen,initial-advertise}-peer-urls="http://127.0.0.1:238$i" --{listen,advertise}-client-urls="http://127.0.0.1:237$i"
+  done
+}
+
 run_kubernetes() {
   server=https://10.0.0.254:6443
   local client=(--kubeconfig kubeconfig --kube-api-qps 5000 --kube-api-burst 5000 --leader-elect=false --secure-port 0) admission=() controllers=()
@@ -82,8 +97,9 @@ run_kubernetes() {
   openssl ecparam -genkey -name prime256v1 -noout -out accounts.pem
   printf '%s\n' 'current-context: c' 'contexts: [{name: c, context: {cluster: c, user: u}}]' "users: [{name: u, user: {token: '$token'}}]" \
     "clusters: [{name: c, cluster: {server: '$server', certificate-authority: $PWD/cert.pem}}]" >kubeconfig
-  start etcd "$programs/etcd" --data-dir etcd
-  start apiserver "$programs/kube-apiserver" --etcd-servers http://127.0.0.1:2379 --advertise-address 10.0.0.254 --authorization-mode RBAC \
+  local etcd=
+  if [ "$nodes" = machines ]; then run_etcd 1; else run_etcd 3; fi
+  start apiserver "$programs/kube-apiserver" --etcd-servers "${etcd#,}" --advertise-address 10.0.0.254 --authorization-mode RBAC \
     --tls-cert-file cert.pem --tls-private-key-file key.pem --token-auth-file tokens --service-cluster-ip-range 10.96.0.0/16 \
     --service-account-issuer bench --service-account-key-file accounts.pem --service-account-signing-key-file accounts.pem "${admission[@]}"
   wait_for api /readyz
@@ -99,7 +115,7 @@ run_kubernetes() {
   for i in $(seq "$nodes"); do
     api /api/v1/nodes -d @- >/dev/null <<END
 {"metadata": {"name": "n$i", "labels": {"kubernetes.io/hostname": "n$i", "topology.kubernetes.io/zone": "$(zone "$i")"}},
- "status": {"capacity": {"cpu": "4", "memory": "8Gi", "pods": "110"}, "conditions": [{"type": "Ready", "status": "True"}]}}
+ "status": {"capacity": {"cpu": "$cpu", "memory": "$memory", "pods": "$pods"}, "conditions": [{"type": "Ready", "status": "True"}]}}
 END
   done
 }

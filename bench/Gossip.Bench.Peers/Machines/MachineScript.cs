@@ -41,6 +41,9 @@ sealed class MachineScript : IAsyncDisposable
         return line[Ready.Length..].Trim();
     }
 
+    /// <summary>What a program has written that the script began with <c>start NAME</c>.</summary>
+    public string[] ReadLog(string program) => File.ReadAllLines(Path.Combine(state.FullName, $"{program}.log"));
+
     public async ValueTask DisposeAsync()
     {
         script.StandardInput.Close();
