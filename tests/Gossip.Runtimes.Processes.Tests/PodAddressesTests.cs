@@ -18,7 +18,7 @@ public sealed class PodAddressesTests
             var bytes = IPAddress.Parse(address).GetAddressBytes();
             Assert.True(bytes[0] == 127 && bytes[1] is >= 1 and <= 254 && bytes[3] is >= 1 and <= 254, address);
         }
-        Assert.Equal(16 * 254, given.Count);
+        Assert.Equal(32 * 254, given.Count);
     }
 
     [Property(MaxTest = 20)]
@@ -41,7 +41,7 @@ public sealed class PodAddressesTests
         var turns = 1;
         while (addresses.Take() != freed) turns++;
 
-        Assert.Equal(16 * 254, turns);
+        Assert.Equal(32 * 254, turns);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ readonly record struct AddressRange(int First, Range Seconds, int LeastLast)
 /// </remarks>
 sealed class PodAddresses(NodeId node, AddressRange range)
 {
-    const int MostBlocks = 16; // more pods than a machine runs
+    const int MostBlocks = 32; // 8,128 addresses: more pods than a machine runs
 
     static readonly ConditionalWeakTable<RuntimeFacts, PodAddresses> OfNodes = [];
 
