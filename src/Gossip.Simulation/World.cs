@@ -148,6 +148,7 @@ internal sealed class World
     public void Handle(SimNode node, in NodeInput input)
     {
         Events++;
+        node.Cpu.ChargeTurn(input.Bytes.Length);
         trace.Add((ulong)input.Kind << 56 ^ (ulong)node.Index << 32 ^ (ulong)Queue.Now);
         trace.Add((ulong)input.Timer.Kind ^ input.Timer.Subject ^ input.Timer.Epoch ^ input.Position.Value);
         if (!input.Bytes.IsEmpty) trace.Add(input.Bytes.Span);
@@ -182,6 +183,7 @@ internal sealed class World
 
         public void OnRow(in RowChange change)
         {
+            node.Cpu.ChargeRow();
             foreach (var checker in world.checkers) checker.RowChanged(node, change);
         }
 
@@ -294,11 +296,16 @@ internal sealed class World
         var node = Nodes[what.Node];
         if (what.Life >= 0 && what.Life != node.Life || !node.IsUp) Miss(node, what);
         else if (node.IsPaused) node.Stash(what);
-        else Deliver(node, what);
+        else if (what.Kind == SimEventKind.CpuFree)
+        {
+            if (node.Cpu.TryTake(out var next)) Deliver(node, next);
+        }
+        else if (!node.Cpu.TryDefer(what)) Deliver(node, what);
     }
 
     void Deliver(SimNode node, in SimEvent what)
     {
+        if (what.Since > 0) node.Cpu.Waited = new TimeSpan(Queue.Now - what.Since);
         switch (what.Kind)
         {
             case SimEventKind.Datagram:
@@ -325,6 +332,7 @@ internal sealed class World
                 Handle(node, NodeInput.PodReported(what.Payload as PodReport ?? node.Runtime.Survivors()));
                 break;
         }
+        node.Cpu.Waited = TimeSpan.Zero;
     }
 
     /// <summary>Something came for a process that is not there (any more).</summary>

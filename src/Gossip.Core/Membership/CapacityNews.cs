@@ -20,14 +20,14 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     /// <summary>The first of what is wrong; the node's own log has all of it.</summary>
     public const int DamageMost = 96;
 
-    /// <summary>What this version sends of it: a member record has to fit a datagram with its release, 24 bytes and a header.</summary>
-    public const int DamageSent = DamageMost - Releases.MaxLength - 2;
+    /// <summary>What this version sends of it: a member record has to fit a datagram with its release, a header and its lag.</summary>
+    public const int DamageSent = DamageMost - Releases.MaxLength - 3;
 
     /// <summary>Far from overflow when a node steps past it.</summary>
     const ulong VersionMost = 1UL << 62;
 
     const int Fields = 2;
-    const int CapacityFields = 11, CapacityFieldsLeast = 4, TailMost = 5;
+    const int CapacityFields = 12, CapacityFieldsLeast = 4, TailMost = 6;
 
     /// <summary>In milliseconds; a hybrid stamp holds no more.</summary>
     const long ClockMost = 1L << 48;
@@ -65,7 +65,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     public static void WriteFields(ref MessagePackWriter writer, in Capacity capacity)
     {
         // All is well nearly always.
-        var tail = capacity.NewerData != NewerData.None ? 5
+        var tail = capacity.Lag != TimeSpan.Zero ? 6 : capacity.NewerData != NewerData.None ? 5
             : capacity.ClockAhead != TimeSpan.Zero ? 4 : capacity.Pressures != Pressures.None ? 3
             : capacity.Disk != default ? 2 : capacity.StoreDamage.Length > 0 ? 1 : 0;
         writer.WriteArrayHeader(CapacityFields - TailMost + tail);
@@ -80,6 +80,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (tail > 2) writer.Write((byte)capacity.Pressures);
         if (tail > 3) writer.Write((long)capacity.ClockAhead.TotalMilliseconds);
         if (tail > 4) writer.Write((byte)capacity.NewerData);
+        if (tail > 5) writer.Write((byte)(capacity.Lag / LagMeter.Unit));
     }
 
     public static Capacity ReadFields(ref MessagePackReader reader)
@@ -105,6 +106,8 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
             capacity = capacity with { ClockAhead = TimeSpan.FromMilliseconds(Math.Clamp(reader.ReadInt64(), -ClockMost, ClockMost)) };
         if (fields > CapacityFieldsLeast + 6)
             capacity = capacity with { NewerData = (NewerData)Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.newerData") };
+        if (fields > CapacityFieldsLeast + 7)
+            capacity = capacity with { Lag = LagMeter.Unit * Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.lag") };
         Codec.SkipRest(ref reader, fields - CapacityFields);
         return capacity;
     }

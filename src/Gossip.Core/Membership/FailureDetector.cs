@@ -22,7 +22,7 @@ sealed class FailureDetector(NodeConfig config, Beliefs beliefs, ProbeCycle prob
     public void OnPeriod(Turn turn)
     {
         health.Stalls(periodDue, turn);
-        if (probe.EndsPeriod())
+        if (probe.EndsPeriod(turn.Monotonic))
         {
             if (probe.Conclude(turn) is { } silent)
             {
@@ -48,6 +48,8 @@ sealed class FailureDetector(NodeConfig config, Beliefs beliefs, ProbeCycle prob
         var interval = config.Timings.ProbeInterval;
         // The refutation may be unread, or was dropped by a full socket.
         if (health.IsSilent || health.HasStalledSince(turn.Monotonic - interval)) Postpone(suspect, interval, turn);
+        else if (suspicions.LeftWith(suspect.Id, Timeouts.OverloadGrace(health.LagWith(suspect.Id)), turn.Monotonic) is { } left)
+            Postpone(suspect, left < interval ? left : interval, turn);
         // Others would have confirmed a real death by now, so it is likelier that this node missed the refutation.
         else if (!health.IsCutOff && suspicions.AwaitsConfirmation(suspect.Id, turn.Monotonic))
             Postpone(suspect, config.Timings.GossipInterval, turn);

@@ -39,6 +39,12 @@ interface IMemberList
 
     TimeSpan SlowestRoundTrip => TimeSpan.Zero;
 
+    /// <summary>
+    /// How much later a response may come because this node or that one is overloaded: the sum of their lags, up to
+    /// <see cref="LagMeter.Max"/>. Zero in a healthy cluster.
+    /// </summary>
+    TimeSpan LagWith(NodeId node) => TimeSpan.Zero;
+
     FormerMembers? Former => null;
 
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>

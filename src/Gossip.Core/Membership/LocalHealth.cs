@@ -20,7 +20,17 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
     /// <summary>Lifeguard's beta: the hold on silence lasts at most this many suspicion timeouts.</summary>
     const int MaxHolds = 6;
 
+    readonly LagMeter meter = new();
     Instant? stalledAt, silentSince;
+
+    /// <inheritdoc cref="LagMeter.Lag"/>
+    public TimeSpan Lag => meter.Lag;
+
+    /// <inheritdoc cref="LagMeter.Peak"/>
+    public TimeSpan PeakLag => meter.Peak;
+
+    /// <summary>What peers allow for. It stays zero while some of them run an older release.</summary>
+    public TimeSpan AnnouncedLag { get; set; }
 
     /// <summary>What the probe interval and timeout are multiplied by: 1 for a healthy node.</summary>
     public int Multiplier { get; private set; } = 1;
@@ -36,11 +46,23 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
 
     public bool HasStalledSince(Instant since) => stalledAt >= since;
 
-    /// <summary>A timer fires. True if it is late (GC, SIGSTOP, no CPU) or overtakes a backlog.</summary>
+    /// <inheritdoc cref="IMemberList.LagWith"/>
+    public TimeSpan LagWith(NodeId node)
+    {
+        var sum = node != config.Card.Id && table.Find(node) is { } peer ? Lag + peer.Capacity.Lag : Lag;
+        return sum < LagMeter.Max ? sum : LagMeter.Max;
+    }
+
+    public void BeginTurn(Turn turn) => meter.Add(turn.Effects.Waited, turn.Monotonic);
+
+    /// <summary>A timer fires. True if it is later than expected (GC, SIGSTOP, no CPU) or overtakes a backlog.</summary>
     public bool Stalls(Instant due, Turn turn)
     {
         var late = turn.Monotonic - due;
-        var tolerance = config.Timings.ProbeTimeout / 2 * Multiplier;
+        meter.Add(late, turn.Monotonic);
+
+        // The timeouts allow for a lag that is known. If that counted as a stall, an overloaded node would never detect a death.
+        var tolerance = (config.Timings.ProbeTimeout / 2 * Multiplier) + meter.KnownAt(due);
         if (late <= tolerance && turn.Effects.UnreadInputs < Backlog) return false;
         var isKnown = stalledAt is { } last && turn.Monotonic - last < tolerance; // one pause makes many timers late
         stalledAt = turn.Monotonic;
@@ -68,12 +90,14 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
         Worsen();
         silentSince ??= turn.Monotonic;
         var (silent, suspicion) = (turn.Monotonic - silentSince.Value, Suspicions.Longest(config.Timings, table.Live.Length));
+        silent -= Timeouts.OverloadGrace(AnnouncedLag); // the others wait that much longer for this node too
         ReachesNobody |= silent >= suspicion;
         // The more peers are silent at once, the likelier it is that the fault is here.
         var hold = suspicion * Math.Min(MaxHolds, table.Live.Length - 2);
         if (silent < hold) return;
         (IsCutOff, Multiplier) = (true, 1);
-        Note(NoteLevel.Warning, "CutOff", $"no member has responded for {Seconds(silent)}: check the network of this machine", turn);
+        var total = turn.Monotonic - silentSince.Value;
+        Note(NoteLevel.Warning, "CutOff", $"no member has responded for {Seconds(total)}: check the network of this machine", turn);
     }
 
     /// <summary>No member is left that could break the silence with a nack.</summary>

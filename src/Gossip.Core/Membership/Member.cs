@@ -134,6 +134,9 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary>What the node has met from another version and cannot act on.</summary>
     internal NewerData NewerData { get; init; }
 
+    /// <inheritdoc cref="LagMeter.Lag"/>
+    internal TimeSpan Lag { get; init; }
+
     /// <summary>Such as <c>3 days ahead of</c> or <c>1.5 s behind</c>.</summary>
     internal static string Tell(TimeSpan clockAhead)
     {

@@ -20,6 +20,7 @@ sealed class ProbeCycle(
     ulong seq, firstSeq; // they differ while a probe is repeated
     NodeId target, repeat;
     Instant sentAt, timeoutDue;
+    TimeSpan lag; // the greatest with the target during this probe
     bool expectsNack, hasNack;
 
     /// <summary>The last node that anything came from. It is one of the relays, so that a small side of a partition gets nacks.</summary>
@@ -47,7 +48,15 @@ sealed class ProbeCycle(
     }
 
     /// <summary>A period is over. False while a stretched probe goes on.</summary>
-    public bool EndsPeriod() => --periodsLeft <= 0;
+    public bool EndsPeriod(Instant now)
+    {
+        if (--periodsLeft > 0) return false;
+        if (target == NodeId.None) return true;
+        if (health.LagWith(target) is var current && current > lag) lag = current;
+
+        // An indirect probe has twice the hops of a direct one.
+        return lag == TimeSpan.Zero || now >= timeoutDue + (2 * lag);
+    }
 
     /// <summary>Ends the probe: the member to accuse, or null if it answered or if the fault may be this node's.</summary>
     public Member? Conclude(Turn turn)
@@ -79,7 +88,8 @@ sealed class ProbeCycle(
         (target, sentAt, periodsLeft, expectsNack, hasNack) = (member.Id, turn.Monotonic, stretch, false, false);
         var ping = new Ping(seq, target, table.Digest, OwnAddress, ByStream: false) { KnownCapacity = Ping.MarkOf(member.Capacity) };
         outbox.Send(member.Address, ping, turn);
-        var timeout = config.Timings.ProbeTimeout * stretch;
+        lag = health.LagWith(target);
+        var timeout = (config.Timings.ProbeTimeout * stretch) + lag;
         timeoutDue = sentAt + timeout;
         turn.Wake(TimeoutTimer, timeout);
         return member;
@@ -92,6 +102,9 @@ sealed class ProbeCycle(
         if (links.To(member) is { } link) links.Check(link, LinkPaths.Datagrams);
         AskRelays(member, turn);
         AskByStream(member, turn);
+
+        // A node in a long turn acks only datagrams, and without relays nobody else sends one.
+        if (table.Live.Length <= 2) AskByDatagram(member, turn);
     }
 
     /// <summary>Some others ask in this node's name.</summary>
@@ -139,7 +152,8 @@ sealed class ProbeCycle(
         if (ack.Seq < firstSeq || ack.Seq > seq || ack.Node != target) return false;
         turn.Effects.Cancel(TimeoutTimer);
         // After the timeout, the ack may be that of an indirect probe.
-        if (ack.Seq == seq && turn.Monotonic < timeoutDue && links.To(table.Find(target)) is { } link)
+        // One without a time is an early ack: it must not count for the link, whose own probes still wait for the peer's turn.
+        if (ack.Seq == seq && turn.Monotonic < timeoutDue && ack.Wall.UnixMilliseconds > 0 && links.To(table.Find(target)) is { } link)
             links.Measure(link, sentAt, turn.Monotonic);
         target = NodeId.None;
         if (!health.HasStalledSince(sentAt)) health.Improve();

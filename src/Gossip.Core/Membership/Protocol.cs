@@ -9,8 +9,11 @@ enum ProtocolLevel : byte
     /// <summary>Release 0.2.</summary>
     V2,
 
-    /// <summary>Release 0.3 and later.</summary>
+    /// <summary>Release 0.3.</summary>
     V3,
+
+    /// <summary>Release 0.4 and later.</summary>
+    V4,
 }
 
 /// <summary>The level that each feature needs from a peer. Test it with <see cref="Member.Supports"/>.</summary>
@@ -28,6 +31,7 @@ static class Protocol
     public const ProtocolLevel Groups = ProtocolLevel.V3;
     public const ProtocolLevel HashedWorkloads = ProtocolLevel.V2;
     public const ProtocolLevel Jobs = ProtocolLevel.V3;
+    public const ProtocolLevel Lag = ProtocolLevel.V4;
     public const ProtocolLevel Links = ProtocolLevel.V3;
     public const ProtocolLevel Locks = ProtocolLevel.V2;
     public const ProtocolLevel Nacks = ProtocolLevel.V2;
@@ -52,5 +56,6 @@ static class Protocol
     public static ProtocolLevel LevelOf(string release) =>
         !Releases.IsReported(release) ? ProtocolLevel.V1
         : release.StartsWith("0.1.", StringComparison.Ordinal) || release.StartsWith("0.2.", StringComparison.Ordinal) ? ProtocolLevel.V2
-        : ProtocolLevel.V3;
+        : release.StartsWith("0.3.", StringComparison.Ordinal) ? ProtocolLevel.V3
+        : ProtocolLevel.V4;
 }

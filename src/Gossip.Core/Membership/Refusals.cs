@@ -31,6 +31,7 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
     void AskRelays(Member member, Turn turn)
     {
         var wait = Timeouts.For(beliefs.Links.SlowestRoundTrip, config.Timings.GossipInterval) * 2;
+        wait += health.LagWith(member.Id);
         open[member.Id] = new Refusal(member.Incarnation, ++last, turn.Monotonic + wait);
         probe.AskRelays(member, turn);
         probe.AskByDatagram(member, turn);

@@ -10,7 +10,8 @@ namespace Gossip.Core.Membership;
 /// somebody answers, both sides exchange their whole lists.
 /// </summary>
 /// <remarks>Messages: <see cref="MemberSync"/>. Timers: JoinRetry, DeadRetry.</remarks>
-sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, ClusterClock clock, RandomStream random, Outbox outbox)
+sealed class Reunion(
+    NodeConfig config, Beliefs beliefs, ClusterGate gate, ClusterClock clock, LocalHealth health, RandomStream random, Outbox outbox)
 {
     /// <summary>Remembered addresses that a lone node asks at each try, beside all its seeds; the next time it asks the next.</summary>
     const int AskedAtOnce = 4;
@@ -140,7 +141,7 @@ sealed class Reunion(NodeConfig config, Beliefs beliefs, ClusterGate gate, Clust
             return;
         }
         foreach (ref readonly var record in sync.Members.Span) beliefs.Learn(record, hearsay: true, turn);
-        if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now);
+        if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now, health.LagWith(sender));
         foreach (var remembered in sync.RememberedAddresses.Span)
             if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node)
                 && !beliefs.Deleted.Contains(remembered.Node))

@@ -63,6 +63,13 @@ sealed class Suspicions(NodeTimings timings)
 
     public Instant DueOf(NodeId node) => open[node].Due;
 
+    /// <summary>How long the suspicion still lasts with this grace added; null if it is over.</summary>
+    public TimeSpan? LeftWith(NodeId node, TimeSpan grace, Instant now)
+    {
+        var ends = open[node].Since + open[node].Wait + grace;
+        return now < ends ? ends - now : null;
+    }
+
     /// <summary>A suspicion that nobody confirms, though somebody could, lasts twice as long.</summary>
     public bool AwaitsConfirmation(NodeId node, Instant now) =>
         open[node] is { HasWitnesses: true, Accusers.Count: <= 1 } suspicion && now < suspicion.Since + suspicion.Longest * 2;

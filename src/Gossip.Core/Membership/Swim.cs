@@ -64,7 +64,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver
         unanswered = new UnansweredPeers(config, beliefs, probe, Health, outbox);
         Clock = new ClusterClock(beliefs.Table);
         Gate = new ClusterGate(config, beliefs, Former);
-        reunion = new Reunion(config, beliefs, Gate, Clock, random.For("reunion"), outbox);
+        reunion = new Reunion(config, beliefs, Gate, Clock, Health, random.For("reunion"), outbox);
         beliefs.Begin();
     }
 
@@ -87,6 +87,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver
     public LinkTable Links => beliefs.Links;
     public TimeSpan RoundTrip(NodeId node) => Links.RoundTrip(node);
     public TimeSpan SlowestRoundTrip => Links.SlowestRoundTrip;
+    public TimeSpan LagWith(NodeId node) => Health.LagWith(node);
     public AuthorityWatch? AuthorityWatch { get; set; }
     public Authority Authority => AuthorityWatch?.Current ?? Authority.Count(this);
     public int Missed => beliefs.Missed;
@@ -303,6 +304,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver
         HostFault = Codec.Cut(capacity.HostFault, CapacityNews.FaultMost),
         StoreDamage = Codec.Cut(capacity.StoreDamage, CapacityNews.DamageSent),
         ClockAhead = ClockAhead,
+        Lag = Health.AnnouncedLag,
     });
 
     /// <summary>Says goodbye: peers mark this node Left at once.</summary>

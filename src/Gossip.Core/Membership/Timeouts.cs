@@ -7,6 +7,12 @@ static class Timeouts
 {
     public static TimeSpan For(TimeSpan roundTrip, TimeSpan min) => 2 * roundTrip > min ? 2 * roundTrip : min;
 
+    /// <summary>
+    /// How much longer an overloaded node may be silent before it is replaced. That is costly, and the next gap may be several times
+    /// the longest so far. Eight times the lag, up to 30 s.
+    /// </summary>
+    public static TimeSpan OverloadGrace(TimeSpan lag) => TimeSpan.FromSeconds(Math.Min(8 * lag.TotalSeconds, 30));
+
     public static TimeSpan Timeout(this IMemberList members, NodeId node, TimeSpan min) => For(members.RoundTrip(node), min);
 
     /// <summary>For a request that may go to any member.</summary>

@@ -55,6 +55,7 @@ sealed class UnansweredPeers(NodeConfig config, Beliefs beliefs, ProbeCycle prob
     void Send(Member member, int sent, Turn turn)
     {
         var wait = Timeouts.For(beliefs.Links.RoundTrip(member.Id), sent < Pings ? MinInterval : config.Timings.GossipInterval);
+        wait += health.LagWith(member.Id);
         open[member.Id] = new Attempt(sent + 1, ++last, turn.Monotonic + wait);
         var ping = new Ping(Seq, member.Id, beliefs.Table.Digest, beliefs.Own.Address, ByStream: false);
         outbox.Send(member.Address, ping with { KnownCapacity = Ping.MarkOf(member.Capacity) }, turn);

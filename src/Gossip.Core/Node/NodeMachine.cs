@@ -117,7 +117,7 @@ sealed class NodeMachine
         var evictor = new Evictor(slots, swim, budgetKeeper, outbox);
         Rebalancer = new Rebalancer(config, slots, Placed, hearsay, swim, room.Books, moves, evictor);
         Spreader = new Spreader(config, slots, Placed, hearsay, swim, moves, evictor);
-        disk = new DiskWatch(self.Name, replicator, room.Capacity);
+        disk = new DiskWatch(self.Name, replicator, room.Capacity, swim.Health);
         alone = new AloneWatch(config, replicator.Peers, swim, room.Capacity);
         Registers = new RegisterBook(replicator.Own, replicator.IsDamaged);
         strong = new Proposer(Voters, swim, slots.Objects, replicator, new Mirror(slots.Objects, replicator), outbox);
@@ -127,7 +127,7 @@ sealed class NodeMachine
         parts = new NodeParts([
             clock = new ClockMonitor(swim, replicator.Stamps), identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
             swim, WatchAuthority(config), replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
-            disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
+            new LagAnnouncer(swim), disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper, Auctioneer, leases, leases.Shared, .. voting.All, .. LossParts(config, claims),
             budgetKeeper, evictor, Rebalancer, Spreader,
             new WorkloadKeeper(config, slots, swim, replicator, replicator), new Autoscaler(config, slots, swim, replicator, replicator),
@@ -208,6 +208,7 @@ sealed class NodeMachine
     public void Handle(in NodeInput input, Now now, NodeEffects effects)
     {
         var turn = clock.BeginTurn(now, effects, parts);
+        swim.Health.BeginTurn(turn);
         switch (input.Kind)
         {
             case NodeInputKind.Started:

@@ -1,5 +1,6 @@
 using Gossip.Core;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Node.Loop;
 
@@ -8,6 +9,10 @@ namespace Gossip.Node.Loop;
 /// <param name="Asker">Who waits for the reply to a request.</param>
 /// <param name="Watcher">Who waits for a newer view.</param>
 readonly record struct Arrival(
-    ArrivalKind Kind, NodeInput Input, byte[]? Rented = null, TaskCompletionSource<Reply>? Asker = null, Watcher? Watcher = null);
+    ArrivalKind Kind, NodeInput Input, byte[]? Rented = null, TaskCompletionSource<Reply>? Asker = null, Watcher? Watcher = null)
+{
+    /// <summary>When it began to wait; null if it is taken at once.</summary>
+    public Instant? At { get; init; }
+}
 
 enum ArrivalKind : byte { Input, Watch, Compact, Stop }

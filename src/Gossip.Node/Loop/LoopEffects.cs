@@ -10,10 +10,13 @@ namespace Gossip.Node.Loop;
 sealed class LoopEffects(
     ITransport transport, LogWriter log, TimerQueue timers, Dictionary<ulong, TaskCompletionSource<Reply>> askers,
     Action<PodCommand> perform, Action<HostCall> askHost, NodeMeter meter, RejectLog rejects, NoteLog notes,
-    Action<HostEvent> signal) : NodeEffects
+    Action<HostEvent> signal, ArrivalQueue arrivals) : NodeEffects
 {
     /// <summary>The monotonic time of the turn, from which its timers count.</summary>
     public Instant Now { get; set; }
+
+    /// <summary>When the turn's input arrived, or its timer was due.</summary>
+    public Instant WaitingSince { get; set; }
 
     public Action<ItemWrite>? ItemWriter { get; set; }
 
@@ -31,7 +34,8 @@ sealed class LoopEffects(
 
     public override void Wake(NodeTimer timer, TimeSpan after) => timers.Add(timer, Now + after);
     public override void Cancel(NodeTimer timer) => timers.Remove(timer);
-    public override int UnreadInputs => meter.QueueLength();
+    public override int UnreadInputs => arrivals.ProbeCount;
+    public override TimeSpan Waited => Now - WaitingSince;
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => log.Append(position, record);
     public override void WriteItems(ItemWrite write) => (ItemWriter ?? base.WriteItems)(write);
     public override void Perform(PodCommand command) => perform(command);

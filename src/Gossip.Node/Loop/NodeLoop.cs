@@ -20,12 +20,6 @@ namespace Gossip.Node.Loop;
 /// </summary>
 sealed class NodeLoop : IArrivals, IPodReports
 {
-    /// <summary>About 130 bytes each, and grown only as far as needed: 1 MB when a node is drowned.</summary>
-    public const int MostWaiting = 8192;
-
-    /// <summary>Beyond this datagrams are dropped: the rest is kept for what must not be lost.</summary>
-    public const int MostWaitingForDatagrams = MostWaiting * 3 / 4;
-
     const int TurnsBetweenTimers = 64;
 
     /// <summary>Between two countings of members and pods, for gauges: a quiet node wakes each second anyway, to probe.</summary>
@@ -45,15 +39,15 @@ sealed class NodeLoop : IArrivals, IPodReports
     readonly Watchers watchers = new();
     readonly AutoResetEvent bell = new(false); // keeps a ring until the owner sleeps again
     readonly Lock turn = new(); // held by whoever uses the machine
-    readonly Channel<Arrival> arrivals = Channel.CreateBounded<Arrival>(
-        new BoundedChannelOptions(MostWaiting) { SingleReader = true, AllowSynchronousContinuations = false });
+    readonly ArrivalQueue arrivals;
+    readonly EarlyAcks earlyAcks;
     volatile Exception? fault; // also set by the log's thread
     readonly ISandbox? sandbox;
     readonly TaskCompletionSource stepsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile Action? wakeSandbox;
     ulong lastRequest;
     Instant? giveUpUntil;
-    Instant countAt;
+    Instant countAt, startedAt;
     Instant? sleepsUntil; // null: until the bell rings
     bool runs; // between its first turn and its last
     volatile bool isSynced;
@@ -64,12 +58,15 @@ sealed class NodeLoop : IArrivals, IPodReports
         NodeMeter meter, RejectLog rejects, NoteLog notes, ISandbox? sandbox = null)
     {
         (this.sandbox, Time) = (sandbox, sandbox?.Time ?? TimeProvider.System);
+        arrivals = new ArrivalQueue(Time);
+        earlyAcks = new EarlyAcks(machine, transport);
         (this.machine, look, firstVersion) = (machine, machine.View, machine.Tables.Version);
-        (this.meter, meter.QueueLength) = (meter, () => arrivals.Reader.Count);
+        (this.meter, meter.QueueLength) = (meter, () => arrivals.Count);
         log = new LogWriter(store, compactAt, new LogEvents(
             Confirm, () => Leave(new Arrival(ArrivalKind.Compact, default)),
             report => Leave(NodeInput.DiskReported(report)), Fail), meter, hasThread: sandbox is null);
-        effects = new LoopEffects(transport, log, timers, askers, perform, askHost, meter, rejects, notes, one => Signalled?.Invoke(one));
+        effects = new LoopEffects(
+            transport, log, timers, askers, perform, askHost, meter, rejects, notes, one => Signalled?.Invoke(one), arrivals);
     }
 
     /// <summary>Receives the events for the host app, within a turn. Set it before the loop runs.</summary>
@@ -100,6 +97,7 @@ sealed class NodeLoop : IArrivals, IPodReports
             lock (turn)
             {
                 Handle(NodeInput.Started());
+                startedAt = Clocks.ReadMonotonic(Time);
                 runs = true;
             }
             while (TakeTurns()) Sleep();
@@ -125,7 +123,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         try
         {
             while (TakeTurns())
-                if (!log.Flush() && arrivals.Reader.Count == 0)
+                if (!log.Flush() && arrivals.Count == 0)
                     return true;
         }
         catch (Exception bug)
@@ -157,13 +155,16 @@ sealed class NodeLoop : IArrivals, IPodReports
     {
         lock (turn)
         {
+            earlyAcks.OnBusy();
             if (fault is not null && !GivesUp()) return false;
             var due = Clocks.Read(Time);
-            while (MayGoOn && timers.TryTakeDue(due.Monotonic, out var timer)) Handle(NodeInput.TimerDue(timer));
+            TakeProbes(); // before a timeout concludes that there was no ack
+            while (MayGoOn && timers.TryTakeDue(due.Monotonic, out var timer, out var at)) Handle(NodeInput.TimerDue(timer), at);
             for (var turns = 0; turns < TurnsBetweenTimers && MayGoOn; turns++)
             {
-                if (!arrivals.Reader.TryRead(out var arrival)) break;
+                if (!arrivals.TryTake(out var arrival)) break;
                 if (!Take(arrival)) return false;
+                TakeProbes();
             }
             if (!isSynced && machine.HasSynced && machine.IsDamaged) log.ForgetDamage();
             isSynced = machine.HasSynced;
@@ -171,8 +172,15 @@ sealed class NodeLoop : IArrivals, IPodReports
             Health?.Sample(machine, due);
             watchers.Show(look, Clocks.Read(Time));
             sleepsUntil = Watchers.Sooner(timers.Next, watchers.Due);
+            earlyAcks.OnIdle();
             return true;
         }
+    }
+
+    /// <summary>Only those that wait now, so that a flood of them cannot starve other inputs.</summary>
+    void TakeProbes()
+    {
+        for (var left = arrivals.ProbeCount; left > 0 && MayGoOn && arrivals.TryTakeProbe(out var probe); left--) Take(probe);
     }
 
     /// <summary>
@@ -181,10 +189,10 @@ sealed class NodeLoop : IArrivals, IPodReports
     bool TryTakeAtOnce(in Arrival arrival)
     {
         // Whoever is called within a turn and asks again has to wait for its end.
-        if (arrivals.Reader.Count > 0 || turn.IsHeldByCurrentThread || !turn.TryEnter()) return false;
+        if (arrivals.Count > 0 || turn.IsHeldByCurrentThread || !turn.TryEnter()) return false;
         try
         {
-            if (!runs || fault is not null || arrivals.Reader.Count > 0) return false;
+            if (!runs || fault is not null || arrivals.Count > 0) return false;
             Take(arrival);
             if (Watchers.Sooner(timers.Next, watchers.Due) is { } next && !(sleepsUntil <= next)) Ring();
         }
@@ -194,6 +202,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         }
         finally
         {
+            earlyAcks.OnIdle();
             turn.Exit();
         }
         return true;
@@ -259,21 +268,9 @@ sealed class NodeLoop : IArrivals, IPodReports
     public void DatagramArrived(NodeAddress from, ReadOnlySpan<byte> payload)
     {
         meter.DatagramIn(payload.Length);
-        if (arrivals.Reader.Count >= MostWaitingForDatagrams)
-        {
-            meter.Overloaded();
-            return;
-        }
-        var rented = ArrayPool<byte>.Shared.Rent(payload.Length);
-        payload.CopyTo(rented);
-        if (arrivals.Writer.TryWrite(
-            new Arrival(ArrivalKind.Input, NodeInput.DatagramArrived(from, rented.AsMemory(0, payload.Length)), rented)))
-        {
-            Ring();
-            return;
-        }
-        ArrayPool<byte>.Shared.Return(rented);
-        meter.Overloaded();
+        if (sandbox is null) earlyAcks.OnDatagram(from, payload);
+        if (arrivals.TryAddDatagram(from, payload)) Ring();
+        else meter.Overloaded();
     }
 
     public async ValueTask FrameArrivedAsync(NodeAddress from, ReadOnlyMemory<byte> payload, CancellationToken cancel)
@@ -299,16 +296,14 @@ sealed class NodeLoop : IArrivals, IPodReports
 
     void Leave(in Arrival arrival)
     {
-        // A write that has to wait keeps its place before later ones. It fails only when the node has stopped.
-        if (!arrivals.Writer.TryWrite(arrival))
-            _ = arrivals.Writer.WriteAsync(arrival).AsTask().ContinueWith(static lost => lost.Exception, TaskScheduler.Default);
+        arrivals.Add(arrival);
         Ring();
     }
 
     /// <summary>Waits for room. A write that has to wait finds the owner awake: it sleeps only over an empty channel.</summary>
     ValueTask LeaveAsync(in Arrival arrival, CancellationToken cancel)
     {
-        var left = arrivals.Writer.WriteAsync(arrival, cancel);
+        var left = arrivals.AddAsync(arrival, cancel);
         Ring();
         return left;
     }
@@ -316,7 +311,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     /// <summary>Until there is an arrival, or the first timer is due.</summary>
     void Sleep()
     {
-        if (arrivals.Reader.Count > 0) return;
+        if (arrivals.Count > 0) return;
         if (sleepsUntil is not { } next)
         {
             bell.WaitOne();
@@ -333,7 +328,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         {
             case ArrivalKind.Input:
                 if (arrival.Asker is { } asker) askers[arrival.Input.Request.Value] = asker;
-                Handle(arrival.Input);
+                Handle(arrival.Input, arrival.At);
                 if (arrival.Rented is { } rented) ArrayPool<byte>.Shared.Return(rented);
                 break;
             case ArrivalKind.Watch:
@@ -361,12 +356,14 @@ sealed class NodeLoop : IArrivals, IPodReports
         meter.CountAuctions(machine.Auctioneer.AuctionCount);
     }
 
-    void Handle(in NodeInput input)
+    void Handle(in NodeInput input, Instant? waitsSince = null)
     {
+        earlyAcks.OnBusy();
         meter.Turn();
         watchers.Touch();
         var now = Clocks.Read(Time);
         effects.Now = now.Monotonic;
+        effects.WaitingSince = waitsSince > startedAt ? waitsSince.Value : now.Monotonic; // a slow start is not overload
         machine.Handle(input, now, effects);
     }
 
@@ -380,8 +377,9 @@ sealed class NodeLoop : IArrivals, IPodReports
     void End()
     {
         lock (turn) runs = false;
-        arrivals.Writer.TryComplete();
-        while (arrivals.Reader.TryRead(out var late))
+        earlyAcks.OnIdle();
+        arrivals.Close();
+        while (arrivals.TryTake(out var late))
         {
             late.Asker?.TrySetResult(Stopped());
             late.Watcher?.Seen.TrySetException(new ChannelClosedException());

@@ -18,8 +18,9 @@ sealed class TimerQueue
 
     public bool Has(NodeTimerKind kind) => queue.UnorderedItems.Any(item => item.Element.Kind == kind);
 
-    public bool TryTakeDue(Instant now, out NodeTimer timer)
+    public bool TryTakeDue(Instant now, out NodeTimer timer, out Instant due)
     {
+        due = Next ?? default;
         if (!queue.TryPeek(out timer, out var first) || first.Due > now.Ticks) return false;
         queue.Dequeue();
         return true;

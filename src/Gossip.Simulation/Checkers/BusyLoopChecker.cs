@@ -3,17 +3,17 @@ using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Checkers;
 
-/// <summary>BUSY: no timer is always due. That would stop virtual time, so a run would hang instead of failing.</summary>
+/// <summary>BUSY: no timer is always due. The node would never rest, and the run would crawl instead of failing.</summary>
 internal sealed class BusyLoopChecker(World world) : Checker(world, "BUSY")
 {
-    const int MaxTimersAtOnce = 100_000;
+    const int MaxTimersInARow = 100_000;
 
-    TimeSpan instant;
-    int timers;
+    readonly int[] timers = new int[world.Nodes.Length];
 
     public override void Before(SimNode node, in NodeInput input)
     {
-        if (World.Elapsed != instant) (instant, timers) = (World.Elapsed, 0);
-        if (input.Kind == NodeInputKind.TimerDue && ++timers > MaxTimersAtOnce) Violated(node, $"is in a busy loop: {input.Timer}");
+        if (input.Kind != NodeInputKind.TimerDue) return;
+        if (node.Waited == TimeSpan.Zero) timers[node.Index] = 0; // the node was idle
+        if (++timers[node.Index] > MaxTimersInARow) Violated(node, $"is in a busy loop: {input.Timer}");
     }
 }

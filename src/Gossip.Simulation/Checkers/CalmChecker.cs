@@ -16,7 +16,7 @@ internal abstract class CalmChecker(World world, string rule) : Checker(world, r
     /// <summary>Of pods that went with an engine or a machine a moment ago no keeper can know yet.</summary>
     protected bool IsCalm => World.Elapsed - troubled > CalmAfter && !World.Nodes.Any(IsTroubled);
 
-    static bool IsTroubled(SimNode node) => !node.IsUp || node.IsPaused || node.Runtime.IsLost;
+    static bool IsTroubled(SimNode node) => !node.IsUp || node.IsPaused || node.Cpu.IsStarved || node.Runtime.IsLost;
 
     public override void Started(SimNode node) => troubled = World.Elapsed;
 

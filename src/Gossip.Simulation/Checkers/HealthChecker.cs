@@ -55,7 +55,7 @@ internal sealed class HealthChecker : Checker
 
     public override void EverySecond()
     {
-        if (Array.Exists(World.Nodes, node => node.IsPaused))
+        if (Array.Exists(World.Nodes, node => node.IsPaused || node.Cpu.IsStarved))
         {
             brokenSince.Clear();
             return;

@@ -21,7 +21,7 @@ internal sealed class ReservationChecker(World world) : Checker(world, "A8")
     public override void EverySecond()
     {
         foreach (var node in World.Nodes)
-            if (node.IsPaused) stoodStill[node.Index] = World.Elapsed;
+            if (node.IsPaused || node.Cpu.IsStarved) stoodStill[node.Index] = World.Elapsed;
         var one = World.Nodes[seconds++ % World.Nodes.Length];
         if (one.IsUp && World.Elapsed - stoodStill[one.Index] > 2 * Slack) Look(one);
     }

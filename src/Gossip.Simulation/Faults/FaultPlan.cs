@@ -64,6 +64,12 @@ internal sealed class FaultPlan
             var place = random.Below(weights);
             Plan(at, drawn.First(kind => (place -= kind.Weight) < 0));
         }
+
+        // Last, so that the other faults of a seed keep their numbers.
+        var starvation = Starvation.Kind(world, fleet);
+        world.Sometimes.Expect(starvation.Name);
+        var load = random.For(starvation.Name);
+        if (load.Chance(0.4)) Plan(load.Between(TimeSpan.Zero, length / 2), starvation);
         return length;
     }
 
@@ -77,6 +83,7 @@ internal sealed class FaultPlan
             node.Runtime.Faults = RuntimeFaults.None;
             node.SyncDelay = TimeSpan.FromMilliseconds(1);
             node.EndSync();
+            node.Cpu.Slowdown = 1;
             node.Resume();
             node.Runtime.ReturnEngine(); // heard after what a paused process still has to hear
             if (!node.IsUp) fleet.Start(node);

@@ -61,6 +61,9 @@ internal sealed class SimNode : NodeEffects, ISimHost
     public SimClock Clock { get; }
     public SimStore Store { get; }
     public SimRuntime Runtime { get; }
+    public SimCpu Cpu => field ??= new(this);
+    public override TimeSpan Waited => Cpu.Waited;
+    public override int UnreadInputs => Cpu.WaitingProbes;
 
     /// <summary>The process, or null while there is none.</summary>
     public NodeMachine? Machine { get; private set; }
@@ -159,6 +162,7 @@ internal sealed class SimNode : NodeEffects, ISimHost
         IsPaused = false;
         IsDiskFull = false;
         Drop(stash);
+        Cpu.Clear();
         asked.Clear();
     }
 
@@ -328,9 +332,11 @@ internal sealed class SimNode : NodeEffects, ISimHost
 
     public override void Rerouted(NodeAddress to, ReadOnlySpan<byte> payload) => World.Sent(this, to, payload);
 
-    public override void Wake(NodeTimer timer, TimeSpan after) =>
-        World.Queue.Add(
-            World.Queue.Now + Clock.Virtual(after), new SimEvent { Kind = SimEventKind.Timer, Node = Index, Life = Life, Timer = timer });
+    public override void Wake(NodeTimer timer, TimeSpan after)
+    {
+        var due = World.Queue.Now + Clock.Virtual(after);
+        World.Queue.Add(due, new SimEvent { Kind = SimEventKind.Timer, Node = Index, Life = Life, Timer = timer, Since = due });
+    }
 
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record)
     {

@@ -19,6 +19,8 @@ internal enum SimEventKind : byte
     Ask,
     /// <summary>A step of the scenario: a fault, a heal, a check.</summary>
     Script,
+    /// <summary>A node's turn is over, and inputs wait.</summary>
+    CpuFree,
 }
 
 /// <summary>
@@ -32,6 +34,8 @@ internal struct SimEvent
     /// <summary>The life of the node's process that it is for; later lives never see it. -1 for whichever lives then.</summary>
     public int Life;
     public NodeTimer Timer;
+    /// <summary>When a timer was due, or when another input began to wait for a busy node.</summary>
+    public long Since;
     public NodeAddress Peer;
     public StreamFailure Failure;
     /// <summary>A rented buffer; whoever takes the event returns it.</summary>

@@ -193,7 +193,7 @@ public sealed class NodeLoopTests : IAsyncDisposable
         timers.Add(new NodeTimer(NodeTimerKind.DigestTick, 2), new Instant(10));
         List<ulong> order = [];
         Assert.Equal(new Instant(10), timers.Next);
-        while (timers.TryTakeDue(new Instant(15), out var timer)) order.Add(timer.Subject);
+        while (timers.TryTakeDue(new Instant(15), out var timer, out _)) order.Add(timer.Subject);
         Assert.Equal([1, 2], order);
         Assert.Equal(new Instant(20), timers.Next);
     }

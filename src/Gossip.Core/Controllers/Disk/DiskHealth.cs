@@ -10,8 +10,8 @@ namespace Gossip.Core.Disk;
 /// until the log confirmed it: so the timing costs nothing, and samples what whoever writes waits for.
 /// </summary>
 /// <remarks>
-/// Healthy becomes Slow when a write takes longer than a second, or one of the last hundred did and another does (their 99th percentile),
-/// and Healthy again after two tries in a row in less than half a second. Full and back is the driver's word. Failing is the end.
+/// Healthy becomes Slow when a write takes longer than a second, and Healthy again after two in a row in less than half a second. Slow
+/// only stops bids: see <see cref="IsStuck"/> and <see cref="StaysSlow"/>. Full and back is the driver's word. Failing is the end.
 /// </remarks>
 sealed class DiskHealth
 {
@@ -23,7 +23,12 @@ sealed class DiskHealth
     /// <summary>Between two tries of a slow disk to which nobody writes.</summary>
     public static readonly TimeSpan TryEvery = TimeSpan.FromSeconds(5);
 
-    const int QuickInARow = 2;
+    const int QuickInARow = 2, SlowInARow = 3;
+
+    /// <summary>A write waits for the CPU several times: behind the previous write, before and after the sync, and for its turn.</summary>
+    const int WaitsPerWrite = 4;
+
+    static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5), HungAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// A node has a turn at least at each tick of its gossip. Without one it was paused, and that is not the disk's fault.
@@ -32,15 +37,21 @@ sealed class DiskHealth
 
     LogPosition? timed;
     Instant since, confirmedAt, lookedAt;
-    int quick;
+    int quick, slow;
     bool isSlow, isHanging;
     DiskReport told = new(DiskState.Healthy, "");
-    TimeSpan slowest;
+    TimeSpan slowest, running;
 
     public DiskState State => told.State != DiskState.Healthy ? told.State : isSlow ? DiskState.Slow : DiskState.Healthy;
 
     /// <summary>A write is on its way for longer than it may take: nothing can be promised now.</summary>
     public bool IsHanging => isHanging;
+
+    /// <summary>The current write has taken so long that a client had better use another node than wait behind it.</summary>
+    public bool IsStuck => running > StuckAfter;
+
+    /// <summary>It is more than one slow write: several in a row, or one that does not end.</summary>
+    public bool StaysSlow => slow >= SlowInARow || running > HungAfter;
 
     /// <summary>What is wrong, a phrase; empty for a healthy disk.</summary>
     public string Why => State switch
@@ -60,17 +71,21 @@ sealed class DiskHealth
     /// <summary>Looks at the clock, at each turn.</summary>
     /// <param name="written">The last record that was handed to the log.</param>
     /// <param name="confirmed">The last that is durable.</param>
-    public void Look(LogPosition written, LogPosition confirmed, Instant now)
+    /// <param name="lag">The node's longest recent wait for the CPU. That time is not the disk's.</param>
+    public void Look(LogPosition written, LogPosition confirmed, Instant now, TimeSpan lag = default)
     {
         if (now - lookedAt > PausedAfter) since += now - lookedAt;
         lookedAt = now;
         if (timed is { } waited)
         {
-            var took = now - since;
+            var took = now - since - (WaitsPerWrite * lag);
+            running = took;
             if (took > SlowAfter) BeSlow(took, isDone: confirmed.Value >= waited.Value);
             if (confirmed.Value < waited.Value) return;
             timed = null;
             isHanging = false;
+            running = TimeSpan.Zero;
+            slow = took > SlowAfter ? slow + 1 : 0;
             confirmedAt = now;
             quick = took <= QuickWithin ? quick + 1 : 0;
             if (quick >= QuickInARow) (isSlow, slowest) = (false, TimeSpan.Zero);

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -14,7 +15,7 @@ namespace Gossip.Core.Disk;
 /// <remarks>
 /// Inputs: what the log confirms, <see cref="DiskReport"/>s. Outputs: capacity, notes, a record now and then that changes nothing.
 /// </remarks>
-sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity) : INodePart
+sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity, LocalHealth local) : INodePart
 {
     readonly DiskHealth health = new();
     DiskState shown;
@@ -25,6 +26,9 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
 
     /// <summary>Since when it has not been healthy; null while it is.</summary>
     public Instant? SickSince { get; private set; }
+
+    /// <summary>It is full, or slow for more than one write.</summary>
+    public bool NeedsEvacuation => State == DiskState.Full || (State == DiskState.Slow && health.StaysSlow);
 
     public bool HasFailed => health.State == DiskState.Failing;
 
@@ -41,7 +45,7 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
     public void OnSettled(Turn turn)
     {
         if (health.WantsTry(turn.Monotonic)) rows.TryLog(turn);
-        health.Look(rows.Written, rows.Confirmed, turn.Monotonic);
+        health.Look(rows.Written, rows.Confirmed, turn.Monotonic, local.PeakLag);
         if (health.State == shown) return;
         shown = health.State;
         if (shown == DiskState.Healthy) SickSince = null;
@@ -61,7 +65,7 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity)
     public string? Objection(Request question)
     {
         if (question is DisklessRequest) return null;
-        if (question is Look || health.State == DiskState.Healthy || health.State == DiskState.Slow && !health.IsHanging) return null;
+        if (question is Look || health.State == DiskState.Healthy || health.State == DiskState.Slow && !health.IsStuck) return null;
         if (health.State == DiskState.Full && question is DeleteObject or EvictPod or FindReclaimable or ReviewOrphanedFiles) return null;
         return $"{health.Why}; try another node";
     }

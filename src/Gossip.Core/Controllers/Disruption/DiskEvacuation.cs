@@ -1,7 +1,6 @@
 using Gossip.Core.Disk;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Departures;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Scheduling.Filters;
@@ -30,7 +29,7 @@ sealed class DiskEvacuation(
 
     public void OnSettled(Turn turn)
     {
-        if (disk.SickSince is not { } since || disk.State == DiskState.Failing || mover.IsMoving) return;
+        if (disk.SickSince is not { } since || !disk.NeedsEvacuation || mover.IsMoving) return;
         if (turn.Monotonic < since + After || turn.Monotonic < next) return;
         next = turn.Monotonic + Between;
         if (Choose(turn.Now) is { } run) mover.Move(run, disk.Why, turn);

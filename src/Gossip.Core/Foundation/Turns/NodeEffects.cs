@@ -29,8 +29,11 @@ abstract class NodeEffects
     /// <summary>The timer is stale, and the driver may save the wake-up. It may also hand it back all the same.</summary>
     public virtual void Cancel(NodeTimer timer) { }
 
-    /// <summary>How many inputs have arrived and wait for their turn.</summary>
+    /// <summary>How many inputs that may be acks wait for their turn. A driver that reads those first counts only them.</summary>
     public virtual int UnreadInputs => 0;
+
+    /// <summary>How long this turn's input has waited since it arrived, or its timer since it was due.</summary>
+    public virtual TimeSpan Waited => TimeSpan.Zero;
 
     /// <summary>
     /// Append to the log; confirm with <see cref="NodeInput.Persisted"/> once it is durable. Positions come in

@@ -150,7 +150,7 @@ sealed class LinkMonitor(NodeConfig config, IMemberList members, LinkTable links
         var isSettled = link.Paths.All(path => path.PendingSince is null || LinkHealth.IsLasting(path));
         var needsRelay = link.Datagrams.IsDown && link.Streams.IsDown && (link.RelayAge > 0 || !HasRelay(link));
         var rounds = !isSettled || needsRelay ? 1 : link.Datagrams.IsDown ? 4 : Math.Clamp(members.Live.Length / 4, 8, 60);
-        return members.Timeout(link.Node, Round * (rounds - 0.5)); // Timers are not exact.
+        return members.Timeout(link.Node, Round * (rounds - 0.5)) + members.LagWith(link.Node); // Timers are not exact.
     }
 
     void Judge(PeerLink link, Instant now)
@@ -168,7 +168,8 @@ sealed class LinkMonitor(NodeConfig config, IMemberList members, LinkTable links
     }
 
     TimeSpan StreamTimeoutOf(PeerLink link) => TimeSpan.FromSeconds(Math.Min(
-        (StreamTimeout + (6 * members.RoundTrip(link.Node))).TotalSeconds + (link.StreamBacklog / MinBytesPerSecond),
+        (StreamTimeout + (6 * (members.RoundTrip(link.Node) + members.LagWith(link.Node)))).TotalSeconds
+            + (link.StreamBacklog / MinBytesPerSecond),
         MaxStreamTimeout.TotalSeconds));
 
     void ProbeAll(PeerLink link, Turn turn)

@@ -31,6 +31,9 @@ sealed class ClockMonitor(Swim swim, HybridClock stamps) : INodePart
         // Reported again when it is wrong in another way, not with every millisecond that it drifts.
         var ahead = swim.Clock.Ahead;
         var differs = (ahead - swim.ClockAhead).Duration() > swim.ClockAhead.Duration() / 2;
+
+        // On an overloaded node, a small difference is more likely the age of a message. Later probes correct it.
+        differs &= (ahead - swim.ClockAhead).Duration() > 4 * swim.Health.Lag;
         differsSince = differs ? differsSince ?? turn.Monotonic : null;
         if (!(turn.Monotonic - differsSince >= ReportAfter)) return;
         swim.ClockAhead = ahead;

@@ -49,6 +49,7 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
         if (!MayBeReplacedEarly(slot, admission) || catalog.Find(slot.Id.Workload) is not { } workload) return false;
         // A suspect is told directly, so one that runs has refuted by now, and that has spread.
         var wait = timings.ProbeInterval / 2 * Math.Max(1, Math.Log10(members.Live.Length));
+        wait += Timeouts.OverloadGrace(members.LagWith(admission.Node));
         if (now < members.Find(admission.Node)!.SilentSince + wait) return false;
         foreach (var sibling in workload.Slots)
             if (sibling != slot && sibling.IsDesired && Serving(sibling) is not null) return false;

@@ -91,7 +91,8 @@ static class NodeConditions
         if (NewerDataOf(node) is { } newer) yield return $"NewerData: {newer}";
         if (LostOf(node) is { Length: > 0 } lost) yield return $"RuntimeLost: {string.Join(", ", lost)}";
         if (capacity.HostFault is { Length: > 0 } fault) yield return $"HostRuleFailed: {fault}";
-        foreach (var reported in ReportedConditions.Of(node.Member.Name, view)) yield return $"{reported.Reason}: {reported.Message}";
+        foreach (var reported in ReportedConditions.Of(node.Member.Name, view))
+            if (reported.Reason != "ClockOff") yield return $"{reported.Reason}: {reported.Message}"; // shown above
     }
 
     static string? ClockOf(NodeView node) => node.Member.Capacity.ClockAhead is var ahead && ahead == TimeSpan.Zero ? null

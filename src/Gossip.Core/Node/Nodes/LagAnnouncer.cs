@@ -1,0 +1,36 @@
+using System.Globalization;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Nodes;
+
+/// <summary>Gossips the node's lag with its capacity, so that peers wait longer for it before they suspect it or declare it dead.</summary>
+sealed class LagAnnouncer(Swim swim) : INodePart
+{
+    TimeSpan last;
+
+    public void OnSettled(Turn turn)
+    {
+        var lag = swim.Health.Lag;
+        if (lag == last) return;
+        if (last == TimeSpan.Zero || lag == TimeSpan.Zero) Log(lag, turn);
+        last = lag;
+
+        // An older node would report the new field as data that it cannot read.
+        foreach (var member in swim.Live)
+            if (!member.Supports(Protocol.Lag)) lag = TimeSpan.Zero;
+        if (lag == swim.Health.AnnouncedLag) return;
+        swim.Health.AnnouncedLag = lag;
+        swim.Announce(swim.OwnCapacity);
+    }
+
+    void Log(TimeSpan lag, Turn turn)
+    {
+        var name = swim.NameOf(swim.Self);
+        var waited = string.Create(CultureInfo.InvariantCulture, $"inputs wait up to {lag.TotalSeconds:0.#} s for their turn");
+        turn.Note(lag == TimeSpan.Zero
+            ? new NodeNote(NoteLevel.Information, "OverloadOver", name, "inputs are handled in time again")
+            : new NodeNote(NoteLevel.Information, "Overloaded", name, $"{waited}, so failures are detected later: check the CPU load"));
+    }
+}

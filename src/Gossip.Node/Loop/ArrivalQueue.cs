@@ -1,0 +1,69 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using Gossip.Core;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Node.Loop;
+
+/// <summary>
+/// The inputs that wait for a node's loop. Probes have a queue of their own, so that an ack never waits behind thousands of rows.
+/// Any thread may add; only the loop takes.
+/// </summary>
+sealed class ArrivalQueue(TimeProvider time)
+{
+    /// <summary>About 130 bytes each, and grown only as far as needed: 1 MB when a node is drowned.</summary>
+    const int MaxWaiting = 8192;
+
+    /// <summary>Beyond this datagrams are dropped: the rest is kept for what must not be lost.</summary>
+    const int MaxWaitingForDatagrams = MaxWaiting * 3 / 4;
+
+    /// <summary>A node gets a few probes a second, so this lasts for the longest turn.</summary>
+    const int MaxProbes = 1024;
+
+    readonly ConcurrentQueue<Arrival> probes = [];
+    readonly Channel<Arrival> others = Channel.CreateBounded<Arrival>(
+        new BoundedChannelOptions(MaxWaiting) { SingleReader = true, AllowSynchronousContinuations = false });
+
+    public int Count => probes.Count + others.Reader.Count;
+
+    public int ProbeCount => probes.Count;
+
+    public bool TryTakeProbe(out Arrival probe) => probes.TryDequeue(out probe);
+
+    public bool TryTake(out Arrival arrival) => others.Reader.TryRead(out arrival);
+
+    /// <summary>Adds an input that must not be lost. It never blocks: the input waits for room in the channel.</summary>
+    public void Add(in Arrival arrival)
+    {
+        // A write that has to wait keeps its place before later ones. It fails only when the node has stopped.
+        if (!others.Writer.TryWrite(Stamped(arrival)))
+            _ = AddAsync(arrival, default).AsTask().ContinueWith(static lost => lost.Exception, TaskScheduler.Default);
+    }
+
+    /// <summary>Waits for room.</summary>
+    /// <exception cref="ChannelClosedException">The node has stopped.</exception>
+    public ValueTask AddAsync(in Arrival arrival, CancellationToken cancel) => others.Writer.WriteAsync(Stamped(arrival), cancel);
+
+    /// <summary>Copies the payload. False if there is no room, and the datagram is dropped.</summary>
+    public bool TryAddDatagram(NodeAddress from, ReadOnlySpan<byte> payload)
+    {
+        var isProbe = ProbeDatagrams.IsUrgent(payload);
+        if (isProbe ? probes.Count >= MaxProbes : others.Reader.Count >= MaxWaitingForDatagrams) return false;
+        var rented = ArrayPool<byte>.Shared.Rent(payload.Length);
+        payload.CopyTo(rented);
+        var arrival = Stamped(new Arrival(ArrivalKind.Input, NodeInput.DatagramArrived(from, rented.AsMemory(0, payload.Length)), rented));
+        if (isProbe) probes.Enqueue(arrival);
+        else if (!others.Writer.TryWrite(arrival))
+        {
+            ArrayPool<byte>.Shared.Return(rented);
+            return false;
+        }
+        return true;
+    }
+
+    public void Close() => others.Writer.TryComplete();
+
+    Arrival Stamped(in Arrival arrival) => arrival with { At = Clocks.ReadMonotonic(time) };
+}
