@@ -14,7 +14,10 @@ sealed class LagMeter
     /// <summary>Longer than <see cref="Max"/>, so that a starved node does not forget one gap before the next.</summary>
     static readonly TimeSpan Window = TimeSpan.FromSeconds(15);
 
-    TimeSpan windowPeak;
+    /// <summary>One pause, however long, is not yet an overload. Each further one may raise the lag fourfold.</summary>
+    static readonly TimeSpan FirstLimit = TimeSpan.FromSeconds(1);
+
+    TimeSpan windowPeak, limit;
     Instant windowEnds;
     Instant? raisedAt;
 
@@ -36,7 +39,11 @@ sealed class LagMeter
             windowEnds = now + Window;
         }
         if (wait <= windowPeak) return;
-        windowPeak = wait < Max ? wait : Max;
+
+        // One pause makes many inputs wait.
+        var isSamePause = raisedAt >= now - wait;
+        if (!isSamePause) limit = new TimeSpan(Math.Clamp(4 * Lag.Ticks, FirstLimit.Ticks, Max.Ticks));
+        windowPeak = wait < limit ? wait : limit;
         if (windowPeak > Peak) SetPeak(windowPeak, now);
     }
 

@@ -98,6 +98,7 @@ public sealed class MemberRecordTests
                 Disk = DiskState.Failing,
                 ClockAhead = TimeSpan.FromDays(3650),
                 NewerData = NewerData.Workloads,
+                Lag = LagMeter.Max,
             }) { Release = new string('1', Releases.MaxLength) };
         RoundTrip(record); // within every bound
         Assert.InRange(Bytes(record).Length, 700, Limits.DatagramMessage);

@@ -83,14 +83,16 @@ sealed class Spreader(
     void Look((Uid Workload, ulong Template) template, Turn turn)
     {
         var choice = Choose(template, turn.Now);
-        if (choice is null)
+
+        // While another node's pod is on its way, this node may look like the fullest.
+        if (choice is not { IsOurs: true })
         {
             uneven.Remove(template);
             return;
         }
         var looks = uneven[template] = uneven.GetValueOrDefault(template) + 1;
-        var (run, to, isOurs) = choice.Value;
-        if (looks < LooksLeast || !isOurs || mover.IsMoving) return;
+        var (run, to, _) = choice.Value;
+        if (looks < LooksLeast || mover.IsMoving) return;
         mover.Move(run, $"to spread the pods of its workload: {to.Name} has fewer", turn, moved);
     }
 

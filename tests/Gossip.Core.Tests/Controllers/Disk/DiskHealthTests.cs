@@ -10,6 +10,7 @@ public sealed class DiskHealthTests
     readonly DiskHealth health = new();
     ulong written, confirmed;
     Instant now;
+    TimeSpan lag;
 
     void After(double seconds)
     {
@@ -20,7 +21,7 @@ public sealed class DiskHealthTests
     void Look(double after)
     {
         now += TimeSpan.FromSeconds(after);
-        health.Look(new LogPosition(written), new LogPosition(confirmed), now);
+        health.Look(new LogPosition(written), new LogPosition(confirmed), now, lag);
     }
 
     /// <summary>A write that takes so long.</summary>
@@ -51,6 +52,35 @@ public sealed class DiskHealthTests
     {
         for (var i = 0; i < 1000; i++) Write(0.9);
         Assert.Equal((DiskState.Healthy, ""), (health.State, health.Why));
+    }
+
+    [Fact]
+    public void Waiting_for_the_processor_is_not_the_disks_fault()
+    {
+        lag = TimeSpan.FromSeconds(1);
+        for (var i = 0; i < 10; i++) Write(4.5);
+        Assert.Equal(DiskState.Healthy, health.State);
+        Write(6);
+        Assert.Equal(DiskState.Slow, health.State);
+    }
+
+    [Fact]
+    public void It_stays_slow_after_three_slow_writes_in_a_row_or_one_that_does_not_end()
+    {
+        Write(20);
+        Write(2);
+        Assert.False(health.StaysSlow);
+        Write(2);
+        Assert.True(health.StaysSlow);
+        Write(0.1);
+        written++;
+        After(0);
+        After(4);
+        Assert.Equal((false, false), (health.IsStuck, health.StaysSlow));
+        After(2);
+        Assert.Equal((true, false), (health.IsStuck, health.StaysSlow));
+        After(25);
+        Assert.True(health.StaysSlow);
     }
 
     [Fact]
