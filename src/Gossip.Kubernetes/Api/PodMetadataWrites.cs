@@ -36,8 +36,7 @@ static class PodMetadataWrites
     {
         var pod = PodInstances.Find(found.Shown.Name, found.Cluster)!;
         if (pod.Deleting) return stored;
-        var controller = OwnerReferences.ControllerOf(pod).Below("uid").AsText();
-        var owners = OwnerReferences.Without(wanted.Below("metadata", "ownerReferences"), controller);
+        var owners = OwnerReferences.StoredFor(pod, wanted.Below("metadata", "ownerReferences"));
         var request = new SetPodOwners(pod.Owner, pod.Id, Labels.Of(wanted.Below("metadata", "labels").AsTexts()), owners);
         if (await node.AskAsync(request, ct) is not Refused refused) return stored;
         return owners.Span.SequenceEqual((pod.Ownership?.Owners ?? default).Span) ? stored with { Warning = refused.Message } : refused;

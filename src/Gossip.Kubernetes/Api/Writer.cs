@@ -107,6 +107,7 @@ sealed class Writer(ClusterAccess node)
         if (version.Length > 0 && version != found.Shown.Version && OwnerReferences.NamesOtherController(kind, root, present))
             return Statuses.Conflict(kind, name.Name);
         if (IsOnlyEnding(kind, held)) return Statuses.NotFound(kind, name.Name);
+        if (await DeletedOwners.RejectAsync(node, submission, present, ct) is { } outdated) return outdated;
         if (found.StoredApart is { } apart) return await WritePodMetadataAsync(submission, apart, found, present, ct);
         if (held is null && !kind.TakesSettings) return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         if (submission.OfStatus && kind is WorkloadKind) return await WorkloadStatusWrites.WriteAsync(node, submission, found, ct);

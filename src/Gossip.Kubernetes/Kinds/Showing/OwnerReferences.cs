@@ -44,10 +44,20 @@ static class OwnerReferences
             owner.Below("controller")?.GetValueKind() == JsonValueKind.True && ServedKinds.Of(owner.Below("kind").AsText()) is WorkloadKind
             && (present.Below("metadata", Field) as JsonArray ?? []).All(now => now.Below("uid").AsText() != owner.Below("uid").AsText()));
 
-    /// <summary>The owners in a list except one, as they are stored for a derived pod.</summary>
-    public static ReadOnlyMemory<byte> Without(JsonNode? owners, string uid) =>
-        (owners as JsonArray ?? []).Where(owner => owner.Below("uid").AsText() != uid).Select(owner => owner?.DeepClone()).ToArray() is
-            [_, ..] others
+    /// <summary>
+    /// The owners in a list that are stored for a derived pod. Its own workload is never among them, even while the pod is released: the
+    /// labels decide whether it returns there.
+    /// </summary>
+    public static ReadOnlyMemory<byte> StoredFor(PodView pod, JsonNode? owners)
+    {
+        var origin = (ServedKinds.Of(pod.Owner.Kind) as WorkloadKind)?.OwnerOf(pod);
+        return Without(owners, ControllerOf(pod).Below("uid").AsText(), origin.Below("uid").AsText());
+    }
+
+    /// <summary>The owners in a list except some, as they are stored for a derived pod.</summary>
+    public static ReadOnlyMemory<byte> Without(JsonNode? owners, params string[] uids) =>
+        (owners as JsonArray ?? []).Where(owner => !uids.Contains(owner.Below("uid").AsText())).Select(owner => owner?.DeepClone())
+            .ToArray() is [_, ..] others
             ? JsonBytes.Plain(new JsonArray(others))
             : default(ReadOnlyMemory<byte>);
 
