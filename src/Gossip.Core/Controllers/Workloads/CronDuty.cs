@@ -143,6 +143,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
 
     void Delete(IEnumerable<CatalogObject> jobs, Turn turn)
     {
-        foreach (var job in jobs) ObjectEnd.Begin(job, grace: null, writer, turn, (_, _) => { });
+        foreach (var job in jobs)
+            ObjectEnd.Begin(job, grace: null, writer, turn, (_, _) => { }, staying: slots.Ownership.CellsAtDeletion(job));
     }
 }

@@ -63,7 +63,8 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
     {
         if (!members.Authority.MayDecideOn(job.CreatedAt)) return null;
         writing.Add(job.Uid);
-        ObjectEnd.Begin(job, TimeSpan.Zero, writer, turn, (_, _) => writing.Remove(job.Uid));
+        var staying = slots.Ownership.CellsAtDeletion(job);
+        ObjectEnd.Begin(job, TimeSpan.Zero, writer, turn, (_, _) => writing.Remove(job.Uid), staying: staying);
         return null;
     }
 }

@@ -116,8 +116,9 @@ sealed class OwnershipKeeper(SlotTable slots, IMemberList members, Keepership ke
         else Delete(slots.Objects.Find(slot.Id.Workload)!, turn);
     }
 
-    void Delete(CatalogObject held, Turn turn) =>
-        ObjectEnd.Begin(held, grace: null, writer, turn, Begin(), finalizers.AtDeletion(held, inForeground: false, turn.Monotonic));
+    void Delete(CatalogObject held, Turn turn) => ObjectEnd.Begin(
+        held, grace: null, writer, turn, Begin(), finalizers.AtDeletion(held, inForeground: false, turn.Monotonic),
+        book.CellsAtDeletion(held));
 
     WriteDone Begin()
     {

@@ -256,7 +256,7 @@ sealed class RequestHandler(
         foreach (var found in concerned)
         {
             var waitsFor = found.IsDeleting ? found.Finalizers : finalizers.AtDeletion(found, delete.InForeground, turn.Monotonic);
-            ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor, delete.Orphans);
+            ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor, slots.Ownership.CellsAtDeletion(found, delete.Orphans));
         }
         return null;
     }

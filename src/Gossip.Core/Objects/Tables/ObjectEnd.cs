@@ -13,10 +13,10 @@ static class ObjectEnd
 {
     /// <param name="grace">For its pods; null for their own.</param>
     /// <param name="finalizers">Null for those that it has.</param>
-    /// <param name="orphans">Its pods stay.</param>
+    /// <param name="staying">For a workload, <see cref="OwnershipBook.CellsAtDeletion"/>.</param>
     public static void Begin(
         CatalogObject held, TimeSpan? grace, IRowWriter writer, Turn turn, WriteDone then, ImmutableArray<string>? finalizers = null,
-        bool orphans = false)
+        List<(string, ReadOnlyMemory<byte>)>? staying = null)
     {
         var wanted = finalizers ?? held.Finalizers;
         if (IsOver(held, wanted))
@@ -25,8 +25,7 @@ static class ObjectEnd
             return;
         }
         var given = grace ?? held.Spec?.Template?.TerminationGrace ?? TimeSpan.Zero;
-        var staying = PodOwnership.CellsAtDeletion(held, orphans);
-        writer.Edit(held.Uid, [(Fields.Deleting, Deletion.WriteGrace(given)), .. CellsFor(held, wanted), .. staying], turn, then);
+        writer.Edit(held.Uid, [(Fields.Deleting, Deletion.WriteGrace(given)), .. CellsFor(held, wanted), .. staying ?? []], turn, then);
     }
 
     /// <summary>An object that is being deleted keeps only some of its finalizers.</summary>

@@ -41,7 +41,8 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
         foreach (var held in abandoned)
             ObjectEnd.Begin(
                 held, grace: null, writer, turn, Done,
-                finalizers.AtDeletion(held, inForeground: slots.Garbage.Owners.IsAwaited(held.Uid), turn.Monotonic));
+                finalizers.AtDeletion(held, inForeground: slots.Garbage.Owners.IsAwaited(held.Uid), turn.Monotonic),
+                slots.Ownership.CellsAtDeletion(held));
         if (isSynced) RemoveFinalizers(turn);
     }
 

@@ -47,6 +47,13 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
             ? $"node {old.Name} runs a release before 0.3: upgrade or delete it"
             : null;
 
+    /// <summary>
+    /// The cells to write with a workload's deletion. Without a majority there are none, because they would overwrite what the majority
+    /// releases meanwhile. <see cref="Effective"/> then keeps the pods that have other owners.
+    /// </summary>
+    public List<(string, ReadOnlyMemory<byte>)> CellsAtDeletion(CatalogObject workload, bool orphans = false) =>
+        orphans || HasMajority ? PodOwnership.CellsAtDeletion(workload, orphans) : [];
+
     /// <summary>A workload came, changed or went. Returns the pods whose owners may differ now; null if it concerns none.</summary>
     public List<PodId>? Note(CatalogObject held, in RowChange change)
     {
@@ -72,7 +79,8 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     {
         if (rows.Count == 0 && slot.Ownership is null) return;
         pods.Note(slot);
-        var record = catalog.Find(slot.Id.Workload)?.Ownerships.GetValueOrDefault(slot.Id);
+        var workload = catalog.Find(slot.Id.Workload);
+        var record = workload?.Ownerships.GetValueOrDefault(slot.Id) is { } stored ? Effective(workload, stored) : null;
         // A deleted pod keeps its record while it ends, unless its workload wants the slot back.
         var isOutdated = record is not null && (record.IsReleased ? slot.IsDesired && IsRemoved(record) : slot.LeastEpoch > record.Since);
         slot.Ownership = isOutdated ? null : record;
@@ -83,7 +91,8 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     {
         if (!rows.Contains(workload.Uid)) return own;
         var kind = ObjectKinds.WorkloadOf(workload.Name)!;
-        var released = workload.Ownerships.Values.Where(record => record.IsReleased && !IsRemoved(record)).ToArray();
+        var released = workload.Ownerships.Values.Select(record => Effective(workload, record))
+            .Where(record => record.IsReleased && !IsRemoved(record)).ToArray();
         HashSet<SlotKey> occupied = kind.HasPlaces ? [.. released.Select(record => record.Pod.Key)] : [];
         var adopted = kind.IsRolledOut ? 0 : PodsAdoptedBy(workload).Count(IsActive); // a rollout counts its own
         var pods = own
@@ -141,12 +150,28 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
 
     /// <summary>The row of a deleted workload is still needed. Without a majority, the other side may have created it again.</summary>
     public bool Needs(CatalogObject deleted) => rows.Contains(deleted.Uid)
-        && (!members.Authority.MayDecide || deleted.Slots.Any(slot => slot.IsDesired) || DependentsOf(deleted) is not ([], []));
+        ? !members.Authority.MayDecide || deleted.Slots.Any(slot => slot.IsDesired) || DependentsOf(deleted) is not ([], [])
+        : MayHaveReleasedElsewhere(deleted);
 
     /// <summary>A deleted workload is gone for readers once its last own pod is, although its row may stay.</summary>
     public bool IsHidden(CatalogObject held) => held.IsDeleting && ObjectKinds.WorkloadOf(held.Name) is not (null or PodKind)
         && !held.HasFinalizers && !held.Slots.Any(slot => slot.Ownership is not { IsReleased: true }
             && slot.Admissions.Any(run => members.Find(run.Node) is { HasPods: true }));
+
+    /// <summary>A deleted workload releases its pods that have other owners, also if the deletion did not write that down.</summary>
+    PodOwnership Effective(CatalogObject workload, PodOwnership record)
+    {
+        if (record.IsReleased || !workload.IsDeleting) return record;
+        // The record may be left over from a pod that was replaced or scaled away before.
+        var isReplaced = facts.Find(record.Pod)?.Greatest(Fields.LeastEpoch)?.Generation > record.Since.Value && !IsRemoved(record);
+        if (isReplaced || workload.NameConflict || !Cohorts.Have(Cohorts.Of(workload, facts), record.Pod)) return record;
+        return record with { Control = PodControl.None };
+    }
+
+    /// <summary>Removing the row would discard what the majority wrote to it. A deleted namespace ends those pods anyway.</summary>
+    bool MayHaveReleasedElsewhere(CatalogObject deleted) => !members.Authority.MayDecideOn(deleted.CreatedAt)
+        && ObjectKinds.WorkloadOf(deleted.Name) is not (null or PodKind)
+        && (deleted.Birth.Parent == Uid.None || !IsGone(deleted.Birth.Parent));
 
     void TrackOwningPods()
     {

@@ -66,7 +66,7 @@ sealed record PodOwnership(PodId Pod, PodTemplate Template, ReadOnlyMemory<byte>
             where slot.Ownership is not { IsReleased: true } && slot is { IsDesired: true, Forbidden: null }
             where orphans || slot.Ownership is not null
             select Of(workload, slot) is { } record ? record with { Control = control } : null;
-        // A deletion needs no majority, so it must not needlessly overwrite what the majority has released meanwhile.
+        // A needless write could overwrite a release that another node has just made.
         if (!orphans && !staying.Any()) return [];
         List<(string, ReadOnlyMemory<byte>)> cells = [CellWith(workload, staying.OfType<PodOwnership>())];
         if (orphans && workload.Adopted is not null) cells.Add((AdoptedSet.Field, default));
