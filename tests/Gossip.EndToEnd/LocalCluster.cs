@@ -35,12 +35,14 @@ public sealed class LocalCluster : IAsyncDisposable
 
     /// <summary>Starts nodes with the default timings, and waits until they know each other.</summary>
     /// <param name="more">Further arguments of the node with this index.</param>
-    public static async Task<LocalCluster> StartAsync(int size, Func<int, IReadOnlyList<string>>? more = null, string? trusts = null)
+    /// <param name="release">The directory of an earlier release to run; null for this build.</param>
+    public static async Task<LocalCluster> StartAsync(
+        int size, Func<int, IReadOnlyList<string>>? more = null, string? trusts = null, string? release = null)
     {
         var cluster = new LocalCluster(size);
         try
         {
-            await cluster.StartNodesAsync(more ?? (_ => []), trusts);
+            await cluster.StartNodesAsync(more ?? (_ => []), trusts, release);
             return cluster;
         }
         catch
@@ -63,9 +65,9 @@ public sealed class LocalCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a killed node again, on its own data folder and port.</summary>
-    public async Task RestartAsync(int index)
+    public async Task RestartAsync(int index, Func<NodeSetup, NodeSetup>? change = null)
     {
-        everStarted.Add(nodes[index] = NodeProcess.Launch(nodes[index].Setup));
+        everStarted.Add(nodes[index] = NodeProcess.Launch(change?.Invoke(nodes[index].Setup) ?? nodes[index].Setup));
         await nodes[index].UntilReadyAsync();
     }
 
@@ -102,7 +104,7 @@ public sealed class LocalCluster : IAsyncDisposable
     public Task UntilAllAreAliveAsync() => UntilAtEveryNodeAsync("all are alive", async node =>
         (await node.GetAsync("gossip/v1/members"))["members"]!.AsArray().Count(one => (string?)one!["state"] == "Alive") == nodes.Length);
 
-    async Task StartNodesAsync(Func<int, IReadOnlyList<string>> more, string? trusts)
+    async Task StartNodesAsync(Func<int, IReadOnlyList<string>> more, string? trusts, string? release)
     {
         var keyFile = Path.Combine(Folder, "key");
         await GossipProgram.MakeKeyAsync(keyFile);
@@ -111,7 +113,7 @@ public sealed class LocalCluster : IAsyncDisposable
         {
             var setup = new NodeSetup($"node-{i + 1}", Path.Combine(Folder, $"node-{i + 1}"), keyFile, ports[i], ports[0], more(i));
             Directory.CreateDirectory(setup.Data);
-            everStarted.Add(nodes[i] = NodeProcess.Launch(setup with { Trusts = trusts, Profile = "lan" }));
+            everStarted.Add(nodes[i] = NodeProcess.Launch(setup with { Trusts = trusts, Profile = "lan", Release = release }));
         }
         await Task.WhenAll(nodes.Select(node => node.UntilReadyAsync()));
         await UntilAllAreAliveAsync();
