@@ -26,7 +26,16 @@ public sealed class FailingDiskTests : IDisposable
             await LocalCluster.UntilAsync("the other shows that the disk is ill", async () =>
                 await pair.ConditionAsync("DiskPressure") == "True" && await pair.ConditionAsync("Ready") == "False");
             Assert.False(hanging.IsCompletedSuccessfully && await hanging, "a write was acknowledged that is on no disk");
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, await ConfigMaps.CreateAsync(pair.Sick, "refused"));
+
+            // For the first seconds of a slow write, further writes wait behind it.
+            var attempts = 0;
+            await LocalCluster.UntilAsync("it rejects writes", async () =>
+            {
+                var write = ConfigMaps.CreateAsync(pair.Sick, $"refused-{attempts++}");
+                if (await Task.WhenAny(write, Task.Delay(TimeSpan.FromSeconds(1))) != write) return false;
+                Assert.Equal(HttpStatusCode.ServiceUnavailable, await write);
+                return true;
+            });
         }
         finally
         {

@@ -23,11 +23,7 @@ public sealed class PausedNodeTests
         await SignalAsync("-STOP", ids[0]);
         await Task.Delay(Pause);
 
-        // After a stall, node-1 waits one probe period for a refutation. On a busy machine, node-2 needs most of that just to wake up.
-        var stalls = cluster[1].Said().AsSpan().Count("Stalled");
-        await SignalAsync("-CONT", ids[1]);
-        await LocalCluster.UntilAsync("node-2 runs again", () => Task.FromResult(cluster[1].Said().AsSpan().Count("Stalled") > stalls));
-        await SignalAsync("-CONT", ids[0]);
+        await SignalAsync("-CONT", ids[0], ids[1]);
 
         await cluster.UntilAllAreAliveAsync();
         await cluster.UntilAtEveryNodeAsync("the stall is logged", node => Task.FromResult(node.Said().Contains("Stalled")));

@@ -24,7 +24,8 @@ public sealed class NodeLoopTests : IAsyncDisposable
     {
         public NodeAddress Address => NodeAddress.V4(0x7F000001, 1);
         public void Start(IArrivals arrivals) { }
-        public void Send(NodeAddress to, ReadOnlySpan<byte> datagram) { }
+        public Action<ReadOnlyMemory<byte>>? Sending { get; set; }
+        public void Send(NodeAddress to, ReadOnlySpan<byte> datagram) => Sending?.Invoke(datagram.ToArray());
         public void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame) { }
         public ValueTask DisposeAsync() => default;
     }
@@ -59,6 +60,7 @@ public sealed class NodeLoopTests : IAsyncDisposable
     }
 
     readonly HeldStore store = new();
+    readonly SilentTransport transport = new();
     readonly NodeMeter meter = new("a");
     readonly NodeLoop loop;
     readonly Task running;
@@ -68,7 +70,7 @@ public sealed class NodeLoopTests : IAsyncDisposable
         var card = new NodeCard("a", NodeAddress.V4(0x7F000001, 1), Labels.Empty, [], Resources.Zero, [], "");
         var machine = new NodeMachine(new NodeConfig(card, [], NodeTimings.Lan, 1, 1), store.Open());
         loop = new NodeLoop(
-            machine, new SilentTransport(), store, 1 << 20, _ => { }, _ =>
+            machine, transport, store, 1 << 20, _ => { }, _ =>
                 { }, meter, new RejectLog(NullLogger.Instance), new NoteLog(NullLogger.Instance));
         running = Task.Run(loop.RunAsync);
     }
@@ -160,6 +162,56 @@ public sealed class NodeLoopTests : IAsyncDisposable
         await running.WaitAsync(Patience);
         Assert.True(store.IsClosedCleanly);
         await Assert.ThrowsAsync<System.Threading.Channels.ChannelClosedException>(() => watching.WaitAsync(Patience));
+    }
+
+    static byte[] PingOf(ulong seq, string target)
+    {
+        var ping = new WireBuffer();
+        Envelope.WriteHeader(ping, NodeId.Of("b"), 1);
+        Envelope.Append(ping, new Ping(seq, NodeId.Of(target), 0, NodeAddress.V4(0x7F000001, 2), ByStream: false));
+        return ping.Written.ToArray();
+    }
+
+    [Fact]
+    public async Task A_ping_is_acked_while_the_loop_is_in_a_long_turn()
+    {
+        using var release = new ManualResetEventSlim();
+        var peer = NodeAddress.V4(0x7F000001, 2);
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var early = new TaskCompletionSource<Ack>(TaskCreationOptions.RunContinuationsAsynchronously);
+        transport.Sending = datagram =>
+        {
+            var rest = datagram[Limits.EnvelopeHeader..];
+            if (!Envelope.TryNext(ref rest, out var kind, out var body, out _) || kind != MessageKind.Ack) return;
+            var ack = Codec.Read<Ack>(body);
+            if (ack.Wall.UnixMilliseconds == 0 && ack.Seq > 1) early.TrySetResult(ack);
+
+            // The loop sends its own ack within the turn, so this holds it.
+            else if (ack.Wall.UnixMilliseconds > 0 && held.TrySetResult()) release.Wait(Patience);
+        };
+        loop.DatagramArrived(peer, PingOf(1, "a"));
+        await held.Task.WaitAsync(Patience);
+        for (var i = 0; i < 100 && !early.Task.IsCompleted; i++)
+        {
+            loop.DatagramArrived(peer, PingOf(2, "another"));
+            loop.DatagramArrived(peer, PingOf(3, "a"));
+            await Task.Delay(10);
+        }
+        release.Set();
+        Assert.Equal(3UL, (await early.Task.WaitAsync(Patience)).Seq);
+    }
+
+    [Fact]
+    public void Probes_are_queued_apart_from_other_inputs_and_are_not_dropped_with_them()
+    {
+        var arrivals = new ArrivalQueue(TimeProvider.System);
+        var rows = PingOf(1, "a");
+        rows[Limits.EnvelopeHeader] = (byte)MessageKind.RowPush;
+        while (arrivals.TryAddDatagram(NodeAddress.None, rows)) { }
+        Assert.True(arrivals.TryAddDatagram(NodeAddress.None, PingOf(2, "a")));
+        Assert.True(arrivals.TryTakeProbe(out var probe));
+        Assert.Equal(PingOf(2, "a"), probe.Input.Bytes.ToArray());
+        Assert.False(arrivals.TryTakeProbe(out _));
     }
 
     [Fact]

@@ -130,6 +130,20 @@ public class OverloadTests
         Assert.Equal(TimeSpan.Zero, world.Nodes[0].Machine!.Members.OwnCapacity.Lag);
     }
 
+    /// <summary>The time in the seed's member list is old when the newcomer reads it.</summary>
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public void A_node_that_joins_in_a_long_turn_keeps_the_right_time(ulong seed)
+    {
+        var world = Joined(10, seed);
+        var newcomer = world.Nodes[9];
+        newcomer.LosePower();
+        newcomer.LoseDisk();
+        newcomer.Start();
+        BeginLongTurn(newcomer, 4.Seconds());
+        Assert.False(world.RunUntil(() => newcomer.Machine!.Members.Clock.Ahead != TimeSpan.Zero, 1.Minutes(), 100.Milliseconds()));
+        Assert.Equal(10, newcomer.Machine!.LiveMembers);
+    }
+
     [Fact]
     public void One_slow_write_refuses_no_request_and_evicts_no_pod()
     {
