@@ -29,5 +29,5 @@ sealed record Row(string What, string Unit, double Ours, params Result[] Peers)
 
     string Cell(double value) => double.IsFinite(value) ? $"{Number(value)} {Unit}" : $"over {MaxSeconds} s";
 
-    string Ratio(double theirs) => double.IsFinite(Ours) && double.IsFinite(theirs) ? Number(Ours / theirs) : "";
+    string Ratio(double theirs) => double.IsFinite(Ours) && double.IsFinite(theirs) && theirs != 0 ? Number(Ours / theirs) : "";
 }

@@ -50,7 +50,7 @@ sealed class PlacementRun
         await nodes.StartAsync(stop);
         if (workload.MaxProbes > 0) await probes.StartAsync(stop);
         var watch = WatchAsync(stop);
-        await Task.Delay(Cluster.WarmUp, stop);
+        await Task.WhenAll(Task.Delay(Cluster.WarmUp, stop), WarmUpAsync(stop));
 
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(settings.Timeout);
@@ -66,6 +66,13 @@ sealed class PlacementRun
             throw new TimeoutException("the placement did not finish. --timeout gives it longer");
         }
         await CheckAsync(timeout.Token);
+    }
+
+    /// <summary>Has this program's requests and parser compiled, so that the compiler takes no core from the placement.</summary>
+    async Task WarmUpAsync(CancellationToken stop)
+    {
+        await cluster.WriteAsync(HttpMethod.Post, $"{Cluster.Deployments}?dryRun=All", workload.Deployments[0].Manifest(), stop);
+        await PodList.ReadAsync(cluster, Cluster.Pods, stop);
     }
 
     async Task MeasureCostAsync(Task<long> watch, CancellationToken cancel)
