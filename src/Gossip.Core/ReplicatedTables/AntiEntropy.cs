@@ -44,12 +44,16 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     readonly SortedDictionary<NodeId, Session> answering = [];
     readonly byte[] hashes = new byte[Digest.HashesBytes];
     readonly SketchRepair sketches = new(replica, outbox);
+    readonly RepairDelay delay = new();
+    readonly ulong firstVersion = replica.Table.Version;
     ulong ticks;
     Instant nextSession;
     int quickTicksLeft;
     bool wasAlone;
 
     RowTable Table => replica.Table;
+
+    long WrittenChanges => (long)(Table.Version - firstVersion) - Repaired;
 
     bool IsReceivingBulk => HasBulk(opened) || HasBulk(answering);
 
@@ -71,11 +75,17 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
         turn.Wake(new NodeTimer(NodeTimerKind.DigestTick, Epoch: ++ticks), TimeSpan.Zero);
     }
 
+    /// <summary>A node that was away is expected to have caught up within the comeback time, whatever the load.</summary>
+    public void OnMemberBack(Turn turn) => delay.SuspendUntil(turn.Monotonic + config.Timings.Comeback);
+
+    bool IsPostponed(Turn turn) => HasSynced && delay.Postpones(WrittenChanges, turn.Monotonic);
+
     public void OnTick(Turn turn)
     {
         WakeForDigest(turn);
+        delay.OnTick(WrittenChanges, turn.Monotonic);
         var live = members.Live;
-        if (live.Length < 2 || IsReceivingBulk) return;
+        if (live.Length < 2 || IsReceivingBulk || IsPostponed(turn)) return;
         var peer = live[random.Below(live.Length)];
         if (peer.Id == members.Self) peer = live[(live.IndexOf(peer) + 1) % live.Length];
         if (HasSynced && peer.Supports(Protocol.Sketches))
@@ -87,7 +97,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     {
         if (theirs.Rows == Table.RootHash) OnEqual(sender, turn);
         if (theirs == new TableHash(Table.RootHash, Table.Context.Hash())) return;
-        if (opened.ContainsKey(sender) || IsReceivingBulk) return;
+        if (opened.ContainsKey(sender) || IsReceivingBulk || IsPostponed(turn)) return;
         if (HasSynced) sketches.SendSketch(AddressOf(sender, from), turn);
         else SendDigest(AddressOf(sender, from), wantsAnswer: true, turn);
     }
@@ -101,7 +111,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     public void OnSketch(in TableSketch theirs, NodeId sender, NodeAddress from, Turn turn)
     {
         var to = AddressOf(sender, from);
-        if (IsReceivingBulk || sketches.TryRepair(theirs, to, turn) || turn.Monotonic < nextSession) return;
+        if (IsReceivingBulk || IsPostponed(turn) || sketches.TryRepair(theirs, to, turn) || turn.Monotonic < nextSession) return;
         nextSession = turn.Monotonic + config.Timings.DigestInterval * Math.Min(Table.Count / RowsPerPeriod, MaxPeriodsBetweenSessions);
         if (theirs.Rows != Table.RootHash) SendDigestByStream(to, turn);
         else if (!opened.ContainsKey(sender)) Open(sender, to, [.. Hashes()], isBulk: false, turn);

@@ -16,12 +16,13 @@ sealed record SentBatch(ulong Seq, List<QueuedUpdate> Updates, bool IsFrame, Ins
 /// <summary>The updates for one child in the broadcast tree: those that wait, and those that it has not acknowledged yet.</summary>
 sealed class PushLink(NodeId child)
 {
-    /// <summary>A child that is this far behind gets the rest from anti-entropy. The queue only refers to rows, at 100 B each.</summary>
-    const int MaxQueued = 4096;
+    /// <summary>A child that is this far behind gets the rest from anti-entropy. The queue only refers to rows, at 150 B each.</summary>
+    const int MaxQueued = 65_536;
 
     static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(20);
 
-    OrderedDictionary<(Uid Row, NodeId End), QueuedUpdate>? queue;
+    Queue<(Uid Row, NodeId End)>? order;
+    Dictionary<(Uid Row, NodeId End), QueuedUpdate>? queue; // never enumerated
     Instant measuredAt;
 
     public NodeId Child => child;
@@ -57,16 +58,27 @@ sealed class PushLink(NodeId child)
     {
         queue ??= [];
         var key = (queued.Update.Uid, queued.Update.End);
-        if (queue.Count >= MaxQueued && !queue.ContainsKey(key)) return;
-        if (queued.Bypasses == 0) queue[key] = queued;
-        else queue.TryAdd(key, queued);
+        if (queue.Count < MaxQueued && queue.TryAdd(key, queued)) (order ??= []).Enqueue(key);
+        else if (queued.Bypasses == 0 && queue.ContainsKey(key)) queue[key] = queued;
+    }
+
+    /// <summary>The oldest update that waits; null for none.</summary>
+    public QueuedUpdate? Peek() => queue?[order!.Peek()];
+
+    public void Dequeue()
+    {
+        queue!.Remove(order!.Dequeue());
+        if (queue.Count > 0) return;
+        // A burst must not leave large buffers behind.
+        queue = null;
+        order = null;
     }
 
     /// <summary>Empties the queue.</summary>
     public List<QueuedUpdate> TakeAll()
     {
-        List<QueuedUpdate> all = queue is null ? [] : [.. queue.Values];
-        queue = null;
+        List<QueuedUpdate> all = [];
+        for (; Peek() is { } queued; Dequeue()) all.Add(queued);
         return all;
     }
 }

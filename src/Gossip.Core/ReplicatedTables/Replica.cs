@@ -34,6 +34,7 @@ sealed class Replica
         Table = new RowTable { Shared = shared };
         this.gossip = gossip;
         this.pusher = pusher;
+        NewPlacements = new NewPlacements(config.Timings.ProbeTimeout, Spread);
         var recovery = new Recovery(Table, Clock);
         recovery.Read(contents);
         Quarantined = recovery.Quarantined;
@@ -62,6 +63,7 @@ sealed class Replica
     public RowTable Table { get; }
     public HybridClock Clock { get; } = new();
     public Journal Journal { get; } = new();
+    public NewPlacements NewPlacements { get; }
     public Writer Writer { get; }
     public ulong Boot { get; private set; }
 
@@ -116,7 +118,7 @@ sealed class Replica
             Changes.Add(change);
             foreach (var cell in rows[i]) Clock.Observe(cell.Stamp, turn.Wall);
         }
-        if (changed.Count > 0) Journal.Rows(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(changed), own: false, turn);
+        if (changed.Count > 0) Journal.PeerRows(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(changed), turn);
         if (isNews && changed.Count <= NewsMost)
             foreach (var row in changed)
                 if (Table.Find(row.Uid) is { } whole) gossip.Offer(whole);
@@ -128,7 +130,7 @@ sealed class Replica
     {
         if (!Table.Remove(removal.Uid, removal.Dots, out var change)) return;
         if (change is { } removed) Changes.Add(removed);
-        Journal.Removal(removal.Uid, removal.Dots, turn);
+        Journal.PeerRemoval(removal, change?.Kind, turn);
         if (isNews) gossip.Offer(change is { Before: { } row } ? RowRemoval.Of(row) : removal, change?.Before);
         DoubtWriter(turn);
     }
@@ -153,7 +155,12 @@ sealed class Replica
         else if (Table.Merge(write.Delta, out var change) == MergeOutcome.Changed)
         {
             Changes.Add(change);
-            if (!pusher.TryPush(new RowUpdate(change.After, null))) gossip.Offer(change.After!);
+            if (change is { Before: null, Kind: RowKind.Admission }) NewPlacements.Add(write.Uid);
+            else
+            {
+                NewPlacements.Remove(write.Uid);
+                Spread(write.Uid);
+            }
         }
     }
 
@@ -177,6 +184,11 @@ sealed class Replica
 
     public void WriteSnapshot(IBufferWriter<byte> into, PendingWrites pending) =>
         Recovery.WriteSnapshot(into, Boot, Writer, Clock.Last, Table, pending, Peers, Own.Held);
+
+    void Spread(Uid uid)
+    {
+        if (Table.Find(uid) is { } row && !pusher.TryPush(new RowUpdate(row, null))) gossip.Offer(row);
+    }
 
     void Spread(in RowRemoval removal, Row? last)
     {

@@ -26,6 +26,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     readonly WriterRanges ranges;
     readonly Row[] one = new Row[1];
     readonly bool acceptsLoss;
+    bool isStopping;
 
     /// <param name="contents">What the store gave back; a record that does not parse is skipped and counted, the rest applies.</param>
     public Replicator(
@@ -117,6 +118,9 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
         peers.OnMember(change, turn);
         if (change.After is not { IsLive: true }) pusher.OnMemberGone(change.Node);
         else if (change.ChangesLiveness) repairs.OnMemberLive(turn);
+        // This node learns that it was given up only by refuting that.
+        var hasRefuted = change.Node == members.Self && change.Before?.Incarnation != change.After?.Incarnation;
+        if (hasRefuted || (change.ChangesLiveness && change.After is { IsLive: true })) repairs.OnMemberBack(turn);
     }
 
     public ReadOnlySpan<MessageKind> Messages =>
@@ -126,7 +130,10 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     ];
 
     public ReadOnlySpan<NodeTimerKind> Timers =>
-        [NodeTimerKind.RowGossipTick, NodeTimerKind.DigestTick, NodeTimerKind.SessionEnds, NodeTimerKind.PushDue];
+    [
+        NodeTimerKind.RowGossipTick, NodeTimerKind.DigestTick, NodeTimerKind.SessionEnds, NodeTimerKind.PushDue, NodeTimerKind.JournalDue,
+        NodeTimerKind.PlacementsDue,
+    ];
 
     public void OnMessage(in Message message, Turn turn)
     {
@@ -196,6 +203,12 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
             case NodeTimerKind.PushDue:
                 pusher.OnTimer(timer, turn);
                 break;
+            case NodeTimerKind.JournalDue:
+                replica.Journal.OnTimer(turn);
+                break;
+            case NodeTimerKind.PlacementsDue:
+                replica.NewPlacements.OnTimer();
+                break;
             case NodeTimerKind.DigestTick when repairs.IsCurrent(timer):
                 replica.KeepBoot(outbox.Boot, turn);
                 peers.Review(turn);
@@ -241,8 +254,17 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
 
     public void OnSettled(Turn turn)
     {
+        // Whoever syncs a damaged store forgets the damage once the log is durable, so all that it got until then must be in the log.
+        replica.Journal.MayDefer = HasSynced && !isStopping;
         ranges.OnSettled(turn);
+        replica.NewPlacements.OnSettled(writes.Pending, turn);
         pusher.Flush(turn);
+    }
+
+    public void OnStop(Turn turn)
+    {
+        isStopping = true;
+        replica.Journal.Flush(turn);
     }
 
     /// <summary>See <see cref="RowGossip.Keep"/>.</summary>

@@ -19,6 +19,12 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>With 10 % loss each way, one datagram in 150 is still unacknowledged after so many sends.</summary>
     const int MaxAttempts = 3;
 
+    /// <summary>
+    /// A frame with this many updates shows a burst, in which a child that lives is more likely busy than cut off. It gets so many
+    /// timeouts, each longer than the last: 5 s on a local network. A bypass would only add to the load.
+    /// </summary>
+    const int BurstUpdates = 16, MaxWaitsInBurst = 4;
+
     /// <summary>A node that is cut off must not walk the whole ring.</summary>
     const int MaxBypasses = 3;
 
@@ -88,7 +94,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
             return;
         }
         link.Unacknowledged.Remove(batch);
-        if (batch.Attempts == 1) link.Measure(turn.Monotonic - batch.SentAt, turn.Monotonic); // Karn's rule
+        if (batch.Attempts == 1 || batch.IsFrame) link.Measure(turn.Monotonic - batch.SentAt, turn.Monotonic); // Karn's rule
         hasWork |= link.CanSend;
     }
 
@@ -150,23 +156,22 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Returns the number of batches sent.</summary>
     int SendQueue(PushLink link, bool leavesAcknowledge, Turn turn)
     {
-        var updates = link.TakeAll();
+        List<QueuedUpdate> updates = [];
         link.ForgetOldSamples(turn.Monotonic);
         if (scratch.Length > MaxKeptBytes) scratch = new WireBuffer();
         var bytes = scratch;
         bytes.Clear();
         var ends = new List<int>();
         var needsFrame = false;
-        foreach (var queued in updates)
+        for (; link.Peek() is { } queued; link.Dequeue())
         {
             var start = bytes.Length;
             queued.Update.AppendTo(bytes);
-            if (start > 0 && bytes.Length > MaxFrameBytes) break;
+            if (start > 0 && bytes.Length > MaxFrameBytes) break; // the rest waits for the frame's acknowledgement
+            updates.Add(queued);
             ends.Add(bytes.Length);
             needsFrame |= bytes.Length - start > RowPush.MaxDatagramBytes || bytes.Length > MaxBytesByDatagram;
         }
-        // The rest waits for the frame's acknowledgement, or for the next flush.
-        foreach (var left in updates.Skip(ends.Count)) link.Add(left);
 
         var batches = 0;
         for (int first = 0, start = 0, next; first < ends.Count; first = next, start = ends[next - 1], batches++)
@@ -196,6 +201,12 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
 
     void OnOverdue(PushLink link, SentBatch batch, Turn turn)
     {
+        if (batch is { IsFrame: true, Updates.Count: >= BurstUpdates, Attempts: < MaxWaitsInBurst }
+            && members.Find(link.Child) is { IsReachable: true })
+        {
+            Await(batch, timings.ProbeTimeout * ++batch.Attempts, turn);
+            return;
+        }
         lossAt = turn.Monotonic;
         if (batch.IsFrame || batch.Attempts == MaxAttempts)
         {
