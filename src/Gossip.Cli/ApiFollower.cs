@@ -37,7 +37,7 @@ sealed class ApiFollower : IAsyncDisposable
         if (listening.All(at => IPAddress.IsLoopback(at.Address))) return;
         for (var version = 0UL; ;)
         {
-            var view = await node.ChangesSinceAsync(version, stop.Token);
+            var view = await node.PartialChangesSinceAsync(version, stop.Token);
             version = view.Version;
             if (api.Certificates is { } certificates) certificates.ServiceAddress = RangesRecord.RangesOf(view).Api;
             foreach (var at in listening)

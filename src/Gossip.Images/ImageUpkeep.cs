@@ -37,7 +37,7 @@ sealed class ImageUpkeep(ClusterLink cluster, CatalogStore records, CopyRepair r
             if (Has(ImageKinds.Manifest)
                 && (haveNodesChanged || changed.Any(stored => stored.Name.Kind is ImageKinds.Manifest or NamespaceKind.Kind)))
                 CheckCopies();
-            if (Has(ImageKinds.Pin) && (haveNodesChanged || view.PodIndex.All.Since(before!.PodIndex.All).Any(pod => pod.After is null)))
+            if (Has(ImageKinds.Pin) && (haveNodesChanged || view.UnwantedPodChanges != before!.UnwantedPodChanges))
                 pinsDue.Writer.TryWrite(true);
             before = view;
 

@@ -32,7 +32,7 @@ static class AddressChange
         var recorded = "";
         for (var version = 0UL; ;)
         {
-            var view = await running.ChangesSinceAsync(version, stop);
+            var view = await running.PartialChangesSinceAsync(version, stop);
             var first = FloatingPool.FirstOf(view);
             version = view.Version;
             if (recorded == $"{running.Address} {first}") continue;

@@ -214,6 +214,19 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         }
     }
 
+    /// <summary>The same of the partial view, which the node's own loops follow: see <see cref="ViewBuilder.BuildPartial"/>.</summary>
+    internal async Task<ClusterView> PartialChangesSinceAsync(ulong version, CancellationToken cancel)
+    {
+        try
+        {
+            return await Running.Loop.ChangesSinceAsync(version, cancel, isPartial: true).ConfigureAwait(false);
+        }
+        catch (ChannelClosedException)
+        {
+            throw NotRunning();
+        }
+    }
+
     /// <summary>
     /// Seals with another primary key, and opens with every key of the ring, from now on. See <see cref="Keyring"/> for rotation.
     /// </summary>

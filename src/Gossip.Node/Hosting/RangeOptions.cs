@@ -41,7 +41,7 @@ sealed class RangeOptions(GossipOptions options)
         {
             for (var version = 0UL; ;)
             {
-                var view = await loop.ChangesSinceAsync(version, limit.Token).ConfigureAwait(false);
+                var view = await loop.ChangesSinceAsync(version, limit.Token, isPartial: true).ConfigureAwait(false);
                 if (RangesRecord.Of(view) is { } record) return Conflict(record.Ranges);
                 version = view.Version;
             }
@@ -57,7 +57,7 @@ sealed class RangeOptions(GossipOptions options)
     {
         for (var version = 0UL; ;)
         {
-            var view = await loop.ChangesSinceAsync(version, stop).ConfigureAwait(false);
+            var view = await loop.ChangesSinceAsync(version, stop, isPartial: true).ConfigureAwait(false);
             version = view.Version;
             if (Conflict(RangesRecord.Of(view)?.Ranges) is not { } conflict) continue;
             note(new NodeNote(NoteLevel.Warning, "RangeIgnored", conflict.Option,

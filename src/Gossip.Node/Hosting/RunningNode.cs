@@ -114,7 +114,7 @@ sealed class RunningNode
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
             {
                 Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
-                History = usage = new UsageHistory(own, LookAsync),
+                History = usage = new UsageHistory(own, cancel => LookAsync(Look.Partial, cancel)),
                 Volumes = Volumes,
             };
             Sockets?.SessionHandler = handler.ServeAsync;
@@ -135,7 +135,8 @@ sealed class RunningNode
     };
 
     ClusterLink Link(PodQuestion service) => new(
-        Name, app.Time, (request, cancel) => Loop.AskAsync(request, cancel), (version, cancel) => Loop.ChangesSinceAsync(version, cancel),
+        Name, app.Time, (request, cancel) => Loop.AskAsync(request, cancel),
+        (version, cancel) => Loop.ChangesSinceAsync(version, cancel, isPartial: true),
         () => Loop.IsSynced, (to, cancel) => new PodCalls(OpenSessionAsync).OpenAsync(to, service, cancel));
 
     void CheckData(NodeMachine machine, NodeConfig config)
@@ -323,12 +324,14 @@ sealed class RunningNode
         folder?.Dispose();
     }
 
-    async Task<ClusterView> LookAsync(CancellationToken cancel) =>
-        await Loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen seen
+    Task<ClusterView> LookAsync(CancellationToken cancel) => LookAsync(Look.Around, cancel);
+
+    async Task<ClusterView> LookAsync(Look look, CancellationToken cancel) =>
+        await Loop.AskAsync(look, cancel).ConfigureAwait(false) is Seen seen
             ? seen.View
             : throw new PodAccessException("the node has stopped");
 
-    async Task<NodeAddress[]> PeersAsync(CancellationToken cancel) => await Loop.AskAsync(Look.Around, cancel).ConfigureAwait(false)
+    async Task<NodeAddress[]> PeersAsync(CancellationToken cancel) => await Loop.AskAsync(Look.Partial, cancel).ConfigureAwait(false)
         is Seen { View: var view }
         ? [.. view.Nodes.Where(node => node.Member.IsLive && node.Member.Id != view.Self).Select(node => node.Member.Address)]
         : [];

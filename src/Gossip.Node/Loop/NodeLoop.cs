@@ -29,14 +29,13 @@ sealed class NodeLoop : IArrivals, IPodReports
     static readonly TimeSpan GivesUpWithin = TimeSpan.FromSeconds(30);
 
     readonly NodeMachine machine;
-    readonly Func<Now, ClusterView> look;
     readonly ulong firstVersion; // of the tables, as the store gave them back
     readonly LoopEffects effects;
     readonly TimerQueue timers = new();
     readonly NodeMeter meter;
     readonly LogWriter log;
     readonly Dictionary<ulong, TaskCompletionSource<Reply>> askers = [];
-    readonly Watchers watchers = new();
+    readonly ViewWatchers watchers;
     readonly AutoResetEvent bell = new(false); // keeps a ring until the owner sleeps again
     readonly Lock turn = new(); // held by whoever uses the machine
     readonly ArrivalQueue arrivals;
@@ -60,7 +59,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         (this.sandbox, Time) = (sandbox, sandbox?.Time ?? TimeProvider.System);
         arrivals = new ArrivalQueue(Time);
         earlyAcks = new EarlyAcks(machine, transport);
-        (this.machine, look, firstVersion) = (machine, machine.View, machine.Tables.Version);
+        (this.machine, watchers, firstVersion) = (machine, new ViewWatchers(machine), machine.Tables.Version);
         (this.meter, meter.QueueLength) = (meter, () => arrivals.Count);
         log = new LogWriter(store, compactAt, new LogEvents(
             Confirm, () => Leave(new Arrival(ArrivalKind.Compact, default)),
@@ -170,7 +169,7 @@ sealed class NodeLoop : IArrivals, IPodReports
             isSynced = machine.HasSynced;
             Count(due.Monotonic);
             Health?.Sample(machine, due);
-            watchers.Show(look, Clocks.Read(Time));
+            watchers.Show(Clocks.Read(Time));
             sleepsUntil = Watchers.Sooner(timers.Next, watchers.Due);
             earlyAcks.OnIdle();
             return true;
@@ -252,9 +251,9 @@ sealed class NodeLoop : IArrivals, IPodReports
 
     /// <summary>A view later than <paramref name="version"/>, as soon as there is one.</summary>
     /// <exception cref="ChannelClosedException">The node has stopped.</exception>
-    public async Task<ClusterView> ChangesSinceAsync(ulong version, CancellationToken cancel)
+    public async Task<ClusterView> ChangesSinceAsync(ulong version, CancellationToken cancel, bool isPartial = false)
     {
-        var watcher = new Watcher(version, cancel);
+        var watcher = new Watcher(version, cancel) { IsPartial = isPartial };
         await LeaveAsync(new Arrival(ArrivalKind.Watch, default, Watcher: watcher), cancel).ConfigureAwait(false);
         return await watcher.Seen.Task.WaitAsync(cancel).ConfigureAwait(false);
     }

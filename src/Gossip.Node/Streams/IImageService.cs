@@ -30,7 +30,7 @@ interface IImageSettings
 
 /// <summary>What the image store or the volume service uses of its node. Nothing may be called before the event loop runs.</summary>
 /// <param name="Node">The node's name.</param>
-/// <param name="ChangesSince">Waits for a view later than a version.</param>
+/// <param name="ChangesSince">Waits for a partial view later than a version: see <see cref="ViewBuilder.BuildPartial"/>.</param>
 /// <param name="IsSynced">Whether the node's tables are as good as its peers'.</param>
 /// <param name="Connect">Begins a session with the same service of another node. Throws <see cref="ConnectionLost"/>.</param>
 sealed record ClusterLink(
@@ -39,8 +39,11 @@ sealed record ClusterLink(
     Func<NodeAddress, CancellationToken, Task<PodSession>> Connect)
 {
     /// <exception cref="OperationCanceledException">Also when the node has stopped.</exception>
-    public async Task<ClusterView> LookAsync(CancellationToken cancel) =>
-        await Ask(Look.Around, cancel).ConfigureAwait(false) is Seen seen
+    public Task<ClusterView> LookAsync(CancellationToken cancel) => LookAsync(Look.Around, cancel);
+
+    /// <inheritdoc cref="LookAsync(CancellationToken)"/>
+    public async Task<ClusterView> LookAsync(Look look, CancellationToken cancel) =>
+        await Ask(look, cancel).ConfigureAwait(false) is Seen seen
             ? seen.View
             : throw new OperationCanceledException("the node has stopped");
 }

@@ -43,9 +43,9 @@ sealed class RequestHandler(
 
     public void OnQuestion(RequestId id, Request request, Turn turn)
     {
-        if (request is Look)
+        if (request is Look look)
         {
-            turn.Reply(id, new Seen(views.Build(turn.Now)));
+            turn.Reply(id, new Seen(look.IsPartial ? views.BuildPartial(turn.Now) : views.Build(turn.Now)));
             return;
         }
         if (request is CheckWrite check)

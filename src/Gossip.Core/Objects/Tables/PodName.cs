@@ -67,6 +67,8 @@ readonly record struct PodName(string Namespace, string Workload, uint? Template
             ? (name[..at], new Epoch(epoch))
             : null;
 
+    public ObjectName ToObjectName() => new(PodKind.Kind, Namespace, ToString());
+
     public override string ToString() => Template is { } template
         ? string.Create(CultureInfo.InvariantCulture, $"{Workload}-{template:x8}-{Ordinal}")
         : Workload;

@@ -93,9 +93,10 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public Slot? Find(string @namespace, string podName) => byName.Find(PodName.Of(@namespace, podName));
 
     /// <summary>What people call a pod, also one whose slot is gone; null once its object is.</summary>
-    public ObjectName? NameOf(PodId pod) => catalog.Find(pod.Workload) is { Birth: var owner }
-        ? new ObjectName(PodKind.Kind, owner.Name.Namespace, Find(pod)?.Name ?? PodName.Of(owner.Name, pod, owner.IsSinceV3).ToString())
-        : null;
+    public ObjectName? NameOf(PodId pod) => PodNameOf(pod)?.ToObjectName();
+
+    internal PodName? PodNameOf(PodId pod) => catalog.Find(pod.Workload) is not { Birth: var owner } ? null
+        : Find(pod) is { } slot ? PodName.Of(slot) : PodName.Of(owner.Name, pod, owner.IsSinceV3);
 
     /// <summary>All of them. The order is the same wherever the same changes came in the same order.</summary>
     public IReadOnlyCollection<Slot> Slots => slots;

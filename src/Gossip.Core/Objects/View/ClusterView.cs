@@ -46,6 +46,9 @@ public sealed record ClusterView(
     /// <summary>How each disruption budget stands.</summary>
     public ImmutableArray<BudgetView> Budgets { get; init; } = [];
 
+    /// <summary>Grows when a pod that is not wanted any more changes or goes. A partial view does not show all such pods.</summary>
+    internal ulong UnwantedPodChanges { get; init; }
+
     /// <summary>Null while the cluster has none.</summary>
     internal VoterList? Voters { get; init; }
 }

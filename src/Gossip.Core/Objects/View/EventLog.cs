@@ -5,9 +5,16 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.View;
 
 /// <summary>What happened lately, as this node saw it: the newest 4,096. What repeats is counted, not repeated.</summary>
+/// <remarks>Most nodes are never asked for events. So those of pods are worded only when somebody reads, or too many wait.</remarks>
 sealed class EventLog
 {
     public const int Kept = 4096;
+
+    /// <summary>Room for the placements that can be kept, and three changes of each.</summary>
+    const int MaxDeferred = 4 * Kept;
+
+    /// <param name="IsNew">It makes at least one event that no other repeats.</param>
+    readonly record struct Deferred(Action Note, bool IsNew);
 
     readonly record struct Key(ObjectName About, string AboutUid, string Reason, string Message);
 
@@ -15,6 +22,7 @@ sealed class EventLog
 
     readonly List<EventView> events = []; // oldest first, and contiguous because each view copies them
     readonly Dictionary<Key, EventView> known = [];
+    List<Deferred> deferred = []; // oldest first, and all newer than the events
     int dropped; // at the front, removed in batches
     ulong numbers;
     ImmutableArray<EventView> latest; // default once it is out of date
@@ -22,6 +30,46 @@ sealed class EventLog
     public void Note(
         ObjectName about, string uid, bool warning, string reason, string message, WallTime at, int times = 1, string? node = null,
         string container = "")
+    {
+        if (deferred.Count == 0) Add(about, uid, warning, reason, message, at, times, node, container);
+        else Defer(() => Add(about, uid, warning, reason, message, at, times, node, container), isNew: false);
+    }
+
+    /// <param name="note">Calls <see cref="Note"/> any number of times, later or never. It must read nothing that changes.</param>
+    /// <param name="isNew">It makes at least one event that no other repeats.</param>
+    public void Defer(Action note, bool isNew)
+    {
+        deferred.Add(new Deferred(note, isNew));
+        if (deferred.Count < MaxDeferred) return;
+        SkipOutdated();
+        if (deferred.Count > MaxDeferred - Kept) NoteDeferred();
+    }
+
+    public ImmutableArray<EventView> ToArray()
+    {
+        if (deferred.Count > 0) NoteDeferred();
+        return latest.IsDefault ? latest = [.. CollectionsMarshal.AsSpan(events)[dropped..]] : latest;
+    }
+
+    void NoteDeferred()
+    {
+        SkipOutdated();
+        var due = deferred;
+        deferred = [];
+        foreach (var one in due) one.Note();
+    }
+
+    /// <summary>Drops what so many new events follow that it would be pushed out anyway.</summary>
+    void SkipOutdated()
+    {
+        var first = deferred.Count;
+        for (var later = 0; first > 0 && later < Kept;)
+            if (deferred[--first].IsNew) later++;
+        deferred.RemoveRange(0, first);
+    }
+
+    void Add(
+        ObjectName about, string uid, bool warning, string reason, string message, WallTime at, int times, string? node, string container)
     {
         latest = default;
         var key = new Key(about, uid, reason, message);
@@ -39,6 +87,4 @@ sealed class EventLog
         events.RemoveRange(0, dropped);
         dropped = 0;
     }
-
-    public ImmutableArray<EventView> ToArray() => latest.IsDefault ? latest = [.. CollectionsMarshal.AsSpan(events)[dropped..]] : latest;
 }

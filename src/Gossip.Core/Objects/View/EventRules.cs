@@ -93,9 +93,15 @@ static class EventRules
     static void NoteAdmission(
         Admission? before, Admission? after, SlotTable slots, Func<NodeId, string> nodeName, EventLog events, WallTime at)
     {
-        if ((after ?? before) is not { } admission || slots.NameOf(admission.Run.Pod) is not { } about) return;
-        var uid = admission.Run.Uid;
+        if ((after ?? before) is not { } admission || slots.PodNameOf(admission.Run.Pod) is not { } name) return;
         var node = nodeName(admission.Node);
+        events.Defer(() => NoteAdmission(before, after, name.ToObjectName(), node, events, at), isNew: before is null);
+    }
+
+    static void NoteAdmission(Admission? before, Admission? after, ObjectName about, string node, EventLog events, WallTime at)
+    {
+        var admission = (after ?? before)!;
+        var uid = admission.Run.Uid;
         if (before is null)
             events.Note(
                 about, uid, false, "Scheduled",

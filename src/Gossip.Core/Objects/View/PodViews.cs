@@ -6,7 +6,8 @@ using Gossip.Core.Tables;
 namespace Gossip.Core.View;
 
 /// <summary>Keeps the pods as readers see them. Only those are made anew that a change, or the passing of time, may concern.</summary>
-sealed class PodViews(SlotTable slots, IMemberList members)
+/// <param name="onlyStarted">Leaves out the pods that no runtime has prepared: they have no address, and use nothing.</param>
+sealed class PodViews(SlotTable slots, IMemberList members, bool onlyStarted = false)
 {
     readonly HashSet<PodId> transient = []; // a grace runs, or an award is on its way: they change without a row of their own
     readonly HashSet<PodId> unwanted = []; // their name depends on whether another pod has taken it
@@ -20,10 +21,16 @@ sealed class PodViews(SlotTable slots, IMemberList members)
     /// <summary>When time alone next changes a pod; null for never.</summary>
     public Instant? TurnsAt { get; private set; }
 
+    /// <summary>Something was noted since the last build.</summary>
+    public bool HasChanges => changed is not { Count: 0 } || claimsChanged;
+
     public void Note(PodId pod)
     {
-        changed?.Add(pod);
-        if (changed?.Count > 64 + index.All.Count) changed = null; // nobody may look for days
+        if (changed is null) return;
+        // Any pod may take the name of an unwanted one.
+        if (onlyStarted && unwanted.Count == 0 && !IsIncluded(slots.Find(pod)) && index.Find(pod) is null) return;
+        changed.Add(pod);
+        if (changed.Count > 64 + index.All.Count) changed = null; // nobody may look for days
     }
 
     /// <summary>For a change that may concern any pod.</summary>
@@ -39,7 +46,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
 
     public PodIndex Build(Instant now)
     {
-        var due = changed ?? [.. index.All.Select(pod => pod.Id), .. slots.Slots.Select(slot => slot.Id)];
+        var due = changed ?? [.. index.All.Select(pod => pod.Id), .. slots.Slots.Where(IsIncluded).Select(slot => slot.Id)];
         due.UnionWith(transient);
         if (claimsChanged) due.UnionWith(claimants);
         due.UnionWith(unwanted.Where(pod => slots.Find(pod) is { } slot && ShownName(slot) != index.Find(pod)?.Name));
@@ -79,6 +86,7 @@ sealed class PodViews(SlotTable slots, IMemberList members)
     PodView? Renew(PodId pod, PodView? before, Instant now)
     {
         var slot = slots.Find(pod);
+        if (!IsIncluded(slot)) slot = null;
         slots.Nodes.ForgetTurn();
         var view = slot is not null && ShownName(slot) is { } name ? View(slot, name, now) : null;
         var turnsAt = slots.Nodes.TurnsAt;
@@ -92,6 +100,14 @@ sealed class PodViews(SlotTable slots, IMemberList members)
         if (IsSame(before, view)) return before.CreatedAt == view.CreatedAt ? before : view;
         slots.Turned(slot!);
         return view with { Version = slot!.Version };
+    }
+
+    bool IsIncluded(Slot? slot)
+    {
+        if (slot is null || !onlyStarted) return slot is not null;
+        foreach (var admission in slot.Admissions)
+            if (admission.Status.StartedAt != default || admission.Status.Ip.Length > 0) return true;
+        return false;
     }
 
     static void Track(HashSet<PodId> set, PodId pod, bool belongs)

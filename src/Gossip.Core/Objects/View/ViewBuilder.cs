@@ -18,8 +18,12 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     readonly ObjectViews objects = new(slots);
     readonly PodViews pods = new(slots, members);
     readonly EndpointViews endpoints = new(members);
+    readonly PodViews startedPods = new(slots, members, onlyStarted: true);
+    readonly EndpointViews partialEndpoints = new(members);
     readonly Dictionary<NodeId, WallTime> nodeChanges = []; // looked up only
-    ClusterView? built;
+    ClusterView? built, partial;
+    bool isPartialOutdated;
+    ulong unwantedPodChanges;
 
     WorkloadEvents WorkloadEvents => field ??= new(slots, events);
 
@@ -31,7 +35,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (change.Kind == RowKind.Object)
         {
             objects.Note(change);
-            if (built is not null) NotePods(change);
+            if (built is not null || partial is not null) NoteObject(change);
         }
         if (notesEvents) EventRules.Note(change, slots, NameOf, events, turn.Wall);
         if (notesEvents) WorkloadEvents.Note(change, turn.Wall);
@@ -42,7 +46,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     {
         // A node that restarted at once keeps its state, but its gangs may no longer count on its pods.
         if (change.Before?.Incarnation != change.After?.Incarnation || change.Before?.Since != change.After?.Since)
-            pods.Note(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
+            NotePods(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
+        isPartialOutdated |= !IsOnlyFreeCapacity(change);
         if (notesEvents) EventRules.Note(change, events, turn.Wall);
         if (change.After is null) nodeChanges.Remove(change.Node);
         else if (notesEvents && change.Before is { } before
@@ -52,7 +57,9 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     public void OnSlot(PodId pod, Turn turn)
     {
         pods.Note(pod);
+        startedPods.Note(pod);
         objects.Note(pod);
+        if (slots.Find(pod) is not { IsDesired: true }) unwantedPodChanges++;
         if (notesEvents) WorkloadEvents.Note(pod, turn.Wall);
     }
 
@@ -62,12 +69,32 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (built is not null && built.Version == slots.Version && !isTurned) return built;
         var podIndex = pods.Build(now.Monotonic); // a grace may have passed: that moves the version
         if (built is not null && built.Version == slots.Version) return built;
+        return built = Assemble(podIndex, endpoints, events.ToArray(), now);
+    }
+
+    /// <summary>
+    /// The view for the loops that run on every node, such as the pod network's. It has no events and only the pods that have started, so
+    /// placing pods costs it nothing. A change of a workload, a budget's counts or a node's free capacity alone makes no new one.
+    /// </summary>
+    public ClusterView BuildPartial(Now now)
+    {
+        var isOutdated = isPartialOutdated || startedPods.HasChanges || now.Monotonic >= startedPods.TurnsAt;
+        if (partial is not null && !isOutdated && partial.UnwantedPodChanges == unwantedPodChanges) return partial;
+        isPartialOutdated = false;
+        var podIndex = startedPods.Build(now.Monotonic);
+        if (partial?.Version == slots.Version && partial.PodIndex == podIndex) return partial;
+        return partial = Assemble(podIndex, partialEndpoints, [], now);
+    }
+
+    ClusterView Assemble(PodIndex podIndex, EndpointViews services, ImmutableArray<EventView> happened, Now now)
+    {
         var objectIndex = objects.Build();
-        return built = new ClusterView(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], events.ToArray())
+        return new ClusterView(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], happened)
         {
             ObjectIndex = objectIndex,
             PodIndex = podIndex,
-            EndpointIndex = endpoints.Build(objectIndex, podIndex, slots.Version),
+            EndpointIndex = services.Build(objectIndex, podIndex, slots.Version),
+            UnwantedPodChanges = unwantedPodChanges,
             Budgets = [.. budgets.All.Select(budget => new BudgetView(budget.Uid, budget.Status, budget.Says.Problem))],
             Voters = Voters?.List,
         };
@@ -85,17 +112,30 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         new(strong.Uid, name, strong.ApiVersion, strong.CreatedAt, 1, version, null, false, strong.Fields) { Count = count };
 
     /// <summary>What pods show of an object, although its change touches none of their slots.</summary>
-    void NotePods(in RowChange change)
+    void NoteObject(in RowChange change)
     {
         var held = slots.Objects.Find(change.Uid);
         if ((held?.Name ?? Catalog.TryReadBirth(change.After ?? change.Before!)?.Name) is not { } name) return;
         var role = ObjectKinds.RoleOf(name);
-        if (role is KindRole.Priority or KindRole.Voters) pods.NoteAll();
-        else if (role == KindRole.Claim) pods.NoteClaims();
-        else if (role == KindRole.Workload && held is not null
+        isPartialOutdated |= role != KindRole.Workload;
+        foreach (var views in (ReadOnlySpan<PodViews>)[pods, startedPods])
+        {
+            if (role is KindRole.Priority or KindRole.Voters) views.NoteAll();
+            else if (role == KindRole.Claim) views.NoteClaims();
+        }
+        if (role == KindRole.Workload && held is not null
             && change.Before?[Fields.Replicas]?.Stamp != change.After?[Fields.Replicas]?.Stamp)
             pods.Note(held.Slots.Select(slot => slot.Id)); // a Pending pod is as old as the number of replicas
     }
+
+    void NotePods(IEnumerable<PodId> changed)
+    {
+        pods.Note(changed);
+        startedPods.Note(changed);
+    }
+
+    static bool IsOnlyFreeCapacity(in MemberChange change) => change is { Before: { } before, After: { } after }
+        && after == before with { Capacity = before.Capacity with { Version = after.Capacity.Version, Free = after.Capacity.Free } };
 
     /// <summary>A custom resource need not have a spec. Its controller skips changes that leave the generation as it is.</summary>
     static bool IsDesiredState(ObjectName name, string field) => field.StartsWith("spec.", StringComparison.Ordinal)
