@@ -13,7 +13,8 @@ namespace Gossip.Core.Tables;
 /// </summary>
 sealed class Catalog
 {
-    readonly SortedDictionary<Uid, CatalogObject> byUid = [];
+    readonly Dictionary<Uid, CatalogObject> byUid = []; // looked up only, several times for each change of a pod
+    readonly SortedSet<Uid> all = [];
     readonly Dictionary<ObjectName, SortedSet<Uid>> byName = []; // looked up only
     readonly SortedSet<ObjectName> names = [];
     readonly Dictionary<KindRole, SortedSet<Uid>> byRole = []; // looked up only
@@ -23,7 +24,7 @@ sealed class Catalog
     public IEnumerable<CatalogObject> Overruled => overruled.Select(uid => byUid[uid]);
 
     /// <summary>In order of uid.</summary>
-    public IEnumerable<CatalogObject> All => byUid.Values;
+    public IEnumerable<CatalogObject> All => all.Select(uid => byUid[uid]);
 
     /// <summary>In order of kind, namespace and name.</summary>
     public IEnumerable<CatalogObject> ByName
@@ -78,12 +79,14 @@ sealed class Catalog
         if (change.After is not { } row)
         {
             if (!byUid.Remove(change.Uid, out var gone)) return null;
+            all.Remove(gone.Uid);
             overruled.Remove(gone.Uid);
             var left = byName[gone.Name];
             left.Remove(gone.Uid);
             if (left.Count == 0 && names.Remove(gone.Name)) byName.Remove(gone.Name);
             byRole[ObjectKinds.RoleOf(gone.Name)].Remove(gone.Uid);
             if (byName.Capacity > 1024 && byName.Count < byName.Capacity / 8) byName.TrimExcess();
+            if (byUid.Capacity > 1024 && byUid.Count < byUid.Capacity / 8) byUid.TrimExcess();
             return gone;
         }
         if (!byUid.TryGetValue(row.Uid, out var held))
@@ -91,6 +94,7 @@ sealed class Catalog
             if (TryReadBirth(row) is not { } birth) return null;
             held = new CatalogObject { Uid = row.Uid, Birth = birth };
             byUid.Add(row.Uid, held);
+            all.Add(row.Uid);
             if (names.Add(birth.Name)) byName.Add(birth.Name, []);
             byName[birth.Name].Add(row.Uid);
             var role = ObjectKinds.RoleOf(birth.Name);

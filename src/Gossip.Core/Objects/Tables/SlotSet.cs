@@ -26,6 +26,7 @@ sealed class SlotSet<TKey> : IReadOnlyCollection<Slot> where TKey : struct, IEqu
     /// <summary>In the place of what had its key.</summary>
     public void Put(Slot slot)
     {
+        if (slots.Add(slot)) return;
         slots.Remove(slot);
         slots.Add(slot);
     }

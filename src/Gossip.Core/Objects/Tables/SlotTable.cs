@@ -27,7 +27,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     readonly SlotSet<PodName> byName = new(PodName.Of);
     readonly AdmissionBook admissions;
     readonly Dictionary<NodeId, ulong> tenantVersions = [];
-    readonly SortedDictionary<PodId, Slot> watched = [];
+    readonly SlotSet<PodId> watched = new(slot => slot.Id);
     readonly Garbage garbage;
     ITableObserver[] observers = [];
     bool loading = true;
@@ -120,7 +120,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// Desired and unfinished slots that no live node holds: open, or standing on a node that is dead for less than
     /// the grace. Only these can change by the mere passing of time, so a tick looks at no others. In order of id.
     /// </summary>
-    public IEnumerable<Slot> Watching => watched.Values;
+    public IEnumerable<Slot> Watching => watched.OrderBy(slot => slot.Id);
 
     /// <summary>Rows that nobody needs any more, for any node to remove.</summary>
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
@@ -219,6 +219,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         return open;
     }
 
+    PodId[] WatchedIds() => [.. Watching.Select(slot => slot.Id)];
+
     IEnumerable<Uid> Unneeded(Instant now) => garbage.Find(admission => nodes.Answers(admission.Node, TimeSpan.Zero, now));
 
     void ApplyObject(in RowChange change, Now now)
@@ -256,17 +258,17 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 nodes.Forget(node);
                 Place(node, now);
                 nodes.Versions[node] = Version;
-                Dirty.AddRange(watched.Keys); // an uncordoned node may be what they wait for
+                Dirty.AddRange(WatchedIds()); // an uncordoned node may be what they wait for
                 break;
             case KindRole.Priority or KindRole.Voters:
                 priorities.Forget();
-                foreach (var waiting in watched.Keys.ToArray()) Touch(waiting, now);
+                foreach (var waiting in WatchedIds()) Touch(waiting, now);
                 break;
             case KindRole.NamespaceLabels:
-                Dirty.AddRange(watched.Keys); // rules between pods may mean others now, and let them go elsewhere
+                Dirty.AddRange(WatchedIds()); // rules between pods may mean others now, and let them go elsewhere
                 break;
             case KindRole.Claim: // the volumes of own pods, and of those that wait, may be elsewhere now
-                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Concat(watched.Keys)
+                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Concat(watched.Select(slot => slot.Id))
                     .Where(pod => Find(pod)?.Claims is not null));
                 break;
             case KindRole.PodMetadata when PodMetadataKind.RunOf(changed.Name) is { } run:
@@ -335,13 +337,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         {
             slot.OpenSince = replaced.OpenSince;
             slot.Facts = replaced.Facts;
+            watched.Remove(replaced);
         }
         else facts.Join(slot);
         if (replaced is null && slot.Facts is { } known) // its admissions were here before it
             foreach (var admission in known.Admissions) tenantVersions[admission.Node] = Version;
         slots.Put(slot);
-        workload.Slots.Remove(slot);
-        workload.Slots.Add(slot);
+        if (!workload.Slots.Add(slot) && workload.Slots.Remove(slot)) workload.Slots.Add(slot);
         byName.Put(slot);
         Tell(replaced, slot);
         Touch(pod, now);
@@ -378,8 +380,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;
         if (!slot.IsDesired && slot.Admissions.IsEmpty) Drop(slot);
-        else if (slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members)) watched[pod] = slot;
-        else if (watched.Count > 0) watched.Remove(pod);
+        else if (slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members)) watched.Put(slot);
+        else if (watched.Count > 0) watched.Remove(slot);
         if (!loading) IsOpen(slot, now.Monotonic);
     }
 
@@ -387,7 +389,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     {
         slots.Remove(slot);
         Tell(slot, null);
-        watched.Remove(slot.Id);
+        watched.Remove(slot);
         catalog.Find(slot.Id.Workload)?.Slots.Remove(slot);
         byName.Remove(slot);
         facts.Part(slot);

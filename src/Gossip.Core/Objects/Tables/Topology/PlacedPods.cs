@@ -17,13 +17,13 @@ sealed class PlacedPods : ITableObserver
     readonly NodeId self;
     readonly SlotSet<PodId> slots;
     readonly Dictionary<NodeId, PlacedNode> nodes = [];
-    readonly Dictionary<PodTemplate, PlacementRules> rules = new(ReferenceEqualityComparer.Instance);
+    readonly Dictionary<PodTemplate, TemplateSlots> templates = new(ReferenceEqualityComparer.Instance);
+    readonly LabelIndex<TemplateSlots> byLabel = new();
     readonly Dictionary<PodId, (NodeId Node, int Claims)> claimed = []; // in the books that tell, which are this node's
     readonly Dictionary<PodId, NodeId> expected = [];    // where this node's auctions awarded it
     readonly NamespaceBook namespaces = new();
     readonly RuleBook book;
     readonly List<Place> scratch = [];
-    PodTemplate? lastPlain; // met no rule when it was last looked at
 
     internal PlacedPods(NodeId self, SlotSet<PodId> slots)
     {
@@ -37,6 +37,10 @@ sealed class PlacedPods : ITableObserver
 
     /// <summary>For the filters: what a slot's pod has to do with the pods around a node.</summary>
     public Surroundings Around(Slot slot) => slot.Rules is null ? default : new Surroundings(this, slot);
+
+    /// <summary>The slots that a tally counts, placed or not.</summary>
+    internal IEnumerable<Slot> SlotsIn(Tally tally) => (tally.Of == TallyOf.Members ? CandidatesFor(tally) : templates.Values)
+        .Where(group => group.Rules?.CountedIn.Contains(tally) == true).SelectMany(group => group.Slots);
 
     internal string? DomainOf(Tally tally, NodeId node) => nodes.TryGetValue(node, out var placed) ? tally.Domains.Of(placed) : null;
 
@@ -63,29 +67,22 @@ sealed class PlacedPods : ITableObserver
     /// <summary>A slot came.</summary>
     void Attach(Slot slot)
     {
-        if (!rules.TryGetValue(slot.Template, out var known))
-        {
-            if (ReferenceEquals(slot.Template, lastPlain)) return;
-            known = Make(slot.Template, slot.Workload.Namespace);
-            if (known is null)
-            {
-                lastPlain = slot.Template;
-                return;
-            }
-        }
-        if (slot.Rules is null) Join(slot, known);
+        if (!templates.TryGetValue(slot.Template, out var group)) group = Add(slot.Template, slot.Workload.Namespace);
+        if (group.Slots.Add(slot) && group.Rules is not null) Join(slot, group.Rules);
     }
 
     /// <summary>A slot went, or another takes its place.</summary>
     void Detach(Slot slot)
     {
-        if (slot.Rules is not { } known) return;
-        Move(slot, []);
+        if (!templates.TryGetValue(slot.Template, out var group) || !group.Slots.Remove(slot)) return;
+        if (slot.Rules is not null) Move(slot, []);
         slot.Rules = null;
-        if (--known.Slots > 0) return;
-        rules.Remove(known.Template);
-        foreach (var dropped in book.Release(known))
-            foreach (var other in rules.Values) other.Forget(dropped);
+        if (group.Slots.Count > 0) return;
+        templates.Remove(group.Template);
+        foreach (var label in group.Template.Labels) byLabel.Remove(label, group);
+        if (group.Rules is null) return;
+        foreach (var dropped in book.Release(group.Rules))
+            foreach (var other in CandidatesFor(dropped)) other.Rules?.Forget(dropped);
     }
 
     /// <summary>A slot's admissions, or what is held for it, changed.</summary>
@@ -134,7 +131,6 @@ sealed class PlacedPods : ITableObserver
         if (!book.Tallies.Any(tally => tally.IsMovedBy(before, after))) return;
         var news = News;
         foreach (var slot in slots) Detach(slot);
-        lastPlain = null;
         foreach (var slot in slots) Attach(slot);
         News = news; // where pods are is no news, and labels that change evict nobody
     }
@@ -217,54 +213,65 @@ sealed class PlacedPods : ITableObserver
             if (place.Node != self && !before.Contains(place)) News++;
     }
 
-    /// <summary>Null for a template without rules that nobody's rule speaks of.</summary>
-    PlacementRules? Make(PodTemplate template, string @namespace)
+    /// <summary>A template gets rules if it has some of its own, or if another's speak of it.</summary>
+    TemplateSlots Add(PodTemplate template, string @namespace)
     {
-        if (!RuleBook.HasRules(template) && !IsSpokenOf(template, @namespace, book.Tallies)) return null;
-        var made = book.Make(template, @namespace);
-        rules.Add(template, made);
-        if (book.Fresh.Count > 0) Introduce(made);
-        return made;
+        var group = new TemplateSlots(template, @namespace);
+        if (RuleBook.HasRules(template) || book.CandidatesFor(template).Any(tally => tally.SpeaksOf(template, @namespace)))
+        {
+            group.Rules = book.Make(template, @namespace);
+            IntroduceFreshTallies();
+        }
+        templates.Add(template, group);
+        foreach (var label in template.Labels) byLabel.Add(label, group);
+        return group;
     }
 
-    /// <summary>New tallies meet every template there is, and count what is placed already.</summary>
-    void Introduce(PlacementRules with)
+    /// <summary>New tallies meet the templates that they may speak of, and count what is placed already.</summary>
+    void IntroduceFreshTallies()
     {
-        lastPlain = null;
-        foreach (var known in rules.Values)
-            foreach (var tally in book.Fresh)
-                if (known != with) known.Meet(tally);
-        foreach (var slot in slots)
-        {
-            if (slot.Rules is { } met)
+        // These come last, because making their rules meets all new tallies at once.
+        List<TemplateSlots> withoutRules = [];
+        foreach (var tally in book.Fresh)
+            foreach (var group in CandidatesFor(tally))
             {
-                foreach (var tally in book.Fresh)
-                    if (met.CountedIn.Contains(tally))
-                        foreach (var place in slot.Places)
-                            if (tally.Counts(place)) tally.Add(nodes[place.Node]);
+                if (!tally.SpeaksOf(group.Template, group.Namespace)) continue;
+                if (group.Rules is null) withoutRules.Add(group);
+                else Introduce(tally, group.Rules, group.Slots);
             }
-            else if (rules.TryGetValue(slot.Template, out var known)) Join(slot, known);
-            // one with rules has its turn to come
-            else if (!RuleBook.HasRules(slot.Template) && IsSpokenOf(slot.Template, slot.Workload.Namespace, book.Fresh))
-            {
-                rules.Add(slot.Template, known = book.Make(slot.Template, slot.Workload.Namespace));
-                Join(slot, known);
-            }
-        }
         book.Fresh.Clear();
+        foreach (var group in withoutRules.Where(group => group.Rules is null))
+        {
+            group.Rules = book.Make(group.Template, group.Namespace);
+            foreach (var slot in group.Slots) Join(slot, group.Rules);
+        }
+    }
+
+    void Introduce(Tally tally, PlacementRules known, HashSet<Slot> itsSlots)
+    {
+        known.Meet(tally);
+        if (!known.CountedIn.Contains(tally)) return;
+        foreach (var slot in itsSlots)
+            foreach (var place in slot.Places)
+                if (tally.Counts(place)) tally.Add(nodes[place.Node]);
     }
 
     void Join(Slot slot, PlacementRules known)
     {
         slot.Rules = known;
-        known.Slots++;
         Update(slot);
     }
 
-    static bool IsSpokenOf(PodTemplate template, string @namespace, IEnumerable<Tally> tallies)
+    /// <summary>The templates that a tally may speak of.</summary>
+    IReadOnlyCollection<TemplateSlots> CandidatesFor(Tally tally) => tally.Label is { } label ? byLabel.With(label) : templates.Values;
+
+    sealed class TemplateSlots(PodTemplate template, string @namespace)
     {
-        foreach (var tally in tallies)
-            if (tally.SpeaksOf(template, @namespace)) return true;
-        return false;
+        public PodTemplate Template => template;
+        public string Namespace => @namespace;
+        public HashSet<Slot> Slots { get; } = [];
+
+        /// <summary>Null while it has none, and no other's speak of it.</summary>
+        public PlacementRules? Rules { get; set; }
     }
 }

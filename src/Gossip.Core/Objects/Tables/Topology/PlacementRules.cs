@@ -27,9 +27,6 @@ sealed class PlacementRules(PodTemplate template, string @namespace)
     public PodTemplate Template => template;
     public string Namespace => @namespace;
 
-    /// <summary>How many slots have the template.</summary>
-    public int Slots { get; set; }
-
     /// <summary>Required affinity: each must have somebody in the node's domain.</summary>
     public Tally[] Affinity { get; init; } = [];
 

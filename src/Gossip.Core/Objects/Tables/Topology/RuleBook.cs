@@ -14,6 +14,8 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
 {
     readonly Dictionary<string, Domains> domains = new(StringComparer.Ordinal);
     readonly Dictionary<string, Tally> tallies = new(StringComparer.Ordinal);
+    readonly LabelIndex<Tally> byLabel = new();
+    readonly List<Tally> unlabelled = [];
 
     public IReadOnlyCollection<Tally> Tallies => tallies.Values;
     public IReadOnlyCollection<Domains> Domains => domains.Values;
@@ -23,6 +25,10 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
 
     public static bool HasRules(PodTemplate pod) => !pod.PodAffinity.IsNone || !pod.TopologySpread.IsEmpty
         || !pod.Relations.Conflicts.IsEmpty || !pod.Relations.Replaces.IsEmpty;
+
+    /// <summary>The tallies that may speak of a pod, each once.</summary>
+    public IEnumerable<Tally> CandidatesFor(PodTemplate pod) =>
+        tallies.Count == 0 ? [] : unlabelled.Concat(pod.Labels.SelectMany(byLabel.With));
 
     public PlacementRules Make(PodTemplate pod, string @namespace)
     {
@@ -61,7 +67,7 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
             Carried = [.. carried.Distinct()],
         };
         foreach (var tally in rules.Used) tally.Users++;
-        foreach (var tally in tallies.Values) rules.Meet(tally);
+        foreach (var tally in CandidatesFor(pod).Union(rules.Carried)) rules.Meet(tally);
         return rules;
     }
 
@@ -73,6 +79,8 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
         {
             if (--tally.Users > 0) continue;
             tallies.Remove(tally.Identity);
+            if (tally.Label is { } label) byLabel.Remove(label, tally);
+            else unlabelled.Remove(tally);
             dropped.Add(tally);
             if (--tally.Domains.Users == 0) domains.Remove(tally.Domains.Identity);
         }
@@ -93,8 +101,20 @@ sealed class RuleBook(Dictionary<NodeId, PlacedNode> nodes, NamespaceBook namesp
         if (tallies.TryGetValue(identity, out var tally)) return tally;
         by.Users++;
         tallies.Add(identity, tally = new Tally(identity, of, sets, @namespace, by, countsLeaving, weight, namespaces, unitPattern));
+        Index(tally);
         Fresh.Add(tally);
         return tally;
+    }
+
+    /// <summary>Under the label that the fewest tallies have: all selectors of one chart may share their first.</summary>
+    void Index(Tally tally)
+    {
+        if (tally.RequiredLabels.ToArray() is [_, ..] labels)
+        {
+            tally.Label = labels.MinBy(label => byLabel.With(label).Count);
+            byLabel.Add(tally.Label.Value, tally);
+        }
+        else unlabelled.Add(tally);
     }
 
     Domains Plain(string topologyKey) => Get(topologyKey, [], null, null);

@@ -37,6 +37,16 @@ sealed class Tally(
     /// <summary>Templates whose rules read it: without any it is dropped.</summary>
     public int Users { get; set; }
 
+    /// <summary>One of <see cref="RequiredLabels"/>, under which it is indexed; null if there is none.</summary>
+    public KeyValuePair<string, string>? Label { get; set; }
+
+    /// <summary>Labels that every pod has which it speaks of.</summary>
+    public IEnumerable<KeyValuePair<string, string>> RequiredLabels =>
+        sets.Select(set => set.Selector).OfType<Selector>().SelectMany(selector => selector.Pairs.Concat(
+            from term in selector.Terms
+            where term is { Operator: SelectorOperator.In, Values.Length: 1 }
+            select KeyValuePair.Create(term.Key, term.Values[0])));
+
     /// <summary>Moves with each change.</summary>
     public ulong Version { get; private set; }
 
