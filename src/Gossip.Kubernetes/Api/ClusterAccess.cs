@@ -140,7 +140,7 @@ sealed class ClusterAccess
         var known = latest;
         return known is not null && ReferenceEquals(known.View, view)
             ? known
-            : latest = new ClusterIndex(view) { Credentials = Credentials?.Invoke() };
+            : latest = new ClusterIndex(view) { Credentials = Credentials?.Invoke() }.After(known);
     }
 
     /// <summary>The objects of a view, as they are shown now.</summary>

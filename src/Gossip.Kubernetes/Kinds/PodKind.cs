@@ -128,7 +128,15 @@ sealed class PodKind : ServedKind
         return root;
     }
 
-    Entry EntryOf(PodView pod, ClusterIndex cluster) => new(Name(pod.Namespace, pod.Name), () => Show(pod, cluster));
+    Entry EntryOf(PodView pod, ClusterIndex cluster)
+    {
+        var isReplica = ReplicaTemplates.Covers(pod, cluster);
+        return new Entry(Name(pod.Namespace, pod.Name), () => Show(pod, cluster, isReplica))
+        {
+            Outline = PodOutline.Of(pod, cluster),
+            HasDefaults = isReplica,
+        };
+    }
 
     /// <summary>Checks the labels and the most used fields, which takes a hundredth of the time that rendering does.</summary>
     bool MayMatch(PodView pod, Choice choice, ClusterIndex cluster)
@@ -175,11 +183,11 @@ sealed class PodKind : ServedKind
         return isChanged | PodResources.TakeOut(spec, held);
     }
 
-    JsonObject Show(PodView pod, ClusterIndex cluster)
+    JsonObject Show(PodView pod, ClusterIndex cluster, bool isReplica)
     {
         var isBare = pod.Owner.Kind == Kind;
-        var root = isBare && cluster.Object(pod.OwnerUid) is { } held
-            ? ManifestMapper.ToJson(held)
+        var root = isBare && cluster.Object(pod.OwnerUid) is { } held ? ManifestMapper.ToJson(held)
+            : isReplica ? ReplicaTemplates.Of(this, pod, cluster)
             : PodSpecOf.Template(this, pod, cluster);
         var metadata = (JsonObject)root["metadata"]!;
         metadata["name"] = pod.Name; // An ending instance of a bare pod must not repeat the object's name in a list.
@@ -200,7 +208,7 @@ sealed class PodKind : ServedKind
         OwnerReferences.Show(metadata, pod);
         if (pod.NodeName.Length > 0) spec["nodeName"] = pod.NodeName;
         spec["priority"] = pod.Priority;
-        PodResources.Show(spec, pod.Template);
+        if (!isReplica) PodResources.Show(spec, pod.Template);
         spec.Remove(DebugContainers.Field); // of a workload's template, which has no run
         if (!pod.Added.IsDefaultOrEmpty) spec[DebugContainers.Field] = DebugContainers.Show(pod.Added);
         root["status"] = PodStatus.Of(pod, cluster);

@@ -9,9 +9,6 @@ namespace Gossip.Kubernetes.Watching;
 /// </summary>
 sealed class Histories(ClusterAccess node)
 {
-    /// <summary>At most a fifth of a core is spent on comparing: the pause grows with what a comparison takes.</summary>
-    const int PauseShare = 4;
-
     static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);
 
     static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(15);
@@ -81,13 +78,11 @@ sealed class Histories(ClusterAccess node)
             {
                 var cluster = await node.ChangedAsync(seen);
                 seen = cluster.View.Version;
-                var began = node.Clock.GetTimestamp();
                 foreach (var history in Watched())
                 {
                     history.Advance(cluster);
                     if (history.Kind.Schema is not null && !node.KindsOf(cluster).All.Contains(history.Kind)) history.Retire();
                 }
-                await Task.Delay(node.Clock.GetElapsedTime(began) * PauseShare);
             }
             catch (Exception fault) when (fault is not OutOfMemoryException)
             {

@@ -16,6 +16,15 @@ sealed class KindHistory(ServedKind kind)
     /// <summary>What a client that lost its connection can catch up with: 2,048 changes, of 16 MiB of JSON at most.</summary>
     internal const int ChangesMax = 2048, BytesMax = 16 << 20;
 
+    /// <summary>
+    /// So many changes at once are a burst, whose pods are rendered only for watchers who select them. Such a change keeps its view in
+    /// memory, which is too much for one that comes alone.
+    /// </summary>
+    internal const int BurstChanges = 32;
+
+    /// <summary>About what a view does not share with the next.</summary>
+    const int ViewBytes = 32 << 10;
+
     /// <summary>Lists of which somebody has read the first part, and may ask for the rest.</summary>
     const int KeptMax = 8;
 
@@ -23,17 +32,13 @@ sealed class KindHistory(ServedKind kind)
     internal const int IdleSweeps = 4;
 
     readonly Lock gate = new();
-    readonly Change?[] ring = new Change?[ChangesMax];
+    readonly ChangeLog log = new();
     readonly Queue<KindSnapshot> kept = new();
     readonly ShownCache cache = new();
     readonly HashSet<Watch> open = [];
     KindSnapshot? now;
     TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    ulong first = 2, number = 1;
-    long bytes;
     WallTime begunAt, seenAt; // of the first view, and of the one that is being compared
-    long forgottenUntil; // no change that is gone from the ring, or in the first snapshot, was written later
-    string lastForgotten = ""; // the version of the change just before the ring's first
     int sweepsSinceRead, sweepsSinceChange;
 
     public ServedKind Kind => kind;
@@ -83,7 +88,8 @@ sealed class KindHistory(ServedKind kind)
         {
             if (now is null) return;
             Follow(cluster);
-            if (++sweepsSinceChange >= IdleSweeps) ForgetAll();
+            if (++sweepsSinceChange >= IdleSweeps) log.Clear();
+            TrimLog();
             if (++sweepsSinceRead < IdleSweeps) return;
             kept.Clear();
             if (Watchers == 0) cache.Clear(); // a watcher's next change is found by comparing with what it was sent
@@ -95,13 +101,25 @@ sealed class KindHistory(ServedKind kind)
     {
         lock (gate)
         {
-            var isPresent = snapshot.Number == number || snapshot.ChangeOf(entry.Name) == now!.ChangeOf(entry.Name)
+            var isPresent = snapshot.Number == log.Last || snapshot.ChangeOf(entry.Name) == now!.ChangeOf(entry.Name)
                 && kind.Find(entry.Name, now.Cluster) is not null;
             if (isPresent && cache.Find(entry.Name) is { } cached) return cached;
             var shown = Render(entry, snapshot);
             if (isPresent) cache.Put(shown);
             return shown;
         }
+    }
+
+    /// <summary>Renders a change that was added without that. Watchers share the result while it is the object's present state.</summary>
+    public Shown Show(in Entry entry, ulong version)
+    {
+        var text = ShownObject.Text(version);
+        lock (gate)
+            if (cache.Find(entry.Name) is { } cached && cached.Version == text) return cached;
+        var shown = Shown.Of(kind, entry, null, text);
+        lock (gate)
+            if (now!.ChangeOf(entry.Name)?.Version == version) cache.Put(shown);
+        return shown;
     }
 
     /// <summary>A list's own state, for its next part; null when it is too long ago.</summary>
@@ -126,9 +144,9 @@ sealed class KindHistory(ServedKind kind)
     {
         lock (gate)
         {
-            if (last + 1 < first || last > number) return null;
-            var found = new Change[number - last];
-            for (var i = 0; i < found.Length; i++) found[i] = ring[(last + 1 + (ulong)i) % ChangesMax]!;
+            if (last + 1 < log.First || last > log.Last) return null;
+            var found = new Change[log.Last - last];
+            for (var i = 0; i < found.Length; i++) found[i] = log[last + 1 + (ulong)i];
             return found;
         }
     }
@@ -158,10 +176,11 @@ sealed class KindHistory(ServedKind kind)
             var written = Shown.Of(kind, new Entry(name, () => root), null, ShownObject.Text(version));
             version = ObjectVersions.Next(kind, entry, before.Cluster, version, seenAt);
             var restored = computed.At(kind, ShownObject.Text(version));
+            TrimLog();
             Add(computed, written, isEnd: false);
             Add(written, restored, isEnd: false);
             cache.Put(restored);
-            now = before with { Number = number, Changes = before.Changes.With([], [new LastChange(name, version)]) };
+            now = before with { Number = log.Last, Changes = before.Changes.With([], [new LastChange(name, version)]) };
             sweepsSinceChange = 0;
             Announce();
             return written;
@@ -176,18 +195,18 @@ sealed class KindHistory(ServedKind kind)
         lock (gate)
         {
             var (text, time) = (ShownObject.Text(version), SharedVersion.TimeOf(version));
-            if (only is { } name && now?.Find(name)?.Version == text) return number;
-            ulong? found = lastForgotten == text ? first - 1 : null, beforeLater = null;
-            for (var at = first; at <= number && found is null; at++)
+            if (only is { } name && now?.Find(name)?.Version == text) return log.Last;
+            ulong? found = log.LastForgotten == text ? log.First - 1 : null, beforeLater = null;
+            for (var at = log.First; at <= log.Last && found is null; at++)
             {
-                var change = ring[at % ChangesMax]!;
-                if (change.After.Name == only && change.Before?.Version == text) return at - 1;
-                if (change.After.Version == text) found = at;
+                var change = log[at];
+                if (change.Name == only && change.PreviousVersion == text) return at - 1;
+                if (change.Version == text) found = at;
                 else if (change.WrittenAt > time) beforeLater ??= at - 1;
             }
             if (found is { } sent && open.Any(watch => watch.HasSent(sent, client))) return found;
             // The client may come from another node, which saw the changes in another order. So it gets all that were written later.
-            return found is null || !HasPeers ? found : forgottenUntil > time ? null : beforeLater ?? found;
+            return found is null || !HasPeers ? found : log.ForgottenUntil > time ? null : beforeLater ?? found;
         }
     }
 
@@ -196,23 +215,29 @@ sealed class KindHistory(ServedKind kind)
         // The first state is one: its objects came at the same moment, and nobody has watched.
         if (now is null)
         {
-            (begunAt, forgottenUntil) = (cluster.View.At, cluster.View.At.UnixMilliseconds);
-            return now = new KindSnapshot(this, number, cluster, KindSnapshot.NoChanges);
+            (begunAt, log.ForgottenUntil) = (cluster.View.At, cluster.View.At.UnixMilliseconds);
+            return now = new KindSnapshot(this, log.Last, cluster, KindSnapshot.NoChanges);
         }
         if (ReferenceEquals(now.Cluster.View, cluster.View) || cluster.View.Version < now.Cluster.View.Version) return now;
         var before = now;
         seenAt = cluster.View.At;
         List<LastChange> removed = [], added = [];
-        foreach (var (name, was, entry) in Differences(new ClusterChange(before.Cluster, cluster)))
+        var differences = Differences(new ClusterChange(before.Cluster, cluster)).Where(one => (one.Was ?? one.Now) is not null).ToList();
+        var unrendered = 0UL;
+        TrimLog();
+        foreach (var (name, was, entry) in differences)
         {
-            var version = number - before.Number < ChangesMax || cache.Find(name) is { } cached && ShownCache.IsIrreplaceable(cached)
-                ? Compare(name, was, entry, before, cluster)
-                : Skip(name, was, entry, before, cluster);
+            var version = differences.Count >= BurstChanges ? TryAddUnrendered(was, entry, before, ViewBytes / differences.Count) : null;
+            if (version is not null) unrendered++;
+            else if (log.Last - before.Number - unrendered < ChangesMax
+                || cache.Find(name) is { } cached && ShownCache.IsIrreplaceable(cached))
+                version = Compare(name, was, entry, before, cluster);
+            else version = Skip(name, was, entry, before, cluster);
             if (entry is null) removed.Add(new LastChange(name, 0));
             else if (version is { } next) added.Add(new LastChange(name, next));
         }
-        now = new KindSnapshot(this, number, cluster, before.Changes.With(removed, added));
-        if (number == before.Number) return now;
+        now = new KindSnapshot(this, log.Last, cluster, before.Changes.With(removed, added));
+        if (log.Last == before.Number) return now;
         sweepsSinceChange = 0;
         Announce();
         return now;
@@ -236,6 +261,19 @@ sealed class KindHistory(ServedKind kind)
         foreach (var entry in kind.List(change.After).DistinctBy(entry => entry.Name))
             yield return (entry.Name, earlier.Remove(entry.Name, out var was) ? was : null, entry);
         foreach (var (name, gone) in earlier) yield return (name, gone, null);
+    }
+
+    /// <summary>Adds the change of a pod whose outline shows that there is one, and returns its new version. Null for any other.</summary>
+    ulong? TryAddUnrendered(Entry? earlier, Entry? later, KindSnapshot before, int size)
+    {
+        if (later is not { Outline: { } outline } entry) return null;
+        if (earlier is not null && (earlier.Value.Outline is not { } old || !outline.IsUpdateOf(old))) return null;
+        var previous = earlier is null ? 0 : VersionOf(earlier.Value, before);
+        var version = ObjectVersions.Next(kind, entry, outline.Cluster, previous, seenAt);
+        var was = earlier is null ? null : new ObjectState(this, earlier.Value, previous);
+        cache.Remove(entry.Name);
+        log.Add(new Change(was, new ObjectState(this, entry, version), isEnd: false) { WrittenAt = WrittenAt(version), Size = size });
+        return version;
     }
 
     /// <summary>Adds the change that a reader would see, if any, and returns the object's new version.</summary>
@@ -275,13 +313,12 @@ sealed class KindHistory(ServedKind kind)
     }
 
     /// <summary>
-    /// More has changed at once than the ring holds, so every watcher must list again. The rest gets new versions without being rendered.
+    /// More must be rendered at once than is kept, so every watcher must list again. The rest gets new versions without being rendered.
     /// </summary>
     ulong? Skip(ObjectName name, Entry? earlier, Entry? later, KindSnapshot before, ClusterIndex cluster)
     {
         cache.Remove(name);
-        ForgetAll();
-        (first, lastForgotten, forgottenUntil) = (++number + 1, "", seenAt.UnixMilliseconds);
+        log.Skip(seenAt.UnixMilliseconds);
         var previous = earlier is { } known ? VersionOf(known, before) : 0;
         if (later is not { } entry) return null;
         var isSame = earlier?.Stamp is { } stamp && entry.Stamp == stamp
@@ -296,27 +333,18 @@ sealed class KindHistory(ServedKind kind)
 
     void End(Shown gone) => Add(gone, gone.At(kind, ShownObject.Text(ObjectVersions.OfDeletion(gone, seenAt))), isEnd: true);
 
-    void ForgetAll()
-    {
-        while (first <= number) Forget();
-    }
+    void Add(Shown? before, Shown after, bool isEnd) => log.Add(
+        new Change(before is null ? null : new ObjectState(before), new ObjectState(after), isEnd)
+        {
+            WrittenAt = WrittenAt(ObjectVersions.Parse(after.Version) ?? 0),
+            Size = after.Json.Length,
+        });
 
-    void Add(Shown? before, Shown after, bool isEnd)
-    {
-        var writtenAt = SharedVersion.TimeOf(ObjectVersions.Parse(after.Version) ?? 0);
-        var change = new Change(before, after, isEnd) { WrittenAt = Math.Min(writtenAt, seenAt.UnixMilliseconds) };
-        number++;
-        if (number - first >= ChangesMax) Forget();
-        ring[number % ChangesMax] = change;
-        bytes += change.After.Json.Length;
-        while (bytes > BytesMax && first < number) Forget();
-    }
+    long WrittenAt(ulong version) => Math.Min(SharedVersion.TimeOf(version), seenAt.UnixMilliseconds);
 
-    void Forget()
+    void TrimLog()
     {
-        ref var oldest = ref ring[first++ % ChangesMax];
-        bytes -= oldest!.After.Json.Length;
-        (lastForgotten, forgottenUntil) = (oldest.After.Version, Math.Max(forgottenUntil, oldest.WrittenAt));
-        oldest = null;
+        log.ReadByAll = open.Count == 0 ? ulong.MaxValue : open.Min(watch => watch.Position);
+        log.Trim();
     }
 }

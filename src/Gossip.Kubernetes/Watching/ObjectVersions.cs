@@ -17,7 +17,7 @@ static class ObjectVersions
     /// <param name="at">When this node saw the change.</param>
     public static ulong Next(ServedKind kind, in Entry entry, ClusterIndex cluster, ulong previous, WallTime at)
     {
-        var stored = kind.StoredOf(entry.Name, cluster);
+        var stored = entry.Outline is null ? kind.StoredOf(entry.Name, cluster) : cluster.Find(entry.Name);
         var shared = stored?.SharedVersion ?? 0;
         // A workload without pods has the stamp of its object, but had another a moment ago.
         var isComputed = stored is null || kind is WorkloadKind || entry.Stamp != ShownObject.StampOf(stored);

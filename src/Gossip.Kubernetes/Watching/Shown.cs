@@ -20,7 +20,7 @@ sealed record Shown(
     public static Shown Of(ServedKind kind, Entry entry, Shown? before, string version)
     {
         if (before is not null && entry.Stamp is { } stamp && before.Stamp == stamp) return before;
-        var root = Defaults.FillIn(entry.Render(), kind.Model);
+        var root = entry.HasDefaults ? entry.Render() : Defaults.FillIn(entry.Render(), kind.Model);
         if (root["metadata"] is not JsonObject metadata) root["metadata"] = metadata = [];
         var uid = metadata["uid"].AsText();
         if (before is not null && before.Uid == uid)

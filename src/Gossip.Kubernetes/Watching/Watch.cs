@@ -28,6 +28,9 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
     /// <summary>If so, that client has the changes up to this one in this node's order, and a further watch need repeat none.</summary>
     public bool HasSent(ulong change, string? to) => to == client && begun < change && change <= Volatile.Read(ref told);
 
+    /// <summary>The number of the last change that it has read.</summary>
+    public ulong Position => Volatile.Read(ref told);
+
     /// <summary>Always null: what refuses it is an event, too.</summary>
     public async Task<ApiAnswer?> AnswerAsync()
     {
@@ -97,8 +100,10 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
             {
                 told++;
                 if (change.TypeFor(choice) is not { } type) continue;
-                var (shown, now) = (await call.Cluster.Conversions.ShowAsync(form.Kind, change.After, ct), call.Cluster.Clock.GetUtcNow());
-                await WriteAsync(type, ReferenceEquals(shown, change.After) ? change.In(form, now) : form.Alone(shown, now), ct);
+                var stored = change.After;
+                var shown = await call.Cluster.Conversions.ShowAsync(form.Kind, stored, ct);
+                var now = call.Cluster.Clock.GetUtcNow();
+                await WriteAsync(type, ReferenceEquals(shown, stored) ? change.In(form, stored, now) : form.Alone(shown, now), ct);
                 hasSent = true;
             }
             // Another node knows an object's version too, but may have seen the changes in another order. It rejects a bookmark's.

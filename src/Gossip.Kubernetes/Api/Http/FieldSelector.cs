@@ -73,6 +73,8 @@ sealed partial class FieldSelector
         return true;
     }
 
+    public bool UsesOnly(string[] fields) => terms.All(term => fields.Contains(term.Name));
+
     /// <summary>The one value that a field must have; null if several will do.</summary>
     public string? Required(string field) => terms.FirstOrDefault(term => term.Equal && term.Name == field)?.Value;
 

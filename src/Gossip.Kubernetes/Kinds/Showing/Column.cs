@@ -9,6 +9,12 @@ readonly record struct Entry(ObjectName Name, Func<JsonObject> Render)
 {
     /// <summary>As long as this is the same, so is what is rendered; null when that is not known beforehand.</summary>
     public ulong? Stamp { get; init; }
+
+    /// <summary>Null for anything but an ordinary replica.</summary>
+    public PodOutline? Outline { get; init; }
+
+    /// <summary>What is rendered needs no defaults filled in.</summary>
+    public bool HasDefaults { get; init; }
 }
 
 /// <summary>A column of kubectl's table.</summary>

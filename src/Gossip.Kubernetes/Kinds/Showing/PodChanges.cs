@@ -34,18 +34,20 @@ static class PodChanges
     /// <summary>Pods of one template get one diagnosis, unless each has a node of its own.</summary>
     static IEnumerable<PodView> Rediagnosed(ClusterChange change)
     {
-        var hasSameInputs = Diagnoses.HaveSameInputs(change.Before.View, change.After.View);
+        if (change.Before.Diagnoses == change.After.Diagnoses) yield break;
+        var hasSameInputs = Diagnoses.HaveSameInputs(change.Before.Diagnosed, change.After.Diagnosed);
         var pods = change.After.View.PodIndex;
         // Whether the neighbour that a pod needs can ever come depends on the other Pending pods.
         if (hasSameInputs && (pods == change.Before.View.PodIndex || pods.NeedNeighbours.Count == 0)) yield break;
         var (last, agrees) = (default(PodView), true);
         foreach (var pod in hasSameInputs ? pods.NeedNeighbours : pods.All)
         {
-            if (pod.Standing is not null) continue;
+            // A pod that has changed is shown anew anyway, and its diagnosis may never be read.
+            if (pod.Standing is not null || !ReferenceEquals(pod, change.Before.View.PodIndex.Find(pod.Id))) continue;
             if (last is null || !last.Id.IsLike(pod.Id) || HasOwnNode(pod))
                 agrees = change.After.Diagnoses.Agrees(change.Before.Diagnoses, pod);
             last = pod;
-            if (!agrees) yield return pod;
+            if (!agrees && change.After.WhyPending(pod) != change.Before.WhyPending(pod)) yield return pod;
         }
     }
 
