@@ -1,6 +1,7 @@
 using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Volumes;

@@ -13,6 +13,8 @@ sealed class Change(ObjectState? before, ObjectState after, bool isEnd)
 
     public ObjectName Name => after.Name;
 
+    public bool IsEnd => isEnd;
+
     public string Version => after.Version;
 
     public string? PreviousVersion => before?.Version;

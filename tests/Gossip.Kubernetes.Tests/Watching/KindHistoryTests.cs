@@ -17,6 +17,8 @@ public sealed class KindHistoryTests
 {
     const string Core = "/api/v1/namespaces/default", Apps = "/apis/apps/v1/namespaces/default";
 
+    const string Gated = """ "schedulingGates":[{"name":"example.com/wait"}], """;
+
     static readonly Choice Everything = new("", "", new Selector(Labels.Empty, []), FieldSelector.Everything);
 
     static string Object(string version, string kind, string name, string rest = "") =>
@@ -116,6 +118,55 @@ public sealed class KindHistoryTests
         Assert.Equal(replicas, full.Changes.Count);
         Assert.Equal(replicas, full.Choose(Everything).Count());
         Assert.Empty(empty.Choose(Everything));
+    }
+
+    [Fact]
+    public async Task A_burst_is_rendered_only_for_those_who_select_it()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        var history = new KindHistory(PodKind.Instance);
+        var empty = history.Advance(new ClusterIndex(await cluster[0].LookAsync()));
+        await SendAsync(cluster, HttpMethod.Post, $"{Apps}/deployments", Workload("Deployment", "many", 2000, Gated));
+        var full = new ClusterIndex(await cluster[0].LookAsync());
+        Choice Selecting(string fields) => Everything with { Fields = FieldSelector.Parse(PodKind.Instance, fields, out _)! };
+        var placed = Selecting("spec.nodeName!=");
+
+        // Rendering one pod allocates about 10 kB, so all of them would take 20 MB more.
+        Assert.InRange(Allocated(() => history.Advance(full)), 0, 12 << 20);
+        var changes = history.Since(empty.Number)!;
+        Assert.InRange(Allocated(() => Assert.DoesNotContain(changes, change => change.TypeFor(placed) is not null)), 0, 1 << 20);
+
+        Assert.Equal(2000, changes.Count(change => change.TypeFor(Selecting("status.phase=Pending")) == "ADDED"));
+        Assert.Equal("ADDED", changes[0].TypeFor(Selecting("spec.restartPolicy=Always")));
+        Assert.Null(changes[0].TypeFor(Selecting("spec.restartPolicy=Never")));
+        Assert.All(changes, change => Assert.Equal(change.After.Json, history.Advance(full).Find(change.Name)!.Json));
+    }
+
+    [Fact]
+    public async Task A_replica_made_from_the_shared_template_reads_like_the_first()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        await SendAsync(cluster, HttpMethod.Post, $"{Apps}/deployments", Workload("Deployment", "many", 40, Gated));
+        var index = new ClusterIndex(await cluster[0].LookAsync());
+        Assert.Equal([false, true], PodKind.Instance.List(index).Select(entry => entry.HasDefaults).Distinct().Order());
+
+        var pods = new KindHistory(PodKind.Instance).Advance(index).Choose(Everything).Select(shown => shown.Parse()).ToArray();
+        Assert.Equal(40, pods.DistinctBy(pod => (string)pod["metadata"]!["name"]!).Count());
+        foreach (var metadata in pods.Select(pod => (JsonObject)pod["metadata"]!))
+            foreach (var own in (string[])["name", "uid", "resourceVersion"]) metadata.Remove(own);
+        Assert.All(pods, pod => Assert.True(JsonNode.DeepEquals(pods[0], pod), pod.ToJsonString()));
+    }
+
+    [Fact]
+    public async Task An_open_watch_keeps_its_place_in_a_burst_of_50000_pods()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        using var http = new HttpClient();
+        var pods = new Uri(cluster.UrlOf(0), $"{Core}/pods?watch=1&labelSelector=app%3Dlast");
+        using var watch = await OpenWatch.StartAsync(http, pods.AbsoluteUri);
+        await SendAsync(cluster, HttpMethod.Post, $"{Apps}/deployments", Workload("Deployment", "many", 50_000, Gated));
+        await SendAsync(cluster, HttpMethod.Post, $"{Apps}/deployments", Workload("Deployment", "last", 1, Gated));
+        Assert.StartsWith("ADDED last-", await watch.TellAsync());
     }
 
     [Fact]

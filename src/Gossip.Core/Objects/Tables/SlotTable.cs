@@ -343,7 +343,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (replaced is null && slot.Facts is { } known) // its admissions were here before it
             foreach (var admission in known.Admissions) tenantVersions[admission.Node] = Version;
         slots.Put(slot);
-        if (!workload.Slots.Add(slot) && workload.Slots.Remove(slot)) workload.Slots.Add(slot);
+        if (replaced is not null) workload.Slots.Remove(replaced);
+        workload.Slots.Add(slot);
         byName.Put(slot);
         Tell(replaced, slot);
         Touch(pod, now);

@@ -41,7 +41,7 @@ sealed class ClusterIndex(ClusterView view)
     public Diagnoses Diagnoses { get; private set; } = new(view);
 
     /// <summary>The view that <see cref="Diagnoses"/> is of: this one, or during a burst an earlier one.</summary>
-    public ClusterView Diagnosed { get; private set; } = view;
+    public ClusterView Diagnosed { get => field ?? view; private set; }
 
     /// <summary>
     /// A diagnosis looks at every placed pod. While pods are placed in bulk, it would be out of date before anybody read it, so an earlier

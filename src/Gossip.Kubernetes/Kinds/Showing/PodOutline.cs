@@ -28,7 +28,7 @@ sealed record PodOutline(PodView Pod, ClusterIndex Cluster)
         return matches && !fields.UsesOnly(KnownFields) ? null : matches;
     }
 
-    /// <summary>Whether it is the same instance, and certain to be rendered differently. False does not mean that nothing changed.</summary>
+    /// <summary>Whether it is the same instance, and certain to be rendered differently. False proves nothing.</summary>
     public bool IsUpdateOf(PodOutline earlier)
     {
         var before = earlier.Pod;

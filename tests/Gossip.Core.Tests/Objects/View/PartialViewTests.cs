@@ -1,0 +1,100 @@
+using FsCheck.Xunit;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Core.Tests.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.View;
+using static Gossip.Core.Tests.Tables.TestCluster;
+
+namespace Gossip.Core.Tests.View;
+
+/// <summary>What a node does for views and events while only its own loops look.</summary>
+public sealed class PartialViewTests
+{
+    readonly TestCluster cluster = new();
+
+    ClusterView Partial => cluster.Views.BuildPartial(cluster.Now);
+
+    [Fact]
+    public void Workloads_placements_and_free_capacity_make_no_new_view()
+    {
+        var view = Partial;
+        cluster.Create("hello", 20);
+        foreach (var slot in cluster.Wanted) AdmitUnstarted(slot);
+        var member = cluster.Members.Find(NodeId.Of("n1"))!;
+        var change = new MemberChange(member.Id, member, member with { Capacity = member.Capacity with { Version = 9 } });
+        cluster.Slots.Apply(change, cluster.Now);
+        cluster.Views.OnMember(change, new Turn(cluster.Now, cluster.Effects));
+        Assert.Same(view, Partial);
+    }
+
+    [Fact]
+    public void The_end_of_a_pod_that_it_never_showed_is_noticed()
+    {
+        cluster.Create("hello", 1);
+        var view = Partial;
+        cluster.Scale("hello", 0);
+        Assert.True(Partial.Version > view.Version);
+        Assert.True(Partial.UnwantedPodChanges > view.UnwantedPodChanges);
+    }
+
+    [Property]
+    public void It_has_the_started_pods_the_endpoints_the_nodes_and_the_services_of_the_full_view(byte[] steps)
+    {
+        foreach (var (step, i) in steps.Select((step, i) => (step % 8, i)))
+        {
+            var slot = cluster.Wanted.FirstOrDefault(one => one.Admissions.IsEmpty);
+            var service = new ObjectName("Service", "default", $"s{i % 2}");
+            if (step == 0) cluster.Do(new CreateObject(Deployment("hello"), "apps/v1", [.. Fields(3)]));
+            if (step == 1) cluster.Scale("hello", i % 5);
+            if (step == 2 && slot is not null) cluster.Admit(slot, "n1");
+            if (step == 3 && slot is not null) AdmitUnstarted(slot);
+            if (step == 4) cluster.Member("n1", i % 2 == 0 ? MemberState.Dead : MemberState.Alive);
+            if (step == 5) cluster.Do(new CreateObject(service, "v1", [Field("spec.selector", """{"app":"hello"}""")]));
+            if (step == 6) cluster.Do(new DeleteObject(service, null));
+            if (step == 7) cluster.Pass(TimeSpan.FromMinutes(10));
+            if (i % 3 == 0) continue; // several changes may come between two looks
+            Assert.Equal(Describe(Partial), Describe(cluster.View));
+        }
+
+        static string[] Describe(ClusterView view) =>
+        [
+            .. view.Pods.Where(pod => pod.Admissions.Any(run => run.Status.Ip.Length > 0))
+                .Select(pod => $"{pod.Name} {pod.Uid} {pod.NodeName} {pod.Ip} {pod.Deleting}"),
+            .. view.Endpoints.Select(one => $"{one.Service} {string.Join(' ', one.Ready)} / {string.Join(' ', one.Terminating)}"),
+            .. view.Nodes.Select(node => $"{node.Member.Name} {node.Member.State}"),
+            .. view.ObjectIndex.OfKind("Service").Select(service => $"{service.Name} {service.Version}"),
+        ];
+    }
+
+    [Fact]
+    public void Of_50000_placements_only_the_events_that_are_kept_are_worded_and_only_when_they_are_read()
+    {
+        var log = new EventLog();
+        var worded = 0;
+        for (var i = 0; i < 50_000; i++)
+        {
+            var message = $"{i}";
+            log.Defer(() => log.Note(Deployment("x"), $"{worded++}", false, "Scheduled", message, default), isNew: true);
+        }
+        log.Note(Deployment("x"), "", false, "Later", "", default);
+        Assert.Equal(0, worded);
+
+        var events = log.ToArray();
+        Assert.Equal(EventLog.Kept, worded);
+        Assert.Equal(EventLog.Kept, events.Length);
+        Assert.Equal(("49999", "Later"), (events[^2].Message, events[^1].Reason));
+    }
+
+    [Fact]
+    public void Repeated_events_that_nobody_reads_are_counted_and_push_nothing_out()
+    {
+        var log = new EventLog();
+        log.Defer(() => log.Note(Deployment("x"), "", false, "Scheduled", "", default), isNew: true);
+        for (var i = 0; i < 50_000; i++) log.Defer(() => log.Note(Deployment("x"), "", true, "BackOff", "", default), isNew: false);
+        Assert.Equal([("Scheduled", 1), ("BackOff", 50_000)], log.ToArray().Select(one => (one.Reason, one.Count)));
+    }
+
+    void AdmitUnstarted(Core.Tables.Slot slot) => cluster.Admit(slot, "n1", status: _ => Core.Tables.AdmissionStatus.Admitted);
+}
