@@ -34,7 +34,6 @@ sealed class Replica
         Table = new RowTable { Shared = shared };
         this.gossip = gossip;
         this.pusher = pusher;
-        NewPlacements = new NewPlacements(config.Timings.ProbeTimeout, Spread);
         var recovery = new Recovery(Table, Clock);
         recovery.Read(contents);
         Quarantined = recovery.Quarantined;
@@ -63,7 +62,6 @@ sealed class Replica
     public RowTable Table { get; }
     public HybridClock Clock { get; } = new();
     public Journal Journal { get; } = new();
-    public NewPlacements NewPlacements { get; }
     public Writer Writer { get; }
     public ulong Boot { get; private set; }
 
@@ -155,12 +153,7 @@ sealed class Replica
         else if (Table.Merge(write.Delta, out var change) == MergeOutcome.Changed)
         {
             Changes.Add(change);
-            if (change is { Before: null, Kind: RowKind.Admission }) NewPlacements.Add(write.Uid);
-            else
-            {
-                NewPlacements.Remove(write.Uid);
-                Spread(write.Uid);
-            }
+            if (!pusher.TryPush(new RowUpdate(change.After, null))) gossip.Offer(change.After!);
         }
     }
 
@@ -184,11 +177,6 @@ sealed class Replica
 
     public void WriteSnapshot(IBufferWriter<byte> into, PendingWrites pending) =>
         Recovery.WriteSnapshot(into, Boot, Writer, Clock.Last, Table, pending, Peers, Own.Held);
-
-    void Spread(Uid uid)
-    {
-        if (Table.Find(uid) is { } row && !pusher.TryPush(new RowUpdate(row, null))) gossip.Offer(row);
-    }
 
     void Spread(in RowRemoval removal, Row? last)
     {

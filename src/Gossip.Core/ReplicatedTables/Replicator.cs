@@ -130,10 +130,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     ];
 
     public ReadOnlySpan<NodeTimerKind> Timers =>
-    [
-        NodeTimerKind.RowGossipTick, NodeTimerKind.DigestTick, NodeTimerKind.SessionEnds, NodeTimerKind.PushDue, NodeTimerKind.JournalDue,
-        NodeTimerKind.PlacementsDue,
-    ];
+        [NodeTimerKind.RowGossipTick, NodeTimerKind.DigestTick, NodeTimerKind.SessionEnds, NodeTimerKind.PushDue, NodeTimerKind.JournalDue];
 
     public void OnMessage(in Message message, Turn turn)
     {
@@ -206,9 +203,6 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
             case NodeTimerKind.JournalDue:
                 replica.Journal.OnTimer(turn);
                 break;
-            case NodeTimerKind.PlacementsDue:
-                replica.NewPlacements.OnTimer();
-                break;
             case NodeTimerKind.DigestTick when repairs.IsCurrent(timer):
                 replica.KeepBoot(outbox.Boot, turn);
                 peers.Review(turn);
@@ -257,7 +251,6 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
         // Whoever syncs a damaged store forgets the damage once the log is durable, so all that it got until then must be in the log.
         replica.Journal.MayDefer = HasSynced && !isStopping;
         ranges.OnSettled(turn);
-        replica.NewPlacements.OnSettled(writes.Pending, turn);
         pusher.Flush(turn);
     }
 

@@ -11,6 +11,7 @@ static class RowJoin
     static Row JoinCells(Row held, Row other)
     {
         if (!BringsNews(held, other)) return held;
+        if (other.Kind == held.Kind && !BringsNews(other, held)) return other; // a push carries the whole row
         var mine = held.Cells;
         var theirs = other.Cells;
         var joined = ImmutableArray.CreateBuilder<Cell>(Math.Max(mine.Length, theirs.Length));

@@ -194,7 +194,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
             link.Unacknowledged.Add(batch);
             var frameTimeout = Timeouts.For(2 * members.RoundTrip(link.Child) + link.RoundTrip, timings.ProbeTimeout)
                 + TimeSpan.FromSeconds(bytes.Length / MinBytesPerSecond);
-            Await(batch, push.IsFrame ? frameTimeout : Timeout(link), turn);
+            Await(link, batch, push.IsFrame ? frameTimeout : Timeout(link), turn);
         }
         Transmit(link, push, turn);
     }
@@ -204,7 +204,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
         if (batch is { IsFrame: true, Updates.Count: >= BurstUpdates, Attempts: < MaxWaitsInBurst }
             && members.Find(link.Child) is { IsReachable: true })
         {
-            Await(batch, timings.ProbeTimeout * ++batch.Attempts, turn);
+            Await(link, batch, timings.ProbeTimeout * ++batch.Attempts, turn);
             return;
         }
         lossAt = turn.Monotonic;
@@ -218,7 +218,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
         var bytes = new WireBuffer(512);
         foreach (var queued in batch.Updates) queued.Update.AppendTo(bytes);
         Transmit(link, new RowPush(batch.Seq, bytes.WrittenMemory), turn);
-        Await(batch, Timeout(link) * ++batch.Attempts, turn);
+        Await(link, batch, Timeout(link) * ++batch.Attempts, turn);
     }
 
     void Bypass(PushLink link, List<QueuedUpdate> updates)
@@ -240,9 +240,9 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>40 ms on a local network.</summary>
     TimeSpan Timeout(PushLink link) => members.Timeout(link.Child, Timeouts.For(link.RoundTrip, timings.GossipInterval / 5));
 
-    void Await(SentBatch batch, TimeSpan timeout, Turn turn)
+    void Await(PushLink link, SentBatch batch, TimeSpan timeout, Turn turn)
     {
-        batch.Deadline = turn.Monotonic + timeout;
+        batch.Deadline = turn.Monotonic + timeout + members.LagWith(link.Child);
         WakeAt(batch.Deadline, turn);
     }
 

@@ -128,15 +128,8 @@ sealed class PodKind : ServedKind
         return root;
     }
 
-    Entry EntryOf(PodView pod, ClusterIndex cluster)
-    {
-        var isReplica = ReplicaTemplates.Covers(pod, cluster);
-        return new Entry(Name(pod.Namespace, pod.Name), () => Show(pod, cluster, isReplica))
-        {
-            Outline = PodOutline.Of(pod, cluster),
-            HasDefaults = isReplica,
-        };
-    }
+    Entry EntryOf(PodView pod, ClusterIndex cluster) =>
+        new(Name(pod.Namespace, pod.Name), () => Show(pod, cluster)) { Outline = PodOutline.Of(pod, cluster), HasDefaults = true };
 
     /// <summary>Checks the labels and the most used fields, which takes a hundredth of the time that rendering does.</summary>
     bool MayMatch(PodView pod, Choice choice, ClusterIndex cluster)
@@ -183,8 +176,9 @@ sealed class PodKind : ServedKind
         return isChanged | PodResources.TakeOut(spec, held);
     }
 
-    JsonObject Show(PodView pod, ClusterIndex cluster, bool isReplica)
+    JsonObject Show(PodView pod, ClusterIndex cluster)
     {
+        var isReplica = ReplicaTemplates.Covers(pod, cluster);
         var isBare = pod.Owner.Kind == Kind;
         var root = isBare && cluster.Object(pod.OwnerUid) is { } held ? ManifestMapper.ToJson(held)
             : isReplica ? ReplicaTemplates.Of(this, pod, cluster)
@@ -212,6 +206,6 @@ sealed class PodKind : ServedKind
         spec.Remove(DebugContainers.Field); // of a workload's template, which has no run
         if (!pod.Added.IsDefaultOrEmpty) spec[DebugContainers.Field] = DebugContainers.Show(pod.Added);
         root["status"] = PodStatus.Of(pod, cluster);
-        return root;
+        return isReplica ? root : Defaults.FillIn(root, Model);
     }
 }

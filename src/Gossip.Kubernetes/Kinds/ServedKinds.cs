@@ -58,7 +58,9 @@ static class ServedKinds
         All.FirstOrDefault(known => known.Kind == kind && known.ApiVersion == apiVersion);
 
     /// <summary>By kind alone, whatever the version: for hints, and for what the tables hold.</summary>
-    public static ServedKind? Of(string kind) => All.FirstOrDefault(known => known.Kind == kind);
+    static Dictionary<string, ServedKind> ByKind => field ??= All.DistinctBy(known => known.Kind).ToDictionary(known => known.Kind);
+
+    public static ServedKind? Of(string kind) => ByKind.GetValueOrDefault(kind);
 
     public static ServedKind? Of(JsonObject document) => Find(document["apiVersion"].AsText(), document["kind"].AsText());
 

@@ -82,28 +82,6 @@ public sealed class BurstTests
         Assert.Equal(logged + 1, Peer.Log.Count);
     }
 
-    [Theory]
-    [InlineData(1, 2)]
-    [InlineData(100, 1)]
-    public void Only_in_a_burst_a_placement_waits_for_its_first_status(int pods, int changesPerPod)
-    {
-        Peer.Rows.Changes.Clear();
-        var rows = PlaceWithPendingStatuses(pods);
-        Author.Confirms = true;
-        Author.Settle();
-        Run(100);
-        Assert.All(rows, row => Assert.Equal([1], Peer.Value(row, Fields.Status)!));
-        Assert.Equal(pods * changesPerPod, Peer.Rows.Changes.Count);
-    }
-
-    [Fact]
-    public void Placements_spread_although_the_disk_hangs_on_their_statuses()
-    {
-        var rows = PlaceWithPendingStatuses(100);
-        Run(600);
-        Assert.All(rows, row => Assert.NotNull(Peer.Rows.Find(row)));
-    }
-
     [Fact]
     public void Repairs_wait_for_the_end_of_a_burst()
     {
@@ -154,19 +132,6 @@ public sealed class BurstTests
         Author.Settle();
         Run(500);
         Assert.All(ring, peer => Assert.Equal((10_000, 0), (peer.Rows.Table.Count, peer.Rows.Repaired)));
-    }
-
-    /// <summary>As a node does it: the turn in which the log confirms the placements writes their statuses.</summary>
-    Uid[] PlaceWithPendingStatuses(int pods)
-    {
-        Author.Confirms = false;
-        var rows = Enumerable.Range(0, pods).Select(_ => Author.Create(RowKind.Admission)).ToArray();
-        var turn = new Turn(Author.Now, Author);
-        Author.Rows.OnPersisted(Author.Rows.Written, turn);
-        foreach (var row in rows) Author.Rows.Edit(row, [(Fields.Status, new byte[] { 1 })], turn);
-        Author.Settle();
-        cluster.Deliver();
-        return rows;
     }
 
     /// <summary>Sixty rows a second.</summary>

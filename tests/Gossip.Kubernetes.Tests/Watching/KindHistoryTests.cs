@@ -148,7 +148,7 @@ public sealed class KindHistoryTests
         await using var cluster = await RealCluster.StartAsync(1);
         await SendAsync(cluster, HttpMethod.Post, $"{Apps}/deployments", Workload("Deployment", "many", 40, Gated));
         var index = new ClusterIndex(await cluster[0].LookAsync());
-        Assert.Equal([false, true], PodKind.Instance.List(index).Select(entry => entry.HasDefaults).Distinct().Order());
+        Assert.Equal([false, true], index.View.Pods.Select(pod => ReplicaTemplates.Covers(pod, index)).Distinct().Order());
 
         var pods = new KindHistory(PodKind.Instance).Advance(index).Choose(Everything).Select(shown => shown.Parse()).ToArray();
         Assert.Equal(40, pods.DistinctBy(pod => (string)pod["metadata"]!["name"]!).Count());

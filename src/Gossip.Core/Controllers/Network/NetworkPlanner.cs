@@ -20,13 +20,13 @@ sealed class NetworkPlanner
     readonly PolicyPlanner policies = new();
     readonly GivenEndpoints given = new();
     readonly DockerPodPlanner dockerPods = new();
+    readonly RunningAddresses running = new();
     SortedChunks<Planned> planned = new((one, other) => one.Service.CompareTo(other.Service));
     ClusterView last = new(0, default, default, [], [], [], [], []);
     IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> written = new Dictionary<ObjectName, ImmutableArray<GivenEndpoint>>();
     Dictionary<ObjectName, string> balanced = [];
     HashSet<(ObjectName Service, Frontend At, PortProtocol Protocol)> rejected = [];
     FloatingAssignment? floating;
-    ImmutableArray<Ipv4> running = [];
 
     /// <summary>One service's part of a plan.</summary>
     sealed record Planned(ObjectName Service, ImmutableArray<Balancer> Balancers, ServiceName Name);
@@ -49,15 +49,11 @@ sealed class NetworkPlanner
         planned = planned.With(
             changed.Select(name => planned.Find(name, static (one, key) => one.Service.CompareTo(key))).OfType<Planned>(),
             changed.Select(name => PlanService(name, view, services)).OfType<Planned>());
-        if (nodesMoved || view.PodIndex.Placed != last.PodIndex.Placed)
-            running =
-            [
-                .. view.PodIndex.Placed.SelectMany(pod => pod.Admissions)
-                    .Where(run => nodes.GetValueOrDefault(run.Node) is { HasPods: true })
-                    .Select(run => Ipv4.TryParse(run.Status.Ip)).OfType<Ipv4>().Distinct().OrderBy(address => address),
-            ];
+        running.Update(view.PodIndex.Placed, nodes, nodesMoved);
         var isolated = policies.Plan(view);
-        dockerPods.Plan(view, ranges, isolated, havePodsMoved: nodesMoved || view.PodIndex.Placed != last.PodIndex.Placed);
+        var haveDockerPodsMoved = nodesMoved || ranges != RangesRecord.RangesOf(last)
+            || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
+        dockerPods.Plan(view, ranges, isolated, haveDockerPodsMoved);
         last = view;
         var balancers = ImmutableArray.CreateBuilder<Balancer>(planned.Count + 1);
         var names = ImmutableArray.CreateBuilder<ServiceName>(planned.Count);
@@ -74,7 +70,7 @@ sealed class NetworkPlanner
         }
         balancers.AddRange(dockerPods.HostPortsBeside(balancers));
         var (routes, home, claimed) = RoutesOf(view, ranges.Pods);
-        return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes, running)
+        return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes, running.All)
         {
             Gossip = GossipOf(view),
             Home = home,

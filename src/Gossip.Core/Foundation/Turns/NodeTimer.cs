@@ -6,7 +6,7 @@ enum NodeTimerKind : byte
     // Membership
     ProbePeriod, ProbeTimeout, SuspicionEnds, RefusalEnds, GossipTick, JoinRetry, DeadRetry, NackDue,
     // Replication
-    DigestTick, SessionEnds, RowGossipTick, PushDue, JournalDue, PlacementsDue,
+    DigestTick, SessionEnds, RowGossipTick, PushDue, JournalDue,
     // Scheduling
     AuctionRound, AuctionWindow, AwardDeadline, BidExpires, CapacityDue,
     // Pods

@@ -77,6 +77,18 @@ static class Codec
         return bytes.IsEmpty ? "" : Encoding.UTF8.GetString(bytes);
     }
 
+    /// <summary>For a text that many rows repeat, such as a reason. They then mostly share one string.</summary>
+    public static string ReadCommonText(ref MessagePackReader reader, int most, string field)
+    {
+        var bytes = ReadUtf8(ref reader, most, field);
+        if (bytes.IsEmpty) return "";
+        ref var recent = ref RecentTexts[StableHash.Of(bytes) % (ulong)RecentTexts.Length];
+        return recent is { } text && Ascii.Equals(bytes, text) ? text : recent = Encoding.UTF8.GetString(bytes);
+    }
+
+    /// <summary>By hash. Nodes of one process share it without a lock: a race only costs a string.</summary>
+    static readonly string?[] RecentTexts = new string?[256];
+
     /// <summary>Refuses what <see cref="ReadText"/> would, and makes no string of it.</summary>
     public static ReadOnlySpan<byte> ReadUtf8(ref MessagePackReader reader, int most, string field)
     {

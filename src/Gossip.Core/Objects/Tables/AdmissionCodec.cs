@@ -189,8 +189,8 @@ static class AdmissionCodec
         var ready = reader.ReadBoolean();
         var ip = Codec.ReadText(ref reader, IpMax, "status.ip");
         var startedAt = new WallTime(reader.ReadInt64());
-        var reason = Codec.ReadText(ref reader, ReasonMax, "reason");
-        var message = Codec.ReadText(ref reader, MessageMax, "message");
+        var reason = Codec.ReadCommonText(ref reader, ReasonMax, "reason");
+        var message = Codec.ReadCommonText(ref reader, MessageMax, "message");
         var count = Codec.ReadCount(ref reader, ContainersMax, "status.containers");
         var containers = ImmutableArray.CreateBuilder<ContainerState>(count);
         for (var i = 0; i < count; i++) containers.Add(ReadContainer(ref reader));
@@ -241,8 +241,9 @@ static class AdmissionCodec
     static PodNote ReadNote(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, 4, "note");
-        var note = new PodNote(Codec.ReadText(ref reader, ReasonMax, "note.reason"), Codec.ReadText(ref reader, NameMax, "note.container"),
-            Codec.ReadText(ref reader, MessageMax, "note.message"), reader.ReadInt32());
+        var note = new PodNote(
+            Codec.ReadCommonText(ref reader, ReasonMax, "note.reason"), Codec.ReadCommonText(ref reader, NameMax, "note.container"),
+            Codec.ReadCommonText(ref reader, MessageMax, "note.message"), reader.ReadInt32());
         Codec.SkipRest(ref reader, fields - 4);
         return note;
     }
@@ -250,13 +251,14 @@ static class AdmissionCodec
     static ContainerState ReadContainer(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, ContainerFieldsLeast, "container");
-        var name = Codec.ReadText(ref reader, NameMax, "container.name");
+        var name = Codec.ReadCommonText(ref reader, NameMax, "container.name");
         var stage = (ContainerStage)Codec.ReadUpTo(ref reader, (ulong)ContainerStage.Terminated, "container.stage");
         var restarts = reader.ReadInt32();
         var since = new WallTime(reader.ReadInt64());
         var exitCode = reader.ReadInt32();
-        var reason = Codec.ReadText(ref reader, ReasonMax, "reason");
-        var state = new ContainerState(name, stage, restarts, since, exitCode, reason, Codec.ReadText(ref reader, MessageMax, "message"));
+        var reason = Codec.ReadCommonText(ref reader, ReasonMax, "reason");
+        var message = Codec.ReadCommonText(ref reader, MessageMax, "message");
+        var state = new ContainerState(name, stage, restarts, since, exitCode, reason, message);
         if (fields < ContainerFields) return state; // of an older build
         var flags = reader.ReadByte();
         state = state with { Ready = (flags & 1) != 0, Started = (flags & 2) != 0 };

@@ -34,6 +34,11 @@ public sealed record ClusterView(
     /// <summary>The endpoints of every Service with a selector. The array is made when it is first read.</summary>
     public ImmutableArray<EndpointsView> Endpoints { get => EndpointIndex.ToArray(); init => EndpointIndex = EndpointIndex.Of(value); }
 
+    /// <summary>What happened lately, oldest first. The array is made when it is first read.</summary>
+    public ImmutableArray<EventView> Events { get => LazyEvents.Value; init => LazyEvents = new(value); }
+
+    internal Lazy<ImmutableArray<EventView>> LazyEvents { get; init; } = new(Events);
+
     // Code that runs for every change or request reads these, which one view shares with the next, and not the arrays.
     internal ObjectIndex ObjectIndex { get; init; } = ObjectIndex.Of(Objects);
     internal PodIndex PodIndex { get; init; } = PodIndex.Of(Pods);

@@ -5,7 +5,9 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.View;
 
 /// <summary>What happened lately, as this node saw it: the newest 4,096. What repeats is counted, not repeated.</summary>
-/// <remarks>Most nodes are never asked for events. So those of pods are worded only when somebody reads, or too many wait.</remarks>
+/// <remarks>
+/// Most nodes are never asked for events. So they are worded when somebody reads them, on the reader's thread, or when too many wait.
+/// </remarks>
 sealed class EventLog
 {
     public const int Kept = 4096;
@@ -20,52 +22,80 @@ sealed class EventLog
 
     static readonly Comparer<EventView> ByNumber = Comparer<EventView>.Create((one, other) => one.Number.CompareTo(other.Number));
 
+    readonly Lock gate = new();
     readonly List<EventView> events = []; // oldest first, and contiguous because each view copies them
     readonly Dictionary<Key, EventView> known = [];
-    List<Deferred> deferred = []; // oldest first, and all newer than the events
+    readonly List<Deferred> deferred = []; // oldest first, and all newer than the events
+    long deferredInAll;
+    bool isWording;
     int dropped; // at the front, removed in batches
     ulong numbers;
     ImmutableArray<EventView> latest; // default once it is out of date
+    Lazy<ImmutableArray<EventView>>? snapshot;
 
     public void Note(
         ObjectName about, string uid, bool warning, string reason, string message, WallTime at, int times = 1, string? node = null,
         string container = "")
     {
-        if (deferred.Count == 0) Add(about, uid, warning, reason, message, at, times, node, container);
-        else Defer(() => Add(about, uid, warning, reason, message, at, times, node, container), isNew: false);
+        lock (gate)
+        {
+            if (isWording) Add(about, uid, warning, reason, message, at, times, node, container);
+            else Defer(() => Add(about, uid, warning, reason, message, at, times, node, container), isNew: false);
+        }
     }
 
     /// <param name="note">Calls <see cref="Note"/> any number of times, later or never. It must read nothing that changes.</param>
     /// <param name="isNew">It makes at least one event that no other repeats.</param>
     public void Defer(Action note, bool isNew)
     {
-        deferred.Add(new Deferred(note, isNew));
-        if (deferred.Count < MaxDeferred) return;
-        SkipOutdated();
-        if (deferred.Count > MaxDeferred - Kept) NoteDeferred();
+        lock (gate)
+        {
+            deferred.Add(new Deferred(note, isNew));
+            deferredInAll++;
+            snapshot = null;
+            if (deferred.Count < MaxDeferred) return;
+            deferred.RemoveRange(0, CountOutdated(deferred.Count));
+            if (deferred.Count > MaxDeferred - Kept) Word(deferred.Count);
+        }
     }
 
-    public ImmutableArray<EventView> ToArray()
+    /// <summary>The events until now. If a later snapshot is read first, this one has its events too.</summary>
+    public Lazy<ImmutableArray<EventView>> Snapshot()
     {
-        if (deferred.Count > 0) NoteDeferred();
-        return latest.IsDefault ? latest = [.. CollectionsMarshal.AsSpan(events)[dropped..]] : latest;
+        lock (gate)
+        {
+            var upTo = deferredInAll;
+            return snapshot ??= new(() => Read(upTo));
+        }
     }
 
-    void NoteDeferred()
+    public ImmutableArray<EventView> ToArray() => Snapshot().Value;
+
+    ImmutableArray<EventView> Read(long upTo)
     {
-        SkipOutdated();
-        var due = deferred;
-        deferred = [];
-        foreach (var one in due) one.Note();
+        lock (gate)
+        {
+            Word((int)Math.Max(0, deferred.Count - (deferredInAll - upTo)));
+            return latest.IsDefault ? latest = [.. CollectionsMarshal.AsSpan(events)[dropped..]] : latest;
+        }
     }
 
-    /// <summary>Drops what so many new events follow that it would be pushed out anyway.</summary>
-    void SkipOutdated()
+    /// <summary>Turns the oldest of what was deferred into events.</summary>
+    void Word(int count)
     {
-        var first = deferred.Count;
+        isWording = true;
+        for (var i = CountOutdated(count); i < count; i++) deferred[i].Note();
+        isWording = false;
+        deferred.RemoveRange(0, count);
+    }
+
+    /// <summary>How many of the oldest are followed by so many new events that they would be pushed out anyway.</summary>
+    int CountOutdated(int among)
+    {
+        var first = among;
         for (var later = 0; first > 0 && later < Kept;)
             if (deferred[--first].IsNew) later++;
-        deferred.RemoveRange(0, first);
+        return first;
     }
 
     void Add(

@@ -69,7 +69,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (built is not null && built.Version == slots.Version && !isTurned) return built;
         var podIndex = pods.Build(now.Monotonic); // a grace may have passed: that moves the version
         if (built is not null && built.Version == slots.Version) return built;
-        return built = Assemble(podIndex, endpoints, events.ToArray(), now);
+        return built = Assemble(podIndex, endpoints, now) with { LazyEvents = events.Snapshot() };
     }
 
     /// <summary>
@@ -83,13 +83,13 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         isPartialOutdated = false;
         var podIndex = startedPods.Build(now.Monotonic);
         if (partial?.Version == slots.Version && partial.PodIndex == podIndex) return partial;
-        return partial = Assemble(podIndex, partialEndpoints, [], now);
+        return partial = Assemble(podIndex, partialEndpoints, now);
     }
 
-    ClusterView Assemble(PodIndex podIndex, EndpointViews services, ImmutableArray<EventView> happened, Now now)
+    ClusterView Assemble(PodIndex podIndex, EndpointViews services, Now now)
     {
         var objectIndex = objects.Build();
-        return new ClusterView(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], happened)
+        return new ClusterView(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], [])
         {
             ObjectIndex = objectIndex,
             PodIndex = podIndex,

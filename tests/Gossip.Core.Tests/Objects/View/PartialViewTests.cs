@@ -1,5 +1,6 @@
 using FsCheck.Xunit;
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tests.Tables;
@@ -42,6 +43,7 @@ public sealed class PartialViewTests
     [Property]
     public void It_has_the_started_pods_the_endpoints_the_nodes_and_the_services_of_the_full_view(byte[] steps)
     {
+        var planner = new NetworkPlanner();
         foreach (var (step, i) in steps.Select((step, i) => (step % 8, i)))
         {
             var slot = cluster.Wanted.FirstOrDefault(one => one.Admissions.IsEmpty);
@@ -56,6 +58,9 @@ public sealed class PartialViewTests
             if (step == 7) cluster.Pass(TimeSpan.FromMinutes(10));
             if (i % 3 == 0) continue; // several changes may come between two looks
             Assert.Equal(Describe(Partial), Describe(cluster.View));
+            var running = cluster.View.Pods.SelectMany(pod => pod.Admissions)
+                .Where(run => cluster.Members.Find(run.Node)!.HasPods).Select(run => Ipv4.TryParse(run.Status.Ip)).OfType<Ipv4>();
+            Assert.Equal(running.Distinct().Order(), planner.Plan(Partial).Running);
         }
 
         static string[] Describe(ClusterView view) =>
@@ -79,9 +84,11 @@ public sealed class PartialViewTests
             log.Defer(() => log.Note(Deployment("x"), $"{worded++}", false, "Scheduled", message, default), isNew: true);
         }
         log.Note(Deployment("x"), "", false, "Later", "", default);
+        var snapshot = log.Snapshot();
+        log.Note(Deployment("x"), "", false, "AfterTheSnapshot", "", default);
         Assert.Equal(0, worded);
 
-        var events = log.ToArray();
+        var events = snapshot.Value;
         Assert.Equal(EventLog.Kept, worded);
         Assert.Equal(EventLog.Kept, events.Length);
         Assert.Equal(("49999", "Later"), (events[^2].Message, events[^1].Reason));
