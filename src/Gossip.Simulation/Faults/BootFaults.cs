@@ -103,7 +103,7 @@ internal sealed class BootFaults(World world, IReadOnlyList<SimNode> hosts, Func
 
     bool AreWell(SimNode[] nodes) => nodes.All(node =>
         node is { IsPaused: false, SyncDelay.TotalSeconds: < 1, Config.Release: not "", Machine: { IsWriter: true } machine }
-        && !node.IsDiskFull
+        && !node.IsDiskFull && !machine.Members.OwnCapacity.CannotWrite // a sync may hang on after its fault
         && (machine.Voters.List is not { } list || !list.Has(node.Id) || machine.Registers.IsSettled(list))
         && nodes.All(other => !world.Network.IsBlocked(node.Index, other.Index) && machine.Members.Find(other.Id) is { IsLive: true }));
 

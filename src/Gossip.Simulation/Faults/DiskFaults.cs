@@ -40,7 +40,10 @@ internal sealed class DiskFaults(World world, Fleet fleet, DiskRot rot)
         var node = fleet.Anyone(random);
         var before = node.SyncDelay;
         node.SyncDelay = random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(40));
-        world.After(random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(20)), () => node.SyncDelay = before);
+        world.After(random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(20)), () =>
+        {
+            if (!world.IsHealed) node.SyncDelay = before; // which may be that of an earlier hang
+        });
     }
 
     /// <summary>It says that bytes are on the disk which are in its cache. Only a loss of power tells.</summary>
