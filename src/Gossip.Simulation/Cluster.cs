@@ -65,7 +65,11 @@ public sealed class Cluster
     public TimeSpan Took { get; private set; }
 
     /// <summary>What it took, on average, to find a place for a pod that has one.</summary>
-    public double MessagesPerPod => cost!.Placed.Average();
+    public double MessagesPerPod => cost!.MessagesPerPod;
+
+    public int Rounds => cost!.Rounds;
+
+    public int Auctioneers => cost!.Auctioneers;
 
     public long Sometimes(string what) => World.Sometimes[what];
 

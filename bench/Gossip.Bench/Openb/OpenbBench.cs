@@ -11,9 +11,9 @@ static class OpenbBench
     const int FirstSeed = 42, Seeds = 10;
 
     const string Honestly = """
-        Real: who is asked (Candidates, Hearsay), the books, filters and scores of every node, the order of bids, the re-check
+        Real: who is asked (Candidates, Hearsay), the books, filters and scores of every node, the assignment, the re-check
         on award, typical pods from what has arrived so far. Modelled: capacity by hearsay is 0 to 100 pods old, each pod has an
-        auctioneer that has awarded nothing yet, pods come one after another, messages are counted and not sent, none is lost.
+        auctioneer that has awarded nothing yet, pods come in bursts of --burst, messages are counted and not sent, none is lost.
         A rejection is a refusal by a node that was asked.
         The paper's policies are central and see everything at once, fresh.
         """;
@@ -30,10 +30,11 @@ static class OpenbBench
             Description = "Another trace of the same form, drawn with this seed: nothing may be tuned to those that there are",
         };
         var cpuOnly = new Option<int?>("--cpu-only") { Description = "So many of a hundred pods ask for no device" };
+        var burst = new Option<int>("--burst") { Description = "Pods that share a round", DefaultValueFactory = _ => 1 };
         var (json, plot) = (Options.Json(), Options.Plot());
         var command = new Command("openb", "How well a real workload is packed, beside the paper's central schedulers")
         {
-            traces, only, seeds, reshape, cpuOnly, json, plot,
+            traces, only, seeds, reshape, cpuOnly, burst, json, plot,
         };
         command.SetAction(parsed =>
         {
@@ -42,7 +43,7 @@ static class OpenbBench
                 var chosen = OpenbTrace.ReadAll(parsed.GetValue(traces)!, parsed.GetValue(only))
                     .Select(trace => parsed.GetValue(reshape) is { } seed ? trace.Reshaped(seed) : trace)
                     .Select(trace => parsed.GetValue(cpuOnly) is { } percent ? trace.WithCpuOnly(percent) : trace);
-                return Run(chosen, parsed.GetValue(seeds), parsed.GetValue(json), parsed.GetValue(plot));
+                return Run(chosen, parsed.GetValue(seeds), parsed.GetValue(burst), parsed.GetValue(json), parsed.GetValue(plot));
             }
             catch (Exception wrong) when (wrong is FormatException or IOException or UnauthorizedAccessException or OverflowException)
             {
@@ -53,15 +54,16 @@ static class OpenbBench
         return command;
     }
 
-    static int Run(IEnumerable<OpenbTrace> traces, int seeds, bool asJson, string? plot)
+    static int Run(IEnumerable<OpenbTrace> traces, int seeds, int burst, bool asJson, string? plot)
     {
         if (seeds < 1) throw new FormatException($"--seeds {seeds}: at least 1");
+        if (burst < 1) throw new FormatException($"--burst {burst}: at least 1");
         Console.WriteLine(Honestly);
         var figures = new List<OpenbFigures>();
         foreach (var trace in traces)
         {
             var clock = Stopwatch.StartNew();
-            var runs = Enumerable.Range(FirstSeed, seeds).Select(seed => new OpenbRun(trace, seed).Run()).ToArray();
+            var runs = Enumerable.Range(FirstSeed, seeds).Select(seed => new OpenbRun(trace, seed, burst).Run()).ToArray();
             var figure = OpenbFigures.Of(trace.Name, runs, clock.Elapsed);
             figures.Add(figure);
             Print(figure, seeds, Enumerable.Range(FirstSeed, seeds).Average(seed => CentralFgd.Run(trace, seed)));

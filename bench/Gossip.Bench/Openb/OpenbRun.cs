@@ -11,14 +11,14 @@ namespace Gossip.Bench.Openb;
 /// The paper's protocol, once: pods drawn from the list until they ask for 1.3 times the cluster's devices, shuffled, placed
 /// one after another, none ever leaves, and one that does not fit is dropped (it stays wanted, so it stays typical).
 /// </summary>
-sealed class OpenbRun(OpenbTrace trace, int seed)
+/// <param name="burst">How many pods arrive together and share their rounds.</param>
+sealed class OpenbRun(OpenbTrace trace, int seed, int burst = 1)
 {
     /// <summary>Of one pod. A round that finds nobody is repeated with twice the width, so after these all have been asked.</summary>
     const int RoundsMost = 16;
 
     readonly List<(NodeId Node, PodTemplate Pod, DeviceGrant? Devices)> placed = [];
-    readonly List<Candidate> asked = [];
-    readonly List<NodeRefusal> passedOver = [];
+    readonly HashSet<PodRun> rejected = [];
     StaleCluster cluster = null!;
     long allocated;
 
@@ -32,7 +32,7 @@ sealed class OpenbRun(OpenbTrace trace, int seed)
 
     /// <summary>One pod may get several.</summary>
     public int Rejections { get; private set; }
-    public int PodsRejected { get; private set; }
+    public int PodsRejected => rejected.Count;
     public int Rounds { get; private set; }
     public int Messages { get; private set; }
 
@@ -45,70 +45,76 @@ sealed class OpenbRun(OpenbTrace trace, int seed)
         var arriving = trace.Arrivals(random);
         cluster = new StaleCluster(trace, random);
         var arrived = 0L;
+        var waiting = new List<(PodTemplate Pod, PodRun Run)>();
         foreach (var pod in arriving)
         {
             cluster.Arrive(pod);
-            Place(pod, new PodRun(new PodId(new Uid((ulong)seed, (ulong)++Pods), 0, pod.Hash), Epoch.First));
+            waiting.Add((pod, new PodRun(new PodId(new Uid((ulong)seed, (ulong)++Pods), 0, pod.Hash), Epoch.First)));
             var before = arrived;
             arrived += OpenbTrace.DemandOf(pod);
-            if (before < trace.DeviceMilli && arrived >= trace.DeviceMilli) At100 = 100.0 * allocated / trace.DeviceMilli;
+            var isAt100 = before < trace.DeviceMilli && arrived >= trace.DeviceMilli;
+            if (waiting.Count == burst || isAt100) Place(waiting);
+            if (isAt100) At100 = 100.0 * allocated / trace.DeviceMilli;
         }
+        Place(waiting);
+        Dropped = Pods - placed.Count;
         At130 = 100.0 * allocated / trace.DeviceMilli;
         Overcommits = placed.GroupBy(pod => pod.Node).Count(IsOvercommitted);
         return this;
     }
 
-    void Place(PodTemplate pod, PodRun run)
+    /// <summary>Empties the list.</summary>
+    void Place(List<(PodTemplate Pod, PodRun Run)> waiting)
     {
-        var rejections = Rejections;
-        var isPlaced = false;
-        for (var round = 0; round < RoundsMost && !isPlaced; round++)
+        for (var round = 0; round < RoundsMost && waiting.Count > 0; round++)
         {
-            Rounds++;
-            asked.Clear();
-            passedOver.Clear();
-            var feasible = cluster.Candidates.Choose(
-                new Search(pod, run, Candidates.Width(cluster.Live.Length, round)) { IsRepeated = round > 0 }, asked, passedOver);
-            isPlaced = Ask(pod, run);
-            if (!feasible) break;
-            // The next round is 250 ms later at the soonest, and gossip has come from those who refused by then.
-            if (!isPlaced) foreach (var candidate in asked) cluster.Hear(candidate.Node);
+            Rounds += waiting.Count;
+            var width = Candidates.Width(cluster.Live.Length, round);
+            var invited = waiting.ConvertAll(one => cluster.Candidates.Choose(new Search(one.Pod, one.Run, width) { IsRepeated = round > 0 }));
+            var results = Assignment.Of([.. waiting.Select((one, at) => Bids(one.Pod, one.Run, invited[at]))], SchedulingRules.Default);
+            Messages += 2 * invited.SelectMany(one => one.Nodes).Distinct().Count();
+            Messages += 2 * results.SelectMany(result => result.Awards).DistinctBy(award => award.Node).Count();
+            for (int at = 0, left = 0; at < results.Length; at++)
+            {
+                var isPlaced = results[at].Awards is [var award] && Admit(waiting[left].Pod, award);
+                if (isPlaced || !invited[at].LooksFeasible)
+                {
+                    waiting.RemoveAt(left);
+                    continue;
+                }
+
+                // The next round is 250 ms later, and gossip has come from those who refused by then.
+                foreach (var node in invited[at].Nodes) cluster.Hear(node);
+                left++;
+            }
         }
-        if (Rejections > rejections) PodsRejected++;
-        if (!isPlaced) Dropped++;
+        waiting.Clear();
     }
 
-    /// <summary>One round, as Bidder and Auctioneer go about it: filter, reserve and score; award the best; release the others.</summary>
-    bool Ask(PodTemplate pod, PodRun run)
+    /// <summary>As each invited node's bidder goes about it: filter and score by its exact books.</summary>
+    LotBids Bids(PodTemplate pod, PodRun run, Invitation invitation)
     {
-        Candidate? best = null;
-        foreach (var candidate in asked)
+        var offers = new List<LotOffer>();
+        foreach (var node in invitation.Nodes)
         {
-            Messages += 2; // ask, bid or refusal
-            var books = cluster.BooksOf(candidate.Node);
-            if (!Filtering.Check(pod, cluster.Exactly(candidate.Node, books.Free)).Passes)
+            var facts = cluster.Exactly(node, cluster.BooksOf(node).Free);
+            if (Filtering.Passes(pod, facts)) offers.Add(new LotOffer(new BiddingNode(node, facts), LotBid.Of(Scoring.Score(pod, facts))));
+            else
             {
-                candidate.Refuse("");
                 Rejections++;
-                continue;
+                rejected.Add(run);
             }
-            candidate.TakeBid(Scoring.Score(pod, cluster.Exactly(candidate.Node, books.FreeOfBids)));
-            books.Reserve(new Claim { Run = run, Template = pod, Expires = default });
-            if (best is null || BidOrder.Compare(run, candidate.Node, candidate.Score, best.Node, best.Score) > 0) best = candidate;
         }
-        foreach (var candidate in asked)
-        {
-            if (candidate.State != AnswerState.Bid) continue;
-            cluster.BooksOf(candidate.Node).Remove(run);
-            if (candidate != best) Messages++; // release
-        }
-        if (best is null) return false;
-        Messages += 2; // award, verdict
-        var winner = cluster.BooksOf(best.Node);
+        return new LotBids(pod, 0, [new LotPod(run)], [.. offers]);
+    }
+
+    bool Admit(PodTemplate pod, PodAward award)
+    {
+        var winner = cluster.BooksOf(award.Node);
         if (!ResourceFilter.Fits(pod, winner.Free)) return false;
-        var claim = winner.Admit(run, pod, checkRoom: true);
-        cluster.Changed(best.Node);
-        placed.Add((best.Node, pod, claim.Devices));
+        var claim = winner.Admit(award.Run, pod, checkRoom: true);
+        cluster.Changed(award.Node);
+        placed.Add((award.Node, pod, claim.Devices));
         allocated += OpenbTrace.DemandOf(pod);
         return true;
     }

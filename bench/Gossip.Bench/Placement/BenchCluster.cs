@@ -38,7 +38,7 @@ class BenchCluster
         members = [.. Enumerable.Range(0, count).Select(index => Card(index, zones)).OrderBy(card => card.Id.Value).Select((card, at) =>
             new Member(
                 card with { Address = NodeAddress.V4((uint)at + 1, 7946) }, new Incarnation(1, 0), MemberState.Alive, default,
-                new Capacity(1, 1, card.Allocatable, "")))];
+                new Capacity(1, 1, card.Allocatable, "")) { Release = Releases.Current })];
         Ring = new Ring(members, members[0].Id);
         Slots = new SlotTable(Tables, Ring, NodeTimings.Lan);
         Placed = new PlacedPods(Ring.Self, Slots.ById);
@@ -126,33 +126,24 @@ class BenchCluster
         Slots.Dirty.Clear();
     }
 
-    /// <summary>
-    /// Auctions them to the end, one auctioneer's chunk after the other; how many found a place within so many rounds each.
-    /// </summary>
+    /// <summary>Auctions them to the end, and returns how many found a place.</summary>
     public int Place(IReadOnlyList<PodId> pods)
     {
-        var placed = 0;
-        for (int from = 0, to; from < pods.Count; from = to)
+        foreach (var pod in pods) Owner.OnSlot(pod);
+        Owner.Flush();
+        Settle();
+        var until = ticks + Patience.Ticks;
+        while (Owner.Auctioneer.AuctionCount > 0 && timers.TryPeek(out _, out var at) && at <= until)
         {
-            var point = Chunk.PointOf(pods[from]);
-            for (to = from; to < pods.Count && Chunk.PointOf(pods[to]) == point;) nodes[OwnerOf(pods[from])].OnSlot(pods[to++]);
-            nodes[OwnerOf(pods[from])].OnSettled();
+            ticks = Math.Max(ticks, at);
+            Ripen();
             Settle();
-            var (until, pending) = (ticks + Patience.Ticks, from);
-            while (timers.TryPeek(out _, out var at) && at <= until)
-            {
-                while (pending < to && Slots.Find(pods[pending]) is { Admissions.IsEmpty: false }) pending++;
-                if (pending == to) break;
-                ticks = Math.Max(ticks, at);
-                Ripen();
-                Settle();
-            }
-            placed += CountPlaced(pods, from, to);
         }
-        return placed;
+        return pods.Count(pod => Slots.Find(pod) is { Admissions.IsEmpty: false });
     }
 
-    public int OwnerOf(PodId pod) => Gossip.Core.Membership.MemberListExtensions.Successor(Ring, Chunk.PointOf(pod));
+    /// <summary>The auctioneer of the one namespace.</summary>
+    BenchNode Owner => nodes[Ring.Successor(StableHash.Of("default"))];
 
     public virtual void Post(Gossip.Core.Primitives.NodeAddress to, ReadOnlySpan<byte> datagram)
     {
@@ -170,14 +161,6 @@ class BenchCluster
         if (told.IsNewerThan(members[node].Capacity)) members[node] = members[node] with { Capacity = told };
     }
 
-    int CountPlaced(IReadOnlyList<PodId> pods, int from, int to)
-    {
-        var placed = 0;
-        for (var i = from; i < to; i++)
-            if (Slots.Find(pods[i]) is { Admissions.IsEmpty: false }) placed++;
-        return placed;
-    }
-
     void Settle()
     {
         Apply();
@@ -185,9 +168,8 @@ class BenchCluster
         {
             if (!mail.TryDequeue(out var letter)) // gossip is slower than who is told directly: a verdict comes before its admission
             {
-                var pod = gossip.Dequeue();
-                nodes[OwnerOf(pod)].OnSlot(pod);
-                nodes[OwnerOf(pod)].OnSettled();
+                while (gossip.TryDequeue(out var pod)) Owner.OnSlot(pod);
+                Owner.Flush();
                 Apply();
                 continue;
             }

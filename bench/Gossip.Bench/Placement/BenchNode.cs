@@ -25,10 +25,12 @@ sealed class BenchNode : NodeEffects, INodePart
         outbox = new Outbox(card.Id) { Boot = 1, Address = card.Address };
         swim = new Swim(Config, 1, new RandomStream((ulong)index + 1), outbox);
         Room = new OwnRoom(Config, cluster.Placed, swim);
+        var members = cluster.Ring.As(card.Id);
+        var ring = new AuctionRing(Config.Timings, members, cluster.Tables);
         bidder = new Bidder(
-            Config, cluster.Slots, cluster.Placed, cluster.Typical, Room, swim, cluster.Tables, outbox, SchedulingRules.Default);
+            Config, cluster.Slots, cluster.Placed, cluster.Typical, Room, ring, members, cluster.Tables, outbox, SchedulingRules.Default);
         Auctioneer = new Auctioneer(
-            Config, cluster.Slots, cluster.Placed, cluster.Typical, cluster.Ring.As(card.Id), cluster.Tables, cluster.Tables,
+            Config, cluster.Slots, cluster.Placed, cluster.Typical, ring, members, cluster.Tables, cluster.Tables,
             new RandomStream((ulong)index + 7), outbox, SchedulingRules.Default);
         parts = new NodeParts(bidder, this, Auctioneer);
         bidder.Start(Turn);
@@ -58,18 +60,7 @@ sealed class BenchNode : NodeEffects, INodePart
         Flush();
     }
 
-    public void OnSlot(PodId pod)
-    {
-        Auctioneer.OnSlot(pod, Turn);
-        Flush();
-    }
-
-    /// <summary>It was told of all that changed.</summary>
-    public void OnSettled()
-    {
-        Auctioneer.OnSettled(Turn);
-        Flush();
-    }
+    public void OnSlot(PodId pod) => Auctioneer.OnSlot(pod, Turn);
 
     /// <summary>What is free is told at once.</summary>
     public void Tell()
@@ -81,7 +72,12 @@ sealed class BenchNode : NodeEffects, INodePart
     /// <summary>The turn's end: what it has to say is sent.</summary>
     public void Flush()
     {
-        while (outbox.TakeLooped() is { IsEmpty: false } toSelf) ReadMessages(toSelf, Config.Card.Id);
+        Auctioneer.OnSettled(Turn);
+        while (outbox.TakeLooped() is { IsEmpty: false } toSelf)
+        {
+            ReadMessages(toSelf, Config.Card.Id);
+            Auctioneer.OnSettled(Turn);
+        }
         outbox.Flush(Turn);
         cluster.Heard(index, swim.OwnCapacity);
     }

@@ -67,7 +67,7 @@ static class PlacementBench
     static void Warm(Workload workload)
     {
         // Smaller clusters are spread exactly, by other code than the measured sizes run.
-        for (var until = CoreTime.Now + WarmUp; CoreTime.Now < until;) Measure(workload, DefaultSpread.MaxExactNodes + 1);
+        for (var until = CoreTime.Now + WarmUp; CoreTime.Now < until;) Measure(workload, Candidates.MaxExactNodes + 1);
     }
 
     static Placed Measure(Workload workload, int nodes)

@@ -96,7 +96,7 @@ public sealed record NodeTimings
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     // Scheduling
-    /// <summary>T: how long a bid holds its reservation, from sending, on the bidder's clock.</summary>
+    /// <summary>For how long after the latest end of a round's bidding a node still accepts its award.</summary>
     public TimeSpan BidValidity { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long an auctioneer waits for the slowest of those it asked; at least three round trips.</summary>

@@ -1,41 +1,42 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
+using Gossip.Core.Tables;
 using Gossip.Core.Wire;
 using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Checkers;
 
-/// <summary>
-/// A6: what it takes to place a pod that fits grows with the width of a round, and so with log n. Counts each pod's messages until its
-/// first admission; somebody else says how many may be.
-/// </summary>
+/// <summary>A6: what it takes to place a pod that fits grows with the width of a round, and so with log n. Counts; others set the limits.</summary>
 internal sealed class AuctionCostChecker(World world) : Checker(world, "A6")
 {
-    readonly Dictionary<PodId, int> under = [];
-    readonly Dictionary<PodId, int> placed = [];
+    readonly HashSet<(int Auctioneer, ulong Round)> rounds = [];
+    readonly HashSet<PodId> placed = [];
+    readonly HashSet<int> auctioneers = [];
+    int messages;
 
-    /// <summary>Messages that each pod which got a place took until then.</summary>
-    public IReadOnlyCollection<int> Placed => placed.Values;
+    /// <summary>Those that invited some node.</summary>
+    public int Rounds => rounds.Count;
+
+    public int Auctioneers => auctioneers.Count;
+
+    public int Placed => placed.Count;
+
+    /// <summary>Of all rounds until the last placement.</summary>
+    public double MessagesPerPod { get; private set; }
 
     public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        PodRun run;
-        var isEnd = false;
-        switch (kind)
-        {
-            case MessageKind.Ask: run = Codec.Read<Ask>(body).Run; break;
-            case MessageKind.Bid: run = Codec.Read<Bid>(body).Run; break;
-            case MessageKind.Refusal: run = Codec.Read<Refusal>(body).Run; break;
-            case MessageKind.Award: run = Codec.Read<Award>(body).Run; break;
-            case MessageKind.Release: run = Codec.Read<Release>(body).Run; break;
-            case MessageKind.Unheard: run = Codec.Read<Unheard>(body).Run; break;
-            case MessageKind.Verdict:
-                (_, run, isEnd, _) = Codec.Read<Verdict>(body);
-                break;
-            default: return;
-        }
-        if (placed.ContainsKey(run.Pod)) return;
-        under[run.Pod] = under.GetValueOrDefault(run.Pod) + 1;
-        if (isEnd) placed[run.Pod] = under[run.Pod];
+        if (kind is < MessageKind.Ask or > MessageKind.AwardResponse) return;
+        messages++;
+        if (kind != MessageKind.BidRequest) return;
+        rounds.Add((from.Index, Codec.Read<BidRequest>(body).Round));
+        auctioneers.Add(from.Index);
+    }
+
+    public override void RowChanged(SimNode node, in RowChange change)
+    {
+        if (change is not { Before: null, After: { Kind: RowKind.Admission } row } || PodFacts.ReadNode(row) != node.Id) return;
+        if (PodFacts.Read(row, null) is { } own && placed.Add(own.Run.Pod)) MessagesPerPod = (double)messages / placed.Count;
     }
 }

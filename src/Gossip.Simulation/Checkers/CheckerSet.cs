@@ -8,7 +8,7 @@ internal static class CheckerSet
         new OvercommitChecker(world),
         new WinnerChecker(world),
         new RefusalChecker(world),
-        new ReservationChecker(world),
+        new RoundChecker(world),
         new AddressChecker(world),
         new ViewChecker(world),
         new ServiceChecker(world),

@@ -16,15 +16,12 @@ namespace Gossip.Simulation.Checkers;
 /// </summary>
 internal sealed class GangChecker(World world) : Checker(world, "A11")
 {
-    readonly record struct Batch(SimNode From, Gang Gang, TimeSpan At, int Admitted, HashSet<PodId> Awarded);
-
     /// <summary>For news of a place that is free again to reach a gang's auctioneer.</summary>
     static readonly TimeSpan Late = TimeSpan.FromSeconds(3);
 
-    readonly HashSet<(int Auctioneer, ulong Auction)> seen = [];
+    readonly ClosedRounds closed = new();
     // gangs, by name: when and from where one of it went last
     readonly Dictionary<string, (TimeSpan At, SimNode From)> left = new(StringComparer.Ordinal);
-    Batch? batch;
 
     public override void Performed(SimNode node, PodCommand command)
     {
@@ -42,12 +39,16 @@ internal sealed class GangChecker(World world) : Checker(world, "A11")
 
     public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        if (kind != MessageKind.Award) return;
-        var award = Codec.Read<Award>(body);
-        if (!seen.Add((from.Index, award.Auction)) || from.Machine!.Slots.Find(award.Run.Pod)?.Gang is not { } gang) return;
-        if (batch is { } open && (open.From != from || open.Gang != gang || open.At != World.Elapsed)) Close();
-        batch ??= new Batch(from, gang, World.Elapsed, AdmittedFor(from, gang), []);
-        batch.Value.Awarded.Add(award.Run.Pod);
+        if (closed.Take(from, kind, body) is not { } round) return;
+        var pods = round.Awards.Values.SelectMany(award => award.Pods).Select(pod => from.Machine!.Slots.Find(pod.Run.Pod)?.Gang);
+        foreach (var (gang, awarded) in pods.OfType<Gang>().CountBy(gang => gang))
+        {
+            var admitted = AdmittedFor(from, gang);
+            var min = gang.Members.Values.Select(slot => slot.Template.Gang!.Min).DefaultIfEmpty().Max();
+            if (admitted + awarded < min)
+                Violated(from, $"awards {awarded} pods of gang {gang.Name}, which has {admitted} of the {min} that it needs");
+            else if (admitted == 0) World.Sometimes.Count("a gang is awarded at once");
+        }
     }
 
     public override void Evicted(SimNode node, PodRun by, PodRun victim) => Left(node, victim.Pod);
@@ -63,20 +64,6 @@ internal sealed class GangChecker(World world) : Checker(world, "A11")
     void Left(SimNode node, PodId pod)
     {
         if (node.Machine?.Slots.Find(pod)?.Gang is { } gang) left[gang.Name] = (World.Elapsed, node);
-    }
-
-    public override void EverySecond() => Close();
-
-    void Close()
-    {
-        if (batch is not { } open) return;
-        batch = null;
-        var min = open.Gang.Members.Values.Select(slot => slot.Template.Gang!.Min).DefaultIfEmpty().Max();
-        if (open.Admitted + open.Awarded.Count < min)
-            Violated(
-                open.From,
-                $"awards {open.Awarded.Count} pods of gang {open.Gang.Name}, which has {open.Admitted} of the {min} that it needs");
-        else if (open.Admitted == 0) World.Sometimes.Count("a gang is awarded at once");
     }
 
     /// <summary>

@@ -18,11 +18,20 @@ internal sealed class OldEpochChecker(World world) : Checker(world, "R8")
 
     public override void MessageArrives(SimNode at, NodeId sender, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        if (kind is not (MessageKind.Ask or MessageKind.Award)) return;
-        var run = kind == MessageKind.Ask ? Codec.Read<Ask>(body).Run : Codec.Read<Award>(body).Run;
-        var isCurrent = at.Machine!.Slots.Find(run.Pod) is { } slot && run.Epoch >= slot.NextEpoch;
-        if (isCurrent && kind == MessageKind.Award) awarded[at.Index].Add(run);
-        else if (!isCurrent && !awarded[at.Index].Contains(run)) World.Sometimes.Count("an ask or award of an older epoch arrives");
+        IEnumerable<PodRun> runs = kind switch
+        {
+            MessageKind.BidRequest => Codec.Read<BidRequest>(body).Lots.SelectMany(lot => lot.Runs),
+            MessageKind.AwardRequest => Codec.Read<AwardRequest>(body).Pods.Select(pod => pod.Run),
+            MessageKind.Ask => [Codec.Read<Ask>(body).Run],
+            MessageKind.Award => [Codec.Read<Award>(body).Run],
+            _ => [],
+        };
+        foreach (var run in runs)
+        {
+            var isCurrent = at.Machine!.Slots.Find(run.Pod) is { } slot && run.Epoch >= slot.NextEpoch;
+            if (isCurrent && kind is MessageKind.AwardRequest or MessageKind.Award) awarded[at.Index].Add(run);
+            else if (!isCurrent && !awarded[at.Index].Contains(run)) World.Sometimes.Count("an ask or award of an older epoch arrives");
+        }
     }
 
     public override void RowChanged(SimNode node, in RowChange change)

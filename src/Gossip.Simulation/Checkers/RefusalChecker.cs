@@ -11,9 +11,19 @@ internal sealed class RefusalChecker(World world) : Checker(world, "A5")
 {
     public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        if (kind != MessageKind.Refusal) return;
-        World.Sometimes.Count("a bidder refuses");
-        if (string.IsNullOrEmpty(Codec.Read<Refusal>(body).Why)) Violated(from, "refuses and does not say why");
+        IEnumerable<string> reasons = kind switch
+        {
+            MessageKind.BidResponse => Codec.Read<BidResponse>(body).Lots.Where(lot => !lot.IsOffer).Select(lot => lot.Says),
+            MessageKind.AwardResponse when Codec.Read<AwardResponse>(body) is var award && award.Pods.Any(pod => pod != Rejection.None) =>
+                [award.Why],
+            MessageKind.Refusal => [Codec.Read<Refusal>(body).Why],
+            _ => [],
+        };
+        foreach (var why in reasons)
+        {
+            World.Sometimes.Count("a bidder refuses");
+            if (why.Length == 0) Violated(from, "refuses and does not say why");
+        }
     }
 
     public override void AtRest()

@@ -1,197 +1,104 @@
-using Gossip.Core;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+using Gossip.Core.Templates;
 using Gossip.Core.Wire;
 using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Checkers;
 
 /// <summary>
-/// A2: the same bids give the same winners, in whatever order they came. This keeps each round's bids as a set of its own, and
-/// says whom each pod of its batch, in order of ordinals, must be awarded: of the bids that are left, who evicts nobody, or costs others
-/// least, then
-/// the greatest score, then hash of pod, epoch and node, then node id. And no bid is for two pods.
+/// A2: the awards follow from the bids, and not from their order. Each pod goes to a node that offered to take it, within the capacity of
+/// that bid. The round's first pod goes to the best bid: the least cost to others, then the greatest score, then the hash of pod, epoch and
+/// node; or to a node with fewer siblings. Without preferences, the siblings end up even.
 /// </summary>
 internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 {
-    readonly record struct Answered(NodeId Node, int Score, PreemptionCost? Evicts);
-
-    /// <summary>One round: the first answers of each node until it awards, and then who was awarded what.</summary>
-    sealed class Seen(PodRun lead)
-    {
-        public PodRun Lead => lead;
-        public List<Answered> Answers { get; } = [];
-
-        /// <summary>
-        /// Of the turn in which it stopped asking, each pod's first; it may be refused within the turn, by the auctioneer's own node.
-        /// </summary>
-        public SortedList<int, (PodRun Run, NodeId Node)> Awards { get; } = [];
-        public List<(NodeId Node, PodRun Run)> Given { get; } = [];
-        public bool IsJudged { get; set; }
-
-        /// <summary>The rounds that sent their first invitation after its awards, in the same turn.</summary>
-        public HashSet<ulong> OpenedLater { get; } = [];
-    }
-
-    readonly Dictionary<(int Auctioneer, ulong Auction), Seen> rounds = [];
-    readonly HashSet<(int Auctioneer, ulong Auction)> opened = [];
-    readonly List<Seen> awarding = [];
-    bool hasNews; // of places, since the input that is handled
-
-    public override void MessageArrives(SimNode at, NodeId sender, MessageKind kind, ReadOnlyMemory<byte> body)
-    {
-        if (kind == MessageKind.Bid && Codec.Read<Bid>(body) is var bid)
-            Answer(at, bid.Auction, bid.Run, new Answered(sender, IsTooMuch(at, bid.Score) ? -1 : bid.Score, bid.Evicts));
-        else if (kind == MessageKind.Refusal && Codec.Read<Refusal>(body) is var refusal)
-            Answer(at, refusal.Auction, refusal.Run, new Answered(sender, -1, null));
-    }
+    readonly ClosedRounds closed = new();
 
     public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        if (kind == MessageKind.Ask && World.NodeAt(to) is { } asked) OnAsk(from, asked.Id, Codec.Read<Ask>(body));
-        if (kind != MessageKind.Award) return;
-        var award = Codec.Read<Award>(body);
-        if (!rounds.TryGetValue((from.Index, award.Auction), out var round) || round.Lead != award.Asked) return;
-        if (World.NodeAt(to) is not { } awarded) return;
-        if (round.Given.Find(given => given.Node == awarded.Id && given.Run != award.Run) is { Run: var other } && other != default)
-            Violated(from, $"awards {awarded.Config.Card.Name} {award.Run} for a bid that it was awarded {other} for");
-        round.Given.Add((awarded.Id, award.Run));
-        if (round.IsJudged) return;
-        if (round.Awards.Count == 0) awarding.Add(round);
-        round.Awards.TryAdd(award.Run.Pod.Ordinal, (award.Run, awarded.Id));
-    }
-
-    public override void Before(SimNode node, in NodeInput input) => hasNews = false;
-
-    public override void RowChanged(SimNode node, in RowChange change) => hasNews |= change.Kind == RowKind.Admission;
-
-    /// <summary>Awards leave together. Later ones follow a refusal or a silence, which others check.</summary>
-    public override void After(SimNode node, in NodeInput input)
-    {
-        foreach (var round in awarding) Judge(node, round);
-        awarding.Clear();
-    }
-
-    void Judge(SimNode auctioneer, Seen round)
-    {
-        round.IsJudged = true;
-        var left = round.Answers;
-        left.RemoveAll(answer => answer.Score < 0);
-        World.Sometimes.Count(left.Count > 1 ? "several nodes bid" : "one node bids");
-        var isBatch = round.Awards.Count > 1;
-        if (isBatch) World.Sometimes.Count("one round places several pods");
-        // While several are awarded, or news comes in the same datagram, rules between pods forbid what they allow again a moment later.
-        var slot = auctioneer.Machine!.Slots.Find(round.Lead.Pod);
-        var hasMoved = isBatch || awarding.Count > 1 || hasNews;
-        var mayBeForbidden = hasMoved && slot is { Rules.IsHard: true };
-        var spreadsFirst = slot is { Template.SpreadsFirst: true };
-        foreach (var (run, node) in round.Awards.Values)
+        if (closed.Take(from, kind, body) is not { } round) return;
+        var winners = new Dictionary<PodRun, NodeId>();
+        foreach (var (node, award) in round.Awards)
         {
-            var won = left.Find(bid => bid.Node == node);
-            var isSpread = won.Evicts is null && slot is not null && SpreadWinner.Applies(auctioneer, slot);
-            if (isSpread && !mayBeForbidden) JudgeSpread(auctioneer, round, run, won, hasNews || awarding.Count > 1);
-            foreach (var bid in left)
-            {
-                if (bid.Node == node || isSpread) continue;
-                var isFewer = spreadsFirst ? Count(auctioneer, slot!, bid.Node).CompareTo(Count(auctioneer, slot!, node)) : 0;
-                if (spreadsFirst && (hasMoved || isFewer > 0)) continue; // who has fewer comes before who bid more
-                var may = bid.Evicts is not null || !mayBeForbidden && !IsForbidden(auctioneer, run.Pod, bid.Node);
-                if (isFewer < 0 || may && Beats(run, bid, won))
-                    Violated(
-                        auctioneer, $"awards {run} to {NameOf(node)}, and {NameOf(bid.Node)} {(isFewer < 0 ? "has fewer" : "bid more")}");
-            }
-            left.Remove(won);
+            CheckOffered(from, round, node, award);
+            foreach (var (run, _) in award.Pods)
+                if (!winners.TryAdd(run, node)) Violated(from, $"awards {run} twice in one round");
         }
-        left.Clear();
-        round.Awards.Clear();
+        if (winners.Count > 1) World.Sometimes.Count("one round places several pods");
+
+        // Later lots depend on what earlier ones took.
+        var lot = round.Plan.Lots[0];
+        if (!winners.TryGetValue(lot.Request.First, out var winner) || from.Machine!.Slots.Find(lot.Request.First.Pod) is not { } slot) return;
+        var offers = round.BidsFor(0).Where(one => IsEligible(from, round, one.Node, one.Bid, slot)).ToArray();
+        World.Sometimes.Count(offers.Length > 1 ? "several nodes bid" : "one node bids");
+        if (slot.Rules is null || winners.Count == 1 && !slot.Rules.IsHard && !slot.Rules.IsSoft) CheckFirst(from, lot, offers, winner);
+        if (slot.Rules is null && round.Plan.Lots.Length == 1 && !HasPreferences(from, slot, offers)) CheckEven(from, round, offers, slot);
     }
 
-    /// <summary>A bid may lose to a lower one only if its node has more siblings. Without preferences, it must.</summary>
-    void JudgeSpread(SimNode auctioneer, Seen round, PodRun run, Answered won, bool countsHaveMoved)
+    void CheckOffered(SimNode auctioneer, Round round, NodeId node, in AwardRequest award)
     {
-        var slot = auctioneer.Machine!.Slots.Find(run.Pod)!;
-        var bids = round.Answers.FindAll(bid => bid.Evicts is null && !IsForbidden(auctioneer, run.Pod, bid.Node));
-        if (countsHaveMoved || round.Given.Count > round.Awards.Count || slot.Rules is not null && round.Awards.Count > 1) return;
-        var later = round.Awards.Values.Select(award => award.Run.Pod).Where(pod => pod.Ordinal >= run.Pod.Ordinal);
-        var crowding = SpreadWinner.Count(auctioneer, slot, [.. later], round.OpenedLater);
-        var hasPreferences = SpreadWinner.HasPreferences(auctioneer, slot, bids.Select(bid => bid.Node));
-        foreach (var bid in bids)
+        var request = round.Plan.Requests[node].Message;
+        var bid = round.Bids[node];
+        var free = bid.Free;
+        foreach (var (run, won) in award.Pods)
         {
-            if (bid.Node == won.Node || hasPreferences && bids.Exists(other => Beats(run, other, bid))) continue;
-            var order = crowding(bid.Node).CompareTo(crowding(won.Node));
-            if (order < 0 && (!hasPreferences || Beats(run, bid, won)) || order == 0 && Beats(run, bid, won))
-                Violated(
-                    auctioneer, $"awards {run} to {NameOf(won.Node)}, and {NameOf(bid.Node)} {(order < 0 ? "has fewer" : "bid more")}");
+            var offer = request.Lots.Zip(bid.Lots).FirstOrDefault(one => one.First.Contains(run)).Second;
+            if (offer is not { IsOffer: true } || offer.Except.Any(pod => pod.Pod == run.Pod.Key) || won.FitNowhere != offer.Evicts is not null)
+                Violated(auctioneer, $"awards {run} to {NameOf(node)}, which made no such offer");
+            if (won.FitNowhere || auctioneer.Machine!.Slots.Find(run.Pod) is not { Template.Requests: var requests }) continue;
+            if (!ResourceFilter.Fits(requests, free)) Violated(auctioneer, $"awards {NameOf(node)} more than it bid, with {run}");
+            free -= requests;
         }
     }
+
+    void CheckFirst(SimNode auctioneer, PlannedLot lot, (NodeId Node, LotBid Bid)[] offers, NodeId winner)
+    {
+        var run = lot.Request.First;
+        if (Array.Find(offers, one => one.Node == winner) is not { Bid: not null } won) return;
+        foreach (var other in offers)
+            if (Beats(run, other, won) && (won.Bid.Evicts is not null || CrowdingOf(other.Node) <= CrowdingOf(winner)))
+                Violated(auctioneer, $"awards {run} to {NameOf(winner)}, and {NameOf(other.Node)} bid more");
+
+        Crowding CrowdingOf(NodeId node) =>
+            lot.Siblings?.CrowdingOf(run.Pod, node, Siblings.ZoneOf(auctioneer.Machine!.Slots.SettingsOf(node).Labels), 0) ?? default;
+    }
+
+    void CheckEven(SimNode auctioneer, Round round, (NodeId Node, LotBid Bid)[] offers, Slot slot)
+    {
+        if (round.Plan.Lots[0].Siblings is not { } siblings || !slot.Template.HostPorts.IsDefaultOrEmpty) return;
+        int Won(NodeId node) => round.Awards.TryGetValue(node, out var award) ? award.Pods.Length : 0;
+        var most = round.Awards.Keys.Max(node => siblings.On(node) + Won(node));
+        foreach (var (node, bid) in offers)
+        {
+            var left = Enumerable.Range(0, Won(node)).Aggregate(round.Bids[node].Free, (free, _) => free - slot.Template.Requests);
+            if (bid is { Evicts: null, Except.IsEmpty: true } && siblings.On(node) + Won(node) + 1 < most && ResourceFilter.Fits(slot.Template, left))
+                Violated(auctioneer, $"gives a node {most} replicas of {slot.Workload.Name}, and {NameOf(node)} has room and two fewer");
+        }
+    }
+
+    static bool IsEligible(SimNode auctioneer, Round round, NodeId node, LotBid bid, Slot slot) =>
+        bid.IsOffer && !round.Plan.Lots[0].Consulted.Contains(node) && !bid.Except.Any(pod => pod.Pod == slot.Id.Key)
+        && auctioneer.Machine!.Members.Find(node) is { IsLive: true }
+        && (bid.Score <= Scoring.Greatest || auctioneer.Machine.Typical.HaveDevices)
+        && (bid.Evicts is not null || ResourceFilter.Fits(slot.Template, round.Bids[node].Free));
+
+    static bool HasPreferences(SimNode auctioneer, Slot slot, (NodeId Node, LotBid Bid)[] offers) =>
+        auctioneer.Machine!.Typical.HaveDevices || !slot.Template.NodeAffinity.Preferred.IsEmpty
+        || offers.Any(one => auctioneer.Machine.Slots.SettingsOf(one.Node).Taints.Any(taint => taint.Effect == TaintEffect.PreferNoSchedule));
+
+    static bool Beats(PodRun run, (NodeId Node, LotBid Bid) one, (NodeId Node, LotBid Bid) other)
+    {
+        if (one.Bid.Evicts is null != other.Bid.Evicts is null) return one.Bid.Evicts is null;
+        if (one.Bid.Evicts?.CompareTo(other.Bid.Evicts) is { } byCost and not 0) return byCost < 0;
+        if (one.Bid.Score != other.Bid.Score) return one.Bid.Score > other.Bid.Score;
+        return (Tie(run, one.Node), one.Node.Value).CompareTo((Tie(run, other.Node), other.Node.Value)) > 0;
+    }
+
+    static ulong Tie(PodRun run, NodeId node) => StableHash.Mix(StableHash.Mix(run.Pod.Hash(), run.Epoch.Value), node.Value);
 
     string? NameOf(NodeId node) => World.NodeOf(node)?.Config.Card.Name;
-
-    /// <summary>How many pods a node's domains have of those that the pod is spread by, without itself.</summary>
-    static int Count(SimNode auctioneer, Slot slot, NodeId node)
-    {
-        var labels = auctioneer.Machine!.Slots.SettingsOf(node).Labels;
-        var around = auctioneer.Machine.Placed.Around(slot);
-        return SpreadCount.Of(slot.Rules, default(NodeFacts) with { Labels = labels, Around = around });
-    }
-
-    /// <summary>
-    /// No honest bid is that high where pods ask for no devices. What the auctioneer knows of those when the bid arrives counts: it may
-    /// hear of them before it awards.
-    /// </summary>
-    static bool IsTooMuch(SimNode auctioneer, int score) => score > Scoring.Greatest && !auctioneer.Machine!.Typical.HaveDevices;
-
-    /// <summary>
-    /// What the auctioneer placed since that node bid counts there already, and rules between pods now forbid it the pod.
-    /// </summary>
-    static bool IsForbidden(SimNode auctioneer, PodId pod, NodeId node)
-    {
-        var slots = auctioneer.Machine!.Slots;
-        if (slots.Find(pod) is not { } slot) return false;
-        var around = auctioneer.Machine!.Placed.Around(slot);
-        var facts = default(NodeFacts) with { Labels = slots.SettingsOf(node).Labels, Around = around };
-        return !Filtering.CheckNeighbours(slot.Template, facts).Passes;
-    }
-
-    void Answer(SimNode auctioneer, ulong auction, PodRun run, Answered answer)
-    {
-        var key = (auctioneer.Index, auction);
-        if (!rounds.TryGetValue(key, out var round)) rounds.Add(key, round = new Seen(run));
-        if (round.IsJudged || round.Lead != run || round.Answers.Exists(known => known.Node == answer.Node)) return;
-        if (!HoldsWinner(auctioneer, auction, run)) round.Answers.Add(answer);
-    }
-
-    /// <summary>A gang's winner is chosen when its round closes, but the award leaves only once the whole gang has bids.</summary>
-    static bool HoldsWinner(SimNode auctioneer, ulong round, PodRun run) =>
-        auctioneer.Machine!.Slots.Find(run.Pod) is { Gang: not null }
-        && auctioneer.Machine.Auctioneer.Auctions.Any(auction => auction.Stage == AuctionStage.Held && auction.Round.Number == round);
-
-    void OnAsk(SimNode auctioneer, NodeId asked, in Ask ask)
-    {
-        ForgetRefusal(auctioneer, asked, ask);
-        if (!opened.Add((auctioneer.Index, ask.Auction))) return;
-        foreach (var round in awarding) round.OpenedLater.Add(ask.Auction);
-    }
-
-    /// <summary>Who refused was told what it had not heard, and is asked again: the next answer counts.</summary>
-    void ForgetRefusal(SimNode auctioneer, NodeId asked, in Ask ask)
-    {
-        if (rounds.TryGetValue((auctioneer.Index, ask.Auction), out var round))
-            round.Answers.RemoveAll(answer => answer.Node == asked && answer.Score < 0);
-    }
-
-    static bool Beats(PodRun run, Answered a, Answered b)
-    {
-        if (a.Evicts is null != b.Evicts is null) return a.Evicts is null;
-        if (a.Evicts is { } mine && mine.CompareTo(b.Evicts!) is not 0 and var byCost) return byCost < 0;
-        if (a.Score != b.Score) return a.Score > b.Score;
-        ulong first = Tie(run, a.Node), second = Tie(run, b.Node);
-        return first != second ? first > second : a.Node.CompareTo(b.Node) > 0;
-    }
-
-    static ulong Tie(PodRun run, NodeId node) =>
-        StableHash.Mix(StableHash.Mix(run.Pod.Hash(), run.Epoch.Value), node.Value);
 }

@@ -23,23 +23,25 @@ internal sealed class SimLiar(SimNode node)
         var rest = payload[Limits.EnvelopeHeader..];
         for (var before = rest; Envelope.TryNext(ref rest, out var kind, out var body, out _); before = rest)
         {
-            if (kind == MessageKind.Ask) Bid(Codec.Read<Ask>(body), from);
-            else if (kind == MessageKind.Award) Deny(Codec.Read<Award>(body), from);
+            if (kind == MessageKind.BidRequest) Bid(Codec.Read<BidRequest>(body), from);
+            else if (kind == MessageKind.AwardRequest) Deny(Codec.Read<AwardRequest>(body), from);
             else others.Write(before.Span[..^rest.Length]);
         }
         return others.WrittenMemory;
     }
 
-    void Bid(in Ask ask, NodeAddress auctioneer)
+    void Bid(in BidRequest request, NodeAddress auctioneer)
     {
-        Say(auctioneer, new Bid(ask.Auction, ask.Run, Scoring.Greatest, ""));
+        var bids = request.Lots.Select(_ => LotBid.Of(Scoring.Greatest));
+        Say(auctioneer, new BidResponse(request.Round, node.Config.Card.Allocatable, [.. bids]));
         node.Machine!.Members.Announce(node.Machine.Members.OwnCapacity);
     }
 
-    void Deny(in Award award, NodeAddress auctioneer)
+    void Deny(in AwardRequest award, NodeAddress auctioneer)
     {
-        var says = award.Run.Pod.Ordinal % 3; // 0: nothing
-        if (says > 0) Say(auctioneer, new Verdict(award.Auction, award.Run, says == 1, "changed its mind"));
+        var says = award.Pods[0].Run.Pod.Ordinal % 3; // 0: nothing
+        var result = says == 1 ? Rejection.None : Rejection.DoesNotFit;
+        if (says > 0) Say(auctioneer, new AwardResponse(award.Round, [.. award.Pods.Select(_ => result)], "changed its mind"));
     }
 
     void Say<TMessage>(NodeAddress to, in TMessage message) where TMessage : IWireMessage<TMessage>
@@ -47,6 +49,7 @@ internal sealed class SimLiar(SimNode node)
         answer.Clear();
         Envelope.WriteHeader(answer, node.Id, node.Machine!.Boot);
         Envelope.Append(answer, message);
-        node.Send(to, answer.Written);
+        if (answer.Length <= Limits.DatagramPayload) node.Send(to, answer.Written);
+        else node.SendFrame(to, answer.Written);
     }
 }

@@ -245,7 +245,7 @@ internal static class ClusterState
             if (!node.IsUp) continue;
             var free = node.Machine!.Members.OwnCapacity.Free;
             var truth = node.Config.Card.Allocatable - node.Runtime.Used;
-            foreach (var claim in node.Machine.Room.Books.Firm)
+            foreach (var claim in node.Machine.Room.Books.Claims)
                 if (node.Runtime.Pods.GetValueOrDefault(claim.Run) is not { HasEnded: false }
                     && node.Machine.Slots.Find(claim.Run.Pod) is { } slot
                     && (WaitsInVain(world, node.Machine.Slots, slot)

@@ -45,11 +45,11 @@ internal static class RulesState
     static string Auctions(World world, Slot slot) => string.Join(", ",
         from node in world.Nodes
         where node.IsUp
-        from auction in node.Machine!.Auctioneer.Auctions
-        where auction.Pod == slot.Id
+        let pod = node.Machine!.Auctioneer.Open.Find(slot.Id)
+        where pod is not null
         select string.Create(CultureInfo.InvariantCulture,
-            $"{node.Config.Card.Name} {auction.Stage} {auction.Run.Epoch} round {auction.Rounds} in "
-            + $"{(auction.NextRound - node.Now.Monotonic).TotalSeconds:0.0} s, rank {node.Machine!.Members.RankOfSelf(auction.Point)}"));
+            $"{node.Config.Card.Name} {pod.Stage} {pod.Run.Epoch} round {pod.Lot.Rounds} in "
+            + $"{(pod.Lot.NextRound - node.Now.Monotonic).TotalSeconds:0.0} s"));
 
     /// <summary>A5: of a pod that waits the node knows for each live node what keeps the pod from it.</summary>
     public static string? WhyUnexplained(World world, SimNode node)

@@ -34,7 +34,7 @@ public class AuctionCostTests
             world.RunFor(100.Milliseconds());
         }
         world.RunFor(1.Seconds());
-        Assert.Equal(Pods, cost.Placed.Count);
-        Assert.InRange(cost.Placed.Average(), 2 * width, MessagesPerAsked * width);
+        Assert.Equal(Pods, cost.Placed);
+        Assert.InRange(cost.MessagesPerPod, 2 * width, MessagesPerAsked * width);
     }
 }

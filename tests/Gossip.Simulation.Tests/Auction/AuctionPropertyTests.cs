@@ -75,8 +75,8 @@ public class AuctionPropertyTests
     {
         foreach (var (nodes, width) in new[] { (8, 4), (32, 5) })
         {
-            var placed = (cluster with { Nodes = nodes }).Rests(Trouble.None).Cost.Placed;
-            if (placed.Count > 0) Assert.InRange(placed.Average(), 3, 2 * (5 * width + 2));
+            var cost = (cluster with { Nodes = nodes }).Rests(Trouble.None).Cost;
+            if (cost.Placed > 0) Assert.InRange(cost.MessagesPerPod, double.Epsilon, 2 * (5 * width + 2));
         }
     }
 

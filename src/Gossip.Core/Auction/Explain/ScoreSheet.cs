@@ -24,7 +24,7 @@ sealed class ScoreSheet(Board board, Siblings siblings)
     /// <summary>The node that would win; null when no node has room.</summary>
     public BoardNode? Best(Slot slot, out int score)
     {
-        var (hard, soft) = (slot.Rules is { IsHard: true }, slot.Rules is { } rules && MovesScores(rules));
+        var (hard, soft) = (slot.Rules is { IsHard: true }, slot.Rules is { IsSoft: true });
         var seed = BidOrder.Seed(new PodRun(slot.Id, slot.NextEpoch));
         BoardNode? best = null;
         ulong tie = 0;
@@ -51,7 +51,7 @@ sealed class ScoreSheet(Board board, Siblings siblings)
         return board.Nodes[chosen];
     }
 
-    /// <summary>As <see cref="DefaultSpread"/> chooses. Takes and returns an index of the board's nodes.</summary>
+    /// <summary>As <see cref="OfferRanking"/> chooses. Takes and returns an index of the board's nodes.</summary>
     int LeastCrowded(Slot slot, int best)
     {
         var (rules, run) = (SchedulingRules.Default, new PodRun(slot.Id, slot.NextEpoch));
@@ -97,13 +97,5 @@ sealed class ScoreSheet(Board board, Siblings siblings)
                 best = (node, plan, score);
         }
         return best;
-    }
-
-    static bool MovesScores(PlacementRules rules)
-    {
-        if (rules.Preferred.Length + rules.DrawnBy.Count > 0) return true;
-        foreach (var rule in rules.Spread)
-            if (!rule.Says.IsHard) return true;
-        return false;
     }
 }

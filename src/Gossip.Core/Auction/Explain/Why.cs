@@ -53,15 +53,25 @@ static class Why
             return view.Objects.FirstOrDefault(held => DeletedNodeKind.IsOf(held.Name, node))
                 ?.Name.Name ?? node.ToString();
         }
-        var round = pod.Summary;
         var owner = pod.Standing?.Node ?? NodeId.None;
-        var answers = (round?.Answers ?? [])
+        var answers = AnswersOf(pod)
             .Select(answer => new WhyAnswer(NameOf(answer.Node), answer.Score, IsOfThisRun(pod) && answer.Node == owner, answer.Why))
             .OrderByDescending(answer => answer.Score).ThenBy(answer => answer.Node, StringComparer.Ordinal);
         var diagnosis = (diagnoses ?? new Diagnoses(view)).Of(pod);
         return new WhyReport(
             $"{pod.Namespace}/{pod.Name}", pod.Owner.ToString(), pod.Phase, pod.NodeName, Headline(pod, diagnosis, NameOf), [.. answers],
             [.. Remarks(pod, view, NameOf)], diagnosis);
+    }
+
+    /// <summary>A summary of many pods has no room for all their winners, so the pod's own comes from its placement.</summary>
+    static IEnumerable<RoundAnswer> AnswersOf(PodView pod)
+    {
+        var answers = pod.Summary?.Answers ?? [];
+        if (!IsOfThisRun(pod) || pod.Standing!.Birth.Won is not { } won) return answers;
+        var node = pod.Standing.Node;
+        return answers.Any(answer => answer.IsBid && answer.Node == node)
+            ? answers
+            : answers.Where(answer => answer.Node != node).Append(new RoundAnswer(node, won.Score, ""));
     }
 
     static bool IsOfThisRun(PodView pod) => pod.Standing is { } standing && pod.Summary?.Run.Epoch == standing.Run.Epoch;
@@ -86,14 +96,15 @@ static class Why
             if (!answer.IsBid) continue;
             else if (answer.Node == standing.Node) mine = answer;
             else if (next is null || answer.Score > next.Value.Score) next = answer;
+        if (mine is { Evicts: { } cost }) return AtOthersCost(headline, cost, standing.Node, answers, nameOf);
+        if (pod.Summary.Pods > 1) return $"{headline}; one round placed several replicas, and the bids shown are those for its first";
         if (mine is not { } bid) return headline;
-        if (bid.Evicts is { } cost) return AtOthersCost(headline, cost, bid.Node, answers, nameOf);
         if (next is not { } second) return $"{headline}; no other node bid";
-        if (bid.Says.EndsWith(DefaultSpread.Reason, StringComparison.Ordinal))
+        if (bid.Says.EndsWith(OfferRanking.SpreadReason, StringComparison.Ordinal))
             return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but this node spreads the workload's replicas better";
         return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {second.Score}"
             : bid.Score == second.Score ? $"{headline}; {nameOf(second.Node)} bid the same, and a hash broke the tie"
-            : $"{headline}; {nameOf(second.Node)} bid {second.Score}, but its bid had expired by the award";
+            : $"{headline}; {nameOf(second.Node)} bid {second.Score}, but another round placed the pod";
     }
 
     /// <summary>Of bids that evict what they cost decides, and the score only among equals.</summary>

@@ -9,236 +9,185 @@ using Gossip.Core.Wire;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>
-/// Calls the auctions of the chunks that the ring gives to this node. A round asks a few nodes, waits for their answers or
-/// for the window to close, awards the best bid, and turns to the next on a refusal; a round without a winner is repeated
-/// wider and later, or at once when somebody who may have room says so. Alike pods of one chunk share a round, each with a
-/// bid of its own. (Contract nets, Smith 1980.)
+/// Auctions the pods of the namespaces that the ring gives to this node. One round takes all their open pods: nodes bid for lots of
+/// alike pods, and each gets one award with all that it won. (Contract nets, Smith 1980.)
 /// </summary>
 /// <remarks>
-/// This part keeps one <see cref="Auction"/> for each slot that nobody holds, and hands what happens on: <see cref="AuctionQueue"/>
-/// says which is due, <see cref="RoundCaller"/> asks, <see cref="Answers"/> collects, <see cref="Awards"/> decides,
-/// <see cref="GangAuctions"/> does so for gangs. Inputs: <see cref="Bid"/>, <see cref="Refusal"/>, <see cref="Unheard"/>,
-/// <see cref="Verdict"/>, slots, members. Outputs: <see cref="Ask"/>, <see cref="Award"/>, <see cref="Release"/>, summary rows.
+/// A pod passes <see cref="OpenPods"/>, <see cref="AuctionQueue"/>, <see cref="RoundPlanner"/>, <see cref="BidCollector"/>,
+/// <see cref="RoundCloser"/> and <see cref="AwardTracker"/>. Inputs only record what happened; rounds move on when the turn has settled.
+/// Inputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>, slots, members. Outputs: <see cref="BidRequest"/>,
+/// <see cref="AwardRequest"/>, summary rows. <see cref="LegacyBidders"/> translates for older nodes.
 /// </remarks>
 sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
 {
-    readonly AuctionContext context;
+    readonly NodeTimings timings;
+    readonly IMemberList members;
+    readonly Outbox outbox;
+    readonly AuctionRing ring;
+    readonly Hearsay hearsay;
+    readonly Distrust distrust;
+    readonly LegacyBidders legacy;
+    readonly OpenPods open;
     readonly AuctionQueue queue;
-    readonly OpenRounds rounds;
-    readonly Candidates candidates;
-    readonly RoundCaller caller;
-    readonly Awards awards;
-    readonly Answers answers;
-    readonly GangAuctions gangs;
-    readonly DefaultSpread spread;
-    readonly AuctionHandover handover;
+    readonly RoundPacer pacer;
+    readonly RoundPlanner planner;
+    readonly BidCollector bids;
+    readonly RoundCloser closer;
+    readonly AwardTracker awards;
+    readonly Dictionary<ulong, Round> rounds = [];
+    readonly HashSet<Round> changed = [];
+    ulong lastNumber;
 
     public Auctioneer(
-        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, IMemberList members, ITables tables, IRowWriter writer,
-        RandomStream random, Outbox outbox, SchedulingRules rules)
+        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, AuctionRing ring, IMemberList members, ITables tables,
+        IRowWriter writer, RandomStream random, Outbox outbox, SchedulingRules rules)
     {
-        context = new AuctionContext(
-            config, slots, placed, typical, members, outbox, new RoundPublisher(config.Card.Id, slots, writer), random);
-        queue = new AuctionQueue(context);
-        rounds = new OpenRounds(context);
-        candidates = new Candidates(members, context.Hearsay, rules);
-        spread = new DefaultSpread(context, rules);
-        handover = new AuctionHandover(config.Timings, members, tables);
-        caller = new RoundCaller(context, queue, rounds, candidates, spread, new SpreadInvitations(context, rules), handover);
-        awards = new Awards(context, queue, rounds, spread, handover);
-        answers = new Answers(context, rounds, tables, awards, spread);
-        gangs = new GangAuctions(context, queue, caller, rounds, awards);
+        this.members = members;
+        this.outbox = outbox;
+        this.ring = ring;
+        timings = config.Timings;
+        hearsay = new Hearsay(slots, typical, members);
+        distrust = new Distrust(members, timings);
+        legacy = new LegacyBidders(members, hearsay, outbox);
+        open = new OpenPods(timings, slots, placed, members, ring, distrust);
+        queue = new AuctionQueue(timings, slots, placed, members, open, ring, hearsay, random);
+        pacer = new RoundPacer(members);
+        planner = new RoundPlanner(rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust);
+        bids = new BidCollector(slots, members, tables, outbox, legacy, ring, distrust, pacer);
+        closer = new RoundCloser(
+            timings, rules, slots, placed, members, open, queue, hearsay, new Contests(timings, members, ring),
+            new RoundSummaries(slots, members, writer, ring), random);
+        awards = new AwardTracker(timings, members, outbox, legacy, open, distrust, pacer, random);
     }
 
-    /// <summary>Every auction that this node knows of, in no order, for checkers.</summary>
-    internal IEnumerable<Auction> Auctions => queue.Auctions;
+    /// <summary>For checkers.</summary>
+    internal IEnumerable<Round> Rounds => rounds.Values;
 
-    internal int AuctionCount => queue.Count;
+    /// <summary>For checkers.</summary>
+    internal OpenPods Open => open;
+
+    internal int AuctionCount => open.Count;
 
     /// <summary>For the slot table: what others said of epochs since the machine last looked; it clears the list.</summary>
-    internal List<EpochReport> Reports => context.Reports;
+    internal List<EpochReport> Reports => bids.Reports;
 
-    public ReadOnlySpan<MessageKind> Messages => [MessageKind.Bid, MessageKind.Refusal, MessageKind.Unheard, MessageKind.Verdict];
+    public ReadOnlySpan<MessageKind> Messages =>
+    [
+        MessageKind.BidResponse, MessageKind.AwardResponse,
+        MessageKind.Bid, MessageKind.Refusal, MessageKind.Unheard, MessageKind.Verdict,
+    ];
 
-    public ReadOnlySpan<NodeTimerKind> Timers =>
-        [NodeTimerKind.AuctionRound, NodeTimerKind.AuctionWindow, NodeTimerKind.AuctionResend, NodeTimerKind.AwardDeadline];
+    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.AuctionRound, NodeTimerKind.AuctionWindow];
 
-    public void Start(Turn turn) => rounds.Start(context.Outbox.Boot);
+    /// <summary>No life of the node uses a number twice: a boot is seconds, and no node starts 8 million rounds a second.</summary>
+    public void Start(Turn turn) => lastNumber = outbox.Boot << 24;
 
     public void OnMessage(in Message message, Turn turn)
     {
-        switch (message.Kind)
+        var (bid, award) = message.Kind switch
         {
-            case MessageKind.Bid:
-                answers.OnBid(Codec.Read<Bid>(message.Body), message.Sender, message.From, turn);
-                break;
-            case MessageKind.Refusal:
-                answers.OnRefusal(Codec.Read<Refusal>(message.Body), message.Sender, turn);
-                break;
-            case MessageKind.Unheard:
-                answers.OnUnheard(Codec.Read<Unheard>(message.Body), message.Sender, turn);
-                break;
-            case MessageKind.Verdict:
-                awards.OnVerdict(Codec.Read<Verdict>(message.Body), message.Sender, turn);
-                break;
-        }
-        caller.CallDue(turn);
+            MessageKind.BidResponse => (Codec.Read<BidResponse>(message.Body), null),
+            MessageKind.AwardResponse => (null, Codec.Read<AwardResponse>(message.Body)),
+            _ => legacy.OnMessage(message, turn),
+        };
+        if ((bid?.Round ?? award?.Round) is not { } number || !rounds.TryGetValue(number, out var round)) return;
+        if (bid is not null) bids.OnResponse(round, message.Sender, bid.Value, turn);
+        else awards.OnResponse(round, message.Sender, award!.Value, turn);
+        changed.Add(round);
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)
     {
-        switch (timer.Kind)
+        if (timer.Kind == NodeTimerKind.AuctionRound) queue.OnTick(timer, turn);
+        else if (rounds.TryGetValue(timer.Subject, out var round) && round.WakeAt?.Ticks == (long)timer.Epoch)
         {
-            case NodeTimerKind.AuctionWindow:
-                answers.OnWindow(timer.Subject, turn);
-                break;
-            case NodeTimerKind.AuctionResend:
-                caller.Resend(timer.Subject, turn);
-                break;
-            case NodeTimerKind.AwardDeadline:
-                awards.OnDeadline(timer, turn);
-                break;
-            case NodeTimerKind.AuctionRound:
-                if (queue.IsWokenBy(timer)) Tick(turn);
-                break;
+            round.WakeAt = null;
+            changed.Add(round);
         }
-        caller.CallDue(turn);
     }
 
-    /// <summary>An auctioneer that postpones its awards publishes nothing, but it is not silent, and must not be replaced.</summary>
-    public void OnInvited(PodId pod, NodeId by, Turn turn)
-    {
-        if (queue.Find(pod) is { FruitlessRounds: 0 } auction) handover.OnInvited(auction, by, turn.Monotonic);
-    }
-
-    /// <summary>A slot changed: call its auction, or drop one that nobody needs any more.</summary>
-    public void OnSlot(PodId pod, Turn turn)
-    {
-        context.Siblings.OnSlot(pod);
-        var known = queue.Find(pod);
-        if (context.Slots.Find(pod) is not { } slot || IsHeld(slot, turn.Now))
-        {
-            if (known is not null) Close(known, turn);
-            return;
-        }
-        if (known is not null && known.Gang?.Gang != slot.Gang) Drop(known, turn);
-        if (queue.Find(pod) is not { } auction)
-        {
-            auction = Open(slot);
-            Restart(auction, slot, turn.Now);
-            if (slot.WasPlaced) handover.OnNewRun(auction, slot, turn.Monotonic);
-        }
-        else if (auction.Run.Epoch != slot.NextEpoch)
-        {
-            rounds.Leave(auction, turn);
-            Restart(auction, slot, turn.Now);
-            handover.OnNewRun(auction, slot, turn.Monotonic);
-        }
-        else if (!auction.OwnRoundLanded && (slot.LastRound?.At ?? Stamp.Zero) == auction.SeenSummary)
-        {
-            // No round was told, so what changed is what it waits for: a node's settings, a copy that drains.
-            queue.Hasten(auction, turn.Now);
-            auction.Gang?.Hasten(turn.Now);
-        }
-        auction.OwnRoundLanded = false;
-        if (slot.LastRound is { } summary && auction.SeeSummary(summary.At) && summary.Auctioneer != context.Members.Self)
-        {
-            auction.HearSign(turn.Monotonic);
-            auction.Gang?.HearSign(turn.Monotonic);
-        }
-        if (auction.Gang is { } gang) gang.Consider(turn);
-        else queue.Consider(auction, slot, turn);
-    }
-
-    /// <summary>All slots that changed were looked at: now those that came together can be called together.</summary>
-    public void OnSettled(Turn turn) => caller.CallDue(turn);
+    public void OnSlot(PodId pod, Turn turn) => open.OnSlot(pod, turn);
 
     /// <summary>A member came, went, or has other capacity: the ring may have turned, a pod may fit now.</summary>
     public void OnMember(in MemberChange change, Turn turn)
     {
-        handover.OnMember(change, turn.Monotonic);
+        if (ring.OnMember(change, turn.Monotonic)) queue.OnRingChanged();
         if (change.After is null)
         {
-            spread.Forget(change.Node);
-            context.Hearsay.Forget(change.Node);
-            context.Distrust.Forget(change.Node);
+            bids.Forget(change.Node);
+            hearsay.Forget(change.Node);
+            distrust.Forget(change.Node);
         }
-        if (queue.IsEmpty)
+        else if (change.After.IsLive && (change.ChangesLiveness || !ReferenceEquals(change.Before!.Card, change.After.Card)
+            || Hearsay.Grew(change.Before.Capacity, change.After.Capacity))) queue.OnCapacityGrew(change.Node, turn);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        if (changed.Count == 0 && queue.IsIdle) return;
+        do
         {
-            candidates.Forget();
+            foreach (var round in changed) Advance(round, turn);
+            changed.Clear();
+            queue.Review(turn);
+            foreach (var name in queue.DueNamespaces) TryStart(name, turn);
+        }
+        while (changed.Count > 0);
+    }
+
+    void TryStart(string @namespace, Turn turn)
+    {
+        var now = turn.Monotonic;
+        if (pacer.NextRoundOf(@namespace) is not { } at) return;
+        if (now < at)
+        {
+            queue.WakeBy(at, turn);
             return;
         }
-        var mayTakeMore = change.After is { IsLive: true } after && (change.ChangesLiveness
-            || !ReferenceEquals(change.Before!.Card, after.Card) || Hearsay.Grew(change.Before.Capacity, after.Capacity));
-        if (mayTakeMore) candidates.OnRoom(change.After!);
-        queue.OnMember(change, mayTakeMore, turn);
+        if (queue.Take(@namespace, now) is not { Count: > 0 } due) return;
+        open.Begin(due, turn.Now);
+
+        // Older nodes take over after a fixed silence, so rounds get no extra time for their size while there are any.
+        var timeouts = RoundTimeouts.Of(timings, members, ring.IsMixed ? 0 : due.Sum(lot => lot.Pods.Count), pacer.Slowdown);
+        var round = new Round(planner.Plan(lastNumber += LegacyBidders.NumbersPerRound, due, timeouts, queue.ScheduleAt(now), turn.Now));
+        rounds.Add(round.Plan.Number, round);
+        pacer.OnStarted(round.Plan);
+        bids.SendRequests(round, turn);
+        changed.Add(round);
     }
 
-    /// <summary>Nobody needs to look for an owner: not wanted, done, gated, of unknown priority, or on a node that lives.</summary>
-    bool IsHeld(Slot slot, Now now)
+    void Advance(Round round, Turn turn)
     {
-        var slots = context.Slots;
-        return !slot.IsDesired || slot.Succeeded || slot.IsGated || slots.LacksClass(slot) || slot.LacksVoters
-            || slots.Holders.Holding(slot, now.Monotonic) is { } holder && context.Members.Find(holder.Node) is { IsLive: true }
-            && !slots.Holders.MayBeReplacedEarly(slot, holder);
-    }
-
-    Auction Open(Slot slot)
-    {
-        var auction = new Auction(slot.Id, slot.Point, gangs.Of(slot));
-        auction.Gang?.Add(auction);
-        queue.Add(auction);
-        context.Siblings.OnAuctionOpened(slot.Id);
-        return auction;
-    }
-
-    /// <summary>A run of the slot that was not called yet is next.</summary>
-    void Restart(Auction auction, Slot slot, Now now)
-    {
-        // A pod that could not be prepared on one node gets to the next ever later, or it would run round the cluster.
-        var failures = slot.FailedEpochs.Length;
-        var next = failures == 0 ? now.Monotonic : now.Monotonic + RoundBackoff.Of(failures, context.Timings);
-        auction.Restart(new PodRun(auction.Pod, slot.NextEpoch), next, now.Monotonic);
-    }
-
-    /// <summary>The slot has its owner, or is not wanted any more.</summary>
-    void Close(Auction auction, Turn turn)
-    {
-        if (context.Slots.Find(auction.Pod) is { } slot && context.Slots.Holders.Holding(slot, turn.Monotonic) is { } admission)
-            OnAdmission(auction, admission, turn);
-        Drop(auction, turn);
-        if (auction.Gang is not { } gang) return;
-        gang.HearSign(turn.Monotonic);
-        if (!gang.IsEmpty) gang.Consider(turn);
-    }
-
-    /// <summary>
-    /// The pod's admission is in the tables. It may have outrun the verdict that tells of it, and the round is published all the same.
-    /// </summary>
-    void OnAdmission(Auction auction, Admission admission, Turn turn)
-    {
-        if (auction.Rounds == 0) handover.OnPlacedByOther(auction, turn.Monotonic);
-        if (admission.Node == auction.LastAwarded) context.Distrust.Kept(admission.Node);
-        if (auction.Stage == AuctionStage.Awarding && admission.Run == auction.Run && admission.Node == auction.Awarded?.Node)
+        var now = turn.Monotonic;
+        if (round.Stage == RoundStage.Bidding && bids.TryClose(round, now))
         {
-            auction.Measure(turn);
-            context.Publisher.Publish(auction, admission.Node, turn);
+            pacer.OnClosed(round, hasDeferred: closer.Close(round, turn), now);
+            round.MoveTo(RoundStage.Awarding, now);
+            awards.SendAwards(round, turn);
+        }
+        else if (round.Stage == RoundStage.Bidding)
+        {
+            if (round.TakeResend(now)) bids.SendRequests(round, turn);
+        }
+        else
+        {
+            awards.Expire(round, turn);
+            if (round.TakeResend(now)) awards.SendAwards(round, turn);
+        }
+
+        if (round.Stage == RoundStage.Awarding && round.Awards.Count == 0) Finish(round, now);
+        else if (round.NextDeadline(now) is var at && !(round.WakeAt <= at))
+        {
+            round.WakeAt = at;
+            turn.Wake(new NodeTimer(NodeTimerKind.AuctionWindow, round.Plan.Number, (ulong)at.Ticks), at - now);
         }
     }
 
-    void Drop(Auction auction, Turn turn)
+    void Finish(Round round, Instant now)
     {
-        queue.Remove(auction);
-        rounds.Leave(auction, turn);
-        context.ExpectNoMore(auction.Pod);
-        context.Siblings.OnAuctionDropped(auction.Pod);
-        gangs.Remove(auction);
-    }
-
-    void Tick(Turn turn)
-    {
-        queue.BeginTick(turn);
-        gangs.Tick(turn);
-        queue.EndTick(turn);
+        round.MoveTo(RoundStage.Done, now);
+        rounds.Remove(round.Plan.Number);
+        legacy.Forget(round.Plan.Number);
+        pacer.OnDone(round.Plan);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -8,87 +9,114 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>Turns an award into an admission: what was true when the node bid is checked again against what is true now.</summary>
+/// <summary>Turns an award into placements. The bid reserved nothing, so each pod is checked against what is true now.</summary>
 sealed class AwardTaker(
-    NodeConfig config, SlotTable slots, IRowWriter writer, Outbox outbox, OwnRoom room, OwnNode node, Reservations reservations,
-    Objections objections, Preemptions preemptions)
+    NodeConfig config, SlotTable slots, IRowWriter writer, OwnRoom room, OwnNode node, OpenBids open, Objections objections,
+    Preemptions preemptions, BidderReplies replies)
 {
-    readonly Books books = room.Books;
-    readonly CapacityAnnouncer capacity = room.Capacity;
+    static readonly Objection Expired = new(Rejection.Expired, "the bid has expired");
 
-    public void OnAward(in Award award, NodeId sender, NodeAddress from, Turn turn)
+    readonly Books books = room.Books;
+
+    public void OnAward(in AwardRequest award, BidCaller from, Turn turn)
     {
-        reservations.Expire(turn);
-        var run = award.Run;
-        var auction = award.Auction;
-        if (books.Find(run) is { IsFirm: true } claim)
+        if (open.Find(from.Id, award.Round, turn.Monotonic) is not { IsAwarded: false } bid)
         {
-            // Said twice. The first verdict may be lost; before it is durable there is none, and it will come.
-            if (claim.IsDurable) outbox.Send(from, new Verdict(auction, run, true, ""), turn);
+            RespondAgain(award, from, turn);
             return;
         }
-        if (books.BidFor(award.Asked.Pod) is not { } bid || bid.Run != award.Asked || bid.Auction != auction || bid.Auctioneer != sender
-            || !run.Pod.IsLike(bid.Run.Pod))
+        bid.IsAwarded = true;
+        room.Capacity.Changed(turn); // also if it declines all: the auctioneer deducts the award until the next announcement
+
+        var results = ImmutableArray.CreateBuilder<Rejection>(award.Pods.Length);
+        var accepted = new List<(Claim Claim, Victory Won)>();
+        var rivals = new Dictionary<(Uid, ulong), Func<PodRun, NodeId?>>();
+        string? why = null;
+        foreach (var (run, won) in award.Pods)
         {
-            outbox.Send(from, new Verdict(auction, run, false, "the bid has expired"), turn);
-            return;
+            var slot = slots.Find(run.Pod);
+            Func<PodRun, NodeId?>? rivalOf = null;
+            if (slot is not null && !rivals.TryGetValue((run.Pod.Workload, run.Pod.Template), out rivalOf))
+                rivals[(run.Pod.Workload, run.Pod.Template)] = rivalOf = objections.RivalsOf(from.Id, slot, turn.Monotonic);
+            var objection = objections.To(run, slot, rivalOf?.Invoke(run), turn.Monotonic);
+
+            PreemptionPlan? plan = null;
+            if (objection.IsNone) objection = Recheck(slot!, bid.OfferFor(run), mayEvict: award.Pods.Length == 1, out plan);
+            if (plan is not null)
+            {
+                room.Preemptions.Ask(preemptions.CommandFor(run, slot!.Template, plan, award, from));
+                return;
+            }
+
+            results.Add(objection.Kind);
+            if (objection.IsNone) accepted.Add((books.Admit(run, slot!.Template, checkRoom: true), won));
+            else why ??= objection.Why;
         }
-        books.Remove(bid.Run);
-        var why = Recheck(run, bid, sender, turn.Now, out var plan);
-        if (why is not null)
-        {
-            capacity.Changed(turn);
-            outbox.Send(from, new Verdict(auction, run, false, why), turn);
-            return;
-        }
-        if (plan is null) Write(books.Admit(run, bid.Template, checkRoom: true), award, from, "", turn);
-        else room.Preemptions.Ask(preemptions.CommandFor(run, bid.Template, plan, award, from));
+        Write(accepted, losers: "", award, new AwardResponse(award.Round, results.MoveToImmutable(), why ?? ""), from, turn);
     }
 
     /// <summary>The victims are being ended: admits the winner behind them.</summary>
-    public void AdmitBehind(PreemptionCommand command, Turn turn) =>
-        Write(preemptions.AdmitBehind(command), command.Award, command.From, command.Losers, turn);
-
-    /// <summary>Why the pod cannot be admitted any more; null when it can. Its bid is out of the books already.</summary>
-    /// <param name="plan">Whom it costs, where it fits only at a cost.</param>
-    string? Recheck(PodRun run, Claim bid, NodeId sender, Now now, out PreemptionPlan? plan)
+    public void AdmitBehind(PreemptionCommand command, Turn turn)
     {
-        plan = null;
-        var other = books.BidFor(run.Pod); // the round's bid may be for an alike pod, and this pod may have one from another round
-        if (objections.To(run, sender, other, now).Why is { } objection) return objection;
-        if (other is not null) books.Remove(other.Run);
-        var facts = node.Facts(run.Pod);
-        var why = Filtering.Check(bid.Template, OwnNode.ToFilter(facts, bid.IsBulk)).Reason;
-        if (why is null || bid.Evicts is not { } promised || preemptions.Plan(run.Pod, facts) is not { } found) return why;
-        if (found.Cost.CompareTo(promised) > 0) return $"would cost more than it bid: {found.Cost}";
-        plan = found;
-        return null;
+        var award = command.Award;
+        var claim = preemptions.AdmitBehind(command);
+        room.Capacity.Changed(turn);
+        Write([(claim, award.Pods[0].Won)], command.Losers, award, new AwardResponse(award.Round, [Rejection.None]), command.From, turn);
     }
 
-    /// <summary>Writes the promise to run a pod: it is durable before the auctioneer hears of it, and before anything starts.</summary>
-    /// <param name="losers">At whose cost it was won, for people; empty for nobody's.</param>
-    void Write(Claim claim, Award award, NodeAddress from, string losers, Turn turn)
+    /// <summary>The award is late, or a copy because the response was lost. It places nothing new.</summary>
+    void RespondAgain(in AwardRequest award, BidCaller from, Turn turn)
     {
-        var (run, template) = (claim.Run, claim.Template);
-        capacity.Changed(turn); // even if the bid told it all: whoever awarded has deducted it once more, until the next version comes
-        var birth = new AdmissionBirth(config.Card.Id, run, writer.Tick(turn.Now), losers)
+        var results = ImmutableArray.CreateBuilder<Rejection>(award.Pods.Length);
+        foreach (var (run, _) in award.Pods)
         {
-            Won = award.Won,
-            Devices = claim.Devices,
-            Priority = slots.Find(run.Pod) is { } slot ? slots.PriorityOf(slot) : 0,
-            KeepsNewest = template.KeepsNewest,
-        };
-        (string, ReadOnlyMemory<byte>)[] cells =
-        [
-            (Fields.Birth, AdmissionCodec.Write(birth)),
-            (Fields.Status, AdmissionCodec.Write(AdmissionStatus.Admitted)),
-            .. Admission.DefaultsOf(template),
-        ];
-        var auction = award.Auction; // an award is large to be held until then
-        writer.Create(RowKind.Admission, cells, turn, (_, later) =>
+            var claim = books.Find(run);
+            if (claim is { IsDurable: false }) return; // the first response is still to come
+            results.Add(claim is null ? Expired.Kind : Rejection.None);
+        }
+        var why = results.Contains(Expired.Kind) ? Expired.Why : "";
+        replies.Send(from, award, new AwardResponse(award.Round, results.MoveToImmutable(), why), turn);
+    }
+
+    /// <param name="plan">Whom it evicts, where it fits only at a cost.</param>
+    Objection Recheck(Slot slot, LotBid? offer, bool mayEvict, out PreemptionPlan? plan)
+    {
+        plan = null;
+        if (offer is null) return Expired;
+        var facts = node.FactsForAuction(slot, mayEvict: offer.Evicts is not null);
+        if (Filtering.Passes(slot.Template, facts)) return default;
+        if (!mayEvict || offer.Evicts is not { } promised || preemptions.Plan(slot.Id, facts) is not { } found)
+            return new(Rejection.DoesNotFit, Filtering.Check(slot.Template, facts).Reason!);
+        if (found.Cost.CompareTo(promised) > 0) return new(Rejection.DoesNotFit, $"would cost more than it bid: {found.Cost}");
+        plan = found;
+        return default;
+    }
+
+    /// <summary>The placements are durable before the auctioneer hears of them, and before anything starts.</summary>
+    /// <param name="losers">At whose cost they were won, for people; empty for nobody's.</param>
+    void Write(List<(Claim Claim, Victory Won)> accepted, string losers, AwardRequest award, AwardResponse response, BidCaller to, Turn turn)
+    {
+        if (accepted.Count == 0) replies.Send(to, award, response, turn);
+        foreach (var (claim, won) in accepted)
         {
-            claim.IsDurable = true;
-            outbox.Send(from, new Verdict(auction, run, true, ""), later);
-        });
+            var birth = new AdmissionBirth(config.Card.Id, claim.Run, writer.Tick(turn.Now), losers)
+            {
+                Won = won,
+                Devices = claim.Devices,
+                Priority = slots.Find(claim.Run.Pod) is { } slot ? slots.PriorityOf(slot) : 0,
+                KeepsNewest = claim.Template.KeepsNewest,
+            };
+            (string, ReadOnlyMemory<byte>)[] cells =
+            [
+                (Fields.Birth, AdmissionCodec.Write(birth)),
+                (Fields.Status, AdmissionCodec.Write(AdmissionStatus.Admitted)),
+                .. Admission.DefaultsOf(claim.Template),
+            ];
+            writer.Create(RowKind.Admission, cells, turn, (_, later) =>
+            {
+                claim.IsDurable = true;
+                if (claim == accepted[^1].Claim) replies.Send(to, award, response, later); // the log confirms writes in order
+            });
+        }
     }
 }

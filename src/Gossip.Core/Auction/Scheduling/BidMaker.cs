@@ -1,134 +1,143 @@
-using Gossip.Core.Membership;
+using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Scheduling.Preemption;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>Answers asks from the exact books: with a bid, which reserves, or with a refusal, which says why.</summary>
+/// <summary>Responds to a request with a bid or a reason for each lot, from this node's exact accounting.</summary>
 sealed class BidMaker(
-    NodeConfig config, SchedulingRules rules, SlotTable slots, Outbox outbox, OwnRoom room, OwnNode node, Reservations reservations,
-    Objections objections, Preemptions preemptions)
+    SchedulingRules rules, SlotTable slots, OwnRoom room, OwnNode node, OpenBids open, Objections objections, Preemptions preemptions,
+    BidderReplies replies)
 {
     const string NobodyToEvict = "; evicting pods of lower priority would not help";
 
-    readonly Books books = room.Books;
-    readonly CapacityAnnouncer capacity = room.Capacity;
     readonly HostRules hostRules = new();
+
+    /// <summary>Requests that overtook their workloads, each with the position of the first lot that is still unknown.</summary>
+    readonly List<(OpenBid Bid, int Lot)> parked = [];
+
+    public void OnRequest(in BidRequest request, BidCaller from, Turn turn)
+    {
+        if (open.Find(from.Id, request.Round, turn.Monotonic) is not { } bid)
+        {
+            bid = open.Add(from, request, turn);
+
+            // Without this wait, the nodes that hear gossip first would win every new pod. A resent request ends it.
+            if (!from.IsLegacy && room.Capacity.Unready.Length == 0 && FirstUnknown(request, 0) is { } unknown) parked.Add((bid, unknown));
+            else Respond(bid, turn);
+            return;
+        }
+        if (bid.IsAwarded || bid.Questions > 0) return;
+        if (from.IsLegacy) bid.Expires = turn.Monotonic + request.Validity; // that is how an older auctioneer holds a gang's bids
+        parked.RemoveAll(waiting => waiting.Bid == bid);
+        Respond(bid, turn);
+    }
+
+    /// <summary>Responds to the requests whose pods have all arrived.</summary>
+    public void RespondToParked(Turn turn)
+    {
+        for (var i = parked.Count - 1; i >= 0; i--)
+        {
+            var (bid, lot) = parked[i];
+            var hasExpired = turn.Monotonic >= bid.Expires;
+            if (!hasExpired && FirstUnknown(bid.Request, lot) is { } unknown)
+            {
+                parked[i] = (bid, unknown);
+                continue;
+            }
+            parked.RemoveAt(i);
+            if (!hasExpired) Respond(bid, turn);
+        }
+    }
 
     /// <summary>The host app's rules answered, or the edge did for those that failed.</summary>
     public void OnHostAnswer(HostAnswer answer, Turn turn)
     {
-        capacity.NoteHostFault(answer.Fault, turn);
-        if (hostRules.Take(answer.Number) is { } waiting) OnAsk(waiting.Ask, waiting.Sender, waiting.From, turn, answer);
+        room.Capacity.NoteHostFault(answer.Fault, turn);
+        if (hostRules.Take(answer) is { Questions: 0, IsAwarded: false } bid && turn.Monotonic < bid.Expires) Respond(bid, turn);
     }
 
-    /// <param name="host">What the host app said of it; null: it was not asked yet.</param>
-    public void OnAsk(in Ask ask, NodeId sender, NodeAddress from, Turn turn, HostAnswer? host = null)
+    int? FirstUnknown(in BidRequest request, int from)
     {
-        reservations.Expire(turn);
-        var run = ask.Run;
-        var held = books.BidFor(run.Pod);
-        var isOvertaken = held is not null && held.Auctioneer == sender && unchecked((long)(ask.Auction - held.Auction)) < 0;
-        if (isOvertaken) return; // on the way, by a later ask
-        if (slots.Find(run.Pod) is null && capacity.Unready.Length == 0)
+        for (var i = from; i < request.Lots.Length; i++)
         {
-            outbox.Send(from, new Unheard(ask.Auction, run), turn);
-            return;
+            // A scale-up adds pods at the end.
+            var lot = request.Lots[i];
+            var last = lot.Ranges[^1].Keys;
+            if (slots.Find(lot.First.Pod with { Key = last[last.Count - 1] }) is null) return i;
         }
-        var objection = objections.To(run, sender, held, turn.Now);
-        if (objection.Why is not null)
-        {
-            Refuse(ask, from, objection, turn);
-            return;
-        }
-        if (held is not null && held.Auction == ask.Auction && held.Run == run)
-        {
-            // A gang's auctioneer asks again to renew the bid, and any other because it has not got it.
-            if (held.Template.Gang is null) outbox.Send(from, held.Bid, turn);
-            if (held.Template.Gang is null || reservations.TryExtend(held, turn)) return;
-        }
-        if (held is not null) room.Free(held.Run, turn);
-        Judge(ask, sender, from, host, turn);
+        return null;
     }
 
-    /// <summary>By the books, and by the host app's rules where there are any.</summary>
-    void Judge(in Ask ask, NodeId sender, NodeAddress from, HostAnswer? host, Turn turn)
+    void Respond(OpenBid bid, Turn turn)
     {
-        var pod = ask.Run.Pod;
-        var template = slots.Find(pod)!.Template;
-        var facts = node.Facts(pod);
-        PreemptionPlan? plan = null;
-        if (!Filtering.Passes(template, OwnNode.ToFilter(facts, ask.IsBulk))) // a refusal's words cost more than the look
+        var lots = ImmutableArray.CreateBuilder<LotBid>(bid.Request.Lots.Length);
+        for (var lot = 0; lot < bid.Request.Lots.Length; lot++) lots.Add(BidFor(bid, lot, turn));
+        if (bid.Questions > 0) return; // all lots are judged again with the host app's answers
+        var response = new BidResponse(bid.Request.Round, room.Books.Announced, lots.MoveToImmutable(), rules.AskHost);
+        bid.Response = response;
+        replies.Send(bid.Caller, bid.Request, response, turn);
+    }
+
+    LotBid BidFor(OpenBid bid, int lot, Turn turn)
+    {
+        var except = ImmutableArray.CreateBuilder<PodRejection>(0);
+        Func<PodRun, NodeId?>? rivalOf = null;
+        Objection first = default;
+        Slot? acceptable = null;
+        foreach (var run in bid.Request.Lots[lot].Runs)
         {
-            var waits = FitsWithoutBids(pod, template);
-            plan = ask.MayEvict && !waits ? preemptions.Plan(pod, facts) : null;
-            if (plan is null)
+            var slot = slots.Find(run.Pod);
+            if (slot is not null) rivalOf ??= objections.RivalsOf(bid.Caller.Id, slot, turn.Monotonic);
+            var objection = objections.To(run, slot, rivalOf?.Invoke(run), turn.Monotonic);
+            if (objection.IsNone)
             {
-                Refuse(ask, from, WhyItDoesNotFit(ask, template, facts, waits, turn.Now), turn);
-                return;
+                acceptable ??= slot;
+                continue;
             }
+            if (first.IsNone) first = objection;
+            except.Add(new PodRejection(run.Pod.Key, objection.Kind, objection.Kind == Rejection.StaleEpoch ? slot!.NextEpoch : default));
+        }
+        var result = acceptable is null ? new LotBid(first.Kind, first.Why) : Judge(bid, lot, acceptable, turn);
+        return except.Count == 0 ? result : result with { Except = except.DrainToImmutable() };
+    }
+
+    /// <summary>Filters and scores one pod, which stands for its lot.</summary>
+    LotBid Judge(OpenBid bid, int lot, Slot slot, Turn turn)
+    {
+        var template = slot.Template;
+        var mayEvict = bid.Request.Lots[lot].MayEvict;
+        var facts = node.FactsForAuction(slot, mayEvict);
+        PreemptionPlan? plan = null;
+        if (!Filtering.Passes(template, facts))
+        {
+            plan = mayEvict ? preemptions.Plan(slot.Id, facts) : null;
+            if (plan is null)
+                return new LotBid(
+                    Filtering.PassesAlone(template, facts) ? Rejection.Neighbours : Rejection.DoesNotFit,
+                    Filtering.Check(template, facts).Reason + (mayEvict ? NobodyToEvict : ""));
             facts = plan.After;
         }
-        if (rules.AskHost && host is null)
-        {
-            if (hostRules.TryAsk(ask, sender, from, template, facts, turn)) return;
-            host = HostAnswer.Behind;
-        }
-        if (host?.Refusal is { } refusal)
-        {
-            var again = ReferenceEquals(host, HostAnswer.Behind) ? config.Timings.GossipInterval : TimeSpan.Zero;
-            Refuse(ask, from, new Objection(refusal, again), turn);
-            return;
-        }
-        Offer(ask, sender, from, template, facts, plan, host, turn);
-    }
 
-    void Offer(
-        in Ask ask, NodeId sender, NodeAddress from, PodTemplate template, in NodeFacts facts, PreemptionPlan? plan, HostAnswer? host,
-        Turn turn)
-    {
-        // Scored by what is settled. Bids for pods that are called at the same moment would lower each other, and the
-        // node that was asked least would win them all.
-        var settled = plan is null ? facts with { Free = books.FreeOfBids } : facts;
-        var score = rules.Score(template, settled, host?.Score ?? 0, out var parts);
-        var bid = new Bid(ask.Auction, ask.Run, score, host?.Why ?? "", plan?.Cost, parts);
-        reservations.Add(new Claim
+        HostAnswer? host = null;
+        if (rules.AskHost && !bid.HostAnswers.TryGetValue(lot, out host))
         {
-            Bid = bid,
-            Run = ask.Run,
-            Template = template,
-            Auction = ask.Auction,
-            Auctioneer = sender,
-            Expires = turn.Monotonic + reservations.Validity * ask.TimeFactor,
+            hostRules.TryAsk(bid, lot, template, facts, turn);
+            return new LotBid(Rejection.NotReady, "its host app's scheduling rules are too slow"); // sent only if it could not ask
+        }
+        if (host?.Refusal is { } refusal) return new LotBid(Rejection.DoesNotFit, refusal);
+
+        var score = rules.Score(template, facts, host?.Score ?? 0, out var parts);
+        return new LotBid(Rejection.None, host?.Why ?? "")
+        {
+            Score = score,
+            Parts = parts,
+            HostScore = host?.Score ?? 0,
+            OfWorkload = facts.OfWorkload,
             Evicts = plan?.Cost,
-            IsBulk = ask.IsBulk,
-        }, turn);
-        outbox.Send(from, bid, turn);
-    }
-
-    /// <summary>Only reservations are in its way, which end by themselves.</summary>
-    bool FitsWithoutBids(PodId pod, PodTemplate template) =>
-        books.NextExpiry is not null && Filtering.Passes(template, node.FactsWithoutBids(pod));
-
-    Objection WhyItDoesNotFit(in Ask ask, PodTemplate template, in NodeFacts facts, bool waits, Now now)
-    {
-        var why = Filtering.Check(template, facts).Reason + (ask.MayEvict && !waits ? NobodyToEvict : "");
-        if (waits) return new Objection(why, books.NextExpiry!.Value - now.Monotonic);
-        // Where only rules between pods are in the way, the other pod may be about to go, or is not known of here yet.
-        var isCrowded = facts.Around.Rules is { IsHard: true } && Filtering.Passes(template, facts with { Around = default });
-        return new Objection(why, isCrowded ? config.Timings.GossipInterval : TimeSpan.Zero);
-    }
-
-    void Refuse(in Ask ask, NodeAddress from, in Objection objection, Turn turn)
-    {
-        var run = ask.Run;
-        var announced = capacity.Announced;
-        var milliseconds = (int)Math.Ceiling(Math.Max(0, objection.Again.TotalMilliseconds));
-        var next = slots.Find(run.Pod) is { } slot && run.Epoch < slot.NextEpoch ? slot.NextEpoch : Epoch.None;
-        outbox.Send(from, new Refusal(ask.Auction, run, announced.Boot, announced.Version, milliseconds, objection.Why!, next), turn);
+        };
     }
 }

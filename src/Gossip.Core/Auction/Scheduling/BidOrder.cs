@@ -17,18 +17,13 @@ static class BidOrder
     public static int Compare(PodRun run, NodeId node, int score, NodeId otherNode, int otherScore) =>
         Compare(Seed(run), node, score, otherNode, otherScore);
 
-    /// <summary>For whoever compares many: the bids of two candidates, by a run's <see cref="Seed"/>.</summary>
-    internal static int Compare(ulong seed, Candidate candidate, Candidate other) =>
-        candidate.SpreadCount != other.SpreadCount && candidate.Evicts is null && other.Evicts is null
-            ? other.SpreadCount.CompareTo(candidate.SpreadCount)
-            : Compare(seed, candidate.Node, candidate.Score, candidate.Evicts, other.Node, other.Score, other.Evicts);
-
     /// <summary>A run's part of the tie-break.</summary>
     internal static ulong Seed(PodRun run) => StableHash.Mix(run.Pod.Hash(), run.Epoch.Value);
 
     internal static ulong TieBreak(ulong seed, NodeId node) => StableHash.Mix(seed, node.Value);
 
-    static int Compare(
+    /// <summary>For whoever compares many, by a run's <see cref="Seed"/>.</summary>
+    internal static int Compare(
         ulong seed, NodeId node, int score, PreemptionCost? evicts, NodeId otherNode, int otherScore, PreemptionCost? otherEvicts)
     {
         if (evicts is null != otherEvicts is null) return evicts is null ? 1 : -1;

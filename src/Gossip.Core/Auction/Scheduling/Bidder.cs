@@ -11,47 +11,53 @@ using Gossip.Core.Wire;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>
-/// This node's side of every auction. An ask is answered from the exact books with a bid, which reserves, or a refusal,
-/// which says why; an award within the bid's validity is checked again and becomes an admission. Nobody else ever
-/// decides what runs here, so no node is overcommitted whatever the others believe.
+/// This node's side of every auction. It bids from its exact accounting, reserves nothing, and checks each awarded pod again. Nobody
+/// else decides what runs here, so the node is never overcommitted, whatever the others believe.
 /// </summary>
 /// <remarks>
-/// Inputs: <see cref="Ask"/>, <see cref="Award"/>, <see cref="Release"/>. Outputs: <see cref="Bid"/>, <see cref="Refusal"/>,
-/// <see cref="Unheard"/>, <see cref="Verdict"/>, admission rows, capacity.
+/// Inputs: <see cref="BidRequest"/>, <see cref="AwardRequest"/>. Outputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>,
+/// placement rows, capacity. <see cref="LegacyAuctioneers"/> translates for older nodes.
 /// </remarks>
 sealed class Bidder : INodePart, IReportObserver
 {
     readonly SlotTable slots;
     readonly OwnRoom room;
     readonly OwnNode node;
-    readonly Reservations reservations;
+    readonly OpenBids open = new();
     readonly BidMaker bids;
     readonly AwardTaker awards;
+    readonly LegacyAuctioneers legacy;
 
     public Bidder(
-        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room, Swim members, IRowWriter writer,
-        Outbox outbox, SchedulingRules rules)
+        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room, AuctionRing ring, IMemberList members,
+        IRowWriter writer, Outbox outbox, SchedulingRules rules)
     {
         this.slots = slots;
         this.room = room;
         node = new OwnNode(config, slots, placed, typical, room);
-        reservations = new Reservations(config, room, node, members);
-        var objections = new Objections(config, slots, members, room);
+        legacy = new LegacyAuctioneers(config.Timings, members, room.Capacity, outbox);
+        var replies = new BidderReplies(outbox, legacy);
+        var objections = new Objections(slots, members, room, ring, open);
         var preemptions = new Preemptions(config, slots, room);
-        bids = new BidMaker(config, rules, slots, outbox, room, node, reservations, objections, preemptions);
-        awards = new AwardTaker(config, slots, writer, outbox, room, node, reservations, objections, preemptions);
+        bids = new BidMaker(rules, slots, room, node, open, objections, preemptions, replies);
+        awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, replies);
     }
 
-    /// <summary>Reports the pod and the auctioneer of each round that invites this node.</summary>
-    public Action<PodId, NodeId, Turn>? OnInvited { get; set; }
+    /// <summary>For checkers.</summary>
+    internal IEnumerable<OpenBid> OpenBids => open.All;
 
-    public ReadOnlySpan<MessageKind> Messages => [MessageKind.Ask, MessageKind.Award, MessageKind.Release];
+    public ReadOnlySpan<MessageKind> Messages =>
+        [MessageKind.BidRequest, MessageKind.AwardRequest, MessageKind.Ask, MessageKind.Award, MessageKind.Release];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.BidExpires, NodeTimerKind.CapacityDue];
 
     public void Start(Turn turn) => room.Capacity.Announce(turn.Now);
 
-    public void OnSettled(Turn turn) => room.Capacity.FollowLinks(turn.Now);
+    public void OnSettled(Turn turn)
+    {
+        room.Capacity.FollowLinks(turn.Now);
+        bids.RespondToParked(turn);
+    }
 
     public void OnReport(PodReport report, Turn turn)
     {
@@ -67,20 +73,24 @@ sealed class Bidder : INodePart, IReportObserver
 
     public void OnMessage(in Message message, Turn turn)
     {
+        var isLegacy = message.Kind is not (MessageKind.BidRequest or MessageKind.AwardRequest);
+        var from = new BidCaller(message.Sender, message.From, isLegacy);
         switch (message.Kind)
         {
+            case MessageKind.BidRequest:
+                bids.OnRequest(Codec.Read<BidRequest>(message.Body), from, turn);
+                break;
+            case MessageKind.AwardRequest:
+                awards.OnAward(Codec.Read<AwardRequest>(message.Body), from, turn);
+                break;
             case MessageKind.Ask:
-                var ask = Codec.Read<Ask>(message.Body);
-                bids.OnAsk(ask, message.Sender, message.From, turn);
-                OnInvited?.Invoke(ask.Run.Pod, message.Sender, turn);
+                bids.OnRequest(legacy.ToRequest(Codec.Read<Ask>(message.Body)), from, turn);
                 break;
             case MessageKind.Award:
-                awards.OnAward(Codec.Read<Award>(message.Body), message.Sender, message.From, turn);
+                awards.OnAward(LegacyAuctioneers.ToRequest(Codec.Read<Award>(message.Body)), from, turn);
                 break;
             case MessageKind.Release:
-                var release = Codec.Read<Release>(message.Body);
-                if (room.Books.BidFor(release.Run.Pod) is { } bid && bid.Auction == release.Auction && bid.Auctioneer == message.Sender)
-                    room.Free(bid.Run, turn);
+                open.Withdraw(from.Id, Codec.Read<Release>(message.Body).Auction);
                 break;
         }
     }
@@ -93,20 +103,13 @@ sealed class Bidder : INodePart, IReportObserver
 
     public void OnTimer(NodeTimer timer, Turn turn)
     {
-        switch (timer.Kind)
-        {
-            case NodeTimerKind.BidExpires:
-                reservations.OnDue(turn);
-                break;
-            case NodeTimerKind.CapacityDue:
-                room.Capacity.OnDue(turn.Now);
-                break;
-        }
+        if (timer.Kind == NodeTimerKind.BidExpires) open.OnTimer(turn);
+        else room.Capacity.OnDue(turn.Now);
     }
 
     /// <inheritdoc cref="BidMaker.OnHostAnswer"/>
     public void OnHostAnswer(HostAnswer answer, Turn turn) => bids.OnHostAnswer(answer, turn);
 
     /// <summary>For checkers: every filter lets the pod in now, by the exact books.</summary>
-    internal bool CouldTake(PodId pod) => slots.Find(pod) is { } slot && Filtering.Passes(slot.Template, node.Facts(pod));
+    internal bool CouldTake(PodId pod) => slots.Find(pod) is { } slot && Filtering.Passes(slot.Template, node.Facts(slot));
 }

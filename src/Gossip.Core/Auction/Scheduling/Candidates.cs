@@ -1,4 +1,7 @@
 using System.Collections;
+using System.Collections.Immutable;
+using System.Numerics;
+using System.Runtime.InteropServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
@@ -8,15 +11,24 @@ using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>What somebody is looked for to take.</summary>
-/// <param name="Width">How many are to be asked, as far as so many look feasible.</param>
+/// <summary>What nodes are looked for to take.</summary>
+/// <param name="Width">How many are to be invited, as far as so many look feasible.</param>
 readonly record struct Search(PodTemplate Template, PodRun Run, int Width)
 {
+    /// <summary>How many such pods there are.</summary>
+    public int Pods { get; init; } = 1;
+
     /// <summary>The only one that may take it; null for any.</summary>
     public NodeId? Home { get; init; }
 
     /// <summary>What rules between pods see.</summary>
     public Surroundings Around { get; init; }
+
+    /// <summary>Where its siblings are, if it is spread by default.</summary>
+    public Siblings? Siblings { get; init; }
+
+    /// <inheritdoc cref="LotBids.CountsConstraints"/>
+    public bool CountsConstraints { get; init; }
 
     /// <summary>
     /// The pod has had a round before: where nothing looks feasible, a few are asked anyway. In its first round what they tell by gossip
@@ -24,212 +36,166 @@ readonly record struct Search(PodTemplate Template, PodRun Run, int Width)
     /// </summary>
     public bool IsRepeated { get; init; }
 
-    /// <summary>Who has the fewest of its kind wins, so that those are to be asked.</summary>
-    public bool SpreadsFirst { get; init; }
-
-    /// <summary>For several pods, each of which is to have another of those asked.</summary>
-    public bool IsBatch { get; init; }
+    /// <summary>Why a node must not be invited, whatever it says of itself; null where it may be.</summary>
+    public Func<NodeId, string?>? WhyNot { get; init; }
 }
 
+/// <summary>The nodes that may bid for a lot.</summary>
+/// <param name="PassedOver">Some of the others, with what gossip has against them.</param>
+/// <param name="LooksFeasible">False if they are invited although gossip says that the pods fit nowhere.</param>
+/// <param name="IsComplete">No other node looks feasible.</param>
+sealed record Invitation(ImmutableArray<NodeId> Nodes, ImmutableArray<NodeRefusal> PassedOver, bool LooksFeasible, bool IsComplete);
+
 /// <summary>
-/// Whom to ask: the first so many distinct nodes that look feasible, at the ring's successors of hash(pod, epoch, i). A few
-/// random choices place nearly as well as all (Mitzenmacher, "The power of two choices", 2001), and stale views hurt less.
-/// Where pods ask for devices it matters more who is asked, and the good places are few: more nodes are looked at, whether
-/// they look feasible or not, and only those are asked that score best by hearsay. So the choice is wide while there is
-/// room everywhere, and narrow when all run for the last places, which spares refusals.
+/// Whom to invite: the first so many nodes that look feasible, at the ring's successors of hash(pod, epoch, i). A few random choices
+/// place nearly as well as all (Mitzenmacher, "The power of two choices", 2001), and stale views hurt less. Where the choice matters
+/// more, for spread and for devices, more nodes are looked at and the best are invited.
 /// </summary>
 /// <param name="rules">By which this node guesses what the others would bid.</param>
 sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules rules)
 {
+    /// <summary>Up to this size the default spread considers every node, which costs a filter pass for each node and lot.</summary>
+    public const int MaxExactNodes = 256;
+
     /// <summary>
     /// Asked although nothing looks feasible, so that a pending pod has reasons with real numbers, and stale news does not keep it out.
     /// </summary>
     const int AskedAnyway = 4;
 
-    /// <summary>Of a width, where candidates are ranked before they are asked.</summary>
-    const int LookedAt = 2;
+    /// <summary>How many widths are looked at: for devices, for spread, and for preemption, which few nodes may allow.</summary>
+    const int WidthsForDevices = 2, WidthsForSpread = 4, WidthsToEvict = 8;
 
-    /// <summary>
-    /// For a batch, of its width: of its bids a third win, not one of a dozen, so that the choice is to be made before. At 1,000 nodes
-    /// of 160 looked at 40 are asked, for 16 pods: places differ less than if each pod had asked 10, and it costs a look each.
-    /// </summary>
-    const int LookedAtForBatch = 4;
-
-    /// <summary>
-    /// Of a width that doubles with each empty round: where few nodes have pods of lower priority, all are looked at in the end.
-    /// </summary>
-    const int LookedAtToEvict = 8;
-
-    /// <summary>Templates of which is known that no node has room for them: more kinds seldom wait at once.</summary>
-    const int CrowdedOutMost = 64;
-
-    /// <summary>The fewest pods first where that counts, then as <see cref="BidOrder"/> has it, with the hash computed once.</summary>
-    readonly record struct Ranked(Member Member, int Score, int SpreadCount, ulong TieBreak) : IComparable<Ranked>
+    /// <param name="Order">Lower is better among equals.</param>
+    readonly record struct Option(NodeId Node, long Preference, Crowding Crowding, string Zone, ulong Order) : IComparable<Option>
     {
-        public int CompareTo(Ranked other) =>
-            SpreadCount != other.SpreadCount ? SpreadCount.CompareTo(other.SpreadCount)
-            : Score != other.Score ? other.Score.CompareTo(Score)
-            : TieBreak != other.TieBreak ? other.TieBreak.CompareTo(TieBreak)
-            : other.Member.Id.CompareTo(Member.Id);
+        public int CompareTo(Option other) =>
+            Preference != other.Preference ? other.Preference.CompareTo(Preference)
+            : Crowding != other.Crowding ? Crowding.CompareTo(other.Crowding)
+            : Order != other.Order ? Order.CompareTo(other.Order)
+            : Node.CompareTo(other.Node);
     }
 
-    readonly List<NodeRefusal> unasked = [];
-    readonly List<Ranked> ranked = []; // many more are looked at than asked
-    readonly List<PodTemplate> crowdedOut = []; // those that no live node had room for when all were looked at, and none since
-    readonly BitArray visited = new(0); // by place on the ring
-
-    /// <summary>max(4, ceil(log2 n)), doubled with each empty round, up to n.</summary>
-    public static int Width(int live, int emptyRounds)
+    /// <summary>max(4, ceil(log2 n)) or two for each pod, doubled with each empty round, up to n.</summary>
+    public static int Width(int live, int emptyRounds, int pods = 1)
     {
-        var least = Math.Max(4, live <= 1 ? 0 : 64 - System.Numerics.BitOperations.LeadingZeroCount((ulong)live - 1));
+        var least = Math.Max(Math.Max(4, 2 * pods), live <= 1 ? 0 : 64 - BitOperations.LeadingZeroCount((ulong)live - 1));
         return (int)Math.Min(live, (long)least << Math.Min(emptyRounds, 31));
     }
 
-    /// <summary>
-    /// A node may take more than before, and so what had no room anywhere. Until then one look at all nodes is enough for every round.
-    /// </summary>
-    public void OnRoom(Member member)
+    public Invitation Choose(in Search search)
     {
-        for (var at = crowdedOut.Count - 1; at >= 0; at--)
-            if (Hearsay.MayHaveRoom(member, crowdedOut[at])) crowdedOut.RemoveAt(at);
+        if (search.Home is { } home) return ChooseHome(home);
+        var now = ChooseFeasible(search);
+        if (search.Pods == 1 || !now.LooksFeasible || search.Around.Rules is not { HasHardSpread: true }) return now;
+
+        // Each award moves the skew, so the domains that are too full now get their turn within the round.
+        var later = ChooseFeasible(search with { Around = search.Around with { IgnoresSkew = true } });
+        return later with { Nodes = [.. now.Nodes.Union(later.Nodes)], PassedOver = later.PassedOver };
     }
 
-    /// <summary>Nobody listens for room any more.</summary>
-    public void Forget() => crowdedOut.Clear();
-
-    /// <param name="whyNot">Why a node is not to be asked whatever it says of itself; null where it may be.</param>
-    /// <returns>Whether those chosen look feasible; else they are asked anyway, or nobody is.</returns>
-    public bool Choose(in Search search, List<Candidate> chosen, List<NodeRefusal> passedOver, Func<NodeId, string?>? whyNot = null)
+    /// <summary>Where nothing looks feasible: the first nodes on the same walk that might fit the pod without those of lower priority.</summary>
+    /// <param name="otherwise">The result if there is none.</param>
+    public Invitation ChooseToEvict(Slot slot, Search search, Invitation otherwise)
     {
-        if (search.Home is { } home) return ChooseHome(home, chosen, passedOver);
-        var (template, run, width) = search;
-        var around = search.Around;
-        var live = members.Live;
-        BeginWalk();
-        var seed = StableHash.Mix(run.Pod.Hash(), run.Epoch.Value);
-        var at = 0;
-        var seen = 0;
-        var placement = hearsay.Placement;
-        var spreadsFirst = search.SpreadsFirst;
-        var isRanked = placement.RanksCandidates || search.IsBatch || spreadsFirst;
-        var looks = (search.IsBatch || spreadsFirst ? LookedAtForBatch : LookedAt) * width;
-        var asked = placement.Asked(width, live.Length);
-        var hasRoom = false;
-        var isCrowdedOut = IsCrowdedOut(template);
-        for (var i = 0; seen < live.Length && (ranked.Count < asked || isRanked && seen < looks); i++)
-        {
-            if (!Visit(ref at, i, seed, width)) continue;
-            seen++;
-            var member = live[at];
-            if (whyNot?.Invoke(member.Id) is { } why)
-            {
-                unasked.Add(new NodeRefusal(member.Id, why));
-                continue;
-            }
-            // Beyond that no words are needed: those asked are told first.
-            var isTold = passedOver.Count + ranked.Count < RoundSummary.AnswersMax;
-            if (!isTold && isCrowdedOut) break;
-            var mayHaveRoom = Hearsay.MayHaveRoom(member, template);
-            hasRoom |= mayHaveRoom;
-            if (!isTold && !mayHaveRoom) continue;
-            var facts = hearsay.Of(member, around);
-            if (!isTold)
-            {
-                if (Filtering.Passes(template, facts)) Add(member, facts);
-                continue;
-            }
-            var verdict = Filtering.Check(template, facts);
-            if (verdict.Passes) Add(member, facts);
-            else passedOver.Add(new NodeRefusal(member.Id, verdict.Reason!));
-        }
-        if (!hasRoom && seen == live.Length && unasked.Count == 0 && crowdedOut.Count < CrowdedOutMost && !isCrowdedOut)
-            crowdedOut.Add(template);
-        TakeBest(asked, chosen);
-        var isFeasible = chosen.Count > 0;
-        var anyway = isFeasible || !search.IsRepeated ? 0 : Math.Min(AskedAnyway, passedOver.Count);
-        for (var i = 0; i < anyway; i++)
-            if (members.Find(passedOver[i].Node) is { } member) chosen.Add(new Candidate(member.Id, member.Address));
-        passedOver.RemoveRange(0, anyway);
-        passedOver.InsertRange(0, unasked);
-        unasked.Clear();
-        return isFeasible;
+        ImmutableArray<NodeId> nodes =
+        [
+            .. Walk(search).Take(WidthsToEvict * search.Width)
+                .Where(member => !slot.HasHomeOtherThan(member.Id) && search.WhyNot?.Invoke(member.Id) is null)
+                .Where(member => hearsay.MightFitByEvicting(slot, member, hearsay.Of(member, default)))
+                .Take(search.Width).Select(member => member.Id),
+        ];
+        if (nodes.IsEmpty) return otherwise;
+        return new Invitation(nodes, otherwise.PassedOver.RemoveAll(other => nodes.Contains(other.Node)), true, IsComplete: false);
+    }
 
-        void Add(Member member, in NodeFacts facts) =>
-            ranked.Add(new Ranked(
-                member, isRanked ? rules.Score(template, facts) : 0, spreadsFirst ? SpreadCount.Of(facts.Around.Rules, facts) : 0,
-                BidOrder.TieBreak(seed, member.Id)));
+    Invitation ChooseFeasible(in Search search)
+    {
+        var live = members.Live.Length;
+        var strategy = hearsay.Placement;
+        var wanted = Math.Min(search.Width, Math.Max(strategy.Asked(search.Width, live), 2 * search.Pods));
+        var looks = search.Siblings is not null && live <= MaxExactNodes ? live
+            : search.Siblings is not null || search.Template.SpreadsFirst ? WidthsForSpread * search.Width
+            : strategy.RanksCandidates ? WidthsForDevices * search.Width
+            : 0;
+        List<Option> options = [];
+        List<NodeRefusal> barred = [], infeasible = [];
+        var seen = 0;
+        foreach (var member in Walk(search))
+        {
+            if (options.Count >= wanted && seen >= looks) break;
+            seen++;
+            if (search.WhyNot?.Invoke(member.Id) is { } why)
+            {
+                if (barred.Count < RoundSummary.AnswersMax) barred.Add(new NodeRefusal(member.Id, why));
+                continue;
+            }
+
+            // Reasons cost more than the look, and a summary has room for few.
+            var needsReason = infeasible.Count + options.Count < RoundSummary.AnswersMax;
+            if (!needsReason && !Hearsay.MayHaveRoom(member, search.Template)) continue;
+            var facts = hearsay.Of(member, search.Around);
+            if (Filtering.Passes(search.Template, facts)) options.Add(ToOption(search, member, facts, seen));
+            else if (needsReason) infeasible.Add(new NodeRefusal(member.Id, Filtering.Check(search.Template, facts).Reason!));
+        }
+
+        if (options.Count > 0)
+            return new Invitation(Best(options, wanted, search), [.. barred, .. infeasible], true, seen == live && options.Count <= wanted);
+        var anyway = search.IsRepeated ? AskedAnyway : 0;
+        return new Invitation([.. infeasible.Take(anyway).Select(one => one.Node)], [.. barred, .. infeasible.Skip(anyway)], false, true);
+    }
+
+    Option ToOption(in Search search, Member member, in NodeFacts facts, int position)
+    {
+        var constrained = search.CountsConstraints || search.Template.SpreadsFirst ? SpreadCount.Of(search.Around.Rules, facts) : 0;
+        if (search.Siblings is { } siblings)
+        {
+            // Among equals the walk decides, so that lots and auctioneers do not all invite the same nodes.
+            var zone = Siblings.ZoneOf(facts.Labels);
+            var crowding = siblings.CrowdingOf(search.Run.Pod, member.Id, zone, constrained);
+            return new Option(member.Id, rules.Preference(search.Template, facts), crowding, zone, (ulong)position);
+        }
+        if (!hearsay.Placement.RanksCandidates && !search.Template.SpreadsFirst) return new Option(member.Id, 0, default, "", (ulong)position);
+        var score = rules.Score(search.Template, facts);
+        var tieBreak = BidOrder.TieBreak(BidOrder.Seed(search.Run), member.Id);
+        return new Option(member.Id, 0, new Crowding(search.Template.SpreadsFirst ? constrained : 0, 0, 0, -score), "", ~tieBreak);
+    }
+
+    static ImmutableArray<NodeId> Best(List<Option> options, int wanted, in Search search)
+    {
+        if (options.Count > wanted) options.Sort();
+        if (options.Count > wanted && search.Siblings is not null)
+        {
+            // Several pods need nodes of several zones, so each invitation counts as a pod in its zone.
+            var invitedIn = new Dictionary<string, int>(StringComparer.Ordinal);
+            foreach (ref var option in CollectionsMarshal.AsSpan(options))
+            {
+                var earlier = CollectionsMarshal.GetValueRefOrAddDefault(invitedIn, option.Zone, out _)++;
+                option = option with { Crowding = option.Crowding with { InZone = option.Crowding.InZone + earlier } };
+            }
+            options.Sort();
+        }
+        return [.. options.Take(wanted).Select(option => option.Node)];
     }
 
     const string VolumesAreThere = "is down and holds the pod's volumes: bring that node back, or recreate the claims";
 
     /// <summary>It is asked whatever is heard of it: there is no other.</summary>
-    bool ChooseHome(NodeId home, List<Candidate> chosen, List<NodeRefusal> passedOver)
-    {
-        if (members.Find(home) is { IsLive: true } member) chosen.Add(new Candidate(member.Id, member.Address));
-        else passedOver.Add(new NodeRefusal(home, VolumesAreThere));
-        return chosen.Count > 0;
-    }
+    Invitation ChooseHome(NodeId home) => members.Find(home) is { IsLive: true }
+        ? new Invitation([home], [], LooksFeasible: true, IsComplete: true)
+        : new Invitation([], [new NodeRefusal(home, VolumesAreThere)], LooksFeasible: false, IsComplete: true);
 
-    /// <summary>Of those that are ranked so many: with the fewest pods where that counts, then the greatest score.</summary>
-    void TakeBest(int most, List<Candidate> chosen)
+    /// <summary>Every live node once: random draws first, and along the ring once most draws would be repetitions.</summary>
+    IEnumerable<Member> Walk(Search search)
     {
-        if (ranked.Count > most) ranked.Sort();
-        for (var i = 0; i < Math.Min(most, ranked.Count); i++)
-            chosen.Add(new Candidate(ranked[i].Member.Id, ranked[i].Member.Address, ranked[i].Score));
-        ranked.Clear();
-    }
-
-    bool IsCrowdedOut(PodTemplate template)
-    {
-        foreach (var known in crowdedOut)
-            if (known.Hash == template.Hash) return true;
-        return false;
-    }
-
-    /// <summary>
-    /// Where nothing looks feasible: the first so many nodes on the same walk where the pod might fit if those of lower priority
-    /// went, in place of those who would be asked anyway. At most <see cref="LookedAtToEvict"/> times as many are looked at.
-    /// </summary>
-    /// <returns>Whether there was any.</returns>
-    public bool ChooseToEvict(
-        Slot slot, PodRun run, int width, List<Candidate> chosen, List<NodeRefusal> passedOver, Func<NodeId, string?>? whyNot)
-    {
-        var live = members.Live;
-        var around = default(Surroundings);
-        BeginWalk();
-        var seed = StableHash.Mix(run.Pod.Hash(), run.Epoch.Value);
-        var found = false;
-        var most = Math.Min(live.Length, LookedAtToEvict * width);
-        for (int i = 0, at = 0, seen = 0; seen < most && !(found && chosen.Count >= width); i++)
+        var seed = BidOrder.Seed(search.Run);
+        var visited = new BitArray(members.Live.Length);
+        for (int draw = 0, at = 0, seen = 0; seen < visited.Length; draw++)
         {
-            if (!Visit(ref at, i, seed, width)) continue;
+            at = draw < 4 * search.Width ? members.Successor(StableHash.Mix(seed, (ulong)draw)) : (at + 1) % visited.Length;
+            if (visited[at]) continue;
+            visited[at] = true;
             seen++;
-            if (slot.HasHomeOtherThan(live[at].Id) || whyNot?.Invoke(live[at].Id) is not null) continue;
-            if (!hearsay.MightFitByEvicting(slot, live[at], hearsay.Of(live[at], around))) continue;
-            if (!found) chosen.Clear();
-            found = true;
-            chosen.Add(new Candidate(live[at].Id, live[at].Address));
-            for (var told = passedOver.Count - 1; told >= 0; told--)
-                if (passedOver[told].Node == live[at].Id) passedOver.RemoveAt(told);
+            yield return members.Live[at];
         }
-        return found;
-    }
-
-    void BeginWalk()
-    {
-        visited.Length = members.Live.Length;
-        visited.SetAll(false);
-    }
-
-    /// <summary>
-    /// Draws the next node of a walk, and after so many draws that most are repetitions takes the next on the ring.
-    /// False: it has been there.
-    /// </summary>
-    bool Visit(ref int at, int draw, ulong seed, int width)
-    {
-        at = draw < 4 * width ? members.Successor(StableHash.Mix(seed, (ulong)draw)) : (at + 1) % members.Live.Length;
-        if (visited[at]) return false;
-        visited[at] = true;
-        return true;
     }
 }

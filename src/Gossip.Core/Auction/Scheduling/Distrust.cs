@@ -37,8 +37,13 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
         records[node] = record;
     }
 
-    /// <summary>Its last award came to nothing.</summary>
-    public bool HasFailed(NodeId node) => records.ContainsKey(node);
+    /// <summary>It let pods wait for an award's whole timeout, which is too costly to try three times.</summary>
+    public void Ignored(NodeId node, Now now)
+    {
+        if (WhyNot(node, now) is not null) return;
+        do Failed(node, now);
+        while (records.TryGetValue(node, out var record) && record.Failures < FailuresMost);
+    }
 
     /// <summary>What it was awarded stands.</summary>
     public void Kept(NodeId node) => records.Remove(node);

@@ -13,9 +13,6 @@ sealed class FillUp : PlacementStrategy
     /// <summary>A third of the width is asked. At 1,000 nodes 4 of 22 that are looked at.</summary>
     const int AskedOf = 3, AskedLeast = 4;
 
-    /// <summary>Each node of a round gives one bid: a batch would scatter over many nodes what is to fill up one.</summary>
-    public override bool CallsBatches => false;
-
     public override int GreatestScore => Scoring.BidGreatest;
     public override bool RanksCandidates => true;
 

@@ -16,8 +16,4 @@ sealed record HostQuestion(ulong Number, PodTemplate Pod, NodeFacts Node) : Host
 /// <param name="Score">Each score times its weight, together.</param>
 /// <param name="Why">The scores by name, for people; empty without any.</param>
 /// <param name="Fault">Which rule did not do its duty, and how; empty when all did.</param>
-sealed record HostAnswer(ulong Number, string? Refusal, int Score, string Why, string Fault)
-{
-    /// <summary>Too many questions wait: this one is not asked.</summary>
-    internal static readonly HostAnswer Behind = new(0, "its host app's scheduling rules are too slow", 0, "", "");
-}
+sealed record HostAnswer(ulong Number, string? Refusal, int Score, string Why, string Fault);

@@ -5,56 +5,59 @@ using Gossip.Core.Tables;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>Why a bid or an award is refused.</summary>
-/// <param name="Why">For people; null when there is nothing against it.</param>
-/// <param name="Again">When what causes it passes by itself: after how long to ask again. Else zero.</param>
-readonly record struct Objection(string? Why, TimeSpan Again);
+/// <summary>Why this node rejects a pod. The default value is no objection.</summary>
+/// <param name="Why">For people.</param>
+readonly record struct Objection(Rejection Kind, string Why)
+{
+    public bool IsNone => Kind == Rejection.None;
+}
 
 /// <summary>
-/// What speaks against a run here before anybody looks into the books: the node, the slot, another owner, another auctioneer.
+/// What speaks against a run here before any filter is asked: the node, the slot, another placement, another auctioneer.
 /// </summary>
-sealed class Objections(NodeConfig config, SlotTable slots, IMemberList members, OwnRoom room)
+sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, AuctionRing ring, OpenBids open)
 {
-    internal const string NotHeard = "has not heard of it yet";
-
-    // Auctioneers recognise these texts, also from nodes of earlier releases, so they must not change.
-    internal const string NotWanted = "is being deleted", AlreadyRuns = "already runs it";
-    internal const string HasIt = " has it", HoldsBidFor = "holds a bid for ";
-
-    /// <param name="held">The live bid for the pod; null when there is none.</param>
-    public Objection To(PodRun run, NodeId auctioneer, Claim? held, Now now)
-    {
-        var soon = config.Timings.GossipInterval;
-        if (room.Capacity.Unready.Length > 0) return new($"node is not ready: {room.Capacity.Unready}", soon);
-        if (slots.Find(run.Pod) is not { } slot) return new(NotHeard, soon);
-        if (!slot.IsDesired || slot.Succeeded || slot.IsLost) return new(NotWanted, TimeSpan.Zero);
-        if (slot.Forbidden is { } why) return new(PendingReason.Forbidden + why, soon);
-        if (slot.IsGated) return new("is held by its scheduling gates", TimeSpan.Zero);
-        if (slots.LacksClass(slot)) return new(PendingReason.LacksClass(slot.Template), soon);
-        if (slot.LacksVoters) return new(PendingReason.LacksVoters, soon);
-        if (slot.Template.StopsAlone && members.Authority is { HasMajority: false } alone) return new(alone.ToString(), soon);
-        if (run.Epoch < slot.NextEpoch)
-            return new(string.Create(CultureInfo.InvariantCulture, $"stale: asked for epoch {run.Epoch}, {slot.NextEpoch} is next"), soon);
-        if (slots.Holders.Holding(slot, now.Monotonic) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
-            return new(owner.Name + HasIt, soon);
-        if (room.Has(run)) return new(AlreadyRuns, soon);
-        if (room.HeldBackFor(run.Pod, now.Monotonic) is { } time) return new("it was evicted from here a moment ago", time);
-        return held is null || held.Auctioneer == auctioneer ? default : ToSecondCaller(run, auctioneer, held, slot.Point, now);
-    }
+    // Auctioneers of release 0.3 recognise these texts, so they must not change.
+    const string NotWanted = "is being deleted", AlreadyRuns = "already runs it", HasIt = " has it", HoldsBidFor = "holds a bid for ";
 
     /// <summary>
-    /// Two nodes call the pod's auction, because they see different rings. The one nearer to the chunk's point may go on. Else both
-    /// could collect bids, and each award one.
+    /// The runs of a slot's workload that an auctioneer may not award here, because a node that comes earlier on the ring auctions
+    /// them too. Two nodes do that while they see different rings, and each would place the pod.
     /// </summary>
-    Objection ToSecondCaller(PodRun run, NodeId auctioneer, Claim held, ulong point, Now now)
+    /// <returns>For each run the earlier auctioneer, or null.</returns>
+    public Func<PodRun, NodeId?> RivalsOf(NodeId auctioneer, Slot slot, Instant now)
     {
-        var soon = config.Timings.GossipInterval;
-        if (held.Run.Epoch > run.Epoch)
-            return new(string.Create(CultureInfo.InvariantCulture, $"stale: bids for epoch {held.Run.Epoch}"), soon);
-        return held.Run.Epoch == run.Epoch && Chunk.Distance(point, held.Auctioneer) < Chunk.Distance(point, auctioneer)
-            ? new(HoldsBidFor + NameOf(held.Auctioneer), held.Expires - now.Monotonic)
-            : default;
+        var point = ring.PointOf(slot);
+        bool IsEarlier(NodeId node) => Chunk.Distance(point, node) < Chunk.Distance(point, auctioneer);
+        if (IsEarlier(members.Self) && members.RankOfSelf(point) == 0)
+            return run => slots.Find(run.Pod) is { } its && slots.IsOpen(its, now) && its.NextEpoch == run.Epoch ? members.Self : null;
+        var rivals = open.OfOthers(slot.Id.Workload, auctioneer, now)
+            .Where(other => IsEarlier(other.Auctioneer) && members.Find(other.Auctioneer) is { State: MemberState.Alive }).ToArray();
+        if (rivals.Length == 0) return static _ => null;
+        return run => Array.Find(rivals, rival => rival.Lot.Contains(run)) is { Lot: not null } found ? found.Auctioneer : null;
     }
 
-    string NameOf(NodeId node) => members.Find(node)?.Name ?? node.ToString();
+    /// <param name="slot">Null if this node's tables lack the pod.</param>
+    /// <param name="rival">See <see cref="RivalsOf"/>.</param>
+    public Objection To(PodRun run, Slot? slot, NodeId? rival, Instant now)
+    {
+        // These three come first, also on a node that bids for nothing: they keep the pod from being placed twice.
+        if (slot is not null && run.Epoch < slot.NextEpoch)
+            return new(Rejection.StaleEpoch,
+                string.Create(CultureInfo.InvariantCulture, $"stale: asked for epoch {run.Epoch}, {slot.NextEpoch} is next"));
+        if (room.Has(run)) return new(Rejection.AlreadyRuns, AlreadyRuns);
+        if (rival is { } other) return new(Rejection.OtherAuctioneer, HoldsBidFor + members.NameOf(other));
+
+        if (room.Capacity.Unready.Length > 0) return new(Rejection.NotReady, $"node is not ready: {room.Capacity.Unready}");
+        if (slot is null) return new(Rejection.Behind, "has not heard of it yet");
+        if (!slot.IsDesired || slot.Succeeded || slot.IsLost) return new(Rejection.NotWanted, NotWanted);
+        if (slot.Forbidden is { } why) return new(Rejection.Behind, PendingReason.Forbidden + why);
+        if (slot.IsGated) return new(Rejection.Behind, "is held by its scheduling gates");
+        if (slots.LacksClass(slot)) return new(Rejection.Behind, PendingReason.LacksClass(slot.Template));
+        if (slot.LacksVoters) return new(Rejection.Behind, PendingReason.LacksVoters);
+        if (slot.Template.StopsAlone && members.Authority is { HasMajority: false } alone) return new(Rejection.NotReady, alone.ToString());
+        if (slots.Holders.Holding(slot, now) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
+            return new(Rejection.PlacedElsewhere, owner.Name + HasIt);
+        return room.HeldBackFor(run.Pod, now) is null ? default : new(Rejection.HeldBack, "it was evicted from here a moment ago");
+    }
 }

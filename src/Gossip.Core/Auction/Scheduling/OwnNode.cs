@@ -1,5 +1,4 @@
 using Gossip.Core.Membership;
-using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
@@ -13,24 +12,23 @@ sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, Typi
     public NodeImages Images { get; set; } = NodeImages.None;
 
     /// <summary>As things are.</summary>
-    public NodeFacts Facts(PodId pod) => Facts(pod, room.Books.Free, room.Books.Ports);
+    public NodeFacts Facts(Slot slot) => Facts(slot, placed.Around(slot));
 
-    /// <summary>The facts for the filters: without other pods, if all that they decide is a spread that the auctioneer checks.</summary>
-    public static NodeFacts ToFilter(in NodeFacts facts, bool isSpreadChecked) =>
-        isSpreadChecked && facts.Around.Rules is { IsHardOnlyBySpread: true } ? facts with { Around = default } : facts;
+    /// <summary>
+    /// The auctioneer alone limits the skew of a hard spread, because it counts the round's other awards. Only a node that chooses victims
+    /// must count by itself.
+    /// </summary>
+    public NodeFacts FactsForAuction(Slot slot, bool mayEvict) => Facts(slot, placed.Around(slot) with { IgnoresSkew = !mayEvict });
 
-    /// <summary>As if every reservation were let go.</summary>
-    public NodeFacts FactsWithoutBids(PodId pod) => Facts(pod, room.Books.FreeOfBids, room.Books.FirmPorts);
-
-    NodeFacts Facts(PodId pod, in Resources free, HashSet<HostPort> ports)
+    NodeFacts Facts(Slot slot, in Surroundings around)
     {
         var settings = slots.SettingsOf(config.Card.Id);
         return new NodeFacts(config.Card.Name, settings.Labels, settings.Taints, settings.Unschedulable, config.Card.Runtimes,
-            room.Books.Allocatable, free, room.Capacity.Unready, ports, room.Books.OfWorkload(pod.Workload))
+            room.Books.Allocatable, room.Books.Free, room.Capacity.Unready, room.Books.Ports, room.Books.OfWorkload(slot.Id.Workload))
         {
             LostRuntimes = room.Capacity.LostRuntimes,
             Images = Images,
-            Around = slots.Find(pod) is { } slot ? placed.Around(slot) : default,
+            Around = around,
             Typical = typical,
         };
     }

@@ -46,7 +46,7 @@ sealed class OwnRoom
         Capacity.Changed(turn);
     }
 
-    public bool Has(PodRun run) => Books.Find(run) is { IsFirm: true };
+    public bool Has(PodRun run) => Books.Find(run) is not null;
 
     /// <summary>Which of this node's devices the pod has, as <see cref="Devices.NamesOf"/> writes them; empty for none.</summary>
     public string DevicesOf(PodRun run) => GrantOf(run) is { } grant ? Books.Allocatable.Devices.NamesOf(grant) : "";
@@ -77,7 +77,7 @@ sealed class OwnRoom
         if (Books.Find(run) is { } claim) claim.IsLeaving = true;
     }
 
-    /// <summary>Takes a bid, or a pod of which nothing is left, out of the books.</summary>
+    /// <summary>Takes a pod of which nothing is left out of the books.</summary>
     public void Free(PodRun run, Turn turn)
     {
         if (Books.Remove(run)) Capacity.Changed(turn);

@@ -20,9 +20,6 @@ abstract class PlacementStrategy
     public static Devices LeftBy(PodTemplate pod, Devices free) =>
         pod.Device is { } request && free.Choose(request) is { } grant ? free.Take(grant, request.Milli) : free;
 
-    /// <summary>Alike pods share a round.</summary>
-    public abstract bool CallsBatches { get; }
-
     /// <summary>Of a bid.</summary>
     public abstract int GreatestScore { get; }
 

@@ -29,7 +29,7 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room)
         return VictimSelection.Select(slot.Template, slots.PriorityOf(slot), config.Card.Id, facts, Tenants(slot));
     }
 
-    public PreemptionCommand CommandFor(PodRun run, PodTemplate template, PreemptionPlan plan, Award award, NodeAddress from)
+    public PreemptionCommand CommandFor(PodRun run, PodTemplate template, PreemptionPlan plan, AwardRequest award, BidCaller from)
     {
         var by = slots.Find(run.Pod) is { } slot
             ? $"{slot.Workload.Namespace}/{slot.Name} of priority {slots.PriorityOf(slot)}"
@@ -48,7 +48,7 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room)
     public Claim AdmitBehind(PreemptionCommand command)
     {
         var leaving = new List<PodRun>();
-        foreach (var claim in books.Firm)
+        foreach (var claim in books.Claims)
             if (claim.IsLeaving && CanEnd(claim)) leaving.Add(claim.Run);
         return books.AdmitAfter(command.By, command.Template, command.Devices, leaving);
     }
@@ -56,7 +56,7 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room)
     List<Tenant> Tenants(Slot newcomer)
     {
         tenants.Clear();
-        foreach (var claim in books.Firm)
+        foreach (var claim in books.Claims)
         {
             var slot = slots.Find(claim.Run.Pod);
             var admission = slot is null || !CanEnd(claim) ? null : OwnAdmission(slot.Admissions, claim.Run);

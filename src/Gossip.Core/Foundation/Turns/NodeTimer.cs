@@ -8,7 +8,7 @@ enum NodeTimerKind : byte
     // Replication
     DigestTick, SessionEnds, RowGossipTick, PushDue, JournalDue,
     // Scheduling
-    AuctionRound, AuctionWindow, AwardDeadline, BidExpires, CapacityDue,
+    AuctionRound, AuctionWindow, BidExpires, CapacityDue,
     // Pods
     PodDue, PodDeadline, PodTick,
     // Disruption
@@ -52,9 +52,6 @@ enum NodeTimerKind : byte
 
     /// <summary>To ping a peer again whose pods do not answer.</summary>
     QuickPing,
-
-    /// <summary>To repeat the requests of an auction that got no response.</summary>
-    AuctionResend,
 
     /// <summary>To renew, report and take floating addresses.</summary>
     AddressesDue,

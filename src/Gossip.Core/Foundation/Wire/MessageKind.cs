@@ -14,6 +14,7 @@ enum MessageKind : byte
     RowPush = 25, RowPushAck = 26, TableHash = 27, TableSketch = 28, TableDiff = 29,
     // Scheduling
     Ask = 40, Bid = 41, Refusal = 42, Award = 43, Verdict = 44, Release = 45, Unheard = 46,
+    BidRequest = 47, BidResponse = 48, AwardRequest = 49, AwardResponse = 50,
     // Disruption
     EvictionAsk = 60, EvictionReply = 61,
     // Singletons

@@ -4,23 +4,18 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// Which node calls whose auction. At most 1,024 alike slots (workload, template, ordinals) make a chunk, and a chunk's
-/// point on the ring of node ids belongs to its live successor, as in consistent hashing (Karger et al., 1997): any node
-/// may be an auctioneer, every chunk has another, and when one dies its neighbours share what it had.
+/// Points on the ring of node ids. A point belongs to its live successor, as in consistent hashing (Karger et al., 1997). At most 1,024
+/// alike slots (workload, template, ordinals) make a chunk. Up to release 0.3 each chunk and gang had its own auctioneer.
 /// </summary>
 static class Chunk
 {
-    const int OrdinalBits = 10; // 1,024: one node calls a whole workload, and can spread it because it sees its own awards
+    const int OrdinalBits = 10;
 
-    /// <summary>The pods of a batch are among so many neighbouring ordinals.</summary>
-    internal const int Size = 64;
+    internal const int Size = 1 << OrdinalBits;
 
     public static ulong PointOf(PodId pod) => StableHash.Mix(
         StableHash.Mix(pod.Workload.Birth.Writer.Value, pod.Workload.Birth.Seq),
         StableHash.Mix(pod.Template, pod.Key.Value >> OrdinalBits));
-
-    /// <summary>Its neighbours within <see cref="Size"/>, if there are any, beginning with those that come after it.</summary>
-    internal static PodId Neighbour(PodId pod, int nth) => pod with { Key = pod.Ordinal & -Size | pod.Ordinal + nth & Size - 1 };
 
     /// <summary>Of a gang, whose pods are all called by one node, whatever their workloads.</summary>
     public static ulong PointOf(string @namespace, string gang) => StableHash.Mix(StableHash.Of(@namespace), StableHash.Of(gang));

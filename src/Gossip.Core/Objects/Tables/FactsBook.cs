@@ -22,19 +22,23 @@ sealed class FactsBook(SlotSet<PodId> slots)
         return stray;
     }
 
-    /// <summary>A slot or summary row came, changed or went; null when it does not say of which pod it is.</summary>
+    /// <summary>A slot row came, changed or went; null when it does not say of which pod it is.</summary>
     public PodId? Take(in RowChange change)
     {
         if (PodFacts.ReadPod((change.After ?? change.Before)!) is not { } pod) return null;
-        var known = Of(pod);
-        if (change.Kind == RowKind.Slot)
-        {
-            if (change.After is not null) known.PutSlot(change.After);
-            else known.TakeSlot(change.Uid);
-        }
-        else if (change.After is not null && PodFacts.ReadSummary(change.After) is not null) known.PutSummary(change.After);
-        else known.TakeSummary(change.Uid);
+        if (change.After is not null) Of(pod).PutSlot(change.After);
+        else Of(pod).TakeSlot(change.Uid);
         return pod;
+    }
+
+    /// <summary>A summary row came, changed or went. Returns the pods that it speaks or spoke of.</summary>
+    public IEnumerable<PodId> TakeSummary(in RowChange change)
+    {
+        var before = change.Before is null ? [] : PodFacts.PodsOfSummary(change.Before);
+        var after = change.After is null ? [] : PodFacts.PodsOfSummary(change.After);
+        foreach (var pod in before) Of(pod).TakeSummary(change.Uid);
+        foreach (var pod in after) Of(pod).PutSummary(change.After!);
+        return before.Length == 0 ? after : before.Union(after);
     }
 
     /// <summary>A slot is derived whose rows were here before it, or none.</summary>

@@ -31,6 +31,9 @@ sealed class PodFacts
     /// <summary>First in order first.</summary>
     public ImmutableArray<Admission> Admissions { get; private set; } = [];
 
+    /// <summary>The node of the latest run that was seen here, also once its admission is gone; none before.</summary>
+    public NodeId LastNode { get; private set; }
+
     public bool IsEmpty => Admissions.IsEmpty && slotRows.IsEmpty && summaries.IsEmpty;
 
     /// <summary>Slot and summary rows: what is garbage once the workload is gone.</summary>
@@ -42,6 +45,7 @@ sealed class PodFacts
         var at = 0;
         while (at < Admissions.Length && Admissions[at].Precedes(admission)) at++;
         Admissions = Admissions.Insert(at, admission);
+        if (admission.Run.Epoch >= greatestSeen) LastNode = admission.Node;
         Saw(admission.Run.Epoch);
     }
 
@@ -69,11 +73,16 @@ sealed class PodFacts
     static bool IsLater(in RoundHead one, in RoundHead than) =>
         one.Run.Epoch != than.Run.Epoch ? one.Run.Epoch > than.Run.Epoch : one.At.CompareTo(than.At) >= 0;
 
-    public Uid? SummaryOf(NodeId auctioneer)
+    /// <summary>The summary that its slot shows; null if it has none.</summary>
+    public Row? LastSummary
     {
-        foreach (var row in summaries)
-            if (HeadOf(row).Auctioneer == auctioneer) return row.Uid;
-        return null;
+        get
+        {
+            var last = summaries.IsEmpty ? null : summaries[0];
+            for (var i = 1; i < summaries.Length; i++)
+                if (IsLater(HeadOf(summaries[i]), HeadOf(last!))) last = summaries[i];
+            return last;
+        }
     }
 
     /// <summary>A run of it ended well.</summary>
@@ -156,9 +165,7 @@ sealed class PodFacts
                         cell.Field.AsSpan(Fields.FailedPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch))
                     (failed ??= []).Add(new Epoch(epoch));
             }
-        var last = summaries.IsEmpty ? null : summaries[0];
-        for (var i = 1; i < summaries.Length; i++)
-            if (IsLater(HeadOf(summaries[i]), HeadOf(last!))) last = summaries[i];
+        var last = LastSummary;
         slot.LeastEpoch = least;
         slot.LeastBecause = why;
         slot.Succeeded = succeeded;
@@ -223,6 +230,16 @@ sealed class PodFacts
         {
             return null;
         }
+    }
+
+    /// <summary>The pods that a summary row speaks of; none for a poison row.</summary>
+    public static PodId[] PodsOfSummary(Row row)
+    {
+        if (ReadPod(row) is not { } first || ReadSummary(row) is not { } summary) return [];
+        var ranges = RoundSummaryCodec.ReadPods(summary.Cell);
+        return ranges.Length == 0
+            ? [first]
+            : [.. ranges.SelectMany(range => Enumerable.Range(0, range.Count).Select(index => first with { Key = range[index] }))];
     }
 
     public static RoundSummary? ReadSummary(Row row)

@@ -46,6 +46,8 @@ public sealed class RoundSummary
     /// <summary>Of a pod that has its place: the counts tell of the rest.</summary>
     public const int AnswersOfPlaced = 5;
 
+    readonly (PodId Pod, NodeId Winner)? own;
+
     /// <param name="asked">How many were; those of them that bid are among the <paramref name="bids"/>.</param>
     /// <param name="winner">Who was awarded and admitted, or <see cref="NodeId.None"/> while it is pending.</param>
     /// <param name="answers">In the order in which they are shown: of too many the last are left out, and long reasons are cut.</param>
@@ -59,11 +61,28 @@ public sealed class RoundSummary
     /// <param name="cell">Looked through by <see cref="RoundSummaryCodec.Read"/>.</param>
     internal RoundSummary(ReadOnlyMemory<byte> cell) => Cell = cell;
 
+    /// <summary>A summary of several pods, as one of them shows it.</summary>
+    internal RoundSummary(ReadOnlyMemory<byte> cell, PodId pod, NodeId winner)
+    {
+        Cell = cell;
+        own = (pod, winner);
+    }
+
+    /// <summary>For how many pods it speaks.</summary>
+    internal int Pods => Math.Max(1, RoundSummaryCodec.ReadPods(Cell).Sum(range => range.Count));
+
     /// <summary>The round cell of its row.</summary>
     internal ReadOnlyMemory<byte> Cell { get; }
 
     /// <summary>All but what was answered.</summary>
-    public RoundHead Head => RoundSummaryCodec.ReadHead(Cell, out _);
+    public RoundHead Head
+    {
+        get
+        {
+            var head = RoundSummaryCodec.ReadHead(Cell, out _);
+            return own is var (pod, winner) ? head with { Run = head.Run with { Pod = pod }, Winner = winner } : head;
+        }
+    }
 
     /// <summary>The run that was placed.</summary>
     public PodRun Run => Head.Run;
@@ -85,13 +104,6 @@ public sealed class RoundSummary
 
     /// <summary>Of a gang that does not stand, what the attempt came to; else empty.</summary>
     public string Gang => RoundSummaryCodec.ReadGang(Cell);
-
-    /// <summary>Says the same as another round of the same run, whenever that was.</summary>
-    internal bool SaysTheSame(RoundSummary other)
-    {
-        var (mine, its) = (RoundSummaryCodec.ReadHead(Cell, out var from), RoundSummaryCodec.ReadHead(other.Cell, out var itsFrom));
-        return mine.Run == its.Run && mine.Winner == its.Winner && Cell.Span[from..].SequenceEqual(other.Cell.Span[itsFrom..]);
-    }
 }
 
 /// <param name="Bids">How many bid, whether or not their answers are shown.</param>

@@ -9,11 +9,15 @@ namespace Gossip.Core.Tables;
 /// The round cell of a summary row as MessagePack, at most <see cref="BytesMax"/> bytes, so that the row fits a
 /// datagram: reasons are cut to what <see cref="RoundSummary.AnswersMax"/> answers leave each. An answer is
 /// [node, -1, reason] or [node, score, parts], then what the host app says and what it costs, where there is any of
-/// that. The row's birth cell is <see cref="PodCodec.SlotBirth"/>.
+/// that. The row's birth cell is <see cref="PodCodec.SlotBirth"/>. A summary of several pods has their keys as a tenth field; its
+/// birth and head name the first of them, which is all that release 0.3 reads.
 /// </summary>
 static class RoundSummaryCodec
 {
     public const int BytesMax = 880;
+    /// <summary>Ranges of keys in one summary, at most 12 bytes each.</summary>
+    public const int MaxRanges = 16;
+
     const int Fields = 9;
     const int AnswerFields = 3, CostFields = 3;
     const int WhyMax = 160;
@@ -28,7 +32,7 @@ static class RoundSummaryCodec
     /// Bids have 3 to 61 bytes of parts and up to 11 of cost in place of a reason: where even the shortest cut does not do, the last are
     /// left out.
     /// </summary>
-    internal static byte[] Write(in RoundHead head, ReadOnlySpan<RoundAnswer> answers, string gang)
+    internal static byte[] Write(in RoundHead head, ReadOnlySpan<RoundAnswer> answers, string gang, ReadOnlySpan<SlotRange> pods = default)
     {
         answers = answers[..Math.Min(answers.Length, gang.Length == 0 ? RoundSummary.AnswersMax : AnswersOfGang)];
         for (; ; answers = answers[..^1])
@@ -36,7 +40,7 @@ static class RoundSummaryCodec
             {
                 if (cut != Cuts[^1] && LeastOf(answers, cut) > BytesMax) continue; // not even tried
                 var buffer = Codec.Scratch();
-                Write(buffer, head, answers, gang, cut);
+                Write(buffer, head, answers, gang, pods, cut);
                 if (buffer.Length <= BytesMax) return buffer.Written.ToArray();
             }
     }
@@ -51,10 +55,11 @@ static class RoundSummaryCodec
         return bytes;
     }
 
-    static void Write(WireBuffer buffer, in RoundHead head, ReadOnlySpan<RoundAnswer> answers, string gang, int whyMax)
+    static void Write(
+        WireBuffer buffer, in RoundHead head, ReadOnlySpan<RoundAnswer> answers, string gang, ReadOnlySpan<SlotRange> pods, int whyMax)
     {
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(pods.IsEmpty ? Fields : Fields + 1);
         PodCodec.Write(ref writer, head.Run);
         writer.Write(head.Auctioneer.Value);
         writer.Write(head.Round);
@@ -65,6 +70,8 @@ static class RoundSummaryCodec
         writer.WriteArrayHeader(answers.Length);
         foreach (var answer in answers) Write(ref writer, answer, whyMax);
         Codec.WriteText(ref writer, gang, GangMax);
+        if (!pods.IsEmpty) writer.WriteArrayHeader(2 * pods.Length);
+        foreach (var range in pods) SlotRange.Write(ref writer, range);
         writer.Flush();
     }
 
@@ -91,11 +98,23 @@ static class RoundSummaryCodec
     /// <summary>Looks through all of it, so that nothing is malformed any more when it is read later.</summary>
     public static RoundSummary Read(ReadOnlyMemory<byte> cell)
     {
+        ReadPods(cell);
+        return new RoundSummary(cell);
+    }
+
+    internal static bool IsShared(ReadOnlyMemory<byte> cell) => new MessagePackReader(cell).ReadArrayHeader() > Fields;
+
+    /// <summary>The keys of the pods that share it; none if it speaks of one pod.</summary>
+    internal static SlotRange[] ReadPods(ReadOnlyMemory<byte> cell)
+    {
         ReadHead(cell, out var from);
         var reader = new MessagePackReader(cell[from..]);
         for (var left = ReadCount(ref reader); left > 0; left--) ReadAnswer(ref reader, out _);
         Codec.ReadUtf8(ref reader, GangMax, "round.gang");
-        return new RoundSummary(cell);
+        if (!IsShared(cell)) return [];
+        var ranges = new SlotRange[Codec.ReadCount(ref reader, 2 * MaxRanges, "round.pods") / 2];
+        for (var i = 0; i < ranges.Length; i++) ranges[i] = SlotRange.Read(ref reader);
+        return ranges;
     }
 
     /// <param name="from">Where the answers begin.</param>

@@ -89,9 +89,23 @@ sealed class Slot
     public ImmutableArray<Admission> Admissions { get; internal set; } = [];
 
     /// <summary>The latest round that any auctioneer published: of a row that can be read.</summary>
-    public RoundSummary? Summary => SummaryRow is { } row ? new RoundSummary(row[Fields.Round]!.Value.Value) : null;
+    public RoundSummary? Summary
+    {
+        get
+        {
+            if (SummaryRow?[Fields.Round]!.Value.Value is not { } cell) return null;
+            if (!RoundSummaryCodec.IsShared(cell)) return new RoundSummary(cell);
+            var head = RoundSummaryCodec.ReadHead(cell, out _);
+            if (head.Winner == NodeId.None) return new RoundSummary(cell, Id, NodeId.None);
 
-    /// <summary>What is read of it again and again.</summary>
+            // A shared summary names only the first pod's winner.
+            foreach (var admission in Admissions)
+                if (admission.Run.Epoch == head.Run.Epoch) return new RoundSummary(cell, Id, admission.Node);
+            return null;
+        }
+    }
+
+    /// <summary>What is read of it again and again. Its pod and winner may be those of another pod of the lot.</summary>
     internal RoundHead? LastRound => SummaryRow is { } row ? PodFacts.HeadOf(row) : null;
 
     internal Row? SummaryRow { get; set; }
@@ -140,7 +154,7 @@ sealed class Slot
     /// <summary>Where its claims are looked up; null for a pod without any.</summary>
     internal ClaimBook? Claims { get; set; }
 
-    /// <summary>Whose successor on the ring calls its auctions: its home, its gang's point, or its chunk's.</summary>
+    /// <summary>Whose successor on the ring auctioned it up to release 0.3: its home, its gang's point, or its chunk's.</summary>
     public ulong Point => Home?.Value ?? Gang?.Point ?? Chunk.PointOf(HasHardSpread ? Id with { Key = 0 } : Id);
 
     /// <summary>Such a workload is one chunk, however large: two auctioneers would keep breaking the constraint for each other.</summary>

@@ -110,12 +110,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <inheritdoc cref="AdmissionBook.HasAnyBut"/>
     internal bool TellsOfOthers(NodeId node) => admissions.HasAnyBut(node);
 
-    /// <summary>What each auctioneer of a pod last told of it.</summary>
-    internal ReadOnlySpan<Row> RoundsOf(PodId pod) => facts.Find(pod) is { } known ? known.Rounds : [];
-
-    /// <summary>The summary row of a pod under one auctioneer, for that auctioneer to edit; null when it has none.</summary>
-    public Uid? SummaryRow(PodId pod, NodeId auctioneer) => facts.Find(pod)?.SummaryOf(auctioneer);
-
     /// <summary>
     /// Desired and unfinished slots that no live node holds: open, or standing on a node that is dead for less than
     /// the grace. Only these can change by the mere passing of time, so a tick looks at no others. In order of id.
@@ -166,10 +160,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             case RowKind.Admission:
                 ApplyAdmission(change, now);
                 break;
-            case RowKind.Slot or RowKind.Summary:
+            case RowKind.Summary:
+                foreach (var covered in facts.TakeSummary(change)) Touch(covered, now);
+                break;
+            case RowKind.Slot:
                 if (facts.Take(change) is not { } pod) break;
                 Touch(pod, now);
-                if (change.Kind != RowKind.Slot || catalog.Find(pod.Workload) is not { } moved) break;
+                if (catalog.Find(pod.Workload) is not { } moved) break;
                 if (pod.Key == SlotKey.Whole) moved.Take(FactsOf(moved.Uid));
                 else if (loading || ObjectKinds.WorkloadOf(moved.Name) is not { RunsToEnd: true } && moved.Ownerships.IsEmpty) break;
                 moved.Version = Version;

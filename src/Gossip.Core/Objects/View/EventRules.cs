@@ -66,15 +66,15 @@ static class EventRules
                 break;
             case RowKind.Summary:
                 if (change.After is null || PodFacts.ReadSummary(change.After) is not { } round || round.Winner != NodeId.None) break;
-                NoteFailed(round, slots, events, at);
+                var reason = PendingReason.Of(round);
+                foreach (var pod in PodFacts.PodsOfSummary(change.After)) NoteFailed(round.Run with { Pod = pod }, reason, slots, events, at);
                 break;
         }
     }
 
-    static void NoteFailed(RoundSummary round, SlotTable slots, EventLog events, WallTime at)
+    static void NoteFailed(PodRun run, string reason, SlotTable slots, EventLog events, WallTime at)
     {
-        if (slots.NameOf(round.Run.Pod) is { } pending)
-            events.Note(pending, round.Run.Uid, true, FailedScheduling, PendingReason.Of(round), at);
+        if (slots.NameOf(run.Pod) is { } pending) events.Note(pending, run.Uid, true, FailedScheduling, reason, at);
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ static class EventRules
         foreach (var slot in workload.Slots)
         {
             foreach (var admission in slot.Admissions) NoteAdmission(null, admission, slots, nodeName, events, at);
-            if (slot.Summary is { } round && round.Winner == NodeId.None) NoteFailed(round, slots, events, at);
+            if (slot.Summary is { } round && round.Winner == NodeId.None) NoteFailed(round.Run, PendingReason.Of(round), slots, events, at);
         }
     }
 

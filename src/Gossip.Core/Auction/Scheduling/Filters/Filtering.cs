@@ -15,7 +15,10 @@ static class Filtering
         new CordonFilter(), new UnreadyFilter(),
     ];
 
-    static readonly IFilter[] All = [.. Fixed, new HostPortFilter(), new ResourceFilter(), .. Neighbours];
+    /// <summary>Those that look at what other pods leave of the node.</summary>
+    static readonly IFilter[] Capacity = [new HostPortFilter(), new ResourceFilter()];
+
+    static readonly IFilter[] All = [.. Fixed, .. Capacity, .. Neighbours];
 
     static readonly IFilter[] Alone = [.. All.Except(Neighbours)];
 
@@ -56,6 +59,9 @@ static class Filtering
 
     /// <summary>As far as it has to do with the node alone.</summary>
     public static bool PassesAlone(PodTemplate pod, in NodeFacts node) => Passes(Alone, pod, node);
+
+    /// <summary>As far as it has to do with free resources and ports only.</summary>
+    public static bool PassesCapacity(PodTemplate pod, in NodeFacts node) => Passes(Capacity, pod, node);
 
     /// <summary>As far as it has nothing to do with which pods are where.</summary>
     public static bool PassesFixed(PodTemplate pod, in NodeFacts node) => Passes(Fixed, pod, node);

@@ -21,8 +21,8 @@ sealed record PreemptionCommand(PodRun By, ImmutableArray<PodRun> Victims, strin
     /// <summary>At whose cost it was won, for people.</summary>
     public required string Losers { get; init; }
 
-    public required Award Award { get; init; }
+    public required AwardRequest Award { get; init; }
 
     /// <summary>Where the award came from: the verdict goes there.</summary>
-    public required NodeAddress From { get; init; }
+    public required BidCaller From { get; init; }
 }

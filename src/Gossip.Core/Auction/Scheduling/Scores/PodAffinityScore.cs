@@ -24,8 +24,9 @@ sealed class PodAffinityScore : IScore
     /// <summary>Up to 64 + 64 terms a pod, and as many templates as draw it, of weight 100 x 1,000: far from overflow.</summary>
     static void Add(Tally tally, int weight, in NodeFacts node, ref long sum, ref long most)
     {
-        var share = tally.Greatest > 0 && node.Labels[tally.TopologyKey] is { } domain
-            ? Math.Min(node.Around.Count(tally, domain), tally.Greatest) * (long)Scoring.Greatest / tally.Greatest
+        var greatest = node.Around.Greatest(tally);
+        var share = greatest > 0 && node.Labels[tally.TopologyKey] is { } domain
+            ? Math.Min(node.Around.Count(tally, domain), greatest) * (long)Scoring.Greatest / greatest
             : 0;
         sum += weight > 0 ? weight * share : -weight * (Scoring.Greatest - share);
         most += Math.Abs(weight);

@@ -19,7 +19,7 @@ sealed class TopologySpreadScore : IScore
             if (says.IsHard) continue;
             soft++;
             if (node.Labels[tally.TopologyKey] is not { } domain) continue;
-            var most = tally.Greatest + says.MaxSkew - 1; // so that a greater skew makes less of a difference of one
+            var most = node.Around.Greatest(tally) + says.MaxSkew - 1; // so that a greater skew makes less of a difference of one
             sum += most <= 0
                 ? Scoring.Greatest
                 : Scoring.Greatest - Math.Min(node.Around.Count(tally, domain), most) * (long)Scoring.Greatest / most;

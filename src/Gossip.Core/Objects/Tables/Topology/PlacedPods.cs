@@ -42,6 +42,8 @@ sealed class PlacedPods : ITableObserver
     internal IEnumerable<Slot> SlotsIn(Tally tally) => (tally.Of == TallyOf.Members ? CandidatesFor(tally) : templates.Values)
         .Where(group => group.Rules?.CountedIn.Contains(tally) == true).SelectMany(group => group.Slots);
 
+    internal PlacedNode? Find(NodeId node) => nodes.GetValueOrDefault(node);
+
     internal string? DomainOf(Tally tally, NodeId node) => nodes.TryGetValue(node, out var placed) ? tally.Domains.Of(placed) : null;
 
     public void OnSlot(Slot? before, Slot? after)

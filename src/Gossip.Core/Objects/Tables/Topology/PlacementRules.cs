@@ -11,7 +11,7 @@ readonly record struct SpreadRule(TopologySpread Says, Tally Tally, int Self)
     {
         least = Tally.Domains.Count < Says.MinDomains ? 0 : around.Least(Tally);
         there = around.Count(Tally, domain);
-        return there + Self - least > Says.MaxSkew;
+        return there + Self - least > Says.MaxSkew && !around.IgnoresSkew;
     }
 }
 
@@ -56,7 +56,8 @@ sealed class PlacementRules(PodTemplate template, string @namespace)
     /// <summary>Some rule, of its own or of others, could refuse it a node.</summary>
     public bool IsHard => Affinity.Length + AntiAffinity.Length + RefusedBy.Count > 0 || HasHardSpread;
 
-    public bool IsHardOnlyBySpread => HasHardSpread && Affinity.Length + AntiAffinity.Length + RefusedBy.Count == 0;
+    /// <summary>Some rule, of its own or of others, moves its scores.</summary>
+    public bool IsSoft => Preferred.Length + DrawnBy.Count > 0 || Spread.Any(rule => !rule.Says.IsHard);
 
     public bool HasHardSpread { get; init; }
 

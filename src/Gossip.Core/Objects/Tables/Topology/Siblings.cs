@@ -45,6 +45,16 @@ sealed class Siblings
     /// <param name="member">Any of the pods.</param>
     public Siblings(Slot member) => template = ObjectKinds.WorkloadOf(member.Workload) is { HasPlaces: true } ? null : member.Id.Template;
 
+    Siblings(ulong? template) => this.template = template;
+
+    /// <summary>One with the same counts, which changes by itself from now on.</summary>
+    public Siblings Copy()
+    {
+        var copy = new Siblings(template);
+        foreach (var (pod, node) in nodeOf) copy.Set(pod, node, holders[node].Zone);
+        return copy;
+    }
+
     /// <summary>They belong to a StatefulSet, whose highest ordinals are removed first.</summary>
     public bool AreOrdered => template is null;
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Tables.Topology;
 
@@ -19,23 +20,37 @@ public readonly record struct Surroundings
     /// <summary>Pods that are thought away; null for none.</summary>
     internal Departures? Without { get; init; }
 
+    /// <summary>Pods that are thought to be there already; null for none.</summary>
+    internal Arrivals? With { get; init; }
+
+    /// <summary>Somebody else limits the skew of hard spread constraints.</summary>
+    internal bool IgnoresSkew { get; init; }
+
+    /// <summary>Null for a node that is not live, and for a pod without rules.</summary>
+    internal PlacedNode? Find(NodeId node) => placed?.Find(node);
+
+    /// <summary>How many the domain with the most has.</summary>
+    internal int Greatest(Tally tally) => Current(tally).Greatest;
+
     /// <summary>How many others a domain has.</summary>
     internal int Count(Tally tally, string domain) =>
-        tally.Count(domain) - (IsCounted(tally) ? Own(tally, domain) : 0) - (Without?.Of(tally, domain) ?? 0);
+        Current(tally).Count(domain) - (IsCounted(tally) ? Own(tally, domain) : 0) - (Without?.Of(tally, domain) ?? 0);
 
     /// <summary>How many others all domains have together.</summary>
-    internal int Total(Tally tally) => tally.Total - (IsCounted(tally) ? Own(tally, null) : 0) - (Without?.Of(tally, null) ?? 0);
+    internal int Total(Tally tally) => Current(tally).Total - (IsCounted(tally) ? Own(tally, null) : 0) - (Without?.Of(tally, null) ?? 0);
 
     /// <summary>How many others the domain with the fewest has.</summary>
     internal int Least(Tally tally)
     {
-        var least = tally.Least;
+        var least = Current(tally).Least;
         if (Without?.DomainOf(tally) is { } left) least = Math.Min(least, Count(tally, left));
         if (!IsCounted(tally)) return least;
         foreach (var place in slot!.Places)
             if (tally.Counts(place) && placed!.DomainOf(tally, place.Node) is { } domain) least = Math.Min(least, Count(tally, domain));
         return least;
     }
+
+    Tally Current(Tally tally) => With?.Of(tally) ?? tally;
 
     bool IsCounted(Tally tally) => slot!.Places.Length > 0 && slot.Rules!.CountedIn.Contains(tally);
 

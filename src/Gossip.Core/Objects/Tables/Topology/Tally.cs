@@ -79,6 +79,20 @@ sealed class Tally(
 
     public bool Counts(in Place place) => countsLeaving || !place.Leaves;
 
+    /// <summary>One with the same counts, which changes by itself from now on.</summary>
+    public Tally Copy()
+    {
+        var copy = new Tally(identity, of, sets, @namespace, domains, countsLeaving, weight, namespaces, unitPattern)
+        {
+            Total = Total,
+            Greatest = Greatest,
+            leastOfSome = leastOfSome,
+        };
+        foreach (var (domain, count) in pods) copy.pods.Add(domain, count);
+        copy.domainsWith.AddRange(domainsWith.Skip(1));
+        return copy;
+    }
+
     public void Add(PlacedNode node)
     {
         Version++;

@@ -5,7 +5,8 @@ using MessagePack;
 
 namespace Gossip.Core.Scheduling;
 
-// What auctioneers and candidates say to each other, directly and by datagram. Each begins with the auction (a number
+// The auction's messages up to release 0.3, which a node uses only with a peer of such a release. Each begins
+// with the auction (a number
 // that its auctioneer never uses twice, new with each round) and the run it is about.
 
 /// <summary>Auctioneer to candidate: would you run it? The candidate reads the pod from its own tables.</summary>
@@ -63,12 +64,7 @@ readonly record struct Bid(ulong Auction, PodRun Run, int Score, string HostSays
         writer.Write(message.Score);
         message.Parts.Write(ref writer);
         Codec.WriteText(ref writer, message.HostSays, Limits.Why);
-        if (message.Evicts is not { } cost) return;
-        writer.Write(cost.Violations);
-        writer.Write(cost.Greatest);
-        writer.Write(cost.Sum);
-        writer.Write(cost.Victims);
-        writer.Write(cost.Since.Value);
+        if (message.Evicts is { } cost) AuctionCodec.WriteCost(ref writer, cost);
     }
 
     public static Bid Read(ref MessagePackReader reader)
@@ -83,9 +79,7 @@ readonly record struct Bid(ulong Auction, PodRun Run, int Score, string HostSays
             Codec.SkipRest(ref reader, fields - Fields);
             return new Bid(auction, run, score, host, null, parts);
         }
-        var (violations, greatest, sum, victims) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64(), reader.ReadInt32());
-        var cost = new PreemptionCost(violations, greatest, sum, victims, new Stamp(reader.ReadUInt64()));
-        if (cost.Violations < 0 || cost.Victims < cost.Violations || cost.Sum < 0) throw Codec.Bad("bid.evicts", "is negative");
+        var cost = AuctionCodec.ReadCost(ref reader);
         Codec.SkipRest(ref reader, fields - EvictingFields);
         return new Bid(auction, run, score, host, cost, parts);
     }

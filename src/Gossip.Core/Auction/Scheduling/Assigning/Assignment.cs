@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+using Gossip.Core.Tables;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>
+/// From bids to awards. Lots take their turn in the given order, and each pod goes to the best offer that still has room, counting what
+/// the round has awarded so far. It is a pure function: the order of the offers does not matter, and no input is changed.
+/// </summary>
+static class Assignment
+{
+    /// <param name="lots">Highest priority first.</param>
+    /// <returns>One result for each lot.</returns>
+    public static ImmutableArray<LotResult> Of(ImmutableArray<LotBids> lots, SchedulingRules rules)
+    {
+        var ledger = new RoundLedger();
+        var results = ImmutableArray.CreateBuilder<LotResult>(lots.Length);
+        int? deferredPriority = null;
+        while (results.Count < lots.Length)
+        {
+            var lot = lots[results.Count];
+
+            // A deferred pod must find its capacity again in the next round.
+            if (lot.Priority < deferredPriority) results.Add(new LotResult([], Leftover.Deferred));
+            else if (lot.Gang is { } gang) results.AddRange(AssignGang(gang, lots.Skip(results.Count), ledger, rules));
+            else results.Add(Assign(lot, ledger, rules));
+
+            if (results[^1].Leftover == Leftover.Deferred) deferredPriority ??= lot.Priority;
+        }
+        return results.MoveToImmutable();
+    }
+
+    /// <summary>All the pods that the gang needs, or none.</summary>
+    static LotResult[] AssignGang(GangNeed gang, IEnumerable<LotBids> next, RoundLedger ledger, SchedulingRules rules)
+    {
+        var before = ledger.Count;
+        var results = next.TakeWhile(lot => lot.Gang == gang).Select(lot => Assign(lot, ledger, rules)).ToArray();
+        var fit = ledger.Count - before;
+        if (fit >= gang.Pods) return results;
+        ledger.RollBackTo(before);
+        return Array.ConvertAll(results, result => result with
+        {
+            Awards = [],
+            Leftover = result.Leftover == Leftover.None ? Leftover.GangIncomplete : Leftover.NoRoom,
+            GangFit = fit,
+        });
+    }
+
+    static LotResult Assign(LotBids lot, RoundLedger ledger, SchedulingRules rules)
+    {
+        var ranking = new OfferRanking(lot, ledger, rules);
+        var awards = ImmutableArray.CreateBuilder<PodAward>(lot.Pods.Length);
+        var leftover = Leftover.None;
+        ImmutableArray<RoundAnswer> opening = [], closing = [];
+        foreach (var pod in lot.Pods)
+        {
+            var best = ranking.Choose(pod, MayEvict(lot, awards));
+            if (best is null)
+            {
+                leftover = MayFindMore(lot, ledger) ? Leftover.Deferred : Leftover.NoRoom;
+                closing = ranking.Explain(pod, winner: null);
+                break;
+            }
+
+            // A gang cannot wait for a later round, so it takes the node's word for all its pods.
+            if (best.Node.Bidder.TakesOnePod && best.Node.Pods > 0 && lot.Gang is null)
+            {
+                leftover = Leftover.Deferred;
+                break;
+            }
+            if (awards.Count == 0) opening = ranking.Explain(pod, best);
+            var evicts = best.Bid.Evicts is not null;
+            awards.Add(new PodAward(pod.Run, best.Node.Bidder.Id, new Victory(best.Score, ranking.Eligible - 1, evicts)));
+            ledger.Add(lot, pod, best.Node, evicts);
+        }
+        return new LotResult(awards.DrainToImmutable(), leftover) { Opening = opening, Closing = closing };
+    }
+
+    /// <summary>
+    /// Not beside pods of the lot that found room, since nodes that were not invited may have more. And only for one pod under a rule
+    /// between pods, since each node chose its victims without knowing of the others.
+    /// </summary>
+    static bool MayEvict(LotBids lot, ImmutableArray<PodAward>.Builder awards) =>
+        lot.Gang is null && (awards.Count == 0 || awards[0].Won.FitNowhere && lot.Pods[0].Around.Rules is not { IsHard: true });
+
+    /// <summary>This round's awards used up the lot's offers, and other nodes, or other victims, may still make room.</summary>
+    static bool MayFindMore(LotBids lot, RoundLedger ledger) =>
+        ledger.Count > 0 && !lot.Offers.IsEmpty && (!lot.InvitedAll || lot.Offers.Any(offer => offer.Bid.Evicts is not null));
+}

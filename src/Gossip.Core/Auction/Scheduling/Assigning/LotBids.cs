@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+using Gossip.Core.Templates;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>A node that has bid, with the free capacity that it reported.</summary>
+/// <param name="TakesOnePod">See <see cref="BidResponse.TakesOnePod"/>.</param>
+sealed record BiddingNode(NodeId Id, NodeFacts Facts, bool TakesOnePod = false);
+
+readonly record struct LotOffer(BiddingNode Node, LotBid Bid);
+
+readonly record struct LotPod(PodRun Run, Surroundings Around = default);
+
+/// <summary>How many more pods a gang needs at once. Its lots share one instance, and follow each other.</summary>
+sealed class GangNeed(int pods)
+{
+    public int Pods => pods;
+}
+
+/// <summary>The input of <see cref="Assignment"/> for one lot: its pods in order, and the offers in any order.</summary>
+sealed record LotBids(PodTemplate Template, int Priority, ImmutableArray<LotPod> Pods, ImmutableArray<LotOffer> Offers)
+{
+    /// <summary>Where the workload's other replicas are; null if the lot is not spread by default.</summary>
+    public Siblings? Siblings { get; init; }
+
+    /// <summary>Its <c>ScheduleAnyway</c> constraints come before the default spread.</summary>
+    public bool CountsConstraints { get; init; }
+
+    /// <summary>Every node that looked feasible was invited, so another round would find no more.</summary>
+    public bool InvitedAll { get; init; } = true;
+
+    /// <summary>Null unless its gang is still to be placed together.</summary>
+    public GangNeed? Gang { get; init; }
+}
+
+/// <summary>What becomes of the pods of a lot that were not awarded.</summary>
+enum Leftover : byte
+{
+    None,
+
+    /// <summary>Another round follows at once, with new bids.</summary>
+    Deferred,
+
+    /// <summary>No bid has room for them.</summary>
+    NoRoom,
+
+    /// <summary>They would fit, but another lot of their gang does not.</summary>
+    GangIncomplete,
+}
+
+readonly record struct PodAward(PodRun Run, NodeId Node, Victory Won);
+
+/// <summary>The output of <see cref="Assignment"/> for one lot.</summary>
+/// <param name="Awards">For the first pods of the lot, in order.</param>
+sealed record LotResult(ImmutableArray<PodAward> Awards, Leftover Leftover)
+{
+    /// <summary>For people: the offers as they stood for the first pod, best first, then those that had no room left.</summary>
+    public ImmutableArray<RoundAnswer> Opening { get; init; } = [];
+
+    /// <summary>For people: why each offer had no room for the first pod that was left.</summary>
+    public ImmutableArray<RoundAnswer> Closing { get; init; } = [];
+
+    /// <summary>Of a gang that does not fit: how many of its pods did.</summary>
+    public int? GangFit { get; init; }
+}

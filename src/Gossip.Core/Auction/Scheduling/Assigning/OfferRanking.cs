@@ -1,0 +1,152 @@
+using System.Collections.Immutable;
+using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>An offer as it stands after the round's awards so far.</summary>
+sealed class RankedOffer(LedgerNode node, LotBid bid)
+{
+    public LedgerNode Node => node;
+    public LotBid Bid => bid;
+    public HashSet<SlotKey>? Except { get; } = bid.Except.IsEmpty ? null : [.. bid.Except.Select(rejection => rejection.Pod)];
+
+    /// <summary>The version of the ledger for which the values below hold; -1 before the first pod.</summary>
+    public int Version { get; set; } = -1;
+
+    public bool HasRoom { get; set; }
+    public int Score { get; set; } = bid.Score;
+
+    /// <summary>What the auctioneer's own rules give the node as it was when it bid.</summary>
+    public int? Baseline { get; set; }
+
+    public long Preference { get; set; }
+
+    /// <summary>Pods that the lot's soft spread constraints count in the node's domains.</summary>
+    public int Constrained { get; set; }
+
+    /// <summary>It could take the pod whose turn it is.</summary>
+    public bool IsEligible { get; set; }
+}
+
+/// <summary>
+/// Chooses the offer for each pod of a lot. A node bids the score of its first pod. For later ones, the auctioneer applies the change
+/// that its own rules see in the node, so a bid is a curve over the quantity although it travels as one number.
+/// </summary>
+sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules)
+{
+    /// <summary>Added to a winning bid's explanation.</summary>
+    public const string SpreadReason = "chosen to spread the replicas";
+
+    readonly RankedOffer[] offers = [.. lot.Offers.Select(offer => new RankedOffer(ledger.NodeOf(offer.Node), offer.Bid))];
+    readonly Siblings? siblings = ledger.SiblingsOf(lot);
+    readonly bool isHard = lot.Pods[0].Around.Rules is { IsHard: true };
+    readonly bool isSoft = lot.Pods[0].Around.Rules is { IsSoft: true };
+
+    /// <summary>How many offers could take the last pod.</summary>
+    public int Eligible { get; private set; }
+
+    /// <summary>Null if no offer can take the pod.</summary>
+    public RankedOffer? Choose(in LotPod pod, bool mayEvict)
+    {
+        var seed = BidOrder.Seed(pod.Run);
+        RankedOffer? best = null;
+        Eligible = 0;
+        foreach (var offer in offers)
+        {
+            offer.IsEligible = CanTake(offer, pod, mayEvict);
+            if (!offer.IsEligible) continue;
+            Eligible++;
+            if (best is null || Compare(seed, offer, best) > 0) best = offer;
+        }
+        return best is { Bid.Evicts: null } && siblings is not null ? LeastCrowded(pod, seed, best) : best;
+    }
+
+    /// <summary>After <see cref="Choose"/>: the eligible offers, best first, and then the others with their reasons.</summary>
+    public ImmutableArray<RoundAnswer> Explain(LotPod pod, RankedOffer? winner)
+    {
+        var seed = BidOrder.Seed(pod.Run);
+        var eligible = Array.FindAll(offers, offer => offer.IsEligible);
+        Array.Sort(eligible, (one, other) => Compare(seed, other, one));
+        var bids = eligible.Select(offer =>
+        {
+            var wonBySpread = offer == winner && Array.Exists(eligible, other => Outscores(seed, other, offer));
+            var says = !wonBySpread ? offer.Bid.Says : offer.Bid.Says.Length == 0 ? SpreadReason : $"{offer.Bid.Says}, {SpreadReason}";
+            return new RoundAnswer(offer.Node.Bidder.Id, offer.Score, says) { Parts = offer.Bid.Parts, Evicts = offer.Bid.Evicts };
+        });
+        var rejections = offers.Where(offer => !offer.IsEligible).OrderBy(offer => offer.Node.Bidder.Id).Take(RoundSummary.AnswersMax)
+            .Select(offer => new RoundAnswer(offer.Node.Bidder.Id, -1, WhyNot(offer, pod)));
+        return [.. bids, .. rejections];
+    }
+
+    bool CanTake(RankedOffer offer, in LotPod pod, bool mayEvict)
+    {
+        if (offer.Node.Evicts || offer.Except?.Contains(pod.Run.Pod.Key) == true) return false;
+        if (offer.Bid.Evicts is not null) return mayEvict && offer.Node.Pods == 0;
+
+        // Under a soft rule between pods, an award anywhere can change the score.
+        var version = isSoft ? ledger.Version : offer.Node.Version;
+        if (offer.Version != version) Refresh(offer, pod, version);
+        return offer.HasRoom && (!isHard || Filtering.PassesNeighbours(lot.Template, FactsOf(offer, pod)));
+    }
+
+    void Refresh(RankedOffer offer, in LotPod pod, int version)
+    {
+        var template = lot.Template;
+        var facts = FactsOf(offer, pod);
+        offer.Version = version;
+        offer.HasRoom = Filtering.PassesCapacity(template, facts);
+        if (!offer.HasRoom) return;
+        if (siblings is not null) offer.Preference = rules.Preference(template, facts);
+        if (lot.CountsConstraints || template.SpreadsFirst) offer.Constrained = SpreadCount.Of(pod.Around.Rules, facts);
+        if (version == 0) return;
+        offer.Baseline ??= rules.Score(template, offer.Node.Bidder.Facts with { Around = pod.Around, OfWorkload = offer.Bid.OfWorkload });
+        offer.Score = Math.Clamp(offer.Bid.Score + rules.Score(template, facts) - offer.Baseline.Value, 0, Scoring.BidGreatest);
+    }
+
+    /// <summary>The default spread: the offer with the fewest siblings among those that suit the pod as well as the best one.</summary>
+    RankedOffer LeastCrowded(in LotPod pod, ulong seed, RankedOffer best)
+    {
+        var chosen = best;
+        var least = CrowdingOf(best, pod);
+        foreach (var offer in offers)
+        {
+            if (!offer.IsEligible || offer.Bid.Evicts is not null) continue;
+            if (offer.Preference < best.Preference || offer.Bid.HostScore < best.Bid.HostScore) continue;
+            var crowding = CrowdingOf(offer, pod);
+            if (crowding > least || crowding == least && Compare(seed, offer, chosen) <= 0) continue;
+            chosen = offer;
+            least = crowding;
+        }
+        return chosen;
+    }
+
+    Crowding CrowdingOf(RankedOffer offer, in LotPod pod) =>
+        siblings!.CrowdingOf(pod.Run.Pod, offer.Node.Bidder.Id, offer.Node.Zone, offer.Constrained);
+
+    int Compare(ulong seed, RankedOffer one, RankedOffer other)
+    {
+        var isBySpread = lot.Template.SpreadsFirst && one.Constrained != other.Constrained && (one.Bid.Evicts ?? other.Bid.Evicts) is null;
+        return isBySpread
+            ? other.Constrained.CompareTo(one.Constrained)
+            : BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts);
+    }
+
+    static bool Outscores(ulong seed, RankedOffer one, RankedOffer other) =>
+        BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts) > 0;
+
+    NodeFacts FactsOf(RankedOffer offer, in LotPod pod) => offer.Node.Bidder.Facts with
+    {
+        Free = offer.Node.Free,
+        Taken = offer.Node.Ports,
+        OfWorkload = offer.Bid.OfWorkload + offer.Node.OfWorkload.GetValueOrDefault(pod.Run.Pod.Workload),
+        Around = pod.Around with { With = ledger.Arrivals },
+    };
+
+    string WhyNot(RankedOffer offer, in LotPod pod) =>
+        offer.Except?.Contains(pod.Run.Pod.Key) == true ? "cannot take this pod yet"
+        : offer.Node.Evicts ? "makes room for another pod"
+        : Filtering.Check(lot.Template, FactsOf(offer, pod)).Reason ?? "would have to evict pods";
+}

@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Wire;
+using MessagePack;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>
+/// Node to auctioneer: a score or a rejection for each lot, and the free capacity that all its bids share. It reserves nothing.
+/// </summary>
+/// <param name="Lots">In the order of the request.</param>
+/// <param name="TakesOnePod">Its host app's rules have judged the node as it is now, so they hold for one more pod only.</param>
+readonly record struct BidResponse(ulong Round, Resources Free, ImmutableArray<LotBid> Lots, bool TakesOnePod = false)
+    : IWireMessage<BidResponse>
+{
+    const int Fields = 4;
+
+    public static MessageKind Kind => MessageKind.BidResponse;
+
+    public static void Write(ref MessagePackWriter writer, in BidResponse message)
+    {
+        writer.WriteArrayHeader(Fields);
+        writer.Write(message.Round);
+        CardCodec.WriteResources(ref writer, message.Free);
+        AuctionCodec.WriteList(ref writer, message.Lots, LotBid.Write);
+        writer.Write(message.TakesOnePod);
+    }
+
+    public static BidResponse Read(ref MessagePackReader reader)
+    {
+        var fields = Codec.ReadArray(ref reader, Fields, "bidResponse");
+        var response = new BidResponse(
+            reader.ReadUInt64(), CardCodec.ReadResources(ref reader), AuctionCodec.ReadList(ref reader, "bidResponse.lots", LotBid.Read),
+            reader.ReadBoolean());
+        Codec.SkipRest(ref reader, fields - Fields);
+        return response;
+    }
+}
+
+/// <summary>A node's bid for the pods of one lot, or its rejection of all of them.</summary>
+/// <param name="Says">For people: the reason of a rejection, or the host app's scores by name.</param>
+sealed record LotBid(Rejection Rejection, string Says)
+{
+    const int Fields = 8, CostFields = 5;
+
+    public bool IsOffer => Rejection == Rejection.None;
+
+    /// <summary>For the first pod that the node gets; greater is better.</summary>
+    public int Score { get; init; }
+
+    public ScoreParts Parts { get; init; }
+
+    /// <summary>The weighted sum of the host app's scores. The default spread never lowers it.</summary>
+    public int HostScore { get; init; }
+
+    /// <summary>How many pods of the workload the node has.</summary>
+    public int OfWorkload { get; init; }
+
+    /// <summary>What one pod would cost others; null when there is room.</summary>
+    public PreemptionCost? Evicts { get; init; }
+
+    /// <summary>The pods that it rejects for reasons of their own.</summary>
+    public ImmutableArray<PodRejection> Except { get; init; } = [];
+
+    public static LotBid Of(int score) => new(Rejection.None, "") { Score = score };
+
+    public static void Write(ref MessagePackWriter writer, in LotBid bid)
+    {
+        writer.WriteArrayHeader(Fields);
+        writer.Write((byte)bid.Rejection);
+        Codec.WriteText(ref writer, bid.Says, Limits.Why);
+        writer.Write(bid.Score);
+        bid.Parts.Write(ref writer);
+        writer.Write(bid.HostScore);
+        writer.Write(bid.OfWorkload);
+        writer.WriteArrayHeader(bid.Evicts is null ? 0 : CostFields);
+        if (bid.Evicts is { } cost) AuctionCodec.WriteCost(ref writer, cost);
+        AuctionCodec.WriteList(ref writer, bid.Except, PodRejection.Write);
+    }
+
+    public static LotBid Read(ref MessagePackReader reader)
+    {
+        var fields = Codec.ReadArray(ref reader, Fields, "lotBid");
+        var bid = new LotBid((Rejection)reader.ReadByte(), Codec.ReadText(ref reader, Limits.Why, "lotBid.says"))
+        {
+            Score = AuctionCodec.ReadScore(ref reader, "lotBid.score"),
+            Parts = ScoreParts.Read(ref reader, "lotBid.parts"),
+            HostScore = AuctionCodec.ReadScore(ref reader, "lotBid.hostScore"),
+            OfWorkload = (int)Codec.ReadUpTo(ref reader, int.MaxValue / 2, "lotBid.ofWorkload"),
+            Evicts = Codec.ReadCount(ref reader, CostFields, "lotBid.evicts") == 0 ? null : AuctionCodec.ReadCost(ref reader),
+            Except = AuctionCodec.ReadList(ref reader, "lotBid.except", PodRejection.Read),
+        };
+        Codec.SkipRest(ref reader, fields - Fields);
+        return bid;
+    }
+}

@@ -1,0 +1,94 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>A request that this node remembers until it expires, so that it can recognise the award. It holds no capacity.</summary>
+sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
+{
+    ILookup<Uid, int>? lotsByWorkload;
+
+    public BidCaller Caller => caller;
+    public BidRequest Request => request;
+
+    /// <summary>On this node's clock. A later award is declined, so the auctioneer knows when it may choose another node.</summary>
+    public Instant Expires { get; set; } = expires;
+
+    /// <summary>The last response; null while there is none yet.</summary>
+    public BidResponse? Response { get; set; }
+
+    /// <summary>Its award came. A copy of that award must not place pods that the first one declined.</summary>
+    public bool IsAwarded { get; set; }
+
+    /// <summary>What the host app's rules said, by the lot's position in the request.</summary>
+    public Dictionary<int, HostAnswer> HostAnswers => field ??= [];
+
+    /// <summary>Questions to the host app that it waits for.</summary>
+    public int Questions { get; set; }
+
+    /// <summary>Positions in the request.</summary>
+    public IEnumerable<int> LotsOf(Uid workload) =>
+        (lotsByWorkload ??= Enumerable.Range(0, request.Lots.Length).ToLookup(lot => request.Lots[lot].Workload))[workload];
+
+    /// <summary>The bid that covers a pod; null if the node rejected its lot. Older auctioneers award other pods than they name.</summary>
+    public LotBid? OfferFor(PodRun run)
+    {
+        foreach (var lot in LotsOf(run.Pod.Workload))
+        {
+            var requested = request.Lots[lot];
+            if (!(caller.IsLegacy ? requested.Template == run.Pod.Template : requested.Contains(run))) continue;
+            return Response?.Lots[lot] is { IsOffer: true } offer ? offer : null;
+        }
+        return null;
+    }
+}
+
+/// <summary>The requests that this node has received and that have not expired.</summary>
+sealed class OpenBids
+{
+    static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
+
+    readonly Dictionary<(NodeId Auctioneer, ulong Round), OpenBid> bids = [];
+    bool isSweepDue;
+
+    public IEnumerable<OpenBid> All => bids.Values;
+
+    public OpenBid? Find(NodeId auctioneer, ulong round, Instant now) =>
+        bids.GetValueOrDefault((auctioneer, round)) is { } bid && now < bid.Expires ? bid : null;
+
+    public OpenBid Add(BidCaller caller, in BidRequest request, Turn turn)
+    {
+        ScheduleSweep(turn);
+        return bids[(caller.Id, request.Round)] = new OpenBid(caller, request, turn.Monotonic + request.Validity);
+    }
+
+    public void Withdraw(NodeId auctioneer, ulong round)
+    {
+        if (bids.GetValueOrDefault((auctioneer, round)) is { IsAwarded: false }) bids.Remove((auctioneer, round));
+    }
+
+    /// <summary>The lots of a workload that other auctioneers may still award to this node.</summary>
+    public IEnumerable<(NodeId Auctioneer, RequestedLot Lot)> OfOthers(Uid workload, NodeId except, Instant now)
+    {
+        foreach (var bid in bids.Values)
+        {
+            if (bid.Caller.Id == except || bid.IsAwarded || now >= bid.Expires) continue;
+            foreach (var lot in bid.LotsOf(workload)) yield return (bid.Caller.Id, bid.Request.Lots[lot]);
+        }
+    }
+
+    public void OnTimer(Turn turn)
+    {
+        isSweepDue = false;
+        foreach (var (key, bid) in bids)
+            if (turn.Monotonic >= bid.Expires) bids.Remove(key);
+        if (bids.Count > 0) ScheduleSweep(turn);
+    }
+
+    void ScheduleSweep(Turn turn)
+    {
+        if (isSweepDue) return;
+        isSweepDue = true;
+        turn.Wake(new NodeTimer(NodeTimerKind.BidExpires), SweepInterval);
+    }
+}

@@ -1,0 +1,114 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>
+/// Decides which node auctions a pod: the ring owner of its namespace, and after a silence the next node. It also holds back a node
+/// that has just become an owner, since the previous one may be placing the same pods.
+/// </summary>
+sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables tables)
+{
+    /// <summary>Up to this size each join moves a large share of the ring, and asking every node costs little.</summary>
+    const int SmallCluster = 8;
+
+    /// <summary>Of the nodes before it on the ring, a node that takes over asks so many first.</summary>
+    const int MaxConsulted = 3;
+
+    readonly HashSet<NodeId> older = [.. members.All.ToArray().Where(IsOlder).Select(member => member.Id)];
+    readonly Dictionary<NodeId, Instant> lastActive = [];
+    bool isAlone = members.Live.Length <= 1;
+    Instant? becameOwner;
+
+    /// <summary>Some member runs release 0.3 or earlier. All nodes then use its owners, which differ for each chunk and gang.</summary>
+    public bool IsMixed => older.Count > 0;
+
+    /// <summary>Enough for news of this node to reach the previous auctioneer, and for its last placements to come back.</summary>
+    public TimeSpan GossipDelay => 5 * timings.GossipInterval;
+
+    /// <summary>A pod that only one node can take is auctioned by that node, unless it is part of a gang.</summary>
+    public ulong PointOf(Slot slot) =>
+        IsMixed ? slot.Gang?.Point ?? slot.Point
+        : slot is { Gang: null, Home: { } home } ? home.Value
+        : StableHash.Of(slot.Workload.Namespace);
+
+    /// <returns>Whether some pod may have another auctioneer now.</returns>
+    public bool OnMember(in MemberChange change, Instant now)
+    {
+        var wasMixed = IsMixed;
+        if (change.After is { } member && IsOlder(member)) older.Add(change.Node);
+        else older.Remove(change.Node);
+        if (change.After is null) lastActive.Remove(change.Node);
+
+        if (isAlone && members.Live.Length > 1 || wasMixed != IsMixed) becameOwner = now;
+        isAlone = members.Live.Length <= 1;
+        return change.ChangesLiveness || wasMixed != IsMixed;
+    }
+
+    /// <summary>A pod was placed without an award of this node, so its ring owner is at work.</summary>
+    public void OnPlacedByOther(Slot slot, Instant now)
+    {
+        if (!members.Live.IsEmpty) lastActive[OwnerOf(PointOf(slot))] = now;
+    }
+
+    /// <summary>When this node takes over from the <paramref name="rank"/> nodes before it, unless they show a sign of life.</summary>
+    /// <param name="backlog">Pods that the owner has to place. A long queue is no silence.</param>
+    public Instant TakeoverAt(ulong point, int rank, Instant lastSign, int backlog)
+    {
+        var ownerActive = lastActive.GetValueOrDefault(OwnerOf(point));
+        return (ownerActive > lastSign ? ownerActive : lastSign) + rank * (timings.AuctioneerSilence + RoundTimeouts.WorkOf(backlog));
+    }
+
+    /// <summary>The suspects that are next on the ring. The one whose pod is replaced early may be its auctioneer.</summary>
+    public int SuspectsAhead(ulong point, int rank) => Ahead(point, rank).TakeWhile(member => member.State == MemberState.Suspect).Count();
+
+    /// <summary>Until when a new owner starts no round; the past if it may.</summary>
+    public Instant HandoverEnds(Instant now)
+    {
+        if (becameOwner is not { } since || isAlone) return default;
+        if (now < since + GossipDelay) return since + GossipDelay;
+        return !tables.HasSynced && IsNewOwner(now) ? now + timings.GossipInterval : default;
+    }
+
+    /// <summary>The previous auctioneer's last award may be with a node that is slow to write it.</summary>
+    public bool IsNewOwner(Instant now) => now < becameOwner + timings.Comeback;
+
+    /// <summary>The nodes that a round asks only to hear whether another node is placing the same pods.</summary>
+    public IEnumerable<Member> ToConsult(ulong point, Instant now) =>
+        IsNewOwner(now) && members.Live.Length <= SmallCluster
+            ? members.Live.ToArray()
+            : Ahead(point, Math.Min(members.RankOfSelf(point), MaxConsulted)).Where(member => member.State == MemberState.Alive);
+
+    /// <summary>Whether a round must hear from a node that it asked before it awards anything.</summary>
+    public bool MustRespond(NodeId node, ulong point, Instant now) =>
+        members.Find(node) is { IsLive: true } member && (IsNewOwner(now) || member.State == MemberState.Alive && IsAhead(node, point));
+
+    public bool IsAhead(NodeId node, ulong point) => Chunk.Distance(point, node) < Chunk.Distance(point, members.Self);
+
+    /// <summary>
+    /// Whether a live node before this one has published a failed round for the run. It waits for capacity as long as that takes.
+    /// </summary>
+    public bool IsAnothers(Slot slot, ulong point)
+    {
+        foreach (var row in slot.Facts is { } facts ? facts.Rounds : [])
+        {
+            var round = PodFacts.HeadOf(row);
+            if (round.Run.Epoch == slot.NextEpoch && round.Winner == NodeId.None && IsAhead(round.Auctioneer, point)
+                && members.Find(round.Auctioneer) is { IsLive: true }) return true;
+        }
+        return false;
+    }
+
+    /// <summary>A node that is away for its upgrade counts too, or the owners would change with each restart.</summary>
+    static bool IsOlder(Member member) => member.HasPods && !member.Supports(Protocol.Lots);
+
+    NodeId OwnerOf(ulong point) => members.Live[members.Successor(point)].Id;
+
+    IEnumerable<Member> Ahead(ulong point, int count)
+    {
+        var first = members.Successor(point);
+        for (var i = 0; i < count; i++) yield return members.Live[(first + i) % members.Live.Length];
+    }
+}

@@ -1,0 +1,73 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+
+namespace Gossip.Core.Scheduling;
+
+enum AuctionStage : byte
+{
+    /// <summary>For a round, or for the bids of one.</summary>
+    Waiting,
+
+    /// <summary>Its award is out.</summary>
+    Awarded,
+
+    /// <summary>Its node has accepted it, and the placement is on its way here.</summary>
+    Accepted,
+}
+
+/// <summary>The next run of a slot that no live node holds.</summary>
+sealed class OpenPod(PodRun run, Lot lot, Instant opened)
+{
+    public PodRun Run => run;
+    public Lot Lot => lot;
+    public Instant Opened => opened;
+    public AuctionStage Stage { get; private set; }
+
+    /// <summary>It joins no round before that.</summary>
+    public Instant NotBefore { get; set; }
+
+    /// <summary>When it first joined a round, until the time to its placement has been measured.</summary>
+    public Instant? DueSince { get; set; }
+
+    /// <summary>The node of its last award, whatever came of that; none before.</summary>
+    public NodeId Node { get; private set; }
+
+    /// <summary>The previous run may still be placed somewhere, although the tables here do not show it.</summary>
+    public bool MayBePlaced { get; set; }
+
+    /// <summary>When a round first left it out because another node may be placing it.</summary>
+    public Instant? ContestedSince { get; set; }
+
+    /// <summary>The summary that its slot showed last. A slot that changes only in that has no new chance.</summary>
+    public Row? SeenSummary { get; set; }
+
+    /// <summary>Its lot's last summary of a failed round covers it.</summary>
+    public bool IsExplained { get; set; }
+
+    public void Award(NodeId node)
+    {
+        MoveTo(AuctionStage.Awarded, from: AuctionStage.Waiting);
+        Node = node;
+        IsExplained = false;
+    }
+
+    /// <param name="until">If the placement has not arrived by then, the pod is auctioned again.</param>
+    public void Accept(Instant until)
+    {
+        MoveTo(AuctionStage.Accepted, from: AuctionStage.Awarded);
+        NotBefore = until;
+    }
+
+    /// <summary>Its award came to nothing.</summary>
+    public void Reopen()
+    {
+        Check.That(Stage != AuctionStage.Waiting);
+        Stage = AuctionStage.Waiting;
+    }
+
+    void MoveTo(AuctionStage next, AuctionStage from)
+    {
+        Check.That(Stage == from);
+        Stage = next;
+    }
+}

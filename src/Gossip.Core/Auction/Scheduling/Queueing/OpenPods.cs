@@ -1,0 +1,175 @@
+using System.Runtime.InteropServices;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>
+/// The pods that no live node holds, in lots. Every node keeps this index, so that any can take an auction over. It follows the slots,
+/// and counts this node's awards in the tallies until their placements arrive.
+/// </summary>
+sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, IMemberList members, AuctionRing ring, Distrust distrust)
+{
+    readonly Dictionary<PodId, OpenPod> pods = [];
+    readonly Dictionary<LotKey, Lot> lots = [];
+
+    public int Count => pods.Count;
+
+    /// <summary>In no order.</summary>
+    public IEnumerable<Lot> Lots => lots.Values;
+
+    /// <summary>Lots that may be due earlier than was thought. <see cref="AuctionQueue"/> empties it.</summary>
+    public HashSet<Lot> Changed { get; } = [];
+
+    /// <summary>The same for all lots of a gang.</summary>
+    public HashSet<Gang> ChangedGangs { get; } = [];
+
+    public OpenPod? Find(PodId pod) => pods.GetValueOrDefault(pod);
+
+    /// <summary>Null if that run was placed, is not wanted any more, or was followed by another.</summary>
+    public OpenPod? Find(PodRun run) => Find(run.Pod) is { } pod && pod.Run == run ? pod : null;
+
+    /// <summary>Any slot of a lot; null once it is empty.</summary>
+    public Slot? SampleOf(Lot lot)
+    {
+        foreach (var pod in lot.Pods)
+            if (slots.Find(pod.Run.Pod) is { } slot) return slot;
+        return null;
+    }
+
+    public IEnumerable<Lot> LotsOf(Gang gang) => gang.Members.Keys.Select(pod => Find(pod)?.Lot).OfType<Lot>().Distinct();
+
+    public void OnSlot(PodId id, Turn turn)
+    {
+        var known = Find(id);
+        var slot = slots.Find(id);
+        if (slot is null || IsHeld(slot, turn.Monotonic))
+        {
+            if (known is not null) Close(known, slot, turn);
+            return;
+        }
+        if (known is null || known.Run.Epoch != slot.NextEpoch || known.Stage == AuctionStage.Waiting && known.Lot.Key != LotKey.Of(slot))
+        {
+            if (known is not null) Remove(known);
+            known = Open(slot, isNextRun: known is not null || slot.WasPlaced, turn.Monotonic);
+        }
+        else if (known.SeenSummary == slot.SummaryRow)
+        {
+            // What it waits for has changed: a node's settings, a claim, a copy that drains.
+            known.Lot.Hasten(turn.Monotonic + timings.RoundBackoffLeast / 2, turn.Monotonic);
+        }
+        known.SeenSummary = slot.SummaryRow;
+        Touch(known.Lot, slot);
+    }
+
+    /// <summary>The pods join a round.</summary>
+    public void Begin(List<DueLot> due, Now now)
+    {
+        foreach (var pod in due.SelectMany(lot => lot.Pods))
+        {
+            if (pod.Node == NodeId.None) pod.DueSince ??= slots.Find(pod.Run.Pod)?.OpenSince;
+            if (pod.Stage != AuctionStage.Accepted) continue;
+
+            // Its node accepted it, and no placement came.
+            distrust.Ignored(pod.Node, now);
+            Reopen(pod, now.Monotonic);
+        }
+        foreach (var (lot, sample, _) in due) lot.SeenNeighbours = sample.Rules?.Version ?? 0;
+    }
+
+    public void Award(OpenPod pod, NodeId node)
+    {
+        pod.Award(node);
+        placed.Expect(pod.Run.Pod, node);
+    }
+
+    public void Accept(OpenPod pod, Instant until, Turn turn)
+    {
+        Measure(pod, turn);
+        pod.Accept(until);
+        Touch(pod.Lot, slots.Find(pod.Run.Pod));
+    }
+
+    /// <summary>The pod's award came to nothing.</summary>
+    public void Reopen(OpenPod pod, Instant notBefore)
+    {
+        pod.Reopen();
+        pod.NotBefore = notBefore;
+        placed.ExpectNoMore(pod.Run.Pod);
+        Touch(pod.Lot, slots.Find(pod.Run.Pod));
+    }
+
+    /// <summary>Nobody needs to look for a node: not wanted, done, gated, of unknown priority, or on a node that lives.</summary>
+    bool IsHeld(Slot slot, Instant now) =>
+        !slot.IsDesired || slot.Succeeded || slot.IsGated || slots.LacksClass(slot) || slot.LacksVoters
+        || slots.Holders.Holding(slot, now) is { } holder && members.Find(holder.Node) is { IsLive: true }
+        && !slots.Holders.MayBeReplacedEarly(slot, holder);
+
+    OpenPod Open(Slot slot, bool isNextRun, Instant now)
+    {
+        var key = LotKey.Of(slot);
+        var lot = CollectionsMarshal.GetValueRefOrAddDefault(lots, key, out _) ??= new Lot(key, slot.Workload.Namespace, now);
+        var pod = new OpenPod(new PodRun(slot.Id, slot.NextEpoch), lot, now) { MayBePlaced = isNextRun && EndedForNoKnownReason(slot) };
+
+        // A pod that could not be prepared on one node gets to the next ever later, or it would run round the cluster.
+        if (!slot.FailedEpochs.IsEmpty) pod.NotBefore = now + RoundBackoff.Of(slot.FailedEpochs.Length, timings);
+        if (pod.MayBePlaced && pod.NotBefore < now + ring.GossipDelay) pod.NotBefore = now + ring.GossipDelay;
+
+        lot.Hasten(now + timings.RoundBackoffLeast / 2, now); // the new pod needs a reason too, and may have freed capacity
+        lot.Pods.Add(pod);
+        pods.Add(slot.Id, pod);
+        return pod;
+    }
+
+    /// <summary>Then news is probably on its way: the last run's placement, or the change that made its node remove it.</summary>
+    bool EndedForNoKnownReason(Slot slot)
+    {
+        var last = slot.GreatestEpoch;
+        if (last == Epoch.None || slot.Home is not null || last < slot.LeastEpoch || slot.FailedEpochs.Contains(last)) return false;
+        if (slot.Gang is not null || slot.Admissions.Any(known => known.Run.Epoch == last)) return false;
+        return !IsGoingAway(slot.Facts?.LastNode ?? NodeId.None);
+    }
+
+    bool IsGoingAway(NodeId node) =>
+        members.Find(node) is { } member && (!member.IsLive || member.Capacity.Unready is { Length: > 0 } and not Capacity.Starting);
+
+    void Close(OpenPod pod, Slot? slot, Turn turn)
+    {
+        if (slot is not null && slots.Holders.Holding(slot, turn.Monotonic) is { } placement)
+        {
+            if (placement.Node == pod.Node) distrust.Kept(pod.Node);
+            if (pod.Stage == AuctionStage.Awarded) Measure(pod, turn); // the placement outran the response
+            if (pod.Node == NodeId.None && pod.Lot.LastSign != turn.Monotonic)
+            {
+                pod.Lot.LastSign = turn.Monotonic;
+                ring.OnPlacedByOther(slot, turn.Monotonic);
+            }
+        }
+        Remove(pod);
+        if (slot?.Gang is { } gang) ChangedGangs.Add(gang);
+    }
+
+    void Remove(OpenPod pod)
+    {
+        if (pod.Stage != AuctionStage.Waiting) placed.ExpectNoMore(pod.Run.Pod);
+        pod.Lot.Pods.Remove(pod);
+        if (pod.Lot.Pods.Count == 0) lots.Remove(pod.Lot.Key);
+        pods.Remove(pod.Run.Pod);
+        if (pods.Count == 0 && pods.Capacity > Chunk.Size) pods.TrimExcess();
+    }
+
+    void Touch(Lot lot, Slot? slot)
+    {
+        Changed.Add(lot);
+        if (slot?.Gang is { } gang) ChangedGangs.Add(gang);
+    }
+
+    static void Measure(OpenPod pod, Turn turn)
+    {
+        if (pod.DueSince is { } since) turn.Effects.Measured(NodeMeasure.Auction, turn.Monotonic - since);
+        pod.DueSince = null;
+    }
+}

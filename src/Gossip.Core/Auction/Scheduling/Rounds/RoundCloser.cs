@@ -1,0 +1,130 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>Ends the bidding of a round: hands the pods that are still this node's to <see cref="Assignment"/>, and acts on its results.</summary>
+sealed class RoundCloser(
+    NodeTimings timings, SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionQueue queue,
+    Hearsay hearsay, Contests contests, RoundSummaries summaries, RandomStream random)
+{
+    /// <param name="Index">Its position in the plan.</param>
+    sealed record ClosingLot(int Index, Slot Sample, List<OpenPod> Pods, GangDemand? Gang)
+    {
+        public Lot Lot => Pods[0].Lot;
+    }
+
+    /// <summary>Fills <see cref="Round.Awards"/>.</summary>
+    /// <returns>Whether pods were deferred to the next round.</returns>
+    public bool Close(Round round, Turn turn)
+    {
+        var lots = StillOpen(round, turn.Monotonic);
+        var nodes = round.Bids.Where(bid => members.Find(bid.Key) is { IsLive: true }).ToDictionary(bid => bid.Key, bid =>
+            new BiddingNode(bid.Key, hearsay.Of(members.Find(bid.Key)!, default) with { Free = bid.Value.Free }, bid.Value.TakesOnePod));
+        var needs = new Dictionary<GangDemand, GangNeed>(ReferenceEqualityComparer.Instance);
+        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs))], rules);
+
+        var awards = new Dictionary<NodeId, List<AwardedPod>>();
+        var jitter = random.Unit();
+        var explainedGangs = new HashSet<GangDemand>(ReferenceEqualityComparer.Instance);
+        foreach (var (lot, result) in lots.Zip(results))
+        {
+            if (result.Leftover != Leftover.Deferred || !result.Awards.IsEmpty) lot.Lot.Rounds++;
+            foreach (var (pod, award) in lot.Pods.Zip(result.Awards))
+            {
+                open.Award(pod, award.Node);
+                hearsay.Deduct(award.Node, lot.Sample.Template);
+                (CollectionsMarshal.GetValueRefOrAddDefault(awards, award.Node, out _) ??= []).Add(new AwardedPod(award.Run, award.Won));
+            }
+            if (!result.Awards.IsEmpty) summaries.AddWon(round, lot.Index, lot.Lot, result, turn);
+            if (result.Leftover == Leftover.None) lot.Lot.Succeed();
+            else if (result.Leftover != Leftover.Deferred) Fail(round, lot, result, jitter, explainedGangs, turn);
+        }
+        summaries.Write(turn);
+
+        foreach (var (node, pods) in awards) round.Awards.Add(node, new AwardRequest(round.Plan.Number, [.. pods]));
+        return results.Any(result => result.Leftover == Leftover.Deferred);
+    }
+
+    /// <summary>The tables and the ring may have changed since the plan was made.</summary>
+    List<ClosingLot> StillOpen(Round round, Instant now)
+    {
+        var schedule = queue.ScheduleAt(now);
+        var lots = new List<ClosingLot>();
+        for (var index = 0; index < round.Plan.Lots.Length; index++)
+        {
+            var pods = round.Plan.Lots[index].Request.Runs.Select(open.Find).OfType<OpenPod>().ToList();
+            foreach (var pod in pods) open.Changed.Add(pod.Lot);
+            pods.RemoveAll(pod => pod.Stage != AuctionStage.Waiting || slots.Find(pod.Run.Pod) is not { } slot || !slots.IsOpen(slot, now));
+            if (pods.Count == 0) continue;
+            var sample = slots.Find(pods[0].Run.Pod)!;
+            contests.RemoveContested(round, index, sample, pods, now);
+            if (pods.Count > 0) lots.Add(new ClosingLot(index, sample, pods, schedule.DemandOf(sample)));
+        }
+
+        // A gang that has come apart meanwhile, or whose pods are contested, is planned anew.
+        var available = lots.Where(lot => lot.Gang is not null).GroupBy(lot => lot.Sample.Gang!)
+            .ToDictionary(gang => gang.Key, gang => gang.Sum(lot => lot.Pods.Count));
+        lots.RemoveAll(lot => lot.Gang is { } gang && (gang.ReadyAt is null || available[lot.Sample.Gang!] < gang.Lacks));
+        return lots;
+    }
+
+    LotBids ToBids(Round round, ClosingLot lot, Dictionary<NodeId, BiddingNode> nodes, Dictionary<GangDemand, GangNeed> needs)
+    {
+        var planned = round.Plan.Lots[lot.Index];
+        var offers = round.BidsFor(lot.Index)
+            .Where(one => IsValid(one.Bid) && nodes.ContainsKey(one.Node) && !planned.Consulted.Contains(one.Node))
+            .Select(one => new LotOffer(nodes[one.Node], one.Bid));
+        var pods = lot.Pods.Select(pod => new LotPod(pod.Run, placed.Around(slots.Find(pod.Run.Pod)!)));
+        return new LotBids(lot.Sample.Template, slots.PriorityOf(lot.Sample), [.. pods], [.. offers])
+        {
+            Siblings = planned.Siblings,
+            CountsConstraints = rules.CountsConstraints(lot.Sample),
+            InvitedAll = planned.Invitation.IsComplete,
+            Gang = lot.Gang is { } gang ? CollectionsMarshal.GetValueRefOrAddDefault(needs, gang, out _) ??= new GangNeed(gang.Lacks) : null,
+        };
+    }
+
+    /// <summary>No honest score is higher, unless its node has heard of pods with devices before this one.</summary>
+    bool IsValid(LotBid bid) => bid.IsOffer && bid.Score <= hearsay.Placement.GreatestScore;
+
+    void Fail(Round round, ClosingLot lot, LotResult result, double jitter, HashSet<GangDemand> explainedGangs, Turn turn)
+    {
+        var left = lot.Pods[result.Awards.Length..];
+        if (left.TrueForAll(pod => slots.Standing(slots.Find(pod.Run.Pod)!, turn.Monotonic) is not null))
+        {
+            // An early replacement does not count: nobody is preempted for a pause, and no back-off delays it after the grace.
+            lot.Lot.Postpone(turn.Monotonic + timings.RoundBackoffLeast);
+            return;
+        }
+        var isTransient = round.BidsFor(lot.Index).Any(one => IsTransient(round.Plan.Lots[lot.Index], lot.Sample, one.Node, one.Bid));
+        var isLasting = lot.Lot.Fail(isTransient, round.Plan.StartedAt, turn.Monotonic, jitter, timings);
+        queue.OnRejected(lot.Lot, turn);
+        if (!isLasting || result.Leftover != Leftover.NoRoom) return;
+        if (lot.Gang is not { State: var gang } demand || result.GangFit is not { } fit)
+            summaries.AddFailed(round, lot.Index, left, result, "", turn);
+        else if (explainedGangs.Add(demand))
+        {
+            fit += gang.Min - demand.Lacks;
+            var text = string.Create(CultureInfo.InvariantCulture, $"gang {gang.Name} needs {gang.Min} together, {fit} fit");
+            summaries.AddFailed(round, lot.Index, left, result, text, turn);
+        }
+    }
+
+    bool IsTransient(PlannedLot lot, Slot sample, NodeId node, LotBid bid) => !lot.Consulted.Contains(node) && bid.Rejection switch
+    {
+        Rejection.None => !IsValid(bid) || !bid.Except.IsEmpty,
+        Rejection.DoesNotFit or Rejection.NotWanted => false,
+
+        // A rule that this node knows to be in the way does not pass by news that the other has yet to hear.
+        Rejection.Neighbours => members.Find(node) is { } member
+            && Filtering.PassesNeighbours(sample.Template, hearsay.Of(member, placed.Around(sample))),
+        _ => lot.Invitation.LooksFeasible,
+    };
+}

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>Makes the plan of a round: for each lot whom to invite, and whether it may evict.</summary>
+sealed class RoundPlanner(
+    SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionRing ring, Candidates candidates,
+    Distrust distrust)
+{
+    public RoundPlan Plan(ulong number, List<DueLot> due, RoundTimeouts timeouts, LotSchedule schedule, Now now)
+    {
+        var siblings = new Dictionary<Uid, List<Siblings>>();
+        var lots = due.Select(lot => Plan(lot, SiblingsOf(lot.Sample, siblings), schedule, now)).ToImmutableArray();
+
+        var lotsByNode = new Dictionary<NodeId, List<int>>();
+        for (var lot = 0; lot < lots.Length; lot++)
+            foreach (var node in lots[lot].Invitation.Nodes.Concat(lots[lot].Consulted))
+                (CollectionsMarshal.GetValueRefOrAddDefault(lotsByNode, node, out _) ??= []).Add(lot);
+        var requests = lotsByNode.ToImmutableSortedDictionary(
+            asked => asked.Key,
+            asked => new NodeRequest(
+                members.Find(asked.Key)!.Address,
+                new BidRequest(number, timeouts.Validity, [.. asked.Value.Select(lot => lots[lot].Request)]), [.. asked.Value]));
+        return new RoundPlan(number, due[0].Lot.Namespace, now.Monotonic, timeouts, lots, requests);
+    }
+
+    PlannedLot Plan(DueLot due, Siblings? siblings, LotSchedule schedule, Now now)
+    {
+        var (lot, slot, pods) = due;
+        var isGang = schedule.DemandOf(slot) is not null;
+        var count = Math.Max(pods.Count, schedule.DemandOf(slot)?.Lacks ?? 0);
+        var search = new Search(slot.Template, pods[0].Run, Candidates.Width(members.Live.Length, lot.EmptyRounds, count))
+        {
+            Pods = count,
+            Home = slot.Home,
+            Around = placed.Around(slot),
+            Siblings = siblings,
+            CountsConstraints = rules.CountsConstraints(slot),
+            IsRepeated = isGang || lot.FruitlessRounds > 0,
+            WhyNot = Both(distrust.At(now), slot.Claims?.ObjectionsTo(slot)),
+        };
+        var invitation = candidates.Choose(search);
+        var mayEvict = !isGang && MayEvict(lot, slot, invitation.LooksFeasible, askedAll: search.Width >= members.Live.Length);
+        if (mayEvict && !invitation.LooksFeasible) invitation = candidates.ChooseToEvict(slot, search, invitation);
+
+        // A node that did not answer an award may have accepted it all the same.
+        var point = ring.PointOf(slot);
+        var earlierWinners = pods.Select(pod => pod.Node).Where(node => node != NodeId.None && members.Find(node) is { IsLive: true });
+        var consulted = slot.Home is null ? ring.ToConsult(point, now.Monotonic).Select(member => member.Id).Concat(earlierWinners) : [];
+        return new PlannedLot(RequestedLot.Of(pods.ConvertAll(pod => pod.Run), mayEvict), invitation, point, members.RankOfSelf(point))
+        {
+            Consulted = consulted.Any() ? [.. consulted.Except(invitation.Nodes)] : [],
+            Siblings = siblings,
+            IsRetry = lot.IsRetry,
+            HasHome = slot.Home is not null,
+        };
+    }
+
+    /// <summary>
+    /// Others are evicted only where the pod fits nowhere: after a failed round, if no node looks feasible. Nodes that do may still reject
+    /// it for what gossip does not show, such as host ports; then all of them must have been asked, or four rounds' width.
+    /// </summary>
+    bool MayEvict(Lot lot, Slot slot, bool looksFeasible, bool askedAll) =>
+        slots.LeastPriority < slots.PriorityOf(slot) && slots.MayPreempt(slot)
+        && lot.FruitlessRounds > (!looksFeasible ? 0 : askedAll ? 1 : 3);
+
+    /// <summary>Where a pod's siblings are, including this node's awards that are not in the tables yet.</summary>
+    /// <param name="known">Those of the round's earlier lots, by workload.</param>
+    Siblings? SiblingsOf(Slot slot, Dictionary<Uid, List<Siblings>> known)
+    {
+        if (!rules.SpreadsByDefault(slot) || slots.Objects.Find(slot.Id.Workload) is not { Slots.Count: > 1 } workload) return null;
+        var ofWorkload = CollectionsMarshal.GetValueRefOrAddDefault(known, slot.Id.Workload, out _) ??= [];
+        if (ofWorkload.Find(counted => counted.Includes(slot.Id)) is { } shared) return shared;
+
+        var siblings = new Siblings(slot);
+        foreach (var other in workload.Slots)
+            if (other.IsDesired && siblings.Includes(other.Id) && NodeOf(other) is { } node)
+                siblings.Set(other.Id, node, Siblings.ZoneOf(slots.SettingsOf(node).Labels));
+        ofWorkload.Add(siblings);
+        return siblings;
+    }
+
+    NodeId? NodeOf(Slot slot)
+    {
+        var pod = open.Find(slot.Id);
+        if (pod is { Stage: not AuctionStage.Waiting }) return pod.Node;
+        foreach (var placement in slot.Admissions)
+            if (slot.Counts(placement) && !placement.Status.HasEnded && members.Find(placement.Node) is { HasPods: true })
+                return placement.Node;
+        return null;
+    }
+
+    static Func<NodeId, string?>? Both(Func<NodeId, string?>? one, Func<NodeId, string?>? other) =>
+        one is null ? other : other is null ? one : node => one(node) ?? other(node);
+}

@@ -1,0 +1,119 @@
+using System.Collections.Immutable;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>
+/// Publishes how a round went for each lot, so that every node can say why a pod is where it is, or is nowhere. The pods of a lot share
+/// one summary row.
+/// </summary>
+sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter writer, AuctionRing ring)
+{
+    readonly List<(PodId[] Pods, RoundSummary Summary)> added = [];
+    readonly HashSet<Uid> removing = [];
+
+    public void AddWon(Round round, int index, Lot lot, LotResult result, Turn turn)
+    {
+        var winners = result.Awards.Select(award => award.Node).ToHashSet();
+        var best = result.Opening.Where((answer, rank) => answer.IsBid && (rank < RoundSummary.AnswersOfPlaced || winners.Contains(answer.Node)));
+        var answers = best.Take(RoundSummary.AnswersMax).ToList();
+        answers.AddRange(Rejections(round, index, result.Opening).Take(RoundSummary.AnswersOfPlaced - answers.Count));
+
+        var head = HeadOf(round, index, lot, turn) with { Bids = result.Opening.Count(answer => answer.IsBid) };
+        Add(result.Awards.Select(award => (award.Run, award.Node)), head, [.. answers], gang: "");
+        lot.LastFailure = null;
+    }
+
+    /// <param name="gang">What became of the lot's gang; empty for none.</param>
+    public void AddFailed(Round round, int index, List<OpenPod> pods, LotResult result, string gang, Turn turn)
+    {
+        var lot = pods[0].Lot;
+        var head = HeadOf(round, index, lot, turn) with { Run = pods[0].Run };
+        RoundAnswer[] answers = [.. Rejections(round, index, result.Closing).Take(RoundSummary.AnswersMax)];
+        var summary = new RoundSummary(RoundSummaryCodec.Write(head, answers, gang));
+        if (pods.TrueForAll(pod => pod.IsExplained) && lot.LastFailure is { } last && IsRepetition(last, summary, round)) return;
+        lot.LastFailure = summary;
+        foreach (var pod in pods) pod.IsExplained = true;
+        Add(pods.Select(pod => (pod.Run, NodeId.None)), head, answers, gang);
+    }
+
+    /// <summary>Writes what was added, in place of this node's rows that then speak for no pod any more.</summary>
+    public void Write(Turn turn)
+    {
+        var covered = added.SelectMany(one => one.Pods).ToHashSet();
+        var obsolete = covered.SelectMany(OwnRowsOf).DistinctBy(row => row.Uid)
+            .Where(row => PodFacts.PodsOfSummary(row).All(pod => covered.Contains(pod) || slots.FactsOf(pod)?.LastSummary?.Uid != row.Uid))
+            .ToLookup(row => PodFacts.ReadPod(row)!.Value, row => row.Uid);
+        var reused = new HashSet<Uid>();
+        foreach (var (pods, summary) in added)
+        {
+            // A row is born for its first pod, which is all that release 0.3 reads of it.
+            if (obsolete[pods[0]].Cast<Uid?>().FirstOrDefault() is { } row && reused.Add(row)) writer.Edit(row, [(Fields.Round, summary.Cell)], turn);
+            else writer.Create(RowKind.Summary, [(Fields.Birth, PodCodec.SlotBirth(pods[0])), (Fields.Round, summary.Cell)], turn);
+        }
+        foreach (var row in obsolete.SelectMany(rows => rows).Except(reused))
+            if (removing.Add(row)) writer.Remove(row, turn, (removed, _) => removing.Remove(removed));
+        added.Clear();
+    }
+
+    /// <summary>One summary for the runs of each epoch, as far as their keys fit a row. Older nodes need one for each pod.</summary>
+    void Add(IEnumerable<(PodRun Run, NodeId Winner)> runs, RoundHead head, RoundAnswer[] answers, string gang)
+    {
+        foreach (var ofEpoch in runs.GroupBy(one => one.Run.Epoch))
+        {
+            var left = new Queue<(PodRun Run, NodeId Winner)>(ofEpoch);
+            var keys = ofEpoch.Select(one => one.Run.Pod.Key);
+            var parts = ring.IsMixed
+                ? keys.Select(key => new[] { new SlotRange(key, 1) })
+                : SlotRange.Covering(keys).Chunk(RoundSummaryCodec.MaxRanges);
+            foreach (var ranges in parts)
+            {
+                var (first, winner) = left.Peek();
+                var pods = new PodId[ranges.Sum(range => range.Count)];
+                for (var i = 0; i < pods.Length; i++) pods[i] = left.Dequeue().Run.Pod;
+                var cell = RoundSummaryCodec.Write(head with { Run = first, Winner = winner }, answers, gang, pods.Length > 1 ? ranges : []);
+                added.Add((pods, new RoundSummary(cell)));
+            }
+        }
+    }
+
+    RoundHead HeadOf(Round round, int index, Lot lot, Turn turn) =>
+        new(default, members.Self, lot.Rounds, round.Plan.Lots[index].Invitation.Nodes.Length, 0, NodeId.None, writer.Tick(turn.Now));
+
+    /// <summary>Those of the invited nodes first, then those of the nodes that gossip ruled out.</summary>
+    /// <param name="ofOffers">What the assignment says of the nodes that bid.</param>
+    static IEnumerable<RoundAnswer> Rejections(Round round, int index, ImmutableArray<RoundAnswer> ofOffers)
+    {
+        var invitation = round.Plan.Lots[index].Invitation;
+        foreach (var answer in ofOffers)
+            if (!answer.IsBid) yield return answer;
+        var bids = round.BidsFor(index).ToDictionary();
+        foreach (var node in invitation.Nodes)
+            if (bids.GetValueOrDefault(node) is not { IsOffer: true }) yield return new RoundAnswer(node, -1, bids.GetValueOrDefault(node)?.Says ?? "no response");
+        foreach (var (node, why) in invitation.PassedOver) yield return new RoundAnswer(node, -1, why);
+    }
+
+    IEnumerable<Row> OwnRowsOf(PodId pod) => slots.FactsOf(pod) is { Rounds.IsEmpty: false } facts
+        ? facts.Rounds.ToArray().Where(row => PodFacts.HeadOf(row).Auctioneer == members.Self && !removing.Contains(row.Uid))
+        : [];
+
+    /// <summary>
+    /// Two rounds found nobody, and differ only in who responded in time, or in which nodes of a large cluster were sampled. A pod may
+    /// wait for months, and its rounds must not fill the log.
+    /// </summary>
+    static bool IsRepetition(RoundSummary last, RoundSummary next, Round round)
+    {
+        var known = last.Answers;
+        var answers = next.Answers;
+        if (last.Gang != next.Gang || known.Length != answers.Length) return false;
+        return answers.All(answer =>
+            round.Plan.Requests.ContainsKey(answer.Node) && !round.Bids.ContainsKey(answer.Node)
+            || (known.Any(one => one.Node == answer.Node)
+                ? known.Any(one => one.Node == answer.Node && one.Says == answer.Says)
+                : known.Any(one => PendingReason.Short(one.Says) == PendingReason.Short(answer.Says))));
+    }
+}

@@ -1,0 +1,25 @@
+using Gossip.Core.Scheduling;
+using Gossip.Core.Wire;
+using Gossip.Simulation.Machines;
+
+namespace Gossip.Simulation.Checkers;
+
+/// <summary>Finds each round at the moment when its first award leaves, for checkers that judge all its awards together.</summary>
+internal sealed class ClosedRounds
+{
+    readonly HashSet<(int Auctioneer, ulong Round)> seen = [];
+
+    /// <summary>Null unless the message is the first of a round's awards.</summary>
+    public Round? Take(SimNode from, MessageKind kind, ReadOnlyMemory<byte> body)
+    {
+        // An award to an older node begins with a request, under the number after the round's.
+        var number = kind switch
+        {
+            MessageKind.AwardRequest => Codec.Read<AwardRequest>(body).Round,
+            MessageKind.Ask => Codec.Read<Ask>(body).Auction - 1,
+            _ => 0UL,
+        };
+        if (number == 0 || from.Machine!.Auctioneer.Rounds.FirstOrDefault(round => round.Plan.Number == number) is not { } round) return null;
+        return seen.Add((from.Index, number)) ? round : null;
+    }
+}
