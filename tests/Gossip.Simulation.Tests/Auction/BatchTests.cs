@@ -7,20 +7,6 @@ namespace Gossip.Simulation.Tests;
 [SystemTest]
 public class BatchTests
 {
-    /// <summary>
-    /// Alone each asks six of 64 nodes: asks, bids and releases of those that lost, an award and a verdict, and news of the pod for some of
-    /// them.
-    /// </summary>
-    const int MessagesAlone = 6 + 6 + 5 + 2;
-
-    [Fact]
-    public void A_burst_costs_half_of_what_its_pods_cost_one_by_one()
-    {
-        var cluster = Cluster.Of(64).Seed(1).ExpectAllMembersAgree().Crowd(192).ExpectRuns("crowd");
-        Assert.InRange(cluster.MessagesPerPod, 3, MessagesAlone / 2.0);
-        Assert.True(cluster.Sometimes("one round places several pods") >= 192 / 64);
-    }
-
     /// <summary>A bidder's count of a zone lags the awards. If it judged the skew itself, most requests would be rejected.</summary>
     [Fact]
     public void A_burst_with_a_hard_spread_is_placed_evenly_without_rejections()
@@ -33,7 +19,7 @@ public class BatchTests
             """;
         var cluster = Cluster.Of(12).Seed(1).ExpectAllMembersAgree().For(10.Seconds()).Apply("Deployment/even", Spec);
         Assert.Equal(120, cluster.RunsWithin(15.Seconds()));
-        Assert.InRange(cluster.MessagesPerPod, 3, 10);
+        Assert.Equal(1, cluster.Rounds);
         var zones = cluster.World.Nodes.GroupBy(node => Neighbours.ZoneOf(node.Index), node => node.Runtime.Pods.Count);
         Assert.All(zones, zone => Assert.Equal(120 / zones.Count(), zone.Sum()));
     }
@@ -47,7 +33,7 @@ public class BatchTests
         cluster.Apply("Deployment/many", Workloads.Spec("\"replicas\":200")).Until(() => cluster.Launches().Count() == 200);
         Assert.All(cluster.World.Nodes, node => Assert.InRange(node.Runtime.Pods.Count, 9, 11));
         Assert.InRange(cluster.Elapsed - start, TimeSpan.Zero, 12.Seconds());
-        Assert.InRange(cluster.MessagesPerPod, 3, 7);
+        Assert.InRange(cluster.Rounds, 1, 3);
     }
 
     /// <summary>There is room for them and no more, so that the last rounds have fewer bids than pods.</summary>

@@ -30,7 +30,7 @@ public sealed class CostTests
     static int Placed(World world) => world.Nodes[0].Machine!.View(world.Nodes[0].Now).Pods.Count(pod => pod.Standing is not null);
 
     [Fact]
-    public void Few_of_many_alike_Pending_pods_retry_and_nothing_is_written_although_responses_get_lost()
+    public void Alike_Pending_pods_retry_together_and_nothing_is_written_although_responses_get_lost()
     {
         var (world, meter) = Start(3);
         world.Nodes[0].Ask(Manifests.Deployment("waiting", 300, 1_000_000), _ => { });
@@ -38,14 +38,14 @@ public sealed class CostTests
         world.Network.Faults = world.Network.Faults with { Loss = 0.02 };
         (meter.Asks, meter.Records) = (0, 0);
         world.RunFor(TimeSpan.FromMinutes(3));
-        // At most one round a minute, which asks three nodes, on each of three auctioneers.
-        Assert.InRange(meter.Asks, 1, 4 * 3 * 3 * AlikeAuctions.MaxRetrying);
+        // At most one round a minute, which asks three nodes, and perhaps once more.
+        Assert.InRange(meter.Asks, 1, 4 * 3 * 2);
         Assert.Equal(0, meter.Records);
         Assert.All(world.Nodes[1].Machine!.View(world.Nodes[1].Now).Pods, pod => Assert.True(pod.HasFailedScheduling));
     }
 
     [Fact]
-    public void Parked_pods_fill_a_new_node_at_once()
+    public void Pending_pods_fill_a_new_node_at_once()
     {
         var (world, _) = Start(2);
         world.Nodes[0].Ask(Manifests.Deployment("waiting", 300, 100), _ => { });
@@ -123,7 +123,7 @@ public sealed class CostTests
         public override void Logged(SimNode node, ReadOnlySpan<byte> record) => Records++;
 
         public override void MessageArrives(SimNode at, NodeId sender, MessageKind kind, ReadOnlyMemory<byte> body) =>
-            Asks += kind == MessageKind.Ask ? 1 : 0;
+            Asks += kind == MessageKind.BidRequest ? 1 : 0;
 
         public override void Before(SimNode node, in NodeInput input)
         {

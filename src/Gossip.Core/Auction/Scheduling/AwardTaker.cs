@@ -26,7 +26,6 @@ sealed class AwardTaker(
             return;
         }
         bid.IsAwarded = true;
-        room.Capacity.Changed(turn); // also if it declines all: the auctioneer deducts the award until the next announcement
 
         var results = ImmutableArray.CreateBuilder<Rejection>(award.Pods.Length);
         var accepted = new List<(Claim Claim, Victory Won)>();
@@ -60,7 +59,6 @@ sealed class AwardTaker(
     {
         var award = command.Award;
         var claim = preemptions.AdmitBehind(command);
-        room.Capacity.Changed(turn);
         Write([(claim, award.Pods[0].Won)], command.Losers, award, new AwardResponse(award.Round, [Rejection.None]), command.From, turn);
     }
 
@@ -96,6 +94,7 @@ sealed class AwardTaker(
     /// <param name="losers">At whose cost they were won, for people; empty for nobody's.</param>
     void Write(List<(Claim Claim, Victory Won)> accepted, string losers, AwardRequest award, AwardResponse response, BidCaller to, Turn turn)
     {
+        room.Capacity.Changed(turn); // also if it declined all: the auctioneer deducts the award until the next announcement
         if (accepted.Count == 0) replies.Send(to, award, response, turn);
         foreach (var (claim, won) in accepted)
         {
