@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Scheduling;
 using Gossip.Simulation.Machines;
 
@@ -16,7 +17,7 @@ internal sealed class RoundChecker(World world) : Checker(world, "A8")
     public override void EverySecond()
     {
         foreach (var node in World.Nodes)
-            if (node.IsPaused) stoodStill[node.Index] = World.Elapsed;
+            if (node.IsPaused || node.Cpu.IsStarved) stoodStill[node.Index] = World.Elapsed;
         var one = World.Nodes[seconds++ % World.Nodes.Length];
         if (one.IsUp && World.Elapsed - stoodStill[one.Index] > 2 * Slack) Look(one);
     }
@@ -36,6 +37,7 @@ internal sealed class RoundChecker(World world) : Checker(world, "A8")
         foreach (var round in auctioneer.Rounds)
         {
             var timeout = round.Stage == RoundStage.Bidding ? round.Plan.Timeouts.MaxBidding : round.Plan.Timeouts.MaxAwarding;
+            timeout += round.Awards.Keys.Select(winner => Timeouts.OverloadGrace(node.Machine.Members.LagWith(winner))).DefaultIfEmpty().Max();
             if (round.StageBegan + timeout + Slack < now)
                 Violated(node, $"is {round.Stage} in {round.Plan.Namespace} since {(now - round.StageBegan).TotalSeconds:0.0} s");
         }

@@ -62,8 +62,8 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
     /// </summary>
     const int AskedAnyway = 4;
 
-    /// <summary>How many widths are looked at: for devices, for spread, and for preemption, which few nodes may allow.</summary>
-    const int WidthsForDevices = 2, WidthsForSpread = 4, WidthsToEvict = 8;
+    /// <summary>How many widths are looked at: for scores, for spread, and for preemption, which few nodes may allow.</summary>
+    const int WidthsForScores = 2, WidthsForSpread = 4, WidthsToEvict = 8;
 
     /// <param name="Order">Lower is better among equals.</param>
     readonly record struct Option(NodeId Node, long Preference, Crowding Crowding, string Zone, ulong Order) : IComparable<Option>
@@ -115,7 +115,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         var wanted = Math.Min(search.Width, Math.Max(strategy.Asked(search.Width, live), 2 * search.Pods));
         var looks = search.Siblings is not null && live <= MaxExactNodes ? live
             : search.Siblings is not null || search.Template.SpreadsFirst ? WidthsForSpread * search.Width
-            : strategy.RanksCandidates ? WidthsForDevices * search.Width
+            : IsRankedByScore(search) ? WidthsForScores * search.Width
             : 0;
         List<Option> options = [];
         List<NodeRefusal> barred = [], infeasible = [];
@@ -154,11 +154,14 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
             var crowding = siblings.CrowdingOf(search.Run.Pod, member.Id, zone, constrained);
             return new Option(member.Id, rules.Preference(search.Template, facts), crowding, zone, (ulong)position);
         }
-        if (!hearsay.Placement.RanksCandidates && !search.Template.SpreadsFirst) return new Option(member.Id, 0, default, "", (ulong)position);
+        if (!IsRankedByScore(search)) return new Option(member.Id, 0, default, "", (ulong)position);
         var score = rules.Score(search.Template, facts);
         var tieBreak = BidOrder.TieBreak(BidOrder.Seed(search.Run), member.Id);
         return new Option(member.Id, 0, new Crowding(search.Template.SpreadsFirst ? constrained : 0, 0, 0, -score), "", ~tieBreak);
     }
+
+    /// <summary>For many pods half of the invited nodes win, so more of the choice is made before.</summary>
+    bool IsRankedByScore(in Search search) => hearsay.Placement.RanksCandidates || search.Template.SpreadsFirst || search.Pods > 1;
 
     static ImmutableArray<NodeId> Best(List<Option> options, int wanted, in Search search)
     {

@@ -3,362 +3,294 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
-using Gossip.Core.Turns;
 using Gossip.Core.Wire;
+using static Gossip.Core.Tests.Scheduling.TestRounds;
 
 namespace Gossip.Core.Tests.Scheduling;
 
+/// <summary>The stages of a round, on the node that owns the namespace.</summary>
 public class AuctioneerTests
 {
-    static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
+    const string OnePerZone = """
+        {"metadata":{"labels":{"app":"hello"}},"spec":{"runtimeClassName":"process","containers":[{"name":"web"}],
+         "affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[
+           {"topologyKey":"zone","labelSelector":{"matchLabels":{"app":"hello"}}}]}}}}
+        """;
 
-    /// <summary>Asks are out; returns the round's number and who was asked.</summary>
-    static (ulong Auction, NodeId[] Asked) Called(TestNode desk)
-    {
-        var asks = desk.Take<Ask>();
-        Assert.NotEmpty(asks);
-        Assert.All(asks, ask => Assert.Equal(desk.Run, ask.Message.Run));
-        return (asks[0].Message.Auction, [.. asks.Select(ask => ask.To)]);
-    }
+    static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    static Refusal No(TestNode desk, ulong auction, int again = 0, string why = "full") => new(auction, desk.Run, 1, 1, again, why);
+    static RoundSummary Summary(TestNode node, int pod = 0) => node.Slots.Find(node.Pods[pod])!.Summary!;
 
     [Fact]
-    public void The_best_bid_is_awarded_and_the_losers_are_let_go()
+    public void The_best_bid_is_awarded_once_all_have_responded()
     {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
+        var node = new TestNode().Start();
+        var asked = node.Requests();
         Assert.Equal(4, asked.Length);
-        desk.Hear(asked[0], new Bid(auction, desk.Run, 500, "a"));
-        desk.Hear(asked[1], new Bid(auction, desk.Run, 700, "b"));
-        desk.Hear(asked[2], new Bid(auction, desk.Run, 600, "c"));
-        Assert.Empty(desk.Take<Award>()); // one has not answered
-        desk.Hear(asked[3], No(desk, auction));
-        var award = Assert.Single(desk.Take<Award>());
-        Assert.Equal(asked[1], award.To);
-        Assert.Equal("won with 700 over 2 other bids", award.Message.Won.ToString());
-        Assert.Equal(asked[0], Assert.Single(desk.Take<Release>()).To); // the second stays in reserve
-        desk.Hear(asked[1], new Verdict(auction, desk.Run, true, ""));
-        Assert.Equal(asked[2], Assert.Single(desk.Take<Release>()).To);
-        var summary = desk.Slots.Find(desk.Pods[0])!.Summary!;
-        Assert.Equal(asked[1], summary.Winner);
-        Assert.Equal([700, 600, 500, -1], summary.Answers.Select(answer => answer.Score));
-        Assert.Single(desk.Tables.Rows(RowKind.Summary));
+        node.Respond(asked[0], LotBid.Of(500));
+        node.Respond(asked[1], LotBid.Of(700));
+        node.Respond(asked[2], LotBid.Of(600));
+        Assert.Empty(node.Take<AwardRequest>());
+
+        node.Respond(asked[3], Full);
+
+        var award = Assert.Single(node.Take<AwardRequest>());
+        Assert.Equal(asked[1].To, award.To);
+        Assert.Equal("won with 700 over 2 other bids", Assert.Single(award.Message.Pods).Won.ToString());
+        Assert.Equal(asked[1].To, Summary(node).Winner);
+        Assert.Equal([700, 600, 500, -1], Summary(node).Answers.Select(answer => answer.Score));
     }
 
     [Fact]
-    public void An_epoch_that_others_saw_go_by_is_learnt_of_them_and_the_next_is_called()
+    public void One_round_places_all_replicas_evenly_with_one_award_for_each_node_and_one_summary()
     {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        desk.Hear(asked[0], new Bid(auction, desk.Run, 500, "")); // it has forgotten as well
-        foreach (var other in asked[1..3]) desk.Hear(other, No(desk, auction));
-        desk.Hear(asked[3], No(desk, auction) with { Next = new Epoch(3) });
-        Assert.Empty(desk.Take<Award>());
-        Assert.Equal(asked[0], Assert.Single(desk.Take<Release>()).To);
-        Assert.Empty(desk.Take<Ask>()); // a placement of epoch 2 may be on its way
-        desk.Pass(5 * desk.Timings.GossipInterval + Moment);
-        var again = desk.Take<Ask>();
-        Assert.NotEmpty(again);
-        Assert.All(again, ask => Assert.Equal(new Epoch(3), ask.Message.Run.Epoch));
+        var node = new TestNode(replicas: 40).Start();
+        foreach (var (rank, request) in node.Requests().Index()) node.Respond(request, LotBid.Of(100 * rank));
 
-        desk.Hear(again[0].To, No(desk, again[0].Message.Auction) with { Next = new Epoch(2) }); // who has seen less teaches nothing
-        Assert.Equal(new Epoch(3), desk.Run.Epoch);
+        var awards = node.Take<AwardRequest>();
+        Assert.Equal([8, 8, 8, 8, 8], awards.Select(award => award.Message.Pods.Length));
+        Assert.Equal(node.FirstRuns(40), awards.Runs());
+        Assert.Single(node.Tables.Rows(RowKind.Summary));
+
+        var last = awards[0].Message.Pods[^1].Run;
+        node.Admit(awards[0].To, 1, ready: true, pod: last.Pod);
+        Assert.Equal((last, awards[0].To), (Summary(node, last.Pod.Ordinal).Run, Summary(node, last.Pod.Ordinal).Winner));
     }
 
     [Fact]
-    public void Who_tells_of_later_epochs_again_and_again_is_asked_no_more_and_one_near_the_last_is_not_believed()
+    public void Pods_that_arrive_during_a_round_share_the_next_and_count_its_awards()
     {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        desk.Hear(asked[0], No(desk, auction) with { Next = new Epoch(uint.MaxValue) });
-        Assert.Equal(Epoch.First, desk.Run.Epoch);
-        desk.Hear(asked[1], No(desk, auction) with { Next = new Epoch(2) });
+        var node = new TestNode(replicas: 2).Start();
+        var first = node.Requests();
+        node.Write(node.Workload, Fields.Replicas, "3");
+        node.Write(node.Workload, Fields.Replicas, "5");
+        Assert.Empty(node.Take<BidRequest>());
 
-        var lies = new Dictionary<NodeId, int> { [asked[1]] = 1 };
-        while (NextAsks() is { Length: > 0 } asks)
+        node.Respond(first, LotBid.Of(500));
+        var awards = node.Take<AwardRequest>();
+        foreach (var award in awards) node.Respond(award, Rejection.None);
+        node.Respond(node.Requests(), LotBid.Of(500));
+
+        Assert.Equal(node.Ring.Order(), awards.Concat(node.Take<AwardRequest>()).Select(award => award.To).Order());
+    }
+
+    [Fact]
+    public void Rules_between_pods_hold_within_a_round()
+    {
+        var node = new TestNode(replicas: 4, template: OnePerZone);
+        foreach (var (at, member) in node.Ring.Index())
+            node.Change(member, known => known with { Card = known.Card with { Labels = Labels.Of(("zone", $"z{at % 2}")) } });
+        node.Start().Respond(node.Requests(), LotBid.Of(500));
+
+        var zones = node.Take<AwardRequest>().Select(award => Array.IndexOf(node.Ring, award.To) % 2 * award.Message.Pods.Length);
+        Assert.Equal([0, 1], zones.Order());
+        Assert.All(Summary(node, 3).Answers, answer => Assert.StartsWith("must not share zone", answer.Why, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_window_closes_on_silent_nodes_that_the_pod_does_not_need()
+    {
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        node.Respond(asked[0], LotBid.Of(500));
+        node.Respond(asked[1], LotBid.Of(400));
+        node.Pass(node.Timings.AuctionWindow);
+        node.Respond(asked[2], LotBid.Of(900));
+        Assert.Equal(asked[0].To, Assert.Single(node.Take<AwardRequest>()).To);
+    }
+
+    [Fact]
+    public void While_most_are_silent_a_round_waits_longer()
+    {
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        node.Respond(asked[0], LotBid.Of(500));
+        node.Pass(Second);
+        Assert.Empty(node.Take<AwardRequest>());
+        node.Respond(asked[1], LotBid.Of(900));
+        Assert.Equal(asked[1].To, Assert.Single(node.Take<AwardRequest>()).To);
+    }
+
+    [Fact]
+    public void A_silent_node_with_the_fewest_replicas_is_waited_for_once()
+    {
+        var node = new TestNode(replicas: 5).Start();
+        var asked = node.Requests();
+        node.Respond(asked[1..], LotBid.Of(500));
+        node.Pass(Second);
+        Assert.Empty(node.Take<AwardRequest>());
+        node.Pass(Second);
+        foreach (var award in node.Take<AwardRequest>().DistinctBy(award => award.To)) node.Respond(award, Rejection.None);
+        node.Said.Clear();
+
+        node.Write(node.Workload, Fields.Replicas, "10");
+        node.Respond(node.Requests().Where(request => request.To != asked[0].To), LotBid.Of(500));
+        node.Pass(node.Timings.AuctionWindow);
+        Assert.Equal(5, node.Take<AwardRequest>().Runs().Length);
+    }
+
+    [Fact]
+    public void A_request_is_resent_to_the_silent_only()
+    {
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        node.Respond(asked[1..], LotBid.Of(500));
+        node.Pass(node.Timings.AuctionWindow / 2);
+        Assert.Equal(asked[0].To, Assert.Single(node.Requests()).To);
+    }
+
+    /// <summary>The response to a resent request crosses the rows, and must not count as the node's last word.</summary>
+    [Theory, InlineData(nameof(Rejection.Behind)), InlineData(nameof(Rejection.PlacedElsewhere))]
+    public void A_node_that_is_behind_gets_the_rows_once_and_its_later_bid_counts(string why)
+    {
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        var behind = asked.First(request => request.To != node.Self);
+        node.Respond(asked.Where(request => request.To != behind.To), LotBid.Of(500));
+
+        node.Respond(behind, Rejecting(node.Run, Enum.Parse<Rejection>(why)));
+        Assert.Equal(MessageKind.RowDelta, node.Said[0].Message);
+        Assert.Equal(behind.To, Assert.Single(node.Requests()).To);
+        node.Said.Clear();
+        node.Respond(behind, Rejecting(node.Run, Enum.Parse<Rejection>(why)));
+        Assert.Empty(node.Said);
+
+        node.Respond(behind, LotBid.Of(900));
+        Assert.Equal(behind.To, Assert.Single(node.Take<AwardRequest>()).To);
+    }
+
+    [Fact]
+    public void Only_the_declined_pods_are_auctioned_again()
+    {
+        var node = new TestNode(replicas: 5).Start();
+        node.Respond(node.Requests(), LotBid.Of(500));
+        var awards = node.Take<AwardRequest>();
+        foreach (var award in awards[1..]) node.Respond(award, Rejection.None);
+        node.Respond(awards[0], Rejection.DoesNotFit);
+
+        Assert.All(node.NextRequests(Second), request => Assert.Equal(awards[..1].Runs(), Assert.Single(request.Message.Lots).Runs));
+    }
+
+    [Fact]
+    public void A_silent_winner_keeps_its_pod_while_it_could_still_accept_and_holds_up_no_other()
+    {
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        node.Respond(asked, LotBid.Of(500));
+        var winner = Assert.Single(node.Take<AwardRequest>()).To;
+
+        node.Write(node.Workload, Fields.Replicas, "2");
+        var next = node.NextRequests(node.Timings.AuctionWindow);
+        Assert.Equal(1, Assert.Single(Assert.Single(next[0].Message.Lots).Runs).Pod.Ordinal);
+        node.Admit(node.Others[1], 1, ready: true, pod: next[0].Message.Lots[0].First.Pod);
+        node.Respond(next, Full);
+
+        node.Pass(asked[0].Message.Validity);
+        Assert.Empty(node.Take<BidRequest>());
+        Assert.Equal([winner], node.Take<AwardRequest>().Select(award => award.To).Distinct());
+        Assert.Equal(node.Run, node.NextRequests(2 * asked[0].Message.Validity)[0].Message.Lots[0].First);
+    }
+
+    [Theory]
+    [InlineData(nameof(Rejection.AlreadyRuns)), InlineData(nameof(Rejection.NotWanted)), InlineData(nameof(Rejection.OtherAuctioneer))]
+    public void A_pod_that_another_node_may_be_placing_waits_but_not_for_ever(string why)
+    {
+        var node = new TestNode().Start();
+        var start = node.Now.Monotonic;
+        while (node.Take<AwardRequest>().Length == 0)
         {
-            var liar = asks[0].To;
-            lies[liar] = lies.GetValueOrDefault(liar) + 1;
-            desk.Hear(liar, No(desk, asks[0].Message.Auction) with { Next = new Epoch(desk.Run.Epoch.Value + 1) });
+            var asked = node.NextRequests(Second);
+            node.Respond(asked[0], Rejecting(node.Run, Enum.Parse<Rejection>(why)));
+            node.Respond(asked[1..], LotBid.Of(500));
         }
-        Assert.All(lies.Values, times => Assert.Equal(Distrust.FailuresMost, times));
-
-        // Each new epoch first waits for news of its placement.
-        (NodeId To, Ask Message)[] NextAsks()
-        {
-            for (var waited = TimeSpan.Zero; waited < 10 * desk.Timings.GossipInterval; waited += desk.Timings.AuctionWindow / 2)
-            {
-                if (desk.Take<Ask>() is { Length: > 0 } next) return next;
-                desk.Pass(desk.Timings.AuctionWindow / 2);
-            }
-            return [];
-        }
+        Assert.InRange(node.Now.Monotonic - start, node.Timings.Comeback, node.Timings.Comeback + Second);
     }
 
     [Fact]
-    public void A_round_is_told_also_when_gossip_outruns_its_verdict()
+    public void An_epoch_that_others_saw_go_by_is_learnt_of_them_and_the_next_is_auctioned()
     {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        desk.Hear(asked[0], new Bid(auction, desk.Run, 500, "a"));
-        desk.Hear(asked[1], new Bid(auction, desk.Run, 700, "b"));
-        foreach (var other in asked[2..]) desk.Hear(other, No(desk, auction));
-        Assert.Equal(asked[1], Assert.Single(desk.Take<Award>()).To);
-        var run = desk.Run;
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        node.Respond(asked[1..], LotBid.Of(500)); // they have forgotten as well
+        node.Respond(asked[0], Rejecting(node.Run, Rejection.StaleEpoch, new Epoch(3)));
+        node.Pass(4 * node.Timings.GossipInterval);
+        Assert.Empty(node.Said); // a placement of epoch 2 may be on its way
 
-        desk.Admit(asked[1], run.Epoch.Value, ready: true);
-        Assert.Equal(asked[1], desk.Slots.Find(desk.Pods[0])!.Summary!.Winner);
-        desk.Hear(asked[1], new Verdict(auction, run, true, ""));
-        Assert.Single(desk.Tables.Rows(RowKind.Summary));
-    }
-
-    [Fact]
-    public void The_window_closes_on_who_is_silent_and_a_late_bid_is_let_go()
-    {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        desk.Hear(asked[0], new Bid(auction, desk.Run, 500, ""));
-        desk.Hear(asked[1], new Bid(auction, desk.Run, 400, ""));
-        desk.Pass(desk.Timings.AuctionWindow);
-        Assert.Equal(asked[0], Assert.Single(desk.Take<Award>()).To);
-        desk.Hear(asked[2], new Bid(auction, desk.Run, 900, ""));
-        Assert.Equal(asked[2], Assert.Single(desk.Take<Release>()).To);
-    }
-
-    [Fact]
-    public void While_most_are_silent_a_round_waits_up_to_three_windows()
-    {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        desk.Hear(asked[0], new Bid(auction, desk.Run, 500, "")); // the auctioneer's own node is always the first
-        desk.Pass(desk.Timings.AuctionWindow);
-        desk.Pass(desk.Timings.AuctionWindow);
-        Assert.Empty(desk.Take<Award>());
-        desk.Hear(asked[1], new Bid(auction, desk.Run, 900, ""));
-        desk.Pass(desk.Timings.AuctionWindow);
-        Assert.Equal(asked[1], Assert.Single(desk.Take<Award>()).To);
-    }
-
-    [Fact]
-    public void The_next_bidder_has_it_when_the_first_refuses()
-    {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        foreach (var node in asked) desk.Hear(node, new Bid(auction, desk.Run, node == asked[2] ? 900 : node == asked[3] ? 800 : 100, ""));
-        Assert.Equal(asked[2], Assert.Single(desk.Take<Award>()).To);
-        desk.Hear(asked[2], new Verdict(auction, desk.Run, false, "the bid has expired"));
-        Assert.Equal(asked[3], Assert.Single(desk.Take<Award>()).To);
-        desk.Hear(asked[3], new Verdict(auction, desk.Run, true, ""));
-        Assert.Contains(desk.Slots.Find(desk.Pods[0])!.Summary!.Answers, answer => answer.Why == "the bid has expired");
-    }
-
-    [Fact]
-    public void Nobody_else_is_awarded_while_a_silent_winner_could_still_admit()
-    {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        foreach (var node in asked) desk.Hear(node, new Bid(auction, desk.Run, node == asked[0] ? 900 : 100, ""));
-        desk.Pass(desk.Timings.Comeback - desk.Timings.AuctionWindow);
-        Assert.All(desk.Take<Award>(), award => Assert.Equal(asked[0], award.To));
-        Assert.Empty(desk.Take<Ask>());
-        desk.Pass(desk.Timings.RoundBackoffLeast + 3 * desk.Timings.AuctionWindow);
-        Assert.NotEqual(auction, Called(desk).Auction);
-    }
-
-    [Fact]
-    public void A_node_that_has_not_heard_of_the_pod_is_told_and_asked_again_once()
-    {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        var other = asked.First(node => node != desk.Self);
-        desk.Said.Clear();
-        desk.Hear(other, new Unheard(auction, desk.Run));
-        Assert.Equal([MessageKind.RowDelta, new Ask(auction, desk.Run)], desk.Said.Select(said => said.Message));
-        desk.Said.Clear();
-        desk.Hear(other, new Unheard(auction, desk.Run));
-        Assert.Empty(desk.Said);
-    }
-
-    [Fact]
-    public void A_node_for_which_the_pod_still_has_its_place_is_told_that_it_was_evicted_and_asked_again_once()
-    {
-        var desk = new TestNode().Start();
-        Called(desk);
-        desk.Admit(desk.Others[0], epoch: 1, ready: true);
-        desk.EndRun(desk.Slots.Find(desk.Pods[0])!, RunEnd.Evicted);
-        var (auction, asked) = Called(desk);
-        var late = asked.First(node => node != desk.Self);
-        desk.Said.Clear();
-        desk.Hear(late, No(desk, auction, again: 100, why: "n1 has it"));
-        Assert.Equal(
-            [MessageKind.RowDelta, MessageKind.RowDelta, new Ask(auction, desk.Run)], desk.Said.Select(said => said.Message));
-        desk.Said.Clear();
-        desk.Hear(late, No(desk, auction, again: 100, why: "n1 has it"));
-        Assert.Empty(desk.Said);
-    }
-
-    [Fact]
-    public void A_request_is_resent_to_the_silent_only_and_later_once_bids_came_twice()
-    {
-        var desk = new TestNode { ResendsRequests = true }.Start();
-        var (auction, asked) = Called(desk);
-        foreach (var node in asked[1..]) desk.Hear(node, new Bid(auction, desk.Run, 500, ""));
-        desk.Pass(5);
-        Assert.Equal([asked[0]], Called(desk).Asked);
-
-        for (var copy = 0; copy < 10; copy++) desk.Hear(asked[1], new Bid(auction, desk.Run, 500, ""));
-        desk.Pass(5);
-        desk.Take<Ask>(); // that one was due already
-        desk.Pass(80);
-        Assert.Empty(desk.Take<Ask>());
-    }
-
-    [Fact]
-    public void What_reservations_refused_is_asked_again_when_they_end()
-    {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        foreach (var node in asked) desk.Hear(node, No(desk, auction, again: 100));
-        desk.Pass(99);
-        Assert.Empty(desk.Take<Ask>());
-        desk.Pass(101);
-        Called(desk);
+        var again = node.NextRequests(Second);
+        Assert.Equal(new Epoch(3), again[0].Message.Lots[0].First.Epoch);
+        node.Respond(again[0], Rejecting(node.Run, Rejection.StaleEpoch, new Epoch(2))); // who has seen less teaches nothing
+        node.Respond(again[1], Rejecting(node.Run, Rejection.StaleEpoch, new Epoch(uint.MaxValue))); // and that is not believed
+        Assert.Equal(new Epoch(3), node.Run.Epoch);
     }
 
     [Fact]
     public void What_fits_nowhere_is_asked_wider_and_later_until_room_appears()
     {
-        var desk = new TestNode().Start();
+        var node = new TestNode().Start();
         for (var round = 0; round < 8; round++)
         {
-            var (auction, asked) = Called(desk);
+            var asked = node.NextRequests(TimeSpan.FromMinutes(1));
             Assert.Equal(round == 0 ? 4 : 5, asked.Length);
-            foreach (var node in asked) desk.Hear(node, No(desk, auction, why: "needs 100m cpu, 50m free"));
-            while (round < 7 && desk.Said.Count == 0) desk.Pass(50);
+            node.Respond(asked, Full);
         }
-        var summary = desk.Slots.Find(desk.Pods[0])!.Summary!;
-        Assert.Equal(NodeId.None, summary.Winner);
-        Assert.All(summary.Answers, answer => Assert.Equal("needs 100m cpu, 50m free", answer.Why));
-        desk.Pass(TimeSpan.FromSeconds(10));
-        Assert.Empty(desk.Take<Ask>());
-        desk.Change(desk.Others[0], member => member with { Capacity = new Capacity(1, 2, Some.Room(5000, 4096, 10), "") });
-        desk.Pass(200);
-        Called(desk);
+        Assert.Equal(NodeId.None, Summary(node).Winner);
+        Assert.Equal(Enumerable.Repeat("full", 5), Summary(node).Answers.Select(answer => answer.Why));
+        node.Pass(10 * Second);
+        Assert.Empty(node.Take<BidRequest>());
+
+        node.Change(node.Others[0], member => member with { Capacity = new Capacity(1, 2, Some.Room(5000, 4096, 10), "") });
+        node.NextRequests(node.Timings.RoundBackoffLeast);
     }
 
     [Fact]
-    public void A_pod_that_looks_infeasible_everywhere_still_gets_reasons_with_numbers()
+    public void Pods_that_look_infeasible_everywhere_share_one_row_of_reasons_with_real_numbers()
     {
-        var desk = new TestNode();
-        foreach (var node in desk.Ring)
-            desk.Change(node, member => member with { Capacity = new Capacity(1, 2, Some.Room(50, 4096, 10), "") });
-        desk.Start();
-        var (auction, asked) = Called(desk);
+        var node = new TestNode(replicas: 50);
+        foreach (var member in node.Ring)
+            node.Change(member, known => known with { Capacity = new Capacity(1, 2, Some.Room(50, 4096, 10), "") });
+        var asked = node.Start().NextRequests(Second);
         Assert.Equal(4, asked.Length);
-        foreach (var node in asked) desk.Hear(node, No(desk, auction, why: "needs 100m cpu, 20m free"));
-        var answers = desk.Slots.Find(desk.Pods[0])!.Summary!.Answers;
+        node.Respond(asked, new LotBid(Rejection.DoesNotFit, "needs 100m cpu, 20m free"));
+
+        var answers = Summary(node, 49).Answers;
         Assert.Equal(4, answers.Count(answer => answer.Why == "needs 100m cpu, 20m free"));
-        Assert.Equal("needs 100m cpu, 50m free", Assert.Single(answers, answer => !asked.Contains(answer.Node)).Why);
+        Assert.Single(answers, answer => answer.Why == "needs 100m cpu, 50m free");
+        Assert.Single(node.Tables.Rows(RowKind.Summary));
     }
 
     [Fact]
-    public void The_next_on_the_ring_takes_over_a_silence()
+    public void Summaries_do_not_pile_up_while_a_backlog_drains()
     {
-        var desk = new TestNode(rank: 1).Start();
-        desk.Pass(desk.Timings.AuctioneerSilence - Moment);
-        Assert.Empty(desk.Take<Ask>());
-        desk.Pass(200);
-        Called(desk);
+        var node = new TestNode(replicas: 20).Start();
+        for (var placed = 5; placed < 20; placed += 5)
+        {
+            node.Respond(node.NextRequests(TimeSpan.FromMinutes(1)), LotBid.Of(500), room: 1);
+            foreach (var award in node.Take<AwardRequest>()) node.Admit(award.To, 1, ready: true, pod: award.Message.Pods[0].Run.Pod);
+            Assert.Equal(placed / 5 + 1, node.Tables.Rows(RowKind.Summary).Count());
+            Assert.Equal(NodeId.None, Summary(node, placed).Winner);
+        }
     }
 
     [Fact]
-    public void The_next_on_the_ring_takes_over_from_the_dead_at_once()
+    public void A_lost_pod_is_auctioned_again_after_the_grace_and_not_before()
     {
-        var desk = new TestNode(rank: 1).Start();
-        desk.Die(desk.Ring[0]);
-        desk.Pass(100);
-        Called(desk);
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        node.Admit(node.Others[0], epoch: 1, ready: true);
+        node.Respond(asked, LotBid.Of(500));
+        node.Die(node.Others[0]);
+        node.Pass(node.Timings.LossGrace - TimeSpan.FromMilliseconds(1));
+        Assert.Empty(node.Said);
+        Assert.Equal(new Epoch(2), node.NextRequests(Second / 5)[0].Message.Lots[0].First.Epoch);
     }
 
     [Fact]
-    public void A_pending_round_of_a_live_auctioneer_is_no_silence()
+    public void A_bid_above_the_greatest_score_does_not_count()
     {
-        var desk = new TestNode(rank: 1).Start();
-        Tell(desk, desk.Ring[0], at: 9);
-        desk.Sync();
-        desk.Pass(TimeSpan.FromMinutes(2));
-        Assert.Empty(desk.Take<Ask>());
-    }
-
-    [Fact]
-    public void Nor_is_it_one_when_a_farther_auctioneer_whose_clock_is_ahead_told_a_round_too()
-    {
-        var desk = new TestNode(rank: 1).Start();
-        Tell(desk, desk.Ring[0], at: 9);
-        Tell(desk, desk.Ring[1], at: 9_000_000_000);
-        desk.Sync();
-        desk.Pass(TimeSpan.FromMinutes(2));
-        Assert.Empty(desk.Take<Ask>());
-    }
-
-    [Fact]
-    public void The_round_that_is_shown_is_of_the_latest_run_however_far_a_clock_was_ahead()
-    {
-        var desk = new TestNode(rank: 1).Start();
-        Tell(desk, desk.Ring[1], at: 9_000_000_000);
-        desk.Remove(desk.Admit(desk.Others[1], epoch: 1, ready: true));
-        Tell(desk, desk.Ring[0], at: 9);
-        desk.Sync();
-        Assert.Equal(new Epoch(2), desk.Slots.Find(desk.Pods[0])!.Summary!.Run.Epoch);
-    }
-
-    /// <summary>A round of the present run that found nobody.</summary>
-    static void Tell(TestNode desk, NodeId auctioneer, ulong at)
-    {
-        var round = new RoundSummary(desk.Run, auctioneer, 1, 4, 0, NodeId.None, new Stamp(at), []);
-        desk.Tables.Create(RowKind.Summary,
-            [(Fields.Birth, PodCodec.SlotBirth(desk.Pods[0])), (Fields.Round, round.Cell)], new Turn(desk.Now, desk));
-    }
-
-    [Fact]
-    public void A_lost_pod_is_called_again_after_the_grace_and_not_before()
-    {
-        var desk = new TestNode().Start();
-        desk.Admit(desk.Others[0], epoch: 1, ready: true);
-        desk.Take<Ask>();
-        desk.Die(desk.Others[0]);
-        desk.Pass(desk.Timings.LossGrace - Moment);
-        Assert.Empty(desk.Take<Ask>());
-        desk.Pass(200);
-        Assert.Equal(new Epoch(2), desk.Take<Ask>()[0].Message.Run.Epoch);
-    }
-
-    [Fact]
-    public void An_admission_that_arrives_ends_the_auction()
-    {
-        var desk = new TestNode().Start();
-        var (auction, asked) = Called(desk);
-        desk.Hear(asked[0], new Bid(auction, desk.Run, 500, ""));
-        desk.Admit(desk.Others[0], epoch: 1, ready: true);
-        Assert.Equal(asked[0], Assert.Single(desk.Take<Release>()).To);
-        desk.Pass(TimeSpan.FromSeconds(10));
-        Assert.Empty(desk.Take<Ask>());
-        Assert.Empty(desk.Take<Award>());
-    }
-
-    [Fact]
-    public void Replicas_that_are_spread_are_called_one_round_at_a_time() =>
-        Assert.Single(new TestNode(replicas: 60).Start().Take<Ask>().Select(ask => ask.Message.Run.Pod).Distinct());
-
-    [Fact]
-    public void A_burst_is_called_a_few_at_a_time()
-    {
-        var desk = new TestNode(replicas: 60, rules: SchedulingRules.Default.With("spread", 0)).Start();
-        var asks = desk.Take<Ask>();
-        Assert.Equal(4, asks.Select(ask => ask.Message.Run.Pod).Distinct().Count());
-        foreach (var ask in asks.Where(ask => ask.Message.Run == asks[0].Message.Run))
-            desk.Hear(ask.To, new Refusal(ask.Message.Auction, ask.Message.Run, 1, 1, 0, "full"));
-        Assert.Single(desk.Take<Ask>().Select(ask => ask.Message.Run.Pod).Distinct());
+        var node = new TestNode().Start();
+        var asked = node.Requests();
+        node.Respond(asked[1..], LotBid.Of(Scoring.Greatest + 1));
+        node.Respond(asked[0], LotBid.Of(10));
+        Assert.Equal(asked[0].To, Assert.Single(node.Take<AwardRequest>()).To);
     }
 }

@@ -26,15 +26,6 @@ public class BidOrderTests
         Assert.InRange(wins, 25, 75);
     }
 
-    static NodeId Winner(PodRun run, (NodeId Node, int Score)[] bids)
-    {
-        var round = new Round(1, run);
-        foreach (var (node, score) in bids)
-        {
-            var candidate = new Candidate(node, NodeAddress.None);
-            candidate.TakeBid(score);
-            round.Asked.Add(candidate);
-        }
-        return round.Best(run, turn: 1)!.Node;
-    }
+    static NodeId Winner(PodRun run, (NodeId Node, int Score)[] bids) =>
+        bids.Aggregate((best, bid) => BidOrder.Compare(run, bid.Node, bid.Score, best.Node, best.Score) > 0 ? bid : best).Node;
 }

@@ -18,8 +18,6 @@ public class CandidatesTests
     readonly SlotTable slots;
     readonly TypicalPods typical = new();
     readonly Candidates candidates;
-    readonly List<Candidate> chosen = [];
-    readonly List<NodeRefusal> passedOver = [];
 
     public CandidatesTests()
     {
@@ -27,54 +25,29 @@ public class CandidatesTests
         candidates = new Candidates(ring, new Hearsay(slots, typical, ring), SchedulingRules.Default);
     }
 
+    Resources[] Invited(Search search) => [.. candidates.Choose(search).Nodes.Distinct().Select(node => ring.Find(node)!.Capacity.Free)];
+
     [Fact]
-    public void Without_devices_a_width_of_nodes_is_asked()
-    {
-        Assert.True(candidates.Choose(new Search(Some.Template, Some.Run(0), Width), chosen, passedOver));
-        Assert.Equal(Width, chosen.Distinct().Count());
-    }
+    public void Without_devices_a_width_of_nodes_is_asked() =>
+        Assert.Equal(Width, Invited(new Search(Some.Template, Some.Run(0), Width)).Length);
 
     [Fact]
     public void With_devices_more_are_looked_at_and_those_asked_that_would_fragment_least()
     {
         typical.Count(Half with { Device = Half.Device! with { Milli = DeviceRequest.Whole } }, 1);
         ring.Give(node => node % 4 == 0 ? 500 : 1000); // the rest of a device, or a whole one to break up
-        var best = 0;
-        for (var ordinal = 0; ordinal < 20; ordinal++)
-        {
-            chosen.Clear();
-            Assert.True(candidates.Choose(new Search(Half, Some.Run(ordinal), Width), chosen, passedOver));
-            Assert.Equal(4, chosen.Count);
-            best += chosen.Count(candidate => ring.Find(candidate.Node)!.Capacity.Free.Devices.Free == 500);
-        }
-        Assert.InRange(best, 41, 80); // of 80 asked; by chance it would be 20
+        var invited = Enumerable.Range(0, 20).SelectMany(ordinal => Invited(new Search(Half, Some.Run(ordinal), Width))).ToArray();
+        Assert.Equal(80, invited.Length);
+        Assert.InRange(invited.Count(free => free.Devices.Free == 500), 41, 80); // by chance it would be 20
     }
 
     [Fact]
-    public void For_a_batch_more_are_looked_at_and_those_asked_that_are_emptiest()
+    public void For_several_pods_two_nodes_each_are_asked_and_the_emptiest_of_a_larger_sample()
     {
-        ring.Load(node => node % 4 == 0 ? 4000 : 2000);
-        Assert.True(candidates.Choose(new Search(Some.Template, Some.Run(0), 16) { IsBatch = true }, chosen, passedOver));
-        Assert.Equal(16, chosen.Count);
-        // by chance it would be 4
-        Assert.InRange(chosen.Count(candidate => ring.Find(candidate.Node)!.Capacity.Free.Cpu.Value == 4000), 10, 16);
-    }
-
-    [Fact]
-    public void Where_there_was_no_room_anywhere_nobody_looks_again_before_somebody_has_more()
-    {
-        ring.Load(_ => 50);
-        Assert.False(candidates.Choose(new Search(Some.Template, Some.Run(0), Width), chosen, passedOver));
-        ring.Load(node => node == 77 ? 4000 : 50);
-        chosen.Clear();
-        Assert.False(candidates.Choose(new Search(Some.Template, Some.Run(1), Width), chosen, passedOver)); // it did not hear of that yet
-        candidates.OnRoom(ring.Live[76]);
-        chosen.Clear();
-        Assert.False(candidates.Choose(new Search(Some.Template, Some.Run(1), Width), chosen, passedOver)); // not enough
-        candidates.OnRoom(ring.Live[77]);
-        chosen.Clear();
-        Assert.True(candidates.Choose(new Search(Some.Template, Some.Run(1), Width), chosen, passedOver));
-        Assert.Equal(ring.Live[77].Id, Assert.Single(chosen).Node);
+        ring.Load(node => node % 2 == 0 ? 4000 : 2000);
+        var invited = Invited(new Search(Some.Template, Some.Run(0), Candidates.Width(Nodes, emptyRounds: 0, pods: 16)) { Pods = 16 });
+        Assert.Equal(32, invited.Length);
+        Assert.InRange(invited.Count(free => free.Cpu.Value == 4000), 24, 32); // by chance it would be 16
     }
 
     [Fact]
@@ -82,23 +55,17 @@ public class CandidatesTests
     {
         typical.Count(Half, 1);
         ring.Give(node => node % 64 == 0 ? 500 : 0);
-        Assert.True(candidates.Choose(new Search(Half, Some.Run(0), Width), chosen, passedOver));
-        Assert.Equal(4, chosen.Count);
-        Assert.All(chosen, candidate => Assert.Equal(500, ring.Find(candidate.Node)!.Capacity.Free.Devices.Free));
+        Assert.Equal([500, 500, 500, 500], Invited(new Search(Half, Some.Run(0), Width)).Select(free => free.Devices.Free));
     }
 
-    [Fact]
-    public void Where_nothing_looks_feasible_nobody_is_asked_at_first_and_a_few_after_that_for_their_reasons()
+    [Theory, InlineData(false, 0), InlineData(true, 4)]
+    public void Where_nothing_looks_feasible_nobody_is_asked_at_first_and_a_few_after_that_for_their_reasons(bool isRepeated, int asked)
     {
         typical.Count(Half, 1);
         ring.Give(_ => 499);
-        Assert.False(candidates.Choose(new Search(Half, Some.Run(0), Width), chosen, passedOver));
-        Assert.Empty(chosen);
-        Assert.Contains("needs 500/1000 of one gpu, at most 499/1000 free on one", passedOver[0].Why, StringComparison.Ordinal);
-        passedOver.Clear();
-        Assert.False(candidates.Choose(new Search(Half, Some.Run(0), Width) { IsRepeated = true }, chosen, passedOver));
-        Assert.Equal(4, chosen.Count);
-        Assert.Contains("needs 500/1000 of one gpu, at most 499/1000 free on one", passedOver[0].Why, StringComparison.Ordinal);
+        var invitation = candidates.Choose(new Search(Half, Some.Run(0), Width) { IsRepeated = isRepeated });
+        Assert.Equal((false, asked), (invitation.LooksFeasible, invitation.Nodes.Length));
+        Assert.Contains("needs 500/1000 of one gpu, at most 499/1000 free on one", invitation.PassedOver[0].Why, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
-using Gossip.Core.Tests.Tables;
 
 namespace Gossip.Core.Tests.Scheduling;
 
@@ -79,65 +78,48 @@ public class DistrustTests
         Assert.Null(distrust.WhyNot(node, desk.Now));
     }
 
-    static T Await<T>(TestNode desk, NodeId to)
-    {
-        for (var i = 0; i < 10_000; i++)
-        {
-            foreach (var said in desk.Take<T>())
-                if (said.To == to) return said.Message;
-            desk.Pass(50);
-        }
-        throw new TimeoutException($"no {typeof(T).Name}");
-    }
-
-    /// <summary>The only other live node wins three rounds and admits nothing; returns it.</summary>
-    static NodeId Disappoint(TestNode desk, Action<ulong, NodeId> answer)
+    /// <summary>The only other live node bids the most in each round, until it is left out. Returns how often it won.</summary>
+    static int Disappoint(TestNode desk, Action<(NodeId To, AwardRequest Message)> respond)
     {
         foreach (var other in desk.Others[1..]) desk.Die(other);
-        var liar = desk.Others[0];
-        for (var i = 0; i < Distrust.FailuresMost; i++)
+        var won = new HashSet<ulong>();
+        for (var step = 0; step < 1200; step++)
         {
-            var auction = Await<Ask>(desk, liar).Auction;
-            desk.Hear(liar, new Bid(auction, desk.Run, 1000, ""));
-            Await<Award>(desk, liar);
-            answer(auction, liar);
+            foreach (var request in desk.Take<BidRequest>())
+                desk.Respond(request, request.To == desk.Self ? TestRounds.Full : LotBid.Of(1000));
+            foreach (var award in desk.Take<AwardRequest>())
+                if (won.Add(award.Message.Round)) respond(award);
+            desk.Pass(50);
         }
-        return liar;
+        return won.Count;
     }
 
     [Fact]
-    public void A_liar_is_passed_over_and_why_says_so()
+    public void A_node_that_declines_each_award_is_passed_over_and_why_says_so()
     {
-        var desk = new TestNode(template: TestCluster.Template).Start();
-        var liar = Disappoint(desk, (auction, from) => desk.Hear(from, new Verdict(auction, desk.Run, false, "changed its mind")));
-        desk.Take<Ask>();
-        desk.Pass(TimeSpan.FromMinutes(2));
-        Assert.DoesNotContain(desk.Take<Ask>(), ask => ask.To == liar);
+        Assert.Equal(Distrust.FailuresMost, Disappoint(desk, award => desk.Respond(award, Rejection.DoesNotFit)));
         Assert.Contains(
             desk.Slots.Find(desk.Pods[0])!.Summary!.Answers, answer =>
-                answer.Node == liar && answer.Why.StartsWith("3 of its bids failed in a row", StringComparison.Ordinal));
+                answer.Node == node && answer.Why.StartsWith("3 of its bids failed in a row", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void One_who_says_that_it_admitted_and_never_shows_it_is_a_liar_too()
-    {
-        var desk = new TestNode().Start();
-        var liar = Disappoint(desk, (auction, from) => desk.Hear(from, new Verdict(auction, desk.Run, true, "")));
-        desk.Pass(desk.Timings.AuctioneerSilence);
-        desk.Take<Ask>();
-        desk.Pass(TimeSpan.FromMinutes(2));
-        Assert.DoesNotContain(desk.Take<Ask>(), ask => ask.To == liar);
-    }
+    public void One_that_ignores_an_award_gets_no_second() => Assert.Equal(1, Disappoint(desk, _ => { }));
 
     [Fact]
-    public void A_bid_above_the_greatest_is_refused()
+    public void Nor_does_one_that_accepts_and_never_shows_a_placement() =>
+        Assert.Equal(1, Disappoint(desk, award => desk.Respond(award, Rejection.None)));
+
+    [Fact]
+    public void One_that_tells_of_later_epochs_again_and_again_is_asked_no_more()
     {
-        var desk = new TestNode().Start();
-        var asks = desk.Take<Ask>();
-        var (high, fair) = (asks[0], asks[1]);
-        desk.Hear(high.To, new Bid(high.Message.Auction, desk.Run, Scoring.Greatest + 1, ""));
-        Assert.Equal(high.To, Assert.Single(desk.Take<Release>()).To);
-        desk.Hear(fair.To, new Bid(fair.Message.Auction, desk.Run, 10, ""));
-        Await<Award>(desk, fair.To);
+        foreach (var other in desk.Others[1..]) desk.Die(other);
+        for (var step = 0; step < 400; step++)
+        {
+            var lie = TestRounds.Rejecting(desk.Run, Rejection.StaleEpoch, desk.Run.Epoch.Next);
+            foreach (var request in desk.Take<BidRequest>()) desk.Respond(request, request.To == node ? lie : TestRounds.Full);
+            desk.Pass(50);
+        }
+        Assert.Equal(new Epoch(1 + Distrust.FailuresMost), desk.Run.Epoch);
     }
 }

@@ -5,104 +5,75 @@ namespace Gossip.Core.Tests.Scheduling;
 
 public class HostAnswerTests
 {
-    static readonly SchedulingRules rules = SchedulingRules.Default.WithHostFilter("mine");
+    readonly TestNode node = new TestNode(rank: 3, replicas: 100, rules: SchedulingRules.Default.WithHostFilter("mine")).Start().Sync();
 
-    static TestNode Open() => new TestNode(rank: 3, replicas: 100, rules: rules).Start().Sync();
-
-    [Fact]
-    public void Nothing_is_bid_or_reserved_before_the_host_app_answers()
+    BidResponse Answered(ulong question, string? refusal = null, string fault = "")
     {
-        var desk = Open();
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        Assert.Empty(desk.Take<Bid>());
-        Assert.Equal(0, desk.Room.Books.Count);
-        desk.Answer(desk.Asked.Single().Number);
-        Assert.Equal(1UL, Assert.Single(desk.Take<Bid>()).Message.Auction);
-        Assert.Equal(1, desk.Room.Books.Count);
+        node.Answer(question, refusal, fault);
+        return Assert.Single(node.Take<BidResponse>()).Message;
     }
 
     [Fact]
-    public void A_resent_request_keeps_the_reservation_and_does_not_ask_the_host_app_again()
+    public void A_lot_waits_for_the_host_app_which_is_asked_once_and_then_the_node_takes_one_pod()
     {
-        var desk = Open();
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        desk.Answer(desk.Asked.Single().Number);
-        var first = Assert.Single(desk.Take<Bid>()).Message;
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        Assert.Equal(first, Assert.Single(desk.Take<Bid>()).Message);
-        Assert.Single(desk.Asked);
-        Assert.Equal(1, desk.Room.Books.Count);
+        Assert.Empty(node.Ask(node.Ring[0], 1, node.FirstRuns(100)));
+        Assert.Empty(node.Ask(node.Ring[0], 1, node.FirstRuns(100)));
+
+        var response = Answered(Assert.Single(node.Asked).Number);
+
+        Assert.True(response is { TakesOnePod: true, Lots: [{ IsOffer: true }] });
+        Assert.Equal(response.Lots[0].Score, Assert.Single(node.Ask(node.Ring[0], 1, node.FirstRuns(100))).Lots[0].Score);
+        Assert.Single(node.Asked);
     }
 
     [Fact]
-    public void The_host_app_is_not_asked_about_what_is_refused_anyway()
+    public void The_host_app_is_not_asked_about_what_is_rejected_anyway()
     {
-        var desk = Open();
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run with { Epoch = Epoch.None }));
-        Assert.Single(desk.Take<Refusal>());
-        Assert.Empty(desk.Asked);
+        Assert.False(Assert.Single(node.Ask(node.Ring[0], 1, node.Run with { Epoch = Epoch.None })).Lots[0].IsOffer);
+        Assert.Empty(node.Asked);
     }
 
     [Fact]
-    public void Its_refusal_goes_out_in_its_own_words()
+    public void Its_rejection_goes_out_in_its_own_words_and_no_award_overrides_it()
     {
-        var desk = Open();
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        desk.Answer(desk.Asked.Single().Number, "mine: not on a Sunday");
-        Assert.Equal("mine: not on a Sunday", Assert.Single(desk.Take<Refusal>()).Message.Why);
-    }
-
-    [Fact]
-    public void An_answer_to_a_question_that_a_later_round_overtook_is_ignored()
-    {
-        var desk = Open();
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        desk.Hear(desk.Ring[0], new Ask(2, desk.Run));
-        desk.Answer(desk.Asked[0].Number);
-        Assert.Empty(desk.Take<Bid>());
-        desk.Answer(desk.Asked[1].Number);
-        Assert.Equal(2UL, Assert.Single(desk.Take<Bid>()).Message.Auction);
+        node.Ask(node.Ring[0], 1, node.Run);
+        Assert.Equal("mine: not on a Sunday", Answered(node.Asked.Single().Number, "mine: not on a Sunday").Lots[0].Says);
+        Assert.NotEqual(Rejection.None, Assert.Single(node.Award(node.Ring[0], 1, node.Run)));
     }
 
     [Fact]
     public void What_became_false_meanwhile_is_seen()
     {
-        var desk = Open();
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run));
-        desk.Admit(desk.Ring[1], epoch: 1, ready: true); // somebody was quicker
-        desk.Answer(desk.Asked.Single().Number);
-        Assert.Empty(desk.Take<Bid>());
-        Assert.Single(desk.Take<Refusal>());
+        node.Ask(node.Ring[0], 1, node.Run);
+        node.Admit(node.Ring[1], epoch: 1, ready: true); // somebody was quicker
+        Assert.Equal(Rejection.StaleEpoch, Answered(node.Asked.Single().Number).Lots[0].Rejection);
     }
 
     [Fact]
-    public void A_host_app_that_is_behind_is_not_asked_more_and_the_pods_are_asked_for_again_soon()
+    public void A_host_app_that_is_behind_is_not_asked_more_and_the_node_rejects_only_for_now()
     {
-        var desk = Open();
-        for (var i = 0; i < 65; i++) desk.Hear(desk.Ring[0], new Ask((ulong)i + 1, new(desk.Pods[i], desk.Run.Epoch)));
-        Assert.Equal(64, desk.Asked.Count);
-        var refusal = Assert.Single(desk.Take<Refusal>()).Message;
-        Assert.Equal("its host app's scheduling rules are too slow", refusal.Why);
-        Assert.True(refusal.AskAgainAfterMilliseconds > 0);
+        var responses = node.FirstRuns(65).SelectMany((run, round) => node.Ask(node.Ring[0], (ulong)round + 1, run)).ToArray();
+        Assert.Equal(64, node.Asked.Count);
+        var bid = Assert.Single(responses).Lots[0];
+        Assert.Equal((Rejection.NotReady, "its host app's scheduling rules are too slow"), (bid.Rejection, bid.Says));
     }
 
     [Fact]
     public void A_rule_that_fails_is_a_condition_of_the_node_until_it_is_well_again()
     {
-        var desk = Open();
         void Round(string fault)
         {
-            desk.Hear(desk.Ring[0], new Ask((ulong)desk.Asked.Count + 1, desk.Run));
-            desk.Answer(desk.Asked[^1].Number, fault.Length > 0 ? fault : null, fault);
-            desk.Pass(200);
+            node.Ask(node.Ring[0], (ulong)node.Asked.Count + 1, node.Run);
+            Answered(node.Asked[^1].Number, fault.Length > 0 ? fault : null, fault);
+            node.Pass(200);
         }
+
         Round("host filter mine failed: no disk");
-        Assert.Equal("host filter mine failed: no disk", desk.OwnCapacity.HostFault);
+        Assert.Equal("host filter mine failed: no disk", node.OwnCapacity.HostFault);
         Round("");
-        Assert.Equal("host filter mine failed: no disk", desk.OwnCapacity.HostFault); // another pod may fail it at once
-        desk.Pass(10_000);
+        Assert.Equal("host filter mine failed: no disk", node.OwnCapacity.HostFault); // another pod may fail it at once
+        node.Pass(10_000);
         Round("");
-        Assert.Equal("", desk.OwnCapacity.HostFault);
+        Assert.Equal("", node.OwnCapacity.HostFault);
     }
 }

@@ -17,11 +17,10 @@ public class PlacementStrategyTests
     }
 
     [Fact]
-    public void Without_devices_alike_pods_are_called_together_and_the_whole_width_is_asked()
+    public void Without_devices_the_whole_width_is_asked()
     {
         foreach (var strategy in new[] { PlacementStrategy.Of(null), Of(Some.Template) })
         {
-            Assert.True(strategy.CallsBatches);
             Assert.False(strategy.RanksCandidates);
             Assert.Equal(10, strategy.Asked(10, 1000));
             Assert.Equal(Scoring.Greatest, strategy.GreatestScore);
@@ -30,10 +29,9 @@ public class PlacementStrategyTests
     }
 
     [Fact]
-    public void With_devices_each_pod_is_called_alone_and_few_are_asked_until_all_are()
+    public void With_devices_few_are_asked_until_all_are()
     {
         var strategy = Of(withDevice);
-        Assert.False(strategy.CallsBatches);
         Assert.True(strategy.RanksCandidates);
         Assert.Equal(4, strategy.Asked(11, 1000));
         Assert.Equal(20, strategy.Asked(60, 1000));

@@ -19,7 +19,7 @@ namespace Gossip.Core.Tests.Scheduling;
 
 /// <summary>
 /// One node's bidder, auctioneer and keeper over real slots; the test plays the other nodes, the runtime and the clock.
-/// Five nodes, or as many as the test says, of which this one comes as the test says on the ring of the pods' chunk.
+/// Five nodes, or as many as the test says, of which this one comes as the test says on the ring of the pods' auctioneers.
 /// </summary>
 sealed class TestNode : NodeEffects, IMemberList
 {
@@ -30,11 +30,13 @@ sealed class TestNode : NodeEffects, IMemberList
     readonly ulong point;
     readonly NodeParts parts;
     int order;
+    bool isStarted;
     long ticks = TimeSpan.TicksPerHour;
 
     public TestNode(
         int rank = 0, int replicas = 1, string template = TestCluster.Template, NodeTimings? timings = null, SchedulingRules? rules =
-            null, Devices? devices = null, int nodes = 5, Func<NodeConfig, NodeConfig>? configure = null)
+            null, Devices? devices = null, int nodes = 5, Func<NodeConfig, NodeConfig>? configure = null,
+        string? peers = null)
     {
         Timings = timings ?? NodeTimings.Lan;
         for (var i = 0; i < nodes; i++)
@@ -44,7 +46,10 @@ sealed class TestNode : NodeEffects, IMemberList
                 Some.Room(4000, 4096, 10) with { Disk = new Bytes(1L << 30), Devices = devices ?? Devices.None }, [RuntimeNames.Process],
                 "");
             members.Add(
-                card.Id, new Member(card, new Incarnation(1, 0), MemberState.Alive, default, new Capacity(1, 1, card.Allocatable, "")));
+                card.Id, new Member(card, new Incarnation(1, 0), MemberState.Alive, default, new Capacity(1, 1, card.Allocatable, ""))
+                {
+                    Release = peers ?? Releases.Current,
+                });
         }
         var birth = new ObjectBirth(TestCluster.Deployment("web"), "apps/v1").ToBytes();
         var fields = TestCluster.Fields(replicas, template).Select(field => (field.Path, field.Json));
@@ -52,7 +57,8 @@ sealed class TestNode : NodeEffects, IMemberList
         Tables.Commit(new Turn(Now, this));
         var derived = new SlotTable(Tables, this, Timings).Load(new Gangs()).Slots;
         Pods = [.. derived.Select(slot => slot.Id).Order()];
-        point = derived.First(slot => slot.Id == Pods[0]).Point;
+        var ring = new AuctionRing(Timings, this, Tables);
+        point = ring.PointOf(derived.First(slot => slot.Id == Pods[0]));
         Self = Ring[rank];
         var config = new NodeConfig(members[Self].Card, [], Timings, 1, 1);
         config = configure?.Invoke(config) ?? config;
@@ -67,9 +73,9 @@ sealed class TestNode : NodeEffects, IMemberList
         Slots.Load(Placed, Budgets, new Gangs(), typical, voters, services);
         Hearsay = new Hearsay(Slots, typical, this);
         Room = new OwnRoom(config, Placed, swim);
-        Bidder = new Bidder(config, Slots, Placed, typical, Room, swim, Tables, outbox, rules ?? SchedulingRules.Default);
+        Bidder = new Bidder(config, Slots, Placed, typical, Room, ring, this, Tables, outbox, rules ?? SchedulingRules.Default);
         Auctioneer = new Auctioneer(
-            config, Slots, Placed, typical, this, Tables, Tables, new RandomStream(2), outbox, rules ?? SchedulingRules.Default);
+            config, Slots, Placed, typical, ring, this, Tables, Tables, new RandomStream(2), outbox, rules ?? SchedulingRules.Default);
         Keeper = new PodKeeper(
             config, Slots, Placed, services, new RangeBook(config.Card.Name), Hearsay, this, Tables, Tables, Room, new MoveReasons(),
             new LeaseHolder(config, voters, this, outbox));
@@ -99,7 +105,7 @@ sealed class TestNode : NodeEffects, IMemberList
     public ReadOnlySpan<Member> All => members.Values.ToArray();
     public ReadOnlySpan<Member> Live => members.Values.Where(member => member.IsLive).ToArray();
 
-    /// <summary>Every node, as it comes on the ring from the point of the first pod's chunk or gang.</summary>
+    /// <summary>Every node, as it comes on the ring from the first pod's auctioneer.</summary>
     public NodeId[] Ring => [.. members.Keys.OrderBy(node => Chunk.Distance(point, node))];
     public NodeId[] Others => [.. Ring.Where(node => node != Self)];
 
@@ -111,6 +117,7 @@ sealed class TestNode : NodeEffects, IMemberList
     {
         Turn(() =>
         {
+            isStarted = true;
             Bidder.Start(new Turn(Now, this));
             Auctioneer.Start(new Turn(Now, this));
             Keeper.Start(new Turn(Now, this));
@@ -226,10 +233,10 @@ sealed class TestNode : NodeEffects, IMemberList
     /// <summary>Brings the pod to run here: admitted by an award of the test's.</summary>
     public void RunHere()
     {
-        var auctioneer = Others[0];
+        var auctioneer = Ring[0];
         var run = Run;
-        Hear(auctioneer, new Ask(1, run));
-        Hear(auctioneer, new Award(1, run, new Victory(9, 2)));
+        this.Ask(auctioneer, 1, run);
+        this.Award(auctioneer, 1, run);
         Report(new PodPrepared(run, "127.0.0.9"));
         Report(new ContainerStarted(run, "web", 0, Now.Wall));
     }
@@ -252,9 +259,9 @@ sealed class TestNode : NodeEffects, IMemberList
             }
             foreach (var config in Slots.DirtyConfig) Keeper.OnConfig(config, new Turn(Now, this));
             Slots.DirtyConfig.Clear();
+            if (Tables.IsIdle && Slots.Dirty.Count == 0 && isStarted) parts.Settle(new Turn(Now, this));
         }
         while (!Tables.IsIdle || Slots.Dirty.Count > 0);
-        parts.Settle(new Turn(Now, this));
         Record(Self, outbox.TakeLooped());
         outbox.Flush(new Turn(Now, this));
     }
@@ -264,6 +271,10 @@ sealed class TestNode : NodeEffects, IMemberList
         while (Envelope.TryNext(ref messages, out var kind, out var body, out _))
             Said.Add((to, kind switch
             {
+                MessageKind.BidRequest => Codec.Read<BidRequest>(body),
+                MessageKind.BidResponse => Codec.Read<BidResponse>(body),
+                MessageKind.AwardRequest => Codec.Read<AwardRequest>(body),
+                MessageKind.AwardResponse => Codec.Read<AwardResponse>(body),
                 MessageKind.Ask => Codec.Read<Ask>(body),
                 MessageKind.Bid => Codec.Read<Bid>(body),
                 MessageKind.Refusal => Codec.Read<Refusal>(body),
@@ -279,14 +290,7 @@ sealed class TestNode : NodeEffects, IMemberList
     public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram) =>
         Record(members.Values.Single(member => member.Address == to).Id, datagram[Limits.EnvelopeHeader..].ToArray());
     public override void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame) => Send(to, frame);
-    /// <summary>Most tests let time pass before they respond, and count each round's requests once.</summary>
-    public bool ResendsRequests { get; init; }
-
-    public override void Wake(NodeTimer timer, TimeSpan after)
-    {
-        if (ResendsRequests || timer.Kind != NodeTimerKind.AuctionResend)
-            timers.Enqueue(timer, (ticks + Math.Max(0, after.Ticks), ++order));
-    }
+    public override void Wake(NodeTimer timer, TimeSpan after) => timers.Enqueue(timer, (ticks + Math.Max(0, after.Ticks), ++order));
 
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => Assert.Fail("rows persist themselves here");
     public override void Perform(PodCommand command) => Commands.Add(command);

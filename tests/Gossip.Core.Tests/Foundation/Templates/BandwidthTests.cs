@@ -76,9 +76,8 @@ public class BandwidthTests
         var books = new Books(Room(bits));
         books.Admit(Some.Run(0), Asking(600), checkRoom: true);
         Assert.Equal(bits is null, ResourceFilter.Fits(Asking(600), books.Free));
-        books.Reserve(new Claim { Run = Some.Run(1), Template = Asking(400) });
-        Assert.Equal(bits is null, ResourceFilter.Fits(Asking(500), books.FreeOfBids));
-        Assert.True(ResourceFilter.Fits(Asking(400), books.FreeOfBids));
+        books.Admit(Some.Run(1), Asking(400), checkRoom: true);
+        Assert.Equal(bits is null, ResourceFilter.Fits(Asking(1), books.Free));
         books.Remove(Some.Run(0));
         books.Remove(Some.Run(1));
         Assert.Equal(Room(bits), books.Free);

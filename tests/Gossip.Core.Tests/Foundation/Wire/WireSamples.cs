@@ -93,6 +93,18 @@ static class WireSamples
         Of(new Verdict(9, Run, true, "admitted")),
         Of(new Release(9, Run)),
         Of(new Unheard(9, Run)),
+        Of(new BidRequest(9, TimeSpan.FromMilliseconds(2500), [RequestedLot.Of([Run], mayEvict: true)])),
+        Of(new BidResponse(9, Resources.Zero, TakesOnePod: true, Lots:
+        [
+            new LotBid(Rejection.None, "warmth 500")
+            {
+                Score = 710, Parts = Parts, HostScore = 1500, OfWorkload = 2, Evicts = new PreemptionCost(1, 1000, 2147485648, 2, new Stamp(8)),
+                Except = [new PodRejection(3, Rejection.StaleEpoch, new Epoch(4))],
+            },
+            new LotBid(Rejection.DoesNotFit, "needs 2 cpu, 1.5 free"),
+        ])),
+        Of(new AwardRequest(9, [new AwardedPod(Run, new Victory(710, 3, true))])),
+        Of(new AwardResponse(9, [.. Enum.GetValues<Rejection>()], "the bid has expired")),
         Of(new EvictionAsk(9, Run, true, true)),
         Of(new EvictionReply(9, Run, EvictionVerdict.Forbidden, "needs 2 healthy pods")),
         Of(new LeaseAsk(9, Run, 4, 21)),
@@ -235,6 +247,8 @@ static class WireSamples
             new RoundAnswer(Node, -1, "full")]).Cell.ToArray()),
         ("Summary \"round\"",
         new RoundSummary(Run, Node, 2, 5, 0, NodeId.None, new Stamp(8), [], "gang a needs 2 together, 1 fit").Cell.ToArray()),
+        ("Summary \"round\"",
+        RoundSummaryCodec.Write(new RoundHead(Run, Node, 2, 5, 2, Node, new Stamp(8)), [], "", [new SlotRange(2, 1000), new SlotRange(1005, 1)])),
     ];
 
     static readonly Type[] Numbered =

@@ -57,8 +57,10 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
     /// <param name="backlog">Pods that the owner has to place. A long queue is no silence.</param>
     public Instant TakeoverAt(ulong point, int rank, Instant lastSign, int backlog)
     {
-        var ownerActive = lastActive.GetValueOrDefault(OwnerOf(point));
-        return (ownerActive > lastSign ? ownerActive : lastSign) + rank * (timings.AuctioneerSilence + RoundTimeouts.WorkOf(backlog));
+        var owner = OwnerOf(point);
+        var ownerActive = lastActive.GetValueOrDefault(owner);
+        var silence = timings.AuctioneerSilence + RoundTimeouts.WorkOf(backlog) + Timeouts.OverloadGrace(members.LagWith(owner));
+        return (ownerActive > lastSign ? ownerActive : lastSign) + rank * silence;
     }
 
     /// <summary>The suspects that are next on the ring. The one whose pod is replaced early may be its auctioneer.</summary>

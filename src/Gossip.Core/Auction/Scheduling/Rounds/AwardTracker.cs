@@ -30,7 +30,7 @@ sealed class AwardTracker(
         for (var i = 0; i < award.Pods.Length; i++)
         {
             if (Outstanding(award.Pods[i].Run, node) is not { } pod) continue;
-            if (response.Pods[i] == Rejection.None) open.Accept(pod, turn.Monotonic + round.Plan.Timeouts.MaxAwarding, turn);
+            if (response.Pods[i] == Rejection.None) open.Accept(pod, turn.Monotonic + MaxAwarding(round, node), turn);
             else open.Reopen(pod, retryAt ??= turn.Monotonic + random.Between(TimeSpan.Zero, timings.RoundBackoffLeast / 4));
         }
         if (response.Pods.Contains(Rejection.Expired)) pacer.SlowDown();
@@ -44,7 +44,7 @@ sealed class AwardTracker(
         foreach (var (node, award) in round.Awards)
         {
             // A live node may have accepted in time, and be slow to write.
-            var limit = members.Find(node) is { IsLive: true } ? round.Plan.Timeouts.MaxAwarding : round.Plan.Timeouts.Validity;
+            var limit = members.Find(node) is { IsLive: true } ? MaxAwarding(round, node) : round.Plan.Timeouts.Validity;
             var pods = award.Pods.Select(pod => Outstanding(pod.Run, node)).OfType<OpenPod>();
             if (waited < limit && pods.Any()) continue;
             round.Awards.Remove(node);
@@ -52,6 +52,8 @@ sealed class AwardTracker(
             foreach (var pod in pods) open.Reopen(pod, turn.Monotonic);
         }
     }
+
+    TimeSpan MaxAwarding(Round round, NodeId node) => round.Plan.Timeouts.MaxAwarding + Timeouts.OverloadGrace(members.LagWith(node));
 
     OpenPod? Outstanding(PodRun run, NodeId node) => open.Find(run) is { Stage: AuctionStage.Awarded } pod && pod.Node == node ? pod : null;
 }

@@ -30,16 +30,19 @@ sealed class Contests(NodeTimings timings, IMemberList members, AuctionRing ring
         var isUnconfirmed = !lot.HasHome && LacksResponses(round, index, now);
         if (!isUnconfirmed && rejections.Length == 0) return;
         var byPod = rejections.ToLookup(one => one.Pod, one => one.Why);
+        var maxWait = timings.Comeback + lot.Consulted.Concat(lot.Invitation.Nodes).Select(GraceOf).DefaultIfEmpty().Max();
         var isHeldUp = false;
         pods.RemoveAll(pod =>
         {
             var isContested = isUnconfirmed || byPod[pod.Run.Pod.Key].Any(why => IsContest(why, pod));
-            if (!isContested || now - (pod.ContestedSince ??= now) >= timings.Comeback) return isHeldUp;
+            if (!isContested || now - (pod.ContestedSince ??= now) >= maxWait) return isHeldUp;
             pod.NotBefore = now + timings.GossipInterval;
             isHeldUp = lot.Siblings is { AreOrdered: true }; // higher ordinals wait for it
             return true;
         });
     }
+
+    TimeSpan GraceOf(NodeId node) => Timeouts.OverloadGrace(members.LagWith(node));
 
     static bool IsContest(Rejection why, OpenPod pod) =>
         why is Rejection.AlreadyRuns or Rejection.NotWanted or Rejection.OtherAuctioneer || why == Rejection.PlacedElsewhere && pod.MayBePlaced;

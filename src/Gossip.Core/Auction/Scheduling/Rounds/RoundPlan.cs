@@ -60,9 +60,14 @@ readonly record struct RoundTimeouts(TimeSpan Resend, TimeSpan Window, TimeSpan 
     {
         var window = members.Timeout(timings.AuctionWindow);
 
+        var lag = TimeSpan.Zero;
+        foreach (var member in members.Live)
+            if (members.LagWith(member.Id) > lag) lag = members.LagWith(member.Id);
+
         // Half of the silence, so that the next node on the ring does not take over meanwhile.
-        var bidding = (timings.AuctioneerSilence / 2 > 3 * window ? timings.AuctioneerSilence / 2 : 3 * window) + WorkOf(pods);
+        var bidding = (timings.AuctioneerSilence / 2 > 3 * window ? timings.AuctioneerSilence / 2 : 3 * window) + WorkOf(pods) + 4 * lag;
+        var validity = bidding + members.BidValidity(timings) + 2 * lag;
         var resend = members.Timeout(timings.AuctionWindow / 8) + WorkOf(pods) / 20;
-        return new RoundTimeouts(resend * slowdown, window, bidding * slowdown, (bidding + members.BidValidity(timings)) * slowdown);
+        return new RoundTimeouts(resend * slowdown, window, bidding * slowdown, validity * slowdown);
     }
 }

@@ -77,17 +77,6 @@ public class PreemptingTests
         Assert.Equal(isEvicted, desk.Take<Bid>().Any(bid => bid.Message.Evicts is not null));
     }
 
-    [Fact]
-    public void What_only_reservations_keep_out_waits_for_their_end_instead_of_evicting()
-    {
-        var desk = new TestNode(rank: 3, template: Template("3")).Start().Sync();
-        var run = High(desk);
-        desk.Hear(desk.Ring[0], new Ask(1, desk.Run)); // a bid, and no pod yet
-        desk.Hear(desk.Ring[1], new Ask(50, run, MayEvict: true));
-        var refusal = Assert.Single(desk.Take<Refusal>()).Message;
-        Assert.InRange(refusal.AskAgainAfterMilliseconds, 1, 1000);
-    }
-
     [Theory]
     [InlineData("newcomer")]
     [InlineData("tenant")]
@@ -272,35 +261,32 @@ public class PreemptingTests
         desk.Said.Clear();
         Class(desk, "high", 1000); // now it may be called
         Assert.Empty(Asks(desk)); // nobody looks as if it had room, so in the first round nobody is asked
-        desk.Pass(500);
+        desk.Pass(400);
         var second = Asks(desk);
         Assert.Equal(desk.Others[..2].Order(), second.Select(ask => ask.To).Order());
-        Assert.All(second, ask => Assert.True(ask.Message.MayEvict));
-
+        Assert.All(second, ask => Assert.True(ask.Message.Lots[0].MayEvict));
         var cost = new PreemptionCost(0, 0, 1L << 31, 1, new Stamp(5));
-        desk.Hear(desk.Others[0], new Bid(second[0].Message.Auction, desk.Run, 900, "", cost with { Victims = 2, Sum = 1L << 32 }));
-        desk.Hear(desk.Others[1], new Bid(second[0].Message.Auction, desk.Run, 100, "", cost));
-        var award = Assert.Single(desk.Take<Award>());
-        Assert.Equal((desk.Others[1], "needed preemption, won with 100 over 1 other bids"), (award.To, award.Message.Won.ToString()));
+        foreach (var ask in second)
+            desk.Respond(ask, ask.To == desk.Others[0]
+                ? LotBid.Of(900) with { Evicts = cost with { Victims = 2, Sum = 1L << 32 } }
+                : LotBid.Of(100) with { Evicts = cost });
+        var award = Assert.Single(desk.Take<AwardRequest>());
+        Assert.Equal((desk.Others[1], "needed preemption, won with 100 over 1 other bids"), (award.To, award.Message.Pods[0].Won.ToString()));
         Assert.Equal([], desk.Slots.Find(desk.Pods[0])!.Admissions.Select(admission => admission.Node));
     }
 
-    static (NodeId To, Ask Message)[] Asks(TestNode desk) => [.. desk.Take<Ask>().Where(ask => ask.Message.Run == desk.Run)];
+    static (NodeId To, BidRequest Message)[] Asks(TestNode desk) =>
+        [.. desk.Take<BidRequest>().Where(ask => ask.Message.Lots[0].First == desk.Run).DistinctBy(ask => ask.To)];
 
     [Fact]
-    public void The_greater_priority_is_called_first_when_several_are_due()
+    public void The_greater_priority_gets_the_last_room_of_a_round()
     {
-        var desk = new TestNode(replicas: 8, rules: Core.Scheduling.SchedulingRules.Default.With("spread", 0)).Start();
-        Class(desk, "high", 1000); // without the default spread four auctions are under way, four are due
-        var high = Enumerable.Range(0, 30).Select(i => Bare(desk, $"high-{i}", "high")).Where(pod => IsFirst(desk, pod)).ToArray();
-        Assert.NotEmpty(high);
-        desk.Pass(desk.Timings.AuctionWindow * 4);
-        var called = desk.Take<Ask>().Select(ask => ask.Message.Run.Pod).Distinct().ToArray();
-        Assert.Equal([.. desk.Pods.Take(4).Order()], called.Take(4).Order());
-        Assert.Contains(called[4], high);
+        var desk = new TestNode(replicas: 8, nodes: 1);
+        Class(desk, "high", 1000);
+        var high = Bare(desk, "high", "high");
+        desk.Start().Respond(desk.Requests(), LotBid.Of(500), room: 1);
+        Assert.Equal(high, Assert.Single(desk.Take<AwardRequest>().Runs()).Pod);
     }
-
-    static bool IsFirst(TestNode desk, PodId pod) => desk.Ring.MinBy(node => Chunk.Distance(Chunk.PointOf(pod), node)) == desk.Self;
 
     static PodId Bare(TestNode desk, string name, string priorityClass)
     {
