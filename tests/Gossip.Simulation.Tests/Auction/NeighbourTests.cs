@@ -24,9 +24,9 @@ public class NeighbourTests
     public void Of_pods_that_are_placed_at_once_by_nodes_that_do_not_see_each_others_places_some_make_way()
     {
         var seen = 0L;
-        for (var seed = 1UL; seed <= 20; seed++)
-            seen += Cluster.Of(12).Seed(seed).ExpectAllMembersAgree().Loss(0.4).Spread(12).For(5.Seconds()).ExpectSpread()
-                .Sometimes("a pod makes way for an earlier one");
+        for (var seed = 1UL; seed <= 8; seed++)
+            seen += Cluster.Of(12).Seed(seed).ExpectAllMembersAgree().Partition(0..6).Spread(12).For(15.Seconds()).Heal()
+                .ExpectSpread().Sometimes("a pod makes way for an earlier one");
         Assert.True(seen > 0);
     }
 }

@@ -72,7 +72,7 @@ public class AssignmentTests
         var template = Some.Template with { HostPorts = [new HostPort(80, PortProtocol.Tcp)] };
         (BiddingNode, int)[] offers = [(Node(1), 500), (Node(2), 500)];
         var results = Assign(Lot(1, 1, offers) with { Template = template }, Lot(2, 2, offers) with { Template = template });
-        Assert.Equal([1, 2], results.SelectMany(Winners).Order());
+        Assert.Equal([1, 2], results.SelectMany(Winners).Order().ToArray());
         Assert.All(results[1].Closing, answer => Assert.Equal("host port 80/tcp is in use", answer.Why));
     }
 

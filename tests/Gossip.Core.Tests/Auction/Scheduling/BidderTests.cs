@@ -2,6 +2,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tests.Tables;
+using Gossip.Core.Turns;
 using static Gossip.Core.Scheduling.Rejection;
 
 namespace Gossip.Core.Tests.Scheduling;

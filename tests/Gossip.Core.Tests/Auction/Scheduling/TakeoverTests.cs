@@ -2,6 +2,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
+using Gossip.Core.Turns;
 using static Gossip.Core.Tests.Scheduling.TestRounds;
 
 namespace Gossip.Core.Tests.Scheduling;

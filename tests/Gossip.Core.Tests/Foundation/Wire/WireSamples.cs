@@ -104,7 +104,7 @@ static class WireSamples
             new LotBid(Rejection.DoesNotFit, "needs 2 cpu, 1.5 free"),
         ])),
         Of(new AwardRequest(9, [new AwardedPod(Run, new Victory(710, 3, true))])),
-        Of(new AwardResponse(9, [.. Enum.GetValues<Rejection>()], "the bid has expired")),
+        Of(new AwardResponse(9, [Rejection.None, Rejection.Expired], "the bid has expired")),
         Of(new EvictionAsk(9, Run, true, true)),
         Of(new EvictionReply(9, Run, EvictionVerdict.Forbidden, "needs 2 healthy pods")),
         Of(new LeaseAsk(9, Run, 4, 21)),
@@ -255,6 +255,7 @@ static class WireSamples
     [
         typeof(MessageKind), typeof(RowKind), typeof(RepairFlags), typeof(MemberState), typeof(TaintEffect), typeof(PodPhase),
         typeof(ContainerStage), typeof(EvictionVerdict), typeof(RunEnd), typeof(LeaseVerdict), typeof(DiskState), typeof(Pressures),
+        typeof(Rejection),
     ];
 
     /// <summary>The lines of the frozen file.</summary>

@@ -79,11 +79,16 @@ public class RoundSummaryTests
     }
 
     [Fact]
-    public void Two_rounds_that_differ_only_in_when_they_were_say_the_same()
+    public void A_summary_of_many_scattered_pods_fits_a_datagram_and_reads_as_that_of_the_first()
     {
-        var one = new RoundSummary(Some.Run(1), NodeId.Of("a"), 3, 4, 1, NodeId.None, new Stamp(8), [Bid(1, 700)]);
-        Assert.True(one.SaysTheSame(new RoundSummary(Some.Run(1), NodeId.Of("a"), 4, 4, 1, NodeId.None, new Stamp(9), [Bid(1, 700)])));
-        Assert.False(one.SaysTheSame(new RoundSummary(Some.Run(1), NodeId.Of("a"), 4, 4, 1, NodeId.Of("b"), new Stamp(9), [Bid(1, 700)])));
-        Assert.False(one.SaysTheSame(new RoundSummary(Some.Run(1), NodeId.Of("a"), 4, 4, 1, NodeId.None, new Stamp(9), [Bid(1, 701)])));
+        SlotRange[] pods = [.. Enumerable.Range(0, RoundSummaryCodec.MaxRanges).Select(i => new SlotRange(int.MaxValue - 9000 * i, 1024))];
+        var head = new RoundHead(Some.Run(int.MaxValue), NodeId.Of("n0"), 1, 16, 0, NodeId.None, new Stamp(7));
+        RoundAnswer[] answers = [.. Enumerable.Repeat(new RoundAnswer(NodeId.Of("n1"), -1, new string('x', 200)), RoundSummary.AnswersMax)];
+
+        var cell = RoundSummaryCodec.Write(head, answers, "", pods);
+
+        Assert.InRange(cell.Length, 1, RoundSummaryCodec.BytesMax);
+        Assert.Equal(head, RoundSummaryCodec.Read(cell).Head);
+        Assert.Equal(pods, RoundSummaryCodec.ReadPods(cell));
     }
 }
