@@ -11,9 +11,9 @@ namespace Gossip.Simulation.Checkers;
 internal sealed class AuctionCostChecker(World world) : Checker(world, "A6")
 {
     readonly HashSet<(int Auctioneer, ulong Round)> rounds = [];
-    readonly HashSet<PodId> placed = [];
     readonly HashSet<int> auctioneers = [];
-    int messages;
+    readonly Dictionary<PodId, double> waiting = [];
+    readonly Dictionary<PodId, double> placed = [];
 
     /// <summary>Those that invited some node.</summary>
     public int Rounds => rounds.Count;
@@ -22,21 +22,27 @@ internal sealed class AuctionCostChecker(World world) : Checker(world, "A6")
 
     public int Placed => placed.Count;
 
-    /// <summary>Of all rounds until the last placement.</summary>
-    public double MessagesPerPod { get; private set; }
+    /// <summary>Until its first placement. The pods of a request or an award share it and its response.</summary>
+    public double MessagesPerPod => placed.Values.Average();
 
     public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        if (kind is < MessageKind.Ask or > MessageKind.AwardResponse) return;
-        messages++;
+        if (kind == MessageKind.AwardRequest) Charge([.. Codec.Read<AwardRequest>(body).Pods.Select(pod => pod.Run)]);
         if (kind != MessageKind.BidRequest) return;
-        rounds.Add((from.Index, Codec.Read<BidRequest>(body).Round));
+        var request = Codec.Read<BidRequest>(body);
+        Charge([.. request.Lots.SelectMany(lot => lot.Runs)]);
+        rounds.Add((from.Index, request.Round));
         auctioneers.Add(from.Index);
     }
 
     public override void RowChanged(SimNode node, in RowChange change)
     {
         if (change is not { Before: null, After: { Kind: RowKind.Admission } row } || PodFacts.ReadNode(row) != node.Id) return;
-        if (PodFacts.Read(row, null) is { } own && placed.Add(own.Run.Pod)) MessagesPerPod = (double)messages / placed.Count;
+        if (PodFacts.Read(row, null) is { Run.Pod: var pod } && waiting.Remove(pod, out var messages)) placed.TryAdd(pod, messages);
+    }
+
+    void Charge(PodRun[] runs)
+    {
+        foreach (var run in runs) waiting[run.Pod] = waiting.GetValueOrDefault(run.Pod) + 2.0 / runs.Length;
     }
 }

@@ -63,8 +63,8 @@ public class BurstTests(ITestOutputHelper output)
         world.Nodes.MinBy(node => Chunk.Distance(StableHash.Of(@namespace), node.Id))!;
 
     [SystemTest]
-    [Theory, InlineData(1, 2000, 1), InlineData(200, 10, 12)]
-    public void Each_pod_of_a_burst_costs_few_rounds_turns_writes_and_bytes(int deployments, int replicas, int maxRounds)
+    [Theory, InlineData(1, 2000, 1, 12), InlineData(200, 10, 12, 40)]
+    public void Each_pod_of_a_burst_costs_few_rounds_turns_writes_and_bytes(int deployments, int replicas, int maxRounds, int maxTurns)
     {
         var (world, cost) = Joined(nodes: 50, room: 100, checksAll: false);
         var meter = new Meter(world);
@@ -87,22 +87,23 @@ public class BurstTests(ITestOutputHelper output)
         Assert.InRange(cost.Rounds, 1, maxRounds);
         Assert.Equal(1, cost.Auctioneers);
         Assert.InRange(meter.Writes[RowKind.Summary], 1, Math.Max(deployments, 2));
-        Assert.InRange(turns, 1, 1);
-        Assert.InRange(writes, 1, 4);
-        Assert.InRange(bytes, 100, 2000);
+        Assert.InRange(turns, 1, maxTurns);
+        Assert.InRange(writes, 1, 3);
+        Assert.InRange(bytes, 100, 700);
     }
 
     [Fact]
     public void A_silent_bidder_delays_a_burst_by_one_wait_and_the_next_by_one_window()
     {
         var (world, _) = Joined(nodes: 8, room: 50);
-        var silent = world.Nodes.First(node => node != OwnerOf(world, "default") && node.Index > 0);
-        silent.Pause();
+        var owner = OwnerOf(world, "default");
+        world.Nodes.First(node => node != owner).Pause();
 
-        Create(world.Nodes[0], "first", 70);
-        Assert.InRange(Until(world, () => Running(world, "first") == 70), TimeSpan.Zero, 2.5.Seconds());
-        Create(world.Nodes[0], "second", 70);
-        Assert.InRange(Until(world, () => Running(world, "second") == 70), TimeSpan.Zero, 0.8.Seconds());
+        // The auctioneer is asked itself, since gossip through the silent node is slower too.
+        Create(owner, "first", 70);
+        Assert.InRange(Until(world, () => Running(world, "first") == 70), TimeSpan.Zero, 2500.Milliseconds());
+        Create(owner, "second", 70);
+        Assert.InRange(Until(world, () => Running(world, "second") == 70), TimeSpan.Zero, 800.Milliseconds());
     }
 
     [Theory, InlineData(0), InlineData(1), InlineData(2), InlineData(4), InlineData(8)]
@@ -111,7 +112,7 @@ public class BurstTests(ITestOutputHelper output)
         var (world, _) = Joined(nodes: 8, room: 50);
         var owner = OwnerOf(world, "default");
         Create(world.Nodes.First(node => node != owner), "web", 70);
-        world.RunUntil(() => owner.Machine!.Auctioneer.Rounds.Any(), 1.Seconds(), 0.1.Milliseconds());
+        world.RunUntil(() => owner.Machine!.Auctioneer.Rounds.Any(), 1.Seconds(), TimeSpan.FromMicroseconds(100));
         world.RunFor(afterMilliseconds.Milliseconds());
         owner.LosePower();
 

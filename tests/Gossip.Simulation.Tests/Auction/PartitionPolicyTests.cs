@@ -42,7 +42,7 @@ public class PartitionPolicyTests
     public void A_node_that_reaches_nobody_stops_such_a_pod_while_it_still_doubts_that_the_others_are_dead()
     {
         var cluster = Cluster.Of(12).Seed(3).Pods(6).Annotated("p", "\"gossip.dev/when-alone\":\"stop\"").ExpectOneOwnerPerPod();
-        var home = cluster.Running("p").Single();
+        var home = cluster.Until(() => cluster.Running("p").Count > 0).Running("p").Single();
         cluster.Partition(home..(home + 1)).For(14.Seconds());
         Assert.Equal(12, cluster.World.Nodes[home].Machine!.LiveMembers);
         Assert.NotEqual(home, Assert.Single(cluster.Running("p")));

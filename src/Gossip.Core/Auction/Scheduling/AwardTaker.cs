@@ -20,7 +20,7 @@ sealed class AwardTaker(
 
     public void OnAward(in AwardRequest award, BidCaller from, Turn turn)
     {
-        if (open.Find(from.Id, award.Round, turn.Monotonic) is not { IsAwarded: false } bid)
+        if (open.Find(from, award.Round, turn.Monotonic) is not { IsAwarded: false } bid)
         {
             RespondAgain(award, from, turn);
             return;

@@ -21,7 +21,7 @@ sealed class BidMaker(
 
     public void OnRequest(in BidRequest request, BidCaller from, Turn turn)
     {
-        if (open.Find(from.Id, request.Round, turn.Monotonic) is not { } bid)
+        if (open.Find(from, request.Round, turn.Monotonic) is not { } bid)
         {
             bid = open.Add(from, request, turn);
 

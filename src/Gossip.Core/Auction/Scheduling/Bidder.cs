@@ -73,8 +73,7 @@ sealed class Bidder : INodePart, IReportObserver
 
     public void OnMessage(in Message message, Turn turn)
     {
-        var isLegacy = message.Kind is not (MessageKind.BidRequest or MessageKind.AwardRequest);
-        var from = new BidCaller(message.Sender, message.From, isLegacy);
+        var from = new BidCaller(message.Sender, message.From);
         switch (message.Kind)
         {
             case MessageKind.BidRequest:
@@ -84,13 +83,16 @@ sealed class Bidder : INodePart, IReportObserver
                 awards.OnAward(Codec.Read<AwardRequest>(message.Body), from, turn);
                 break;
             case MessageKind.Ask:
-                bids.OnRequest(legacy.ToRequest(Codec.Read<Ask>(message.Body)), from, turn);
+                var ask = Codec.Read<Ask>(message.Body);
+                bids.OnRequest(legacy.ToRequest(ask), from with { LegacyPod = ask.Run.Pod }, turn);
                 break;
             case MessageKind.Award:
-                awards.OnAward(LegacyAuctioneers.ToRequest(Codec.Read<Award>(message.Body)), from, turn);
+                var award = Codec.Read<Award>(message.Body);
+                awards.OnAward(LegacyAuctioneers.ToRequest(award), from with { LegacyPod = award.Asked.Pod }, turn);
                 break;
             case MessageKind.Release:
-                open.Withdraw(from.Id, Codec.Read<Release>(message.Body).Auction);
+                var release = Codec.Read<Release>(message.Body);
+                open.Withdraw(from with { LegacyPod = release.Run.Pod }, release.Auction);
                 break;
         }
     }

@@ -48,23 +48,23 @@ sealed class OpenBids
 {
     static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    readonly Dictionary<(NodeId Auctioneer, ulong Round), OpenBid> bids = [];
+    readonly Dictionary<(NodeId Auctioneer, ulong Round, PodId? LegacyPod), OpenBid> bids = [];
     bool isSweepDue;
 
     public IEnumerable<OpenBid> All => bids.Values;
 
-    public OpenBid? Find(NodeId auctioneer, ulong round, Instant now) =>
-        bids.GetValueOrDefault((auctioneer, round)) is { } bid && now < bid.Expires ? bid : null;
+    public OpenBid? Find(BidCaller caller, ulong round, Instant now) =>
+        bids.GetValueOrDefault(KeyOf(caller, round)) is { } bid && now < bid.Expires ? bid : null;
 
     public OpenBid Add(BidCaller caller, in BidRequest request, Turn turn)
     {
         ScheduleSweep(turn);
-        return bids[(caller.Id, request.Round)] = new OpenBid(caller, request, turn.Monotonic + request.Validity);
+        return bids[KeyOf(caller, request.Round)] = new OpenBid(caller, request, turn.Monotonic + request.Validity);
     }
 
-    public void Withdraw(NodeId auctioneer, ulong round)
+    public void Withdraw(BidCaller caller, ulong round)
     {
-        if (bids.GetValueOrDefault((auctioneer, round)) is { IsAwarded: false }) bids.Remove((auctioneer, round));
+        if (bids.GetValueOrDefault(KeyOf(caller, round)) is { IsAwarded: false }) bids.Remove(KeyOf(caller, round));
     }
 
     /// <summary>The lots of a workload that other auctioneers may still award to this node.</summary>
@@ -84,6 +84,8 @@ sealed class OpenBids
             if (turn.Monotonic >= bid.Expires) bids.Remove(key);
         if (bids.Count > 0) ScheduleSweep(turn);
     }
+
+    static (NodeId, ulong, PodId?) KeyOf(BidCaller caller, ulong round) => (caller.Id, round, caller.LegacyPod);
 
     void ScheduleSweep(Turn turn)
     {
