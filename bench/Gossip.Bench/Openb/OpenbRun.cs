@@ -70,7 +70,8 @@ sealed class OpenbRun(OpenbTrace trace, int seed, int burst = 1)
         {
             Rounds += waiting.Count;
             var width = Candidates.Width(cluster.Live.Length, round);
-            var invited = waiting.ConvertAll(one => cluster.Candidates.Choose(new Search(one.Pod, one.Run, width) { IsRepeated = round > 0 }));
+            var invited = waiting.ConvertAll(
+                one => cluster.Candidates.Choose(new Search(one.Pod, one.Run, width) { IsRepeated = round > 0 }));
             var results = Assignment.Of([.. waiting.Select((one, at) => Bids(one.Pod, one.Run, invited[at]))], SchedulingRules.Default);
             Messages += 2 * invited.SelectMany(one => one.Nodes).Distinct().Count();
             Messages += 2 * results.SelectMany(result => result.Awards).DistinctBy(award => award.Node).Count();

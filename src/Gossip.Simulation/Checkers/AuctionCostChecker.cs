@@ -7,7 +7,7 @@ using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Checkers;
 
-/// <summary>A6: what it takes to place a pod that fits grows with the width of a round, and so with log n. Counts; others set the limits.</summary>
+/// <summary>A6: what it takes to place a pod that fits grows with the width of a round, and so with log n. This only counts.</summary>
 internal sealed class AuctionCostChecker(World world) : Checker(world, "A6")
 {
     readonly HashSet<(int Auctioneer, ulong Round)> rounds = [];

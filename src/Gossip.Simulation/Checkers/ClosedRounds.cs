@@ -19,7 +19,7 @@ internal sealed class ClosedRounds
             MessageKind.Ask => Codec.Read<Ask>(body).Auction - 1,
             _ => 0UL,
         };
-        if (number == 0 || from.Machine!.Auctioneer.Rounds.FirstOrDefault(round => round.Plan.Number == number) is not { } round) return null;
-        return seen.Add((from.Index, number)) ? round : null;
+        var round = number == 0 ? null : from.Machine!.Auctioneer.Rounds.FirstOrDefault(one => one.Plan.Number == number);
+        return round is not null && seen.Add((from.Index, number)) ? round : null;
     }
 }

@@ -4,7 +4,7 @@ using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Checkers;
 
-/// <summary>A8: nothing of an auction lingers. Bids expire, each stage of a round ends within its plan's timeout, and no award is forgotten.</summary>
+/// <summary>A8: nothing lingers. Bids expire, each stage of a round ends within its timeout, and no award is forgotten.</summary>
 internal sealed class RoundChecker(World world) : Checker(world, "A8")
 {
     /// <summary>For timers that are set to what comes a moment later, and clocks that drift.</summary>
@@ -37,7 +37,7 @@ internal sealed class RoundChecker(World world) : Checker(world, "A8")
         foreach (var round in auctioneer.Rounds)
         {
             var timeout = round.Stage == RoundStage.Bidding ? round.Plan.Timeouts.MaxBidding : round.Plan.Timeouts.MaxAwarding;
-            timeout += round.Awards.Keys.Select(winner => Timeouts.OverloadGrace(node.Machine.Members.LagWith(winner))).DefaultIfEmpty().Max();
+            timeout += Timeouts.OverloadGrace(round.Awards.Keys.Select(node.Machine.Members.LagWith).DefaultIfEmpty().Max());
             if (round.StageBegan + timeout + Slack < now)
                 Violated(node, $"is {round.Stage} in {round.Plan.Namespace} since {(now - round.StageBegan).TotalSeconds:0.0} s");
         }

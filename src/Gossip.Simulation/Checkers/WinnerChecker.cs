@@ -32,7 +32,8 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 
         // Later lots depend on what earlier ones took.
         var lot = round.Plan.Lots[0];
-        if (!winners.TryGetValue(lot.Request.First, out var winner) || from.Machine!.Slots.Find(lot.Request.First.Pod) is not { } slot) return;
+        if (!winners.TryGetValue(lot.Request.First, out var winner)) return;
+        if (from.Machine!.Slots.Find(lot.Request.First.Pod) is not { } slot) return;
         var offers = round.BidsFor(0).Where(one => IsEligible(from, round, one.Node, one.Bid, slot)).ToArray();
         World.Sometimes.Count(offers.Length > 1 ? "several nodes bid" : "one node bids");
         if (slot.Rules is null || winners.Count == 1 && !slot.Rules.IsHard && !slot.Rules.IsSoft) CheckFirst(from, lot, offers, winner);
@@ -47,7 +48,8 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         foreach (var (run, won) in award.Pods)
         {
             var offer = request.Lots.Zip(bid.Lots).FirstOrDefault(one => one.First.Contains(run)).Second;
-            if (offer is not { IsOffer: true } || offer.Except.Any(pod => pod.Pod == run.Pod.Key) || won.FitNowhere != offer.Evicts is not null)
+            if (offer is not { IsOffer: true } || offer.Except.Any(pod => pod.Pod == run.Pod.Key)
+                || won.FitNowhere != offer.Evicts is not null)
                 Violated(auctioneer, $"awards {run} to {NameOf(node)}, which made no such offer");
             if (won.FitNowhere || auctioneer.Machine!.Slots.Find(run.Pod) is not { Template.Requests: var requests }) continue;
             if (!ResourceFilter.Fits(requests, free)) Violated(auctioneer, $"awards {NameOf(node)} more than it bid, with {run}");
@@ -75,7 +77,8 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         foreach (var (node, bid) in offers)
         {
             var left = Enumerable.Range(0, Won(node)).Aggregate(round.Bids[node].Free, (free, _) => free - slot.Template.Requests);
-            if (bid is { Evicts: null, Except.IsEmpty: true } && siblings.On(node) + Won(node) + 1 < most && ResourceFilter.Fits(slot.Template, left))
+            if (bid is { Evicts: null, Except.IsEmpty: true } && siblings.On(node) + Won(node) + 1 < most
+                && ResourceFilter.Fits(slot.Template, left))
                 Violated(auctioneer, $"gives a node {most} replicas of {slot.Workload.Name}, and {NameOf(node)} has room and two fewer");
         }
     }
@@ -88,7 +91,8 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 
     static bool HasPreferences(SimNode auctioneer, Slot slot, (NodeId Node, LotBid Bid)[] offers) =>
         auctioneer.Machine!.Typical.HaveDevices || !slot.Template.NodeAffinity.Preferred.IsEmpty
-        || offers.Any(one => auctioneer.Machine.Slots.SettingsOf(one.Node).Taints.Any(taint => taint.Effect == TaintEffect.PreferNoSchedule));
+        || offers.SelectMany(one => auctioneer.Machine.Slots.SettingsOf(one.Node).Taints)
+            .Any(taint => taint.Effect == TaintEffect.PreferNoSchedule);
 
     static bool Beats(PodRun run, (NodeId Node, LotBid Bid) one, (NodeId Node, LotBid Bid) other)
     {

@@ -92,7 +92,8 @@ sealed class AwardTaker(
 
     /// <summary>The placements are durable before the auctioneer hears of them, and before anything starts.</summary>
     /// <param name="losers">At whose cost they were won, for people; empty for nobody's.</param>
-    void Write(List<(Claim Claim, Victory Won)> accepted, string losers, AwardRequest award, AwardResponse response, BidCaller to, Turn turn)
+    void Write(
+        List<(Claim Claim, Victory Won)> accepted, string losers, AwardRequest award, AwardResponse response, BidCaller to, Turn turn)
     {
         room.Capacity.Changed(turn); // also if it declined all: the auctioneer deducts the award until the next announcement
         if (accepted.Count == 0) replies.Send(to, award, response, turn);

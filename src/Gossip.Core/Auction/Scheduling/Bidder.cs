@@ -73,26 +73,26 @@ sealed class Bidder : INodePart, IReportObserver
 
     public void OnMessage(in Message message, Turn turn)
     {
-        var from = new BidCaller(message.Sender, message.From);
+        var caller = new BidCaller(message.Sender, message.From);
         switch (message.Kind)
         {
             case MessageKind.BidRequest:
-                bids.OnRequest(Codec.Read<BidRequest>(message.Body), from, turn);
+                bids.OnRequest(Codec.Read<BidRequest>(message.Body), caller, turn);
                 break;
             case MessageKind.AwardRequest:
-                awards.OnAward(Codec.Read<AwardRequest>(message.Body), from, turn);
+                awards.OnAward(Codec.Read<AwardRequest>(message.Body), caller, turn);
                 break;
             case MessageKind.Ask:
                 var ask = Codec.Read<Ask>(message.Body);
-                bids.OnRequest(legacy.ToRequest(ask), from with { LegacyPod = ask.Run.Pod }, turn);
+                bids.OnRequest(legacy.ToRequest(ask), caller with { LegacyPod = ask.Run.Pod }, turn);
                 break;
             case MessageKind.Award:
                 var award = Codec.Read<Award>(message.Body);
-                awards.OnAward(LegacyAuctioneers.ToRequest(award), from with { LegacyPod = award.Asked.Pod }, turn);
+                awards.OnAward(LegacyAuctioneers.ToRequest(award), caller with { LegacyPod = award.Asked.Pod }, turn);
                 break;
             case MessageKind.Release:
                 var release = Codec.Read<Release>(message.Body);
-                open.Withdraw(from with { LegacyPod = release.Run.Pod }, release.Auction);
+                open.Withdraw(caller with { LegacyPod = release.Run.Pod }, release.Auction);
                 break;
         }
     }

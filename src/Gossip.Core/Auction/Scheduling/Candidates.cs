@@ -93,7 +93,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         return later with { Nodes = [.. now.Nodes.Union(later.Nodes)], PassedOver = later.PassedOver };
     }
 
-    /// <summary>Where nothing looks feasible: the first nodes on the same walk that might fit the pod without those of lower priority.</summary>
+    /// <summary>Where nothing looks feasible: the first nodes of the walk that might fit the pod without those of lower priority.</summary>
     /// <param name="otherwise">The result if there is none.</param>
     public Invitation ChooseToEvict(Slot slot, Search search, Invitation otherwise)
     {

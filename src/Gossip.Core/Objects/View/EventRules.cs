@@ -67,7 +67,8 @@ static class EventRules
             case RowKind.Summary:
                 if (change.After is null || PodFacts.ReadSummary(change.After) is not { } round || round.Winner != NodeId.None) break;
                 var reason = PendingReason.Of(round);
-                foreach (var pod in PodFacts.PodsOfSummary(change.After)) NoteFailed(round.Run with { Pod = pod }, reason, slots, events, at);
+                foreach (var pod in PodFacts.PodsOfSummary(change.After))
+                    NoteFailed(round.Run with { Pod = pod }, reason, slots, events, at);
                 break;
         }
     }

@@ -79,7 +79,8 @@ public class AssignmentTests
     [Fact]
     public void Shares_of_a_device_are_counted_device_by_device()
     {
-        var node = new BiddingNode(new NodeId(1), Some.Node with { Free = Some.Node.Free with { Devices = Devices.WholeOnes("gpu", "T4", 2) } });
+        var free = Some.Node.Free with { Devices = Devices.WholeOnes("gpu", "T4", 2) };
+        var node = new BiddingNode(new NodeId(1), Some.Node with { Free = free });
         var template = Some.Template with { Device = new DeviceRequest("gpu", 1, 600, []) };
         Assert.Equal(2, Assert.Single(Assign(Lot(1, 3, (node, 500)) with { Template = template })).Awards.Length);
     }
@@ -118,7 +119,8 @@ public class AssignmentTests
     public void A_gang_that_does_not_fit_leaves_its_capacity_to_the_lots_after_it()
     {
         var (node, gang) = (Node(1, room: 3), new GangNeed(4));
-        var results = Assign(Lot(1, 2, (node, 500)) with { Gang = gang }, Lot(2, 2, (node, 500)) with { Gang = gang }, Lot(3, 3, (node, 500)));
+        var results = Assign(
+            Lot(1, 2, (node, 500)) with { Gang = gang }, Lot(2, 2, (node, 500)) with { Gang = gang }, Lot(3, 3, (node, 500)));
         Assert.Equal([Leftover.GangIncomplete, Leftover.NoRoom, Leftover.None], results.Select(result => result.Leftover));
         Assert.Equal([0, 0, 3], results.Select(result => result.Awards.Length));
         Assert.Equal(3, results[1].GangFit);

@@ -9,7 +9,8 @@ namespace Gossip.Core.Tests.Scheduling;
 
 public class BidderTests
 {
-    static TestNode Open(int replicas = 1, string template = TestCluster.Template) => new TestNode(rank: 3, replicas, template).Start().Sync();
+    static TestNode Open(int replicas = 1, string template = TestCluster.Template) =>
+        new TestNode(rank: 3, replicas, template).Start().Sync();
 
     static LotBid BidOf(BidResponse[] responses) => Assert.Single(Assert.Single(responses).Lots);
 

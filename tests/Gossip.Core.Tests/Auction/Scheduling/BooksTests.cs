@@ -22,7 +22,8 @@ public class BooksTests
             var run = Some.Run(step % 13, (uint)(1 + step % 2));
             var cpu = 50L + 37 * (step % 11);
             if (admitted.Remove(run)) books.Remove(run);
-            else if (ResourceFilter.Fits(Some.Room(cpu), books.Free) && admitted.TryAdd(run, cpu)) books.Admit(run, Asking(cpu), checkRoom: true);
+            else if (ResourceFilter.Fits(Some.Room(cpu), books.Free) && admitted.TryAdd(run, cpu))
+                books.Admit(run, Asking(cpu), checkRoom: true);
             Assert.True(books.Free.IsWhole);
         }
         Assert.Equal(admitted.Count, books.Count);

@@ -67,7 +67,8 @@ public class MessageTests
     {
         Assert.Throws<MessagePackSerializationException>(() => Pass(new Bid(1, Some.Run(0), Scoring.BidGreatest + 1, "")));
         Assert.Throws<MessagePackSerializationException>(() => Pass(new Refusal(1, Some.Run(0), 1, 1, -1, "")));
-        Assert.Throws<MessagePackSerializationException>(() => Pass(new BidResponse(1, Resources.Zero, [LotBid.Of(Scoring.BidGreatest + 1)])));
+        Assert.Throws<MessagePackSerializationException>(
+            () => Pass(new BidResponse(1, Resources.Zero, [LotBid.Of(Scoring.BidGreatest + 1)])));
         Assert.Throws<MessagePackSerializationException>(() => Pass(new BidRequest(1, default, [new RequestedLot(default, 1, [])])));
         Assert.ThrowsAny<Exception>(() => Codec.Read<Award>(Body(new Ask(1, Some.Run(0)))));
     }

@@ -60,5 +60,6 @@ static class TestRounds
         return Assert.Single(node.Take<AwardResponse>()).Message.Pods;
     }
 
-    public static PodRun[] FirstRuns(this TestNode node, int count) => [.. node.Pods.Take(count).Select(pod => new PodRun(pod, Epoch.First))];
+    public static PodRun[] FirstRuns(this TestNode node, int count) =>
+        [.. node.Pods.Take(count).Select(pod => new PodRun(pod, Epoch.First))];
 }

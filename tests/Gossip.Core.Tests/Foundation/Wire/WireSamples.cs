@@ -98,7 +98,8 @@ static class WireSamples
         [
             new LotBid(Rejection.None, "warmth 500")
             {
-                Score = 710, Parts = Parts, HostScore = 1500, OfWorkload = 2, Evicts = new PreemptionCost(1, 1000, 2147485648, 2, new Stamp(8)),
+                Score = 710, Parts = Parts, HostScore = 1500, OfWorkload = 2,
+                Evicts = new PreemptionCost(1, 1000, 2147485648, 2, new Stamp(8)),
                 Except = [new PodRejection(3, Rejection.StaleEpoch, new Epoch(4))],
             },
             new LotBid(Rejection.DoesNotFit, "needs 2 cpu, 1.5 free"),
@@ -248,7 +249,8 @@ static class WireSamples
         ("Summary \"round\"",
         new RoundSummary(Run, Node, 2, 5, 0, NodeId.None, new Stamp(8), [], "gang a needs 2 together, 1 fit").Cell.ToArray()),
         ("Summary \"round\"",
-        RoundSummaryCodec.Write(new RoundHead(Run, Node, 2, 5, 2, Node, new Stamp(8)), [], "", [new SlotRange(2, 1000), new SlotRange(1005, 1)])),
+        RoundSummaryCodec.Write(
+            new RoundHead(Run, Node, 2, 5, 2, Node, new Stamp(8)), [], "", [new SlotRange(2, 1000), new SlotRange(1005, 1)])),
     ];
 
     static readonly Type[] Numbered =

@@ -60,8 +60,8 @@ sealed class LegacyBidders(IMemberList members, Hearsay hearsay, Outbox outbox)
 
                 // Such a node does not send the sum of its host app's scores, so its whole score stands in.
                 var hostScore = bid.HostSays.Length == 0 ? 0 : bid.Score;
-                var offer = LotBid.Of(bid.Score) with { Says = bid.HostSays, Parts = bid.Parts, Evicts = bid.Evicts, HostScore = hostScore };
-                return (Collect(node, bid.Auction, bid.Run, offer), null);
+                var offer = LotBid.Of(bid.Score) with { Says = bid.HostSays, Parts = bid.Parts, Evicts = bid.Evicts };
+                return (Collect(node, bid.Auction, bid.Run, offer with { HostScore = hostScore }), null);
             case MessageKind.Refusal:
                 var refusal = Codec.Read<Refusal>(message.Body);
                 return Reject(node, refusal.Auction, refusal.Run, KindOf(node, refusal), refusal.Why, refusal.Next);

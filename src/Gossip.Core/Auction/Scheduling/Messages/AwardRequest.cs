@@ -71,7 +71,8 @@ readonly record struct AwardResponse(ulong Round, ImmutableArray<Rejection> Pods
     {
         var fields = Codec.ReadArray(ref reader, Fields, "awardResponse");
         var response = new AwardResponse(
-            reader.ReadUInt64(), AuctionCodec.ReadList(ref reader, "awardResponse.pods", static (ref reader) => (Rejection)reader.ReadByte()),
+            reader.ReadUInt64(),
+            AuctionCodec.ReadList(ref reader, "awardResponse.pods", static (ref reader) => (Rejection)reader.ReadByte()),
             Codec.ReadText(ref reader, Limits.Why, "awardResponse.why"));
         Codec.SkipRest(ref reader, fields - Fields);
         return response;

@@ -98,9 +98,9 @@ sealed class LotSchedule(NodeTimings timings, SlotTable slots, IMemberList membe
     /// </summary>
     void KeepOrdinalsInOrder(Lot lot, List<OpenPod> due)
     {
-        foreach (var pod in lot.Pods)
-            if (pod.Stage == AuctionStage.Waiting && pod.NotBefore > now && slots.Find(pod.Run.Pod) is { FailedEpochs.IsEmpty: true, Gang: null })
-                due.RemoveAll(later => later.Run.Pod.Key.Value > pod.Run.Pod.Key.Value);
+        var heldUp = lot.Pods.Where(pod => pod.Stage == AuctionStage.Waiting && pod.NotBefore > now)
+            .Where(pod => slots.Find(pod.Run.Pod) is { FailedEpochs.IsEmpty: true, Gang: null }).Min(pod => (int?)pod.Run.Pod.Ordinal);
+        due.RemoveAll(pod => pod.Run.Pod.Ordinal > heldUp);
     }
 
     bool IsOpen(OpenPod pod) => slots.Find(pod.Run.Pod) is { } slot && slots.IsOpen(slot, now);

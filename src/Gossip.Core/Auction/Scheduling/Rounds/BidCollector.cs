@@ -96,8 +96,8 @@ sealed class BidCollector(
             if (offers.Length == 0 && isSilent) return true;
 
             // The default spread would give it a pod, unless the others have enough places with fewer siblings.
-            if (lot.Siblings is { } siblings && offers.Sum(other => Math.Max(0, siblings.On(node) - siblings.On(other))) < lot.Request.Count)
-                return true;
+            if (lot.Siblings is not { } siblings) continue;
+            if (offers.Sum(other => Math.Max(0, siblings.On(node) - siblings.On(other))) < lot.Request.Count) return true;
         }
         return false;
     }
@@ -107,8 +107,8 @@ sealed class BidCollector(
         var before = Reports.Count;
         for (var i = 0; i < response.Lots.Length; i++)
             foreach (var (key, _, next) in response.Lots[i].Except)
-                if (next != Epoch.None && slots.Find(request.Lots[i].First.Pod with { Key = key }) is { } slot && EpochReport.IsNews(slot, next))
-                    Reports.Add(new EpochReport(slot.Id, next));
+                if (next != Epoch.None && slots.Find(request.Lots[i].First.Pod with { Key = key }) is { } slot
+                    && EpochReport.IsNews(slot, next)) Reports.Add(new EpochReport(slot.Id, next));
 
         // It costs those pods the round, so a node that says so again and again is lying.
         if (Reports.Count > before) distrust.Failed(node, now);

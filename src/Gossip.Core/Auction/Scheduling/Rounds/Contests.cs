@@ -45,7 +45,8 @@ sealed class Contests(NodeTimings timings, IMemberList members, AuctionRing ring
     TimeSpan GraceOf(NodeId node) => Timeouts.OverloadGrace(members.LagWith(node));
 
     static bool IsContest(Rejection why, OpenPod pod) =>
-        why is Rejection.AlreadyRuns or Rejection.NotWanted or Rejection.OtherAuctioneer || why == Rejection.PlacedElsewhere && pod.MayBePlaced;
+        why is Rejection.AlreadyRuns or Rejection.NotWanted or Rejection.OtherAuctioneer
+        || why == Rejection.PlacedElsewhere && pod.MayBePlaced;
 
     bool LacksResponses(Round round, int index, Instant now)
     {
@@ -56,6 +57,6 @@ sealed class Contests(NodeTimings timings, IMemberList members, AuctionRing ring
         if (lot.Invitation.Nodes.Concat(lot.Consulted).Except(informed).Any(node => ring.MustRespond(node, lot.Point, now))) return true;
 
         // A node with a slow disk is not invited, and may be writing a placement.
-        return isNewOwner && members.Live.ToArray().Any(member => member.Capacity.Disk == DiskState.Slow && !round.Bids.ContainsKey(member.Id));
+        return isNewOwner && members.Live.ToArray().Any(one => one.Capacity.Disk == DiskState.Slow && !round.Bids.ContainsKey(one.Id));
     }
 }

@@ -9,7 +9,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>Ends the bidding of a round: hands the pods that are still this node's to <see cref="Assignment"/>, and acts on its results.</summary>
+/// <summary>Ends the bidding: hands the pods that are still this node's to <see cref="Assignment"/>, and acts on its results.</summary>
 sealed class RoundCloser(
     NodeTimings timings, SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionQueue queue,
     Hearsay hearsay, Contests contests, RoundSummaries summaries, RandomStream random)
@@ -87,7 +87,7 @@ sealed class RoundCloser(
             Siblings = planned.Siblings,
             CountsConstraints = rules.CountsConstraints(lot.Sample),
             InvitedAll = planned.Invitation.IsComplete,
-            Gang = lot.Gang is { } gang ? CollectionsMarshal.GetValueRefOrAddDefault(needs, gang, out _) ??= new GangNeed(gang.Lacks) : null,
+            Gang = lot.Gang is { } gang ? CollectionsMarshal.GetValueRefOrAddDefault(needs, gang, out _) ??= new(gang.Lacks) : null,
         };
     }
 

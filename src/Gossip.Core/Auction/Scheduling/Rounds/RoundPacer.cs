@@ -45,7 +45,8 @@ sealed class RoundPacer(IMemberList members)
         if (pause > MaxPause) pause = MaxPause;
 
         // Bids are exact only once the nodes have taken their awards. A silent one is waited for only briefly.
-        namespaces[plan.Namespace] = new Last(plan.Number, now + (pause > plan.Timeouts.Window ? pause : plan.Timeouts.Window), now + pause);
+        var wait = pause > plan.Timeouts.Window ? pause : plan.Timeouts.Window;
+        namespaces[plan.Namespace] = new Last(plan.Number, now + wait, now + pause);
     }
 
     public void OnDone(RoundPlan plan)

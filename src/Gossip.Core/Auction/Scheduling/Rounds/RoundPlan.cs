@@ -49,7 +49,7 @@ sealed record RoundPlan(
 /// <param name="Validity">From a node's bid until it declines an award.</param>
 readonly record struct RoundTimeouts(TimeSpan Resend, TimeSpan Window, TimeSpan MaxBidding, TimeSpan Validity)
 {
-    /// <summary>Until the pods of an unanswered award go elsewhere: it cannot be accepted any more, and there was time to write it.</summary>
+    /// <summary>Until an unanswered award is given up: it cannot be accepted any more, and there was time to write it.</summary>
     public TimeSpan MaxAwarding => 2 * Validity;
 
     /// <summary>The time that a cluster short of CPU may need for so many pods, on top of each wait.</summary>

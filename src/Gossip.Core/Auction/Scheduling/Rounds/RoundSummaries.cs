@@ -13,17 +13,18 @@ namespace Gossip.Core.Scheduling;
 /// </summary>
 sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter writer, AuctionRing ring)
 {
-    readonly List<(PodId[] Pods, RoundSummary Summary)> added = [];
+    readonly List<(PodId[] Pods, byte[] Cell)> added = [];
     readonly HashSet<Uid> removing = [];
 
     public void AddWon(Round round, int index, Lot lot, LotResult result, Turn turn)
     {
         var winners = result.Awards.Select(award => award.Node).ToHashSet();
-        var best = result.Opening.Where((answer, rank) => answer.IsBid && (rank < RoundSummary.AnswersOfPlaced || winners.Contains(answer.Node)));
+        var bids = result.Opening.RemoveAll(answer => !answer.IsBid);
+        var best = bids.Where((bid, rank) => rank < RoundSummary.AnswersOfPlaced || winners.Contains(bid.Node));
         var answers = best.Take(RoundSummary.AnswersMax).ToList();
         answers.AddRange(Rejections(round, index, result.Opening).Take(RoundSummary.AnswersOfPlaced - answers.Count));
 
-        var head = HeadOf(round, index, lot, turn) with { Bids = result.Opening.Count(answer => answer.IsBid) };
+        var head = HeadOf(round, index, lot, turn) with { Bids = bids.Length };
         Add(result.Awards.Select(award => (award.Run, award.Node)), head, [.. answers], gang: "");
         lot.LastFailure = null;
     }
@@ -49,11 +50,12 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
             .Where(row => PodFacts.PodsOfSummary(row).All(pod => covered.Contains(pod) || slots.FactsOf(pod)?.LastSummary?.Uid != row.Uid))
             .ToLookup(row => PodFacts.ReadPod(row)!.Value, row => row.Uid);
         var reused = new HashSet<Uid>();
-        foreach (var (pods, summary) in added)
+        foreach (var (pods, cell) in added)
         {
             // A row is born for its first pod, which is all that release 0.3 reads of it.
-            if (obsolete[pods[0]].Cast<Uid?>().FirstOrDefault() is { } row && reused.Add(row)) writer.Edit(row, [(Fields.Round, summary.Cell)], turn);
-            else writer.Create(RowKind.Summary, [(Fields.Birth, PodCodec.SlotBirth(pods[0])), (Fields.Round, summary.Cell)], turn);
+            if (obsolete[pods[0]].Cast<Uid?>().FirstOrDefault() is { } row && reused.Add(row))
+                writer.Edit(row, [(Fields.Round, cell)], turn);
+            else writer.Create(RowKind.Summary, [(Fields.Birth, PodCodec.SlotBirth(pods[0])), (Fields.Round, cell)], turn);
         }
         foreach (var row in obsolete.SelectMany(rows => rows).Except(reused))
             if (removing.Add(row)) writer.Remove(row, turn, (removed, _) => removing.Remove(removed));
@@ -75,8 +77,8 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
                 var (first, winner) = left.Peek();
                 var pods = new PodId[ranges.Sum(range => range.Count)];
                 for (var i = 0; i < pods.Length; i++) pods[i] = left.Dequeue().Run.Pod;
-                var cell = RoundSummaryCodec.Write(head with { Run = first, Winner = winner }, answers, gang, pods.Length > 1 ? ranges : []);
-                added.Add((pods, new RoundSummary(cell)));
+                var shared = pods.Length > 1 ? ranges : [];
+                added.Add((pods, RoundSummaryCodec.Write(head with { Run = first, Winner = winner }, answers, gang, shared)));
             }
         }
     }
@@ -93,7 +95,7 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
             if (!answer.IsBid) yield return answer;
         var bids = round.BidsFor(index).ToDictionary();
         foreach (var node in invitation.Nodes)
-            if (bids.GetValueOrDefault(node) is not { IsOffer: true }) yield return new RoundAnswer(node, -1, bids.GetValueOrDefault(node)?.Says ?? "no response");
+            if (!bids.TryGetValue(node, out var bid) || !bid.IsOffer) yield return new RoundAnswer(node, -1, bid?.Says ?? "no response");
         foreach (var (node, why) in invitation.PassedOver) yield return new RoundAnswer(node, -1, why);
     }
 

@@ -271,7 +271,8 @@ public class PreemptingTests
                 ? LotBid.Of(900) with { Evicts = cost with { Victims = 2, Sum = 1L << 32 } }
                 : LotBid.Of(100) with { Evicts = cost });
         var award = Assert.Single(desk.Take<AwardRequest>());
-        Assert.Equal((desk.Others[1], "needed preemption, won with 100 over 1 other bids"), (award.To, award.Message.Pods[0].Won.ToString()));
+        Assert.Equal(
+            (desk.Others[1], "needed preemption, won with 100 over 1 other bids"), (award.To, award.Message.Pods[0].Won.ToString()));
         Assert.Equal([], desk.Slots.Find(desk.Pods[0])!.Admissions.Select(admission => admission.Node));
     }
 
