@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
-using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;
 
