@@ -176,6 +176,21 @@ public sealed class LocalHealthTests
         Assert.InRange(took.Order().ElementAt(2), 4, maxMedianSeconds);
     }
 
+    [Theory]
+    [InlineData(1, 8)]
+    [InlineData(8, 30)]
+    public void A_suspect_that_has_announced_a_lag_gets_a_bounded_grace(int lag, int grace)
+    {
+        var net = Settled(5);
+        var gone = net.Nodes[1];
+        gone.Swim.Health.AnnouncedLag = Seconds(lag);
+        gone.Announce(Resources.Zero);
+        net.Run(Seconds(2));
+        Isolate(net, gone);
+        net.Run(Seconds(60), () => net.Nodes[0].View(gone)!.State == MemberState.Suspect);
+        Assert.InRange(UntilDead(net, gone).TotalSeconds, grace + 2.5, grace + 3.5);
+    }
+
     [Fact]
     public void Relays_of_the_first_release_send_no_nacks_and_that_is_no_sign_of_ill_health()
     {

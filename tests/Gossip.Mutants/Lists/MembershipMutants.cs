@@ -62,7 +62,7 @@ internal static class MembershipMutants
         new("Lifeguard: a refusal expires during a pause", "Membership/Refusals.OnEnds", "health.Stalls(refusal.Due, turn)", "false"),
         new("Lifeguard: a node that reaches nobody is not alone", "Membership/Authority.Count", "members.ReachesNobody", "false",
             "PartitionPolicyTests"),
-        new("overload: a suspicion ignores lag", "Membership/Suspicions.LeftWith", "grace", "(0 * grace)", "OverloadTests"),
+        new("overload: a suspicion ignores lag", "Membership/Suspicions.LeftWith", "grace", "(0 * grace)", "LocalHealthTests"),
         new("overload: a peer's lag is ignored", "Membership/LocalHealth.LagWith", "peer.Capacity.Lag", "(0 * peer.Capacity.Lag)",
             "OverloadTests"),
         new("overload: a hung loop is acked for ever", "Membership/ProbeDatagrams.EarlyAck", "busyFor >= HungTurn", "false",
