@@ -119,6 +119,40 @@ public class BurstTests(ITestOutputHelper output)
         Assert.InRange(Until(world, () => Running(world, "web") == 70), TimeSpan.Zero, 15.Seconds());
     }
 
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL)]
+    public void An_auctioneer_that_is_stopped_while_its_winners_write_causes_no_second_copy(ulong seed)
+    {
+        var (world, _) = Joined(nodes: 8, room: 50, seed);
+        var owner = OwnerOf(world, "default");
+        foreach (var node in world.Nodes) node.SyncDelay = node == owner ? TimeSpan.Zero : 500.Milliseconds();
+        Create(owner, "web", 1);
+        Until(world, () => world.Nodes.Any(node => node.Machine!.Room.Books.Count > 0));
+        owner.StopCleanly();
+
+        world.RunFor(5.Seconds());
+        Assert.InRange(world.Nodes.Sum(node => node.Machine?.Room.Books.Count ?? 0), 0, 1);
+        Until(world, () => Running(world, "web") == 1);
+    }
+
+    [Fact]
+    public void Replicas_with_claims_are_spread_evenly_by_one_round()
+    {
+        const string Claims = """
+            "replicas":20,"podManagementPolicy":"Parallel","volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{}}]
+            """;
+        var cluster = Cluster.Of(20).For(10.Seconds());
+        cluster.Apply("StatefulSet/db", Workloads.Spec(Claims, """ "volumeMounts":[{"name":"data","mountPath":"/data"}] """));
+        cluster.Until(() => cluster.Launches().Count() == 20);
+        Assert.All(cluster.World.Nodes, node => Assert.Single(node.Runtime.Pods));
+    }
+
+    [Fact]
+    public void Single_pods_under_one_hard_spread_share_their_rounds()
+    {
+        var cluster = Cluster.Of(12).For(10.Seconds()).Spread(36).ExpectSpread();
+        Assert.InRange(cluster.Rounds, 1, 5);
+    }
+
     [Fact]
     public void Pods_that_fit_nowhere_delay_no_other()
     {

@@ -18,6 +18,9 @@ readonly record struct Search(PodTemplate Template, PodRun Run, int Width)
     /// <summary>How many such pods there are.</summary>
     public int Pods { get; init; } = 1;
 
+    /// <summary>Other pods may be awarded before this one.</summary>
+    public bool SharesRound { get; init; }
+
     /// <summary>The only one that may take it; null for any.</summary>
     public NodeId? Home { get; init; }
 
@@ -86,11 +89,11 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
     {
         if (search.Home is { } home) return ChooseHome(home);
         var now = ChooseFeasible(search);
-        if (search.Pods == 1 || !now.LooksFeasible || search.Around.Rules is not { HasHardSpread: true }) return now;
+        if (!search.SharesRound || !now.LooksFeasible || search.Around.Rules is not { HasHardSpread: true }) return now;
 
         // Each award moves the skew, so the domains that are too full now get their turn within the round.
         var later = ChooseFeasible(search with { Around = search.Around with { IgnoresSkew = true } });
-        return later with { Nodes = [.. now.Nodes.Union(later.Nodes)], PassedOver = later.PassedOver };
+        return later with { Nodes = [.. now.Nodes.Union(later.Nodes)] };
     }
 
     /// <summary>Where nothing looks feasible: the first nodes of the walk that might fit the pod without those of lower priority.</summary>

@@ -160,6 +160,14 @@ public class AuctioneerTests
     }
 
     [Fact]
+    public void A_pod_that_every_bidder_rejects_holds_up_no_other_of_its_lot()
+    {
+        var node = new TestNode(replicas: 3).Start();
+        node.Respond(node.Requests(), LotBid.Of(500) with { Except = [new PodRejection(0, Rejection.HeldBack)] });
+        Assert.Equal(node.FirstRuns(3)[1..], node.Take<AwardRequest>().Runs());
+    }
+
+    [Fact]
     public void Only_the_declined_pods_are_auctioned_again()
     {
         var node = new TestNode(replicas: 5).Start();

@@ -20,7 +20,7 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
     readonly HashSet<NodeId> older = [.. members.All.ToArray().Where(IsOlder).Select(member => member.Id)];
     readonly Dictionary<NodeId, Instant> lastActive = [];
     bool isAlone = members.Live.Length <= 1;
-    Instant? becameOwner;
+    Instant? becameOwner, previousOwnerStopped;
 
     /// <summary>Some member runs release 0.3 or earlier. All nodes then use its owners, which differ for each chunk and gang.</summary>
     public bool IsMixed => older.Count > 0;
@@ -44,6 +44,10 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
 
         if (isAlone && members.Live.Length > 1 || wasMixed != IsMixed) becameOwner = now;
         isAlone = members.Live.Length <= 1;
+
+        // Unlike one that dies, a node that is stopped hands its namespaces on while its last awards are still on their way.
+        if (change is { ChangesLiveness: true, After.State: MemberState.Away or MemberState.Left } && !members.Live.IsEmpty
+            && OwnerOf(change.Node.Value) == members.Self) previousOwnerStopped = now;
         return change.ChangesLiveness || wasMixed != IsMixed;
     }
 
@@ -69,13 +73,14 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
     /// <summary>Until when a new owner starts no round; the past if it may.</summary>
     public Instant HandoverEnds(Instant now)
     {
-        if (becameOwner is not { } since || isAlone) return default;
-        if (now < since + GossipDelay) return since + GossipDelay;
-        return !tables.HasSynced && IsNewOwner(now) ? now + timings.GossipInterval : default;
+        if (isAlone) return default;
+        if (becameOwner + GossipDelay is { } joined && now < joined) return joined;
+        if (previousOwnerStopped + timings.GossipInterval is { } handedOn && now < handedOn) return handedOn;
+        return !tables.HasSynced && now < becameOwner + timings.Comeback ? now + timings.GossipInterval : default;
     }
 
     /// <summary>The previous auctioneer's last award may be with a node that is slow to write it.</summary>
-    public bool IsNewOwner(Instant now) => now < becameOwner + timings.Comeback;
+    public bool IsNewOwner(Instant now) => now < becameOwner + timings.Comeback || now < previousOwnerStopped + GossipDelay;
 
     /// <summary>The nodes that a round asks only to hear whether another node is placing the same pods.</summary>
     public IEnumerable<Member> ToConsult(ulong point, Instant now) =>

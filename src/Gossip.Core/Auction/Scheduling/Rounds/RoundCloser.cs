@@ -65,7 +65,7 @@ sealed class RoundCloser(
             if (pods.Count == 0) continue;
             var sample = slots.Find(pods[0].Run.Pod)!;
             contests.RemoveContested(round, index, sample, pods, now);
-            if (pods.Count > 0) lots.Add(new ClosingLot(index, sample, pods, schedule.DemandOf(sample)));
+            if (pods.Count > 0) lots.Add(new ClosingLot(index, sample, UnwantedLast(round, index, pods), schedule.DemandOf(sample)));
         }
 
         // A gang that has come apart meanwhile, or whose pods are contested, is planned anew.
@@ -73,6 +73,14 @@ sealed class RoundCloser(
             .ToDictionary(gang => gang.Key, gang => gang.Sum(lot => lot.Pods.Count));
         lots.RemoveAll(lot => lot.Gang is { } gang && (gang.ReadyAt is null || available[lot.Sample.Gang!] < gang.Lacks));
         return lots;
+    }
+
+    /// <summary>A lot's turn ends at the first pod without an offer, so the pods that every offer excepts must not come first.</summary>
+    static List<OpenPod> UnwantedLast(Round round, int index, List<OpenPod> pods)
+    {
+        var offers = round.BidsFor(index).Select(one => one.Bid).Where(bid => bid.IsOffer).ToArray();
+        var exceptions = offers.SelectMany(offer => offer.Except).CountBy(rejection => rejection.Pod).ToDictionary();
+        return exceptions.Count == 0 ? pods : [.. pods.OrderBy(pod => exceptions.GetValueOrDefault(pod.Run.Pod.Key) >= offers.Length)];
     }
 
     LotBids ToBids(Round round, ClosingLot lot, Dictionary<NodeId, BiddingNode> nodes, Dictionary<GangDemand, GangNeed> needs)

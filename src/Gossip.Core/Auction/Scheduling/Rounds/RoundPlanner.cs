@@ -15,7 +15,10 @@ sealed class RoundPlanner(
     public RoundPlan Plan(ulong number, List<DueLot> due, RoundTimeouts timeouts, LotSchedule schedule, Now now)
     {
         var siblings = new Dictionary<Uid, List<Siblings>>();
-        var lots = due.Select(lot => Plan(lot, SiblingsOf(lot.Sample, siblings), schedule, now)).ToImmutableArray();
+        var podsByWorkload = due.AggregateBy(lot => lot.Lot.Key.Workload, 0, (sum, lot) => sum + lot.Pods.Count).ToDictionary();
+        var lots = due.Select(lot => Plan(
+            lot, SiblingsOf(lot.Sample, siblings), podsByWorkload[lot.Lot.Key.Workload], sharesRound: due.Count > 1, schedule, now))
+            .ToImmutableArray();
 
         var lotsByNode = new Dictionary<NodeId, List<int>>();
         for (var lot = 0; lot < lots.Length; lot++)
@@ -29,14 +32,18 @@ sealed class RoundPlanner(
         return new RoundPlan(number, due[0].Lot.Namespace, now.Monotonic, timeouts, lots, requests);
     }
 
-    PlannedLot Plan(DueLot due, Siblings? siblings, LotSchedule schedule, Now now)
+    PlannedLot Plan(DueLot due, Siblings? siblings, int ofWorkload, bool sharesRound, LotSchedule schedule, Now now)
     {
         var (lot, slot, pods) = due;
         var isGang = schedule.DemandOf(slot) is not null;
-        var count = Math.Max(pods.Count, schedule.DemandOf(slot)?.Lacks ?? 0);
+
+        // Pods with claims are lots of one, but like a gang's they compete for the same few nodes.
+        var competing = Math.Max(ofWorkload, schedule.DemandOf(slot)?.Lacks ?? 0);
+        var count = Math.Max(pods.Count, Math.Min(competing, Candidates.MaxExactNodes / 2));
         var search = new Search(slot.Template, pods[0].Run, Candidates.Width(members.Live.Length, lot.EmptyRounds, count))
         {
             Pods = count,
+            SharesRound = sharesRound || count > 1,
             Home = slot.Home,
             Around = placed.Around(slot),
             Siblings = siblings,
