@@ -141,7 +141,8 @@ public class BurstTests(ITestOutputHelper output)
             "replicas":20,"podManagementPolicy":"Parallel","volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{}}]
             """;
         var cluster = Cluster.Of(20).For(10.Seconds());
-        cluster.Apply("StatefulSet/db", Workloads.Spec(Claims, """ "volumeMounts":[{"name":"data","mountPath":"/data"}] """));
+        const string Volumes = """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}], """;
+        cluster.Apply("StatefulSet/db", Workloads.Spec(Claims, pod: Volumes));
         cluster.Until(() => cluster.Launches().Count() == 20);
         Assert.All(cluster.World.Nodes, node => Assert.Single(node.Runtime.Pods));
     }
@@ -149,7 +150,7 @@ public class BurstTests(ITestOutputHelper output)
     [Fact]
     public void Single_pods_under_one_hard_spread_share_their_rounds()
     {
-        var cluster = Cluster.Of(12).For(10.Seconds()).Spread(36).ExpectSpread();
+        var cluster = Cluster.Of(12).For(10.Seconds()).Spread(36).For(10.Seconds()).ExpectSpread();
         Assert.InRange(cluster.Rounds, 1, 5);
     }
 
