@@ -29,7 +29,7 @@ sealed class BackupScheduler(VolumeContext context, BackupSources sources)
         for (var delay = Poll; ; await Task.Delay(delay, context.Cluster.Time, stop))
         {
             if (!context.Cluster.IsSynced()) continue;
-            var view = await context.Cluster.LookAsync(Look.Partial, stop);
+            var view = await context.Cluster.LookAsync(Look.WithoutPods, stop);
             delay = view.ObjectIndex.Find(BackupSchedule.Settings) is null ? IdlePoll : Poll;
             if (Interlocked.Exchange(ref busy, 1) == 1) continue;
             try

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Cli.Display;
 using Gossip.Core.Network;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Node;
 using Gossip.Node.Transport;
@@ -37,7 +38,7 @@ sealed class ApiFollower : IAsyncDisposable
         if (listening.All(at => IPAddress.IsLoopback(at.Address))) return;
         for (var version = 0UL; ;)
         {
-            var view = await node.PartialChangesSinceAsync(version, stop.Token);
+            var view = await node.ChangesSinceAsync(version, ViewScope.NoPods, stop.Token);
             version = view.Version;
             if (api.Certificates is { } certificates) certificates.ServiceAddress = RangesRecord.RangesOf(view).Api;
             foreach (var at in listening)

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Gossip.Cli.Display;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
+using Gossip.Core.View;
 using Gossip.Ingress;
 using Gossip.Kubernetes.Api;
 using Gossip.Node;
@@ -36,7 +37,7 @@ sealed class FloatingListeners : IAsyncDisposable
         Ipv4? served = null;
         for (var version = 0UL; ;)
         {
-            var view = await node.PartialChangesSinceAsync(version, stop.Token);
+            var view = await node.ChangesSinceAsync(version, ViewScope.NoPods, stop.Token);
             version = view.Version;
             if (FloatingPool.FirstOf(view) is var first && first == served) continue;
             served = first;
@@ -46,7 +47,7 @@ sealed class FloatingListeners : IAsyncDisposable
             var (http, https) = (Beside(settings.Ingress), Beside(settings.IngressTls));
             if ((http ?? https) is not null)
                 await OpenAsync("Ingress", async () => await IngressServer.StartAsync(
-                    http, https, node.PartialChangesSinceAsync, legacy: settings.Options.Legacy, isFree: true));
+                    http, https, node.EndpointChangesSinceAsync, legacy: settings.Options.Legacy, isFree: true));
 
             IPEndPoint? Beside(IPEndPoint? own) => IsBoundToOne(own) ? new IPEndPoint(IPAddress.Parse($"{first}"), own!.Port) : null;
         }

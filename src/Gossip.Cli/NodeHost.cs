@@ -227,7 +227,7 @@ static class NodeHost
             var orders = settings.Acme is null ? null : new CertificateOrders(
                 settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"), node.ClusterTime);
             return await IngressServer.StartAsync(
-                settings.Ingress, settings.IngressTls, node.PartialChangesSinceAsync, orders, settings.Options.Legacy);
+                settings.Ingress, settings.IngressTls, node.EndpointChangesSinceAsync, orders, settings.Options.Legacy);
         }
         catch (Exception failed) when (failed is IOException or SocketException)
         {

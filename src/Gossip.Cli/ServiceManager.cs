@@ -26,7 +26,7 @@ static class ServiceManager
             using var timer = new PeriodicTimer(TimeSpan.FromMicroseconds(microseconds / 3)); // two may come late
             while (await timer.WaitForNextTickAsync(stop))
             {
-                await node.AskAsync(Look.Partial, stop); // through the node's own loop: a process that only exists is no node
+                await node.AskAsync(Look.WithoutPods, stop); // through the node's own loop: a process that only exists is no node
                 Tell(path, "WATCHDOG=1");
             }
         }

@@ -1,6 +1,7 @@
 using Gossip.Cli.Display;
 using Gossip.Core.Floating;
 using Gossip.Core.Network;
+using Gossip.Core.View;
 using Gossip.Node;
 
 namespace Gossip.Cli.Setup;
@@ -32,7 +33,7 @@ static class AddressChange
         var recorded = "";
         for (var version = 0UL; ;)
         {
-            var view = await running.PartialChangesSinceAsync(version, stop);
+            var view = await running.ChangesSinceAsync(version, ViewScope.NoPods, stop);
             var first = FloatingPool.FirstOf(view);
             version = view.Version;
             if (recorded == $"{running.Address} {first}") continue;

@@ -323,10 +323,7 @@ sealed class NodeMachine
     }
 
     /// <summary>Everything this node knows, as of now. The same object as long as nothing changed.</summary>
-    public ClusterView View(Now now) => views.Build(swim.Clock.Offset.Apply(now));
-
-    /// <inheritdoc cref="ViewBuilder.BuildPartial"/>
-    public ClusterView PartialView(Now now) => views.BuildPartial(swim.Clock.Offset.Apply(now));
+    public ClusterView View(Now now, ViewScope scope = ViewScope.Full) => views.Build(swim.Clock.Offset.Apply(now), scope);
 
     /// <summary>The promises that are not being kept now, as far as this node can tell.</summary>
     public List<HealthProblem> CheckHealth(Now now)

@@ -25,7 +25,7 @@ sealed class CatalogStore(ClusterLink cluster)
         return Remember(await cluster.LookAsync(cancel).ConfigureAwait(false), isSynced);
     }
 
-    /// <summary>Waits for a later view, which is a partial one.</summary>
+    /// <summary>Waits for a later view, which has no pods.</summary>
     public async Task<ImageCatalog> NextAsync(ImageCatalog known, CancellationToken cancel)
     {
         var isSynced = cluster.IsSynced();

@@ -27,6 +27,7 @@ sealed class ClusterAccess
     readonly UnshownWrites strongWrites = new();
     readonly Lock gate = new();
     ClusterIndex? latest;
+    DiagnosisCache diagnoses;
     KindSet kinds = KindSet.BuiltIn;
 
     /// <param name="ask">Puts a question to the node.</param>
@@ -38,6 +39,7 @@ sealed class ClusterAccess
     {
         (this.ask, Clock, this.pods, this.changes) = (ask, clock, pods, changes);
         (Histories, Admission, Conversions) = (new Histories(this), new AdmissionChain(this), new Conversions(this));
+        diagnoses = new DiagnosisCache(clock);
         upstreams = new(() => new UpstreamClient(this));
     }
 
@@ -114,6 +116,23 @@ sealed class ClusterAccess
         return await LookAsync(ct);
     }
 
+    /// <summary>The same, or the known view with its own diagnoses once those are due.</summary>
+    public async Task<ClusterIndex> ChangedAsync(ClusterIndex? known)
+    {
+        if (known is null || ReferenceEquals(known.Diagnosed, known.View)) return await ChangedAsync(known?.View.Version ?? 0);
+        TimeSpan left;
+        lock (gate) left = diagnoses.TimeLeft;
+        using var due = new CancellationTokenSource(left + LookAgain, Clock);
+        try
+        {
+            return await ChangedAsync(known.View.Version, due.Token);
+        }
+        catch (OperationCanceledException) when (due.IsCancellationRequested)
+        {
+            return await LookAsync(CancellationToken.None);
+        }
+    }
+
     /// <summary>Waits until a view shows something; false when none did in time.</summary>
     public async Task<bool> UntilAsync(Func<ClusterIndex, bool> holds, TimeSpan within, CancellationToken ct)
     {
@@ -132,15 +151,26 @@ sealed class ClusterAccess
     }
 
     /// <summary>Lets go of the last view and its look-ups, which otherwise stay until the next request.</summary>
-    public void ReleaseView() => latest = null;
+    public void ReleaseView()
+    {
+        lock (gate)
+        {
+            latest = null;
+            diagnoses = new DiagnosisCache(Clock);
+        }
+    }
 
     /// <summary>The same view comes again while nothing changed, and its look-ups with it.</summary>
     ClusterIndex IndexOf(ClusterView view)
     {
-        var known = latest;
-        return known is not null && ReferenceEquals(known.View, view)
-            ? known
-            : latest = new ClusterIndex(view) { Credentials = Credentials?.Invoke() }.After(known);
+        var credentials = Credentials?.Invoke();
+        lock (gate)
+        {
+            var (found, of) = diagnoses.For(view);
+            return latest is { } known && ReferenceEquals(known.View, view) && known.Diagnoses == found
+                ? known
+                : latest = new ClusterIndex(view) { Credentials = credentials, Diagnoses = found, Diagnosed = of };
+        }
     }
 
     /// <summary>The objects of a view, as they are shown now.</summary>

@@ -1,5 +1,6 @@
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Kubernetes.Watching;
 
@@ -63,7 +64,7 @@ sealed class Histories(ClusterAccess node)
 
     async Task FollowAsync()
     {
-        var seen = 0UL;
+        ClusterIndex? seen = null;
         while (true)
         {
             lock (gate)
@@ -76,8 +77,7 @@ sealed class Histories(ClusterAccess node)
             }
             try
             {
-                var cluster = await node.ChangedAsync(seen);
-                seen = cluster.View.Version;
+                var cluster = seen = await node.ChangedAsync(seen);
                 foreach (var history in Watched())
                 {
                     history.Advance(cluster);
@@ -87,7 +87,7 @@ sealed class Histories(ClusterAccess node)
             catch (Exception fault) when (fault is not OutOfMemoryException)
             {
                 // The node starts or stops. Watchers learn it from their connections; until then there may be a node again.
-                seen = 0;
+                seen = null;
                 await Task.Delay(AgainAfter);
             }
         }

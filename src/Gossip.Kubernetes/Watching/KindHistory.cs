@@ -218,7 +218,8 @@ sealed class KindHistory(ServedKind kind)
             (begunAt, log.ForgottenUntil) = (cluster.View.At, cluster.View.At.UnixMilliseconds);
             return now = new KindSnapshot(this, log.Last, cluster, KindSnapshot.NoChanges);
         }
-        if (ReferenceEquals(now.Cluster.View, cluster.View) || cluster.View.Version < now.Cluster.View.Version) return now;
+        var isSame = ReferenceEquals(now.Cluster.View, cluster.View) && cluster.Diagnosed.Version <= now.Cluster.Diagnosed.Version;
+        if (isSame || cluster.View.Version < now.Cluster.View.Version) return now;
         var before = now;
         seenAt = cluster.View.At;
         List<LastChange> removed = [], added = [];

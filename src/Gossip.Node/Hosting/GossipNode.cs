@@ -214,12 +214,15 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         }
     }
 
-    /// <summary>The same of the partial view, which the node's own loops follow: see <see cref="ViewBuilder.BuildPartial"/>.</summary>
-    internal async Task<ClusterView> PartialChangesSinceAsync(ulong version, CancellationToken cancel)
+    /// <summary>For the Ingress, which needs no pods without an address.</summary>
+    internal Task<ClusterView> EndpointChangesSinceAsync(ulong version, CancellationToken cancel) =>
+        ChangesSinceAsync(version, ViewScope.StartedPods, cancel);
+
+    internal async Task<ClusterView> ChangesSinceAsync(ulong version, ViewScope scope, CancellationToken cancel)
     {
         try
         {
-            return await Running.Loop.ChangesSinceAsync(version, cancel, isPartial: true).ConfigureAwait(false);
+            return await Running.Loop.ChangesSinceAsync(version, cancel, scope).ConfigureAwait(false);
         }
         catch (ChannelClosedException)
         {

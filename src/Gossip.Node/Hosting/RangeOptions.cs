@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.View;
 using Gossip.Node.Loop;
 
 namespace Gossip.Node;
@@ -41,7 +42,7 @@ sealed class RangeOptions(GossipOptions options)
         {
             for (var version = 0UL; ;)
             {
-                var view = await loop.ChangesSinceAsync(version, limit.Token, isPartial: true).ConfigureAwait(false);
+                var view = await loop.ChangesSinceAsync(version, limit.Token, ViewScope.NoPods).ConfigureAwait(false);
                 if (RangesRecord.Of(view) is { } record) return Conflict(record.Ranges);
                 version = view.Version;
             }
@@ -57,7 +58,7 @@ sealed class RangeOptions(GossipOptions options)
     {
         for (var version = 0UL; ;)
         {
-            var view = await loop.ChangesSinceAsync(version, stop, isPartial: true).ConfigureAwait(false);
+            var view = await loop.ChangesSinceAsync(version, stop, ViewScope.NoPods).ConfigureAwait(false);
             version = view.Version;
             if (Conflict(RangesRecord.Of(view)?.Ranges) is not { } conflict) continue;
             note(new NodeNote(NoteLevel.Warning, "RangeIgnored", conflict.Option,

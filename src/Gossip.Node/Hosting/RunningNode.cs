@@ -114,7 +114,7 @@ sealed class RunningNode
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
             {
                 Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
-                History = usage = new UsageHistory(own, cancel => LookAsync(Look.Partial, cancel)),
+                History = usage = new UsageHistory(own, cancel => LookAsync(Look.AtStartedPods, cancel)),
                 Volumes = Volumes,
             };
             Sockets?.SessionHandler = handler.ServeAsync;
@@ -136,7 +136,7 @@ sealed class RunningNode
 
     ClusterLink Link(PodQuestion service) => new(
         Name, app.Time, (request, cancel) => Loop.AskAsync(request, cancel),
-        (version, cancel) => Loop.ChangesSinceAsync(version, cancel, isPartial: true),
+        (version, cancel) => Loop.ChangesSinceAsync(version, cancel, ViewScope.NoPods),
         () => Loop.IsSynced, (to, cancel) => new PodCalls(OpenSessionAsync).OpenAsync(to, service, cancel));
 
     void CheckData(NodeMachine machine, NodeConfig config)
@@ -331,8 +331,8 @@ sealed class RunningNode
             ? seen.View
             : throw new PodAccessException("the node has stopped");
 
-    async Task<NodeAddress[]> PeersAsync(CancellationToken cancel) => await Loop.AskAsync(Look.Partial, cancel).ConfigureAwait(false)
-        is Seen { View: var view }
+    async Task<NodeAddress[]> PeersAsync(CancellationToken cancel) =>
+        await Loop.AskAsync(Look.WithoutPods, cancel).ConfigureAwait(false) is Seen { View: var view }
         ? [.. view.Nodes.Where(node => node.Member.IsLive && node.Member.Id != view.Self).Select(node => node.Member.Address)]
         : [];
 

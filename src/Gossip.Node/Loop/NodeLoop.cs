@@ -251,9 +251,9 @@ sealed class NodeLoop : IArrivals, IPodReports
 
     /// <summary>A view later than <paramref name="version"/>, as soon as there is one.</summary>
     /// <exception cref="ChannelClosedException">The node has stopped.</exception>
-    public async Task<ClusterView> ChangesSinceAsync(ulong version, CancellationToken cancel, bool isPartial = false)
+    public async Task<ClusterView> ChangesSinceAsync(ulong version, CancellationToken cancel, ViewScope scope = ViewScope.Full)
     {
-        var watcher = new Watcher(version, cancel) { IsPartial = isPartial };
+        var watcher = new Watcher(version, cancel) { Scope = scope };
         await LeaveAsync(new Arrival(ArrivalKind.Watch, default, Watcher: watcher), cancel).ConfigureAwait(false);
         return await watcher.Seen.Task.WaitAsync(cancel).ConfigureAwait(false);
     }

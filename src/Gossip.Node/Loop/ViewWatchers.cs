@@ -4,32 +4,40 @@ using Gossip.Core.View;
 
 namespace Gossip.Node.Loop;
 
-/// <summary>Those who wait for the full view, and those who wait for the partial one. Each is built only while it is waited for.</summary>
+/// <summary>Those who wait for a view, by its scope. Each is built only while it is waited for.</summary>
 sealed class ViewWatchers(NodeMachine machine)
 {
-    readonly Watchers full = new(), partial = new();
-    readonly Func<Now, ClusterView> buildFull = machine.View, buildPartial = machine.PartialView;
+    sealed record Group(ViewScope Scope, Watchers Watchers, Func<Now, ClusterView> Build);
+
+    // The full view comes last, because building another may move its version.
+    readonly Group[] groups = Array.ConvertAll(
+        [ViewScope.NoPods, ViewScope.StartedPods, ViewScope.Full], scope => new Group(scope, new(), now => machine.View(now, scope)));
 
     /// <inheritdoc cref="Watchers.Due"/>
-    public Instant? Due => Watchers.Sooner(full.Due, partial.Due);
+    public Instant? Due
+    {
+        get
+        {
+            Instant? due = null;
+            foreach (var group in groups) due = Watchers.Sooner(due, group.Watchers.Due);
+            return due;
+        }
+    }
 
-    public void Add(Watcher watcher) => (watcher.IsPartial ? partial : full).Add(watcher);
+    public void Add(Watcher watcher) => groups.First(group => group.Scope == watcher.Scope).Watchers.Add(watcher);
 
     public void Touch()
     {
-        full.Touch();
-        partial.Touch();
+        foreach (var group in groups) group.Watchers.Touch();
     }
 
     public void Show(Now now)
     {
-        partial.Show(buildPartial, now); // first, because building it may move the version of the full one
-        full.Show(buildFull, now);
+        foreach (var group in groups) group.Watchers.Show(group.Build, now);
     }
 
     public void End()
     {
-        full.End();
-        partial.End();
+        foreach (var group in groups) group.Watchers.End();
     }
 }

@@ -8,7 +8,7 @@ namespace Gossip.Node.Loop;
 sealed class Watcher(ulong after, CancellationToken cancel)
 {
     public ulong After => after;
-    public bool IsPartial { get; init; }
+    public ViewScope Scope { get; init; }
     public bool GaveUp => cancel.IsCancellationRequested;
     public TaskCompletionSource<ClusterView> Seen { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -72,7 +72,7 @@ sealed class ConditionPublisher
 
     async Task<bool> StoreAsync(string node, NodeCondition[] desired, NodeLoop loop, CancellationToken stop)
     {
-        if (await loop.AskAsync(Look.Partial, stop).ConfigureAwait(false) is not Seen { View: var view }) return false;
+        if (await loop.AskAsync(Look.WithoutPods, stop).ConfigureAwait(false) is not Seen { View: var view }) return false;
         isStored = desired.Length > 0 || Machine is not null;
         if (ReportedConditions.Of(node, view).SequenceEqual(desired) && ReportedConditions.MachineOf(node, view) == Machine) return true;
         var name = ReportedConditions.NameOf(node);

@@ -48,7 +48,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
                     await Task.Delay(Look, stop).ConfigureAwait(false);
                     continue;
                 }
-                var view = await loop.ChangesSinceAsync(version, stop, isPartial: true).ConfigureAwait(false);
+                var view = await loop.ChangesSinceAsync(version, stop, ViewScope.StartedPods).ConfigureAwait(false);
                 version = view.Version;
                 var plan = planner.Plan(view);
                 if (plan.Claimed.IsEmpty && RangesRecord.Of(view) is null) continue; // a new cluster is about to get its ranges
@@ -82,7 +82,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
         {
             ClusterView? view = null;
             while (view is null || !HasAddress(view, pod))
-                view = await loop.ChangesSinceAsync(view?.Version ?? 0, patience.Token, isPartial: true).ConfigureAwait(false);
+                view = await loop.ChangesSinceAsync(view?.Version ?? 0, patience.Token, ViewScope.StartedPods).ConfigureAwait(false);
             while (true)
             {
                 Task more;
@@ -109,7 +109,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
         {
             var trouble = Codec.Cut(network.Trouble, Longest);
             if (trouble == told) continue;
-            var view = await loop.ChangesSinceAsync(0, stop, isPartial: true).ConfigureAwait(false);
+            var view = await loop.ChangesSinceAsync(0, stop, ViewScope.NoPods).ConfigureAwait(false);
             if (view.ObjectIndex.Find(RangeBook.NameOf(node)) is not { } range) continue;
             var fields = range.Fields.RemoveAll(field => field.Path == PodRangeKind.TroubleField);
             if (trouble.Length > 0)

@@ -30,7 +30,7 @@ interface IImageSettings
 
 /// <summary>What the image store or the volume service uses of its node. Nothing may be called before the event loop runs.</summary>
 /// <param name="Node">The node's name.</param>
-/// <param name="ChangesSince">Waits for a partial view later than a version: see <see cref="ViewBuilder.BuildPartial"/>.</param>
+/// <param name="ChangesSince">Waits for a view later than a version, of <see cref="ViewScope.NoPods"/>.</param>
 /// <param name="IsSynced">Whether the node's tables are as good as its peers'.</param>
 /// <param name="Connect">Begins a session with the same service of another node. Throws <see cref="ConnectionLost"/>.</param>
 sealed record ClusterLink(

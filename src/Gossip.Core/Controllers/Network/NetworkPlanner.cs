@@ -27,6 +27,7 @@ sealed class NetworkPlanner
     Dictionary<ObjectName, string> balanced = [];
     HashSet<(ObjectName Service, Frontend At, PortProtocol Protocol)> rejected = [];
     FloatingAssignment? floating;
+    NetworkPlan? lastPlan;
 
     /// <summary>One service's part of a plan.</summary>
     sealed record Planned(ObjectName Service, ImmutableArray<Balancer> Balancers, ServiceName Name);
@@ -43,18 +44,31 @@ sealed class NetworkPlanner
     {
         var nodes = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member);
         var nodesMoved = view.Self != last.Self || !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs));
+        running.Update(view.PodIndex.Placed, nodes, nodesMoved);
+        var haveDockerPodsMoved = nodesMoved
+            || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
+        lastPlan = lastPlan is { HasPolicies: false } && !haveDockerPodsMoved && DiffersOnlyInPods(view)
+            ? lastPlan with { Running = running.All }
+            : Replan(view, nodesMoved, haveDockerPodsMoved);
+        last = view;
+        return lastPlan;
+    }
+
+    /// <summary>As in a burst of pods that no Service selects, when every node plans many times a second.</summary>
+    bool DiffersOnlyInPods(ClusterView view) => view.EndpointIndex == last.EndpointIndex
+        && view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf))
+        && view.ObjectIndex.Since(last.ObjectIndex).All(one => ObjectKinds.RoleOf((one.After ?? one.Before)!.Name) == KindRole.Workload);
+
+    NetworkPlan Replan(ClusterView view, bool nodesMoved, bool haveDockerPodsMoved)
+    {
         var ranges = RangesRecord.RangesOf(view);
         var changed = Changed(view, nodesMoved);
         var services = new BalancerPlanner(view);
         planned = planned.With(
             changed.Select(name => planned.Find(name, static (one, key) => one.Service.CompareTo(key))).OfType<Planned>(),
             changed.Select(name => PlanService(name, view, services)).OfType<Planned>());
-        running.Update(view.PodIndex.Placed, nodes, nodesMoved);
         var isolated = policies.Plan(view);
-        var haveDockerPodsMoved = nodesMoved || ranges != RangesRecord.RangesOf(last)
-            || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
-        dockerPods.Plan(view, ranges, isolated, haveDockerPodsMoved);
-        last = view;
+        dockerPods.Plan(view, ranges, isolated, haveDockerPodsMoved || ranges != lastPlan?.Ranges);
         var balancers = ImmutableArray.CreateBuilder<Balancer>(planned.Count + 1);
         var names = ImmutableArray.CreateBuilder<ServiceName>(planned.Count);
         if (ApisOf(view, ranges) is { IsEmpty: false } apis)
@@ -147,9 +161,9 @@ sealed class NetworkPlanner
         if (!Legacy.HasFlag(LegacyBehaviors.UncheckedTargets)) rejected = ExternalAddresses.Rejected(view, verdicts, floating);
         changed.UnionWith(former.Except(rejected).Concat(rejected.Except(former)).Select(one => one.Service));
         return changed;
-
-        static NodeCard CardOf(NodeView node) => node.Member.Card;
     }
+
+    static NodeCard CardOf(NodeView node) => node.Member.Card;
 
     /// <summary>Null for a service that is gone. One that waits for its finalizers goes on working.</summary>
     Planned? PlanService(ObjectName name, ClusterView view, BalancerPlanner services)

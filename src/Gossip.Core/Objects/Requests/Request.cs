@@ -119,10 +119,11 @@ public sealed record Look : Request
     /// <summary>The one instance.</summary>
     public static readonly Look Around = new();
 
-    /// <summary>Asks for <see cref="ViewBuilder.BuildPartial"/>.</summary>
-    internal static readonly Look Partial = new() { IsPartial = true };
+    internal static readonly Look AtStartedPods = new() { Scope = ViewScope.StartedPods };
 
-    internal bool IsPartial { get; private init; }
+    internal static readonly Look WithoutPods = new() { Scope = ViewScope.NoPods };
+
+    internal ViewScope Scope { get; private init; }
 }
 
 /// <summary>The object was created or changed: as it is shown now.</summary>

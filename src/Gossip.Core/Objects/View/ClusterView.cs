@@ -51,7 +51,7 @@ public sealed record ClusterView(
     /// <summary>How each disruption budget stands.</summary>
     public ImmutableArray<BudgetView> Budgets { get; init; } = [];
 
-    /// <summary>Grows when a pod that is not wanted any more changes or goes. A partial view does not show all such pods.</summary>
+    /// <summary>Grows when an unwanted pod changes or goes. For those who follow <see cref="ViewScope.NoPods"/>.</summary>
     internal ulong UnwantedPodChanges { get; init; }
 
     /// <summary>Null while the cluster has none.</summary>

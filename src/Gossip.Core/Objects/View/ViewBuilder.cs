@@ -19,10 +19,10 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     readonly PodViews pods = new(slots, members);
     readonly EndpointViews endpoints = new(members);
     readonly PodViews startedPods = new(slots, members, onlyStarted: true);
-    readonly EndpointViews partialEndpoints = new(members);
+    readonly EndpointViews startedEndpoints = new(members);
     readonly Dictionary<NodeId, WallTime> nodeChanges = []; // looked up only
-    ClusterView? built, partial;
-    bool isPartialOutdated;
+    ClusterView? built, withStartedPods, withoutPods;
+    ulong partialChangedAt; // the version at which a node or an object last changed as partial views show it
     ulong unwantedPodChanges;
 
     WorkloadEvents WorkloadEvents => field ??= new(slots, events);
@@ -35,7 +35,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (change.Kind == RowKind.Object)
         {
             objects.Note(change);
-            if (built is not null || partial is not null) NoteObject(change);
+            if ((built ?? withStartedPods ?? withoutPods) is not null) NoteObject(change);
         }
         if (notesEvents) EventRules.Note(change, slots, NameOf, events, turn.Wall);
         if (notesEvents) WorkloadEvents.Note(change, turn.Wall);
@@ -47,7 +47,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         // A node that restarted at once keeps its state, but its gangs may no longer count on its pods.
         if (change.Before?.Incarnation != change.After?.Incarnation || change.Before?.Since != change.After?.Since)
             NotePods(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
-        isPartialOutdated |= !IsOnlyFreeCapacity(change);
+        if (!IsOnlyFreeCapacity(change)) partialChangedAt = slots.Version;
         if (notesEvents) EventRules.Note(change, events, turn.Wall);
         if (change.After is null) nodeChanges.Remove(change.Node);
         else if (notesEvents && change.Before is { } before
@@ -63,7 +63,14 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (notesEvents) WorkloadEvents.Note(pod, turn.Wall);
     }
 
-    public ClusterView Build(Now now)
+    public ClusterView Build(Now now, ViewScope scope = ViewScope.Full) => scope switch
+    {
+        ViewScope.StartedPods => BuildWithStartedPods(now),
+        ViewScope.NoPods => BuildWithoutPods(now),
+        _ => BuildFull(now),
+    };
+
+    ClusterView BuildFull(Now now)
     {
         var isTurned = now.Monotonic >= pods.TurnsAt;
         if (built is not null && built.Version == slots.Version && !isTurned) return built;
@@ -72,28 +79,28 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         return built = Assemble(podIndex, endpoints, now) with { LazyEvents = events.Snapshot() };
     }
 
-    /// <summary>
-    /// The view for the loops that run on every node, such as the pod network's. It has no events and only the pods that have started, so
-    /// placing pods costs it nothing. A change of a workload, a budget's counts or a node's free capacity alone makes no new one.
-    /// </summary>
-    public ClusterView BuildPartial(Now now)
+    ClusterView BuildWithStartedPods(Now now)
     {
-        var isOutdated = isPartialOutdated || startedPods.HasChanges || now.Monotonic >= startedPods.TurnsAt;
-        if (partial is not null && !isOutdated && partial.UnwantedPodChanges == unwantedPodChanges) return partial;
-        isPartialOutdated = false;
+        var isCurrent = withStartedPods?.Version >= partialChangedAt;
+        if (isCurrent && !startedPods.HasChanges && !(now.Monotonic >= startedPods.TurnsAt)) return withStartedPods!;
         var podIndex = startedPods.Build(now.Monotonic);
-        if (partial?.Version == slots.Version && partial.PodIndex == podIndex) return partial;
-        return partial = Assemble(podIndex, partialEndpoints, now);
+        if (isCurrent && withStartedPods!.PodIndex == podIndex) return withStartedPods;
+        return withStartedPods = Assemble(podIndex, startedEndpoints, now);
     }
 
-    ClusterView Assemble(PodIndex podIndex, EndpointViews services, Now now)
+    ClusterView BuildWithoutPods(Now now) =>
+        withoutPods?.Version >= partialChangedAt && withoutPods.UnwantedPodChanges == unwantedPodChanges
+            ? withoutPods
+            : withoutPods = Assemble(PodIndex.Empty, null, now);
+
+    ClusterView Assemble(PodIndex podIndex, EndpointViews? services, Now now)
     {
         var objectIndex = objects.Build();
         return new ClusterView(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], [])
         {
             ObjectIndex = objectIndex,
             PodIndex = podIndex,
-            EndpointIndex = services.Build(objectIndex, podIndex, slots.Version),
+            EndpointIndex = services?.Build(objectIndex, podIndex, slots.Version) ?? EndpointIndex.Empty,
             UnwantedPodChanges = unwantedPodChanges,
             Budgets = [.. budgets.All.Select(budget => new BudgetView(budget.Uid, budget.Status, budget.Says.Problem))],
             Voters = Voters?.List,
@@ -117,7 +124,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         var held = slots.Objects.Find(change.Uid);
         if ((held?.Name ?? Catalog.TryReadBirth(change.After ?? change.Before!)?.Name) is not { } name) return;
         var role = ObjectKinds.RoleOf(name);
-        isPartialOutdated |= role != KindRole.Workload;
+        if (role != KindRole.Workload) partialChangedAt = slots.Version;
         foreach (var views in (ReadOnlySpan<PodViews>)[pods, startedPods])
         {
             if (role is KindRole.Priority or KindRole.Voters) views.NoteAll();

@@ -18,11 +18,6 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Pods are listed by name, so those of one workload come together, and a list needs few parsed templates at a time.</summary>
     const int MaxTemplates = 64;
 
-    /// <summary>So many placements from one view to the next are a burst.</summary>
-    const int BurstPods = 64;
-
-    static readonly TimeSpan MaxDiagnosisAge = TimeSpan.FromSeconds(2);
-
     /// <summary>Reading the template is most of the cost of a workload's status, and views share unchanged objects.</summary>
     static readonly ConditionalWeakTable<ObjectView, StrongBox<ulong?>> Hashes = [];
 
@@ -38,23 +33,10 @@ sealed class ClusterIndex(ClusterView view)
     public IClusterCredentials? Credentials { get; init; }
 
     /// <summary>What keeps pending pods from every node.</summary>
-    public Diagnoses Diagnoses { get; private set; } = new(view);
+    public Diagnoses Diagnoses { get; init; } = new(view);
 
-    /// <summary>The view that <see cref="Diagnoses"/> is of: this one, or during a burst an earlier one.</summary>
-    public ClusterView Diagnosed { get => field ?? view; private set; }
-
-    /// <summary>
-    /// A diagnosis looks at every placed pod. While pods are placed in bulk, it would be out of date before anybody read it, so an earlier
-    /// one is used again. Call this before the index is shared.
-    /// </summary>
-    public ClusterIndex After(ClusterIndex? earlier)
-    {
-        if (earlier is null || view.PodIndex.Placed.Count - earlier.View.PodIndex.Placed.Count < BurstPods) return this;
-        if (view.At.UnixMilliseconds - earlier.Diagnosed.At.UnixMilliseconds > MaxDiagnosisAge.TotalMilliseconds) return this;
-        Diagnoses = earlier.Diagnoses;
-        Diagnosed = earlier.Diagnosed;
-        return this;
-    }
+    /// <summary>The view that <see cref="Diagnoses"/> is of: this one, or an earlier one (<see cref="DiagnosisCache"/>).</summary>
+    public ClusterView Diagnosed { get => field ?? view; init; }
 
     /// <summary>Why nobody runs a pod, in one line, as conditions and events have it; empty when somebody does.</summary>
     public string WhyPending(PodView pod) =>

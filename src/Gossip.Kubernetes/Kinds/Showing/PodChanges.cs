@@ -42,10 +42,12 @@ static class PodChanges
         var (last, agrees) = (default(PodView), true);
         foreach (var pod in hasSameInputs ? pods.NeedNeighbours : pods.All)
         {
+            if (pod.Standing is not null) continue;
+            var isLikeLast = last is not null && last.Id.IsLike(pod.Id) && !HasOwnNode(pod);
+            if (isLikeLast && agrees) continue;
             // A pod that has changed is shown anew anyway, and its diagnosis may never be read.
-            if (pod.Standing is not null || !ReferenceEquals(pod, change.Before.View.PodIndex.Find(pod.Id))) continue;
-            if (last is null || !last.Id.IsLike(pod.Id) || HasOwnNode(pod))
-                agrees = change.After.Diagnoses.Agrees(change.Before.Diagnoses, pod);
+            if (!ReferenceEquals(pod, change.Before.View.PodIndex.Find(pod.Id))) continue;
+            if (!isLikeLast) agrees = change.After.Diagnoses.Agrees(change.Before.Diagnoses, pod);
             last = pod;
             if (!agrees && change.After.WhyPending(pod) != change.Before.WhyPending(pod)) yield return pod;
         }

@@ -13,9 +13,14 @@ namespace Gossip.Core.Tests.View;
 /// <summary>What a node does for views and events while only its own loops look.</summary>
 public sealed class PartialViewTests
 {
+    static readonly ObjectField[] ServiceFields =
+        [Field("spec.selector", """{"app":"hello"}"""), Field("spec.ports", """[{"port":80}]""")];
+
     readonly TestCluster cluster = new();
 
-    ClusterView Partial => cluster.Views.BuildPartial(cluster.Now);
+    ClusterView Partial => cluster.Views.Build(cluster.Now, ViewScope.StartedPods);
+
+    ClusterView WithoutPods => cluster.Views.Build(cluster.Now, ViewScope.NoPods);
 
     [Fact]
     public void Workloads_placements_and_free_capacity_make_no_new_view()
@@ -31,13 +36,15 @@ public sealed class PartialViewTests
     }
 
     [Fact]
-    public void The_end_of_a_pod_that_it_never_showed_is_noticed()
+    public void Of_a_pod_the_view_without_pods_notices_only_the_end()
     {
+        var view = WithoutPods;
         cluster.Create("hello", 1);
-        var view = Partial;
+        cluster.Admit(cluster.Wanted[0], "n1");
+        Assert.Same(view, WithoutPods);
         cluster.Scale("hello", 0);
-        Assert.True(Partial.Version > view.Version);
-        Assert.True(Partial.UnwantedPodChanges > view.UnwantedPodChanges);
+        Assert.True(WithoutPods.Version > view.Version);
+        Assert.True(WithoutPods.UnwantedPodChanges > view.UnwantedPodChanges);
     }
 
     [Property]
@@ -53,7 +60,7 @@ public sealed class PartialViewTests
             if (step == 2 && slot is not null) cluster.Admit(slot, "n1");
             if (step == 3 && slot is not null) AdmitUnstarted(slot);
             if (step == 4) cluster.Member("n1", i % 2 == 0 ? MemberState.Dead : MemberState.Alive);
-            if (step == 5) cluster.Do(new CreateObject(service, "v1", [Field("spec.selector", """{"app":"hello"}""")]));
+            if (step == 5) cluster.Do(new CreateObject(service, "v1", [.. ServiceFields]));
             if (step == 6) cluster.Do(new DeleteObject(service, null));
             if (step == 7) cluster.Pass(TimeSpan.FromMinutes(10));
             if (i % 3 == 0) continue; // several changes may come between two looks
@@ -61,6 +68,8 @@ public sealed class PartialViewTests
             var running = cluster.View.Pods.SelectMany(pod => pod.Admissions)
                 .Where(run => cluster.Members.Find(run.Node)!.HasPods).Select(run => Ipv4.TryParse(run.Status.Ip)).OfType<Ipv4>();
             Assert.Equal(running.Distinct().Order(), planner.Plan(Partial).Running);
+            Assert.Equal(new NetworkPlanner().Plan(cluster.View), planner.Plan(Partial));
+            Assert.Equal(Describe(cluster.View with { Pods = [], Endpoints = [] }), Describe(WithoutPods));
         }
 
         static string[] Describe(ClusterView view) =>

@@ -1,0 +1,16 @@
+namespace Gossip.Core.View;
+
+/// <summary>
+/// How much a <see cref="ClusterView"/> shows. A loop that runs on every node follows the least that it needs. A partial view has no
+/// events, and a change of a workload, a budget's counts or a node's free capacity alone makes no new one.
+/// </summary>
+enum ViewScope : byte
+{
+    Full,
+
+    /// <summary>Partial, with the endpoints and the pods that a runtime has prepared. Placing a pod does not change it.</summary>
+    StartedPods,
+
+    /// <summary>Partial, with only nodes and objects.</summary>
+    NoPods,
+}
