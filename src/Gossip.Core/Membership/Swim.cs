@@ -16,7 +16,7 @@ namespace Gossip.Core.Membership;
 /// <see cref="Beliefs"/> is what it knows, <see cref="ProbeCycle"/> how it asks, <see cref="FailureDetector"/> and <see cref="Refusals"/>
 /// how it judges, <see cref="Reunion"/> how it finds others; here is what one has to do with the other.
 /// </remarks>
-sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver
+sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendObserver
 {
     /// <summary>Digests that must differ in a row before lists are exchanged: rumours under way explain one or two.</summary>
     const int MismatchesMost = 3;

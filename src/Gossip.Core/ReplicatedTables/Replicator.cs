@@ -13,7 +13,7 @@ namespace Gossip.Core.Replication;
 /// anti-entropy (sure), and rumours (for what its sessions find, and for clusters with nodes of 0.1.0).
 /// </summary>
 /// <remarks>One owner calls it.</remarks>
-sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObserver
+sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObserver, ISendObserver
 {
     readonly Outbox outbox;
     readonly IMemberList members;

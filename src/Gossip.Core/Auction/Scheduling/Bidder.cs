@@ -18,7 +18,7 @@ namespace Gossip.Core.Scheduling;
 /// Inputs: <see cref="BidRequest"/>, <see cref="AwardRequest"/>. Outputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>,
 /// placement rows, capacity. <see cref="LegacyAuctioneers"/> translates for older nodes.
 /// </remarks>
-sealed class Bidder : INodePart, IReportObserver
+sealed class Bidder : INodePart, IReportObserver, ICommandStep
 {
     readonly SlotTable slots;
     readonly OwnRoom room;

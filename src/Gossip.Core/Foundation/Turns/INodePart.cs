@@ -35,15 +35,6 @@ interface INodePart
     void OnQuestion(RequestId id, Request question, Turn turn) =>
         throw new InvariantBroken($"{GetType().Name} answers no {question.GetType().Name}");
 
-    /// <summary>
-    /// A message was handled, and nothing else happened since. A part performs here what an earlier part queued for it and cannot
-    /// leave open until the turn settles.
-    /// </summary>
-    void OnCommands(Turn turn) { }
-
-    /// <summary>A later part has performed what this one queued: it goes on from there, before any other message is handled.</summary>
-    void OnPerformed(Turn turn) { }
-
     /// <summary>Every change of this turn has reached its observers.</summary>
     void OnSettled(Turn turn) { }
 
@@ -53,9 +44,6 @@ interface INodePart
     /// <summary>The cluster's time has jumped by this many milliseconds, so what was computed from it is out of date.</summary>
     void OnClockStep(long step, Turn turn) { }
 
-    /// <summary>What the turn had to say was sent.</summary>
-    void OnSent(Turn turn) { }
-
     /// <summary>The process is about to end: see <see cref="NodeInput.StopRequested"/>.</summary>
     void OnStop(Turn turn) { }
 
@@ -64,6 +52,26 @@ interface INodePart
 
     /// <summary>Adds the promises that this part is not keeping now. It changes no state.</summary>
     void CheckHealth(List<HealthProblem> problems, Now now) { }
+}
+
+/// <summary>A part that acts after every message. Few do, so the others are not called for nothing.</summary>
+interface ICommandStep
+{
+    /// <summary>
+    /// A message was handled, and nothing else happened since. A part performs here what an earlier part queued for it and cannot
+    /// leave open until the turn settles.
+    /// </summary>
+    void OnCommands(Turn turn) { }
+
+    /// <summary>A later part has performed what this one queued: it goes on from there, before any other message is handled.</summary>
+    void OnPerformed(Turn turn) { }
+}
+
+/// <summary>A part that acts at the very end of every turn.</summary>
+interface ISendObserver
+{
+    /// <summary>What the turn had to say was sent.</summary>
+    void OnSent(Turn turn);
 }
 
 /// <summary>A message that came in, opened and with its sender known.</summary>

@@ -23,9 +23,9 @@ sealed class NodeParts
     public NodeParts(params INodePart[] parts)
     {
         this.parts = parts;
-        afterMessage = [.. Bind(part => part.OnCommands), .. Bind(part => part.OnPerformed)];
-        settled = Bind(part => part.OnSettled);
-        sent = Bind(part => part.OnSent);
+        afterMessage = [.. Bind<ICommandStep>(part => part.OnCommands), .. Bind<ICommandStep>(part => part.OnPerformed)];
+        settled = Bind<INodePart>(part => part.OnSettled);
+        sent = Bind<ISendObserver>(part => part.OnSent);
         var asked = new Dictionary<Type, INodePart>();
         foreach (var part in parts)
         {
@@ -92,7 +92,7 @@ sealed class NodeParts
         foreach (var part in parts) part.OnLeave(turn);
     }
 
-    Action<Turn>[] Bind(Converter<INodePart, Action<Turn>> hook) => Array.ConvertAll(parts, hook);
+    Action<Turn>[] Bind<T>(Converter<T, Action<Turn>> hook) => Array.ConvertAll(That<T>(), hook);
 
     static void Claim(INodePart?[] table, byte kind, INodePart part)
     {

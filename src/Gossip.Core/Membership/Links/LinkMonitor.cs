@@ -11,7 +11,8 @@ namespace Gossip.Core.Links;
 /// on it. A peer that does not respond at all is left to the failure detector. (ALGORITHM.md, Links.)
 /// </summary>
 /// <remarks>Messages: <see cref="LinkProbe"/>. Timers: LinkRound, LinkIdleCheck.</remarks>
-sealed class LinkMonitor(NodeConfig config, IMemberList members, LinkTable links, LinkRouter router, RandomStream random) : INodePart
+sealed class LinkMonitor(NodeConfig config, IMemberList members, LinkTable links, LinkRouter router, RandomStream random)
+    : INodePart, ISendObserver
 {
     /// <summary>A path that has passed is not probed again for this long.</summary>
     public static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(3);

@@ -1,4 +1,5 @@
 using FsCheck.Xunit;
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
