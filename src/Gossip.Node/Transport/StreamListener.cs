@@ -82,6 +82,9 @@ sealed class StreamListener(
                 why = await sessions!(connection, from, cancel).ConfigureAwait(false);
                 if (why == Reject.None) return;
             }
+
+            // The stream must be closed once the transport has stopped, or the peer's next frame would be lost in it.
+            using var closing = cancel.Register(socket.Dispose);
             while (why == Reject.None) why = await ServeFrameAsync(reader, from, cancel).ConfigureAwait(false);
             arrivals.Rejected(from, why);
         }
