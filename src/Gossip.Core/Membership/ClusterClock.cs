@@ -93,13 +93,13 @@ sealed class ClusterClock(MemberTable table)
     }
 
     /// <summary>A peer has sent its cluster time. Unless most clocks disagree, the time that has been steady for longer wins.</summary>
-    /// <param name="lag">Of both nodes. The list may have waited for a turn, a connection and a read.</param>
-    public void OnReading(ClockReading peer, Now now, TimeSpan lag)
+    /// <param name="delay">How much older than usual the list may be because of overload.</param>
+    public void OnReading(ClockReading peer, Now now, TimeSpan delay)
     {
         hasPeerTime = true;
         if (peer.SteadyFor <= Read(now).SteadyFor) return;
         var proposed = ClockOffset.OriginOf(peer.Time, now.Monotonic);
-        var maxDelay = MaxListDelay + (long)(4 * lag.TotalMilliseconds);
+        var maxDelay = MaxListDelay + (long)delay.TotalMilliseconds;
         if (proposed > origin + ClockOffset.Tolerance || proposed < origin - maxDelay) Vote(proposed, now);
         if (Math.Abs(proposed - origin) <= MaxListDelay)
             steadySince = now.Monotonic - TimeSpan.FromMilliseconds(peer.SteadyFor);

@@ -141,7 +141,9 @@ sealed class Reunion(
             return;
         }
         foreach (ref readonly var record in sync.Members.Span) beliefs.Learn(record, hearsay: true, turn);
-        if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now, health.LagWith(sender));
+
+        // The wait for this turn is known. Those for the sender's turn, the connection and the read are not.
+        if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now, turn.Effects.Waited + (4 * health.LagWith(sender)));
         foreach (var remembered in sync.RememberedAddresses.Span)
             if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node)
                 && !beliefs.Deleted.Contains(remembered.Node))

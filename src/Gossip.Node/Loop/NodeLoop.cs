@@ -95,8 +95,8 @@ sealed class NodeLoop : IArrivals, IPodReports
         {
             lock (turn)
             {
-                Handle(NodeInput.Started());
                 startedAt = Clocks.ReadMonotonic(Time);
+                Handle(NodeInput.Started());
                 runs = true;
             }
             while (TakeTurns()) Sleep();
@@ -362,7 +362,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         watchers.Touch();
         var now = Clocks.Read(Time);
         effects.Now = now.Monotonic;
-        effects.WaitingSince = waitsSince > startedAt ? waitsSince.Value : now.Monotonic; // a slow start is not overload
+        effects.WaitingSince = waitsSince > startedAt ? waitsSince.Value : now.Monotonic; // nothing waits before the loop runs
         machine.Handle(input, now, effects);
     }
 

@@ -1,3 +1,4 @@
+using Gossip.Core;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -21,6 +22,14 @@ public class OverloadTests
         public int Count { get; private set; }
 
         public override void Prepared(SimNode node) => Count++;
+    }
+
+    sealed class RightTime(World world) : Checker(world, "")
+    {
+        public override void After(SimNode node, in NodeInput input)
+        {
+            if (node.Machine!.Members.Clock.Ahead != TimeSpan.Zero) Violated(node, "takes its right clock for wrong");
+        }
     }
 
     static World Joined(int nodes, ulong seed, NodeTimings? timings = null)
@@ -131,16 +140,19 @@ public class OverloadTests
     }
 
     /// <summary>The time in the seed's member list is old when the newcomer reads it.</summary>
-    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
-    public void A_node_that_joins_in_a_long_turn_keeps_the_right_time(ulong seed)
+    [Theory, InlineData(1UL, 4), InlineData(2UL, 4), InlineData(3UL, 25)]
+    public void A_node_that_joins_in_a_long_turn_keeps_the_right_time(ulong seed, int seconds)
     {
         var world = Joined(10, seed);
+        world.RunFor(1.Minutes()); // only a time that has been steady for longer is taken
         var newcomer = world.Nodes[9];
         newcomer.LosePower();
         newcomer.LoseDisk();
         newcomer.Start();
-        BeginLongTurn(newcomer, 4.Seconds());
-        Assert.False(world.RunUntil(() => newcomer.Machine!.Members.Clock.Ahead != TimeSpan.Zero, 1.Minutes(), 100.Milliseconds()));
+        BeginLongTurn(newcomer, seconds.Seconds());
+        world.Add(new RightTime(world));
+        world.RunFor(1.Minutes());
+        Assert.Empty(world.Violations);
         Assert.Equal(10, newcomer.Machine!.LiveMembers);
     }
 
