@@ -40,10 +40,10 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Batches that are remembered, so that one which is sent again is not forwarded again.</summary>
     const int MaxReceived = 256;
 
-    /// <summary>A buffer that a large frame has grown beyond this is not kept.</summary>
+    /// <summary>A buffer that a large frame has grown beyond this is kept only until the burst is over.</summary>
     const int MaxKeptBytes = 64 * 1024;
 
-    static readonly TimeSpan LossRememberedFor = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan LossRememberedFor = TimeSpan.FromMinutes(1), LargeBufferKeptFor = TimeSpan.FromSeconds(10);
 
     readonly SortedList<NodeId, PushLink> links = [];
     readonly List<Branch> branches = [];
@@ -51,7 +51,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     readonly Queue<(NodeId Sender, ulong Seq)> receivedInOrder = [];
     WireBuffer scratch = new();
     ulong seq = random.Next() >> 34;
-    Instant? sendsFrom, wakesAt, lossAt;
+    Instant? sendsFrom, wakesAt, lossAt, largeAt;
     bool hasWork, wasDelayed;
 
     /// <summary>Queues a write of this node for all others. False if the tree cannot carry it, so that it must be gossiped.</summary>
@@ -123,8 +123,13 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Sends what is queued, or waits for the rate limit. Call it at the end of every turn.</summary>
     public void Flush(Turn turn)
     {
-        if (!hasWork) return;
         var now = turn.Monotonic;
+        if (now - largeAt > LargeBufferKeptFor)
+        {
+            scratch = new WireBuffer();
+            largeAt = null;
+        }
+        if (!hasWork) return;
         if (sendsFrom is { } from && now < from)
         {
             wasDelayed = true;
@@ -158,7 +163,6 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     {
         List<QueuedUpdate> updates = [];
         link.ForgetOldSamples(turn.Monotonic);
-        if (scratch.Length > MaxKeptBytes) scratch = new WireBuffer();
         var bytes = scratch;
         bytes.Clear();
         var ends = new List<int>();
@@ -172,6 +176,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
             ends.Add(bytes.Length);
             needsFrame |= bytes.Length - start > RowPush.MaxDatagramBytes || bytes.Length > MaxBytesByDatagram;
         }
+        if (bytes.Length > MaxKeptBytes) largeAt = turn.Monotonic;
 
         var batches = 0;
         for (int first = 0, start = 0, next; first < ends.Count; first = next, start = ends[next - 1], batches++)

@@ -284,6 +284,7 @@ sealed class KindHistory(ServedKind kind)
         // A write that a reader cannot see is a change as well, or this node's version would differ from the others'.
         var isWritten = !ObjectVersions.IsOf(previous, name, kind.StoredOf(name, cluster));
         if (earlier?.Stamp is { } stamp && later?.Stamp == stamp && !isWritten) return null;
+        if (earlier?.Outline is { } outline && later?.Outline?.LooksLike(outline) == true && !isWritten) return null;
         var was = earlier is { } old ? cache.Find(name) ?? Render(old, before) : null;
         if (later is not { } entry)
         {

@@ -96,7 +96,10 @@ static class EventRules
     {
         if ((after ?? before) is not { } admission || slots.PodNameOf(admission.Run.Pod) is not { } name) return;
         var node = nodeName(admission.Node);
-        events.Defer(() => NoteAdmission(before, after, name.ToObjectName(), node, events, at), isNew: before is null);
+        // A placement is an event, and so is the first note or start of a run.
+        var isNew = before is null
+            || (before.Status.Containers.IsEmpty && after?.Status is { Notes.IsEmpty: false } or { Phase: PodPhase.Running });
+        events.Defer(() => NoteAdmission(before, after, name.ToObjectName(), node, events, at), isNew);
     }
 
     static void NoteAdmission(Admission? before, Admission? after, ObjectName about, string node, EventLog events, WallTime at)

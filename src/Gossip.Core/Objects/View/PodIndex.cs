@@ -6,10 +6,12 @@ namespace Gossip.Core.View;
 /// <summary>The pods of a view, by namespace and name, and by owner. Immutable.</summary>
 sealed class PodIndex
 {
+    static readonly SortedChunks<PodView> NoneByName = new(ByName);
+
     public static readonly PodIndex Empty = new(
-        new(ByName),
+        NoneByName,
         new((one, other) => one.OwnerUid.CompareTo(other.OwnerUid) is not 0 and var order ? order : one.Id.CompareTo(other.Id)),
-        new(ByName), new(ByName));
+        NoneByName, NoneByName);
 
     readonly SortedChunks<PodView> byOwner;
     ImmutableArray<PodView> flat;
@@ -42,11 +44,15 @@ sealed class PodIndex
     public ImmutableArray<PodView> ToArray() => flat.IsDefault ? flat = [.. All] : flat;
 
     /// <param name="removed">Also the earlier states of those that are added.</param>
-    public PodIndex With(IReadOnlyCollection<PodView> removed, IReadOnlyCollection<PodView> added) => removed.Count + added.Count == 0
-        ? this
-        : new(
-            All.With(removed, added), byOwner.With(removed, added), Placed.With(removed.Where(IsPlaced), added.Where(IsPlaced)),
-            NeedNeighbours.With(removed.Where(NeedsNeighbour), added.Where(NeedsNeighbour)));
+    public PodIndex With(IReadOnlyCollection<PodView> removed, IReadOnlyCollection<PodView> added)
+    {
+        if (removed.Count + added.Count == 0) return this;
+        var all = All.With(removed, added);
+        // A view of started pods never has others, so one list does for both.
+        var placed = Placed == All && added.All(IsPlaced) ? all : Placed.With(removed.Where(IsPlaced), added.Where(IsPlaced));
+        var needNeighbours = NeedNeighbours.With(removed.Where(NeedsNeighbour), added.Where(NeedsNeighbour));
+        return new(all, byOwner.With(removed, added), placed, needNeighbours);
+    }
 
     public PodView? Find(PodId id) => byOwner.Find(id, static (pod, key) => pod.Id.CompareTo(key));
 

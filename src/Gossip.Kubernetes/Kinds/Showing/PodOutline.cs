@@ -39,6 +39,18 @@ sealed record PodOutline(PodView Pod, ClusterIndex Cluster)
         return Pod.Phase == PodPhase.Pending && earlier.Cluster.WhyPending(before) != Cluster.WhyPending(Pod);
     }
 
+    /// <summary>Whether it is certain to be rendered as before: at most the notes changed, which are shown as events.</summary>
+    public bool LooksLike(PodOutline earlier)
+    {
+        var before = earlier.Pod;
+        if (before.Standing is not { } then || Pod.Standing is not { } now || then.Uid != now.Uid) return false;
+        return now.Status.SaysTheSame(then.Status with { Notes = now.Status.Notes })
+            && ReferenceEquals(before.Template, Pod.Template)
+            && before with { Version = Pod.Version, Standing = now, Admissions = Pod.Admissions, Summary = Pod.Summary } == Pod
+            && ReferenceEquals(earlier.Cluster.Object(Pod.OwnerUid), Cluster.Object(Pod.OwnerUid))
+            && earlier.Cluster.Node(now.Node)?.Member.Address == Cluster.Node(now.Node)?.Member.Address;
+    }
+
     static bool Differ(AdmissionStatus one, AdmissionStatus other) =>
         one.Reason != other.Reason || one.Message != other.Message || one.Ip != other.Ip;
 }
