@@ -17,10 +17,10 @@ sealed class KindHistory(ServedKind kind)
     internal const int ChangesMax = 2048, BytesMax = 16 << 20;
 
     /// <summary>
-    /// So many changes at once are a burst, whose pods are rendered only for watchers who select them. Such a change keeps its view in
-    /// memory, which is too much for one that comes alone.
+    /// So many changes within a second are a burst, whose pods are rendered only for watchers who select them. Such a change keeps its
+    /// view in memory, which is too much for one that comes alone.
     /// </summary>
-    internal const int BurstChanges = 32;
+    internal const int BurstChanges = 64;
 
     /// <summary>About what a view does not share with the next.</summary>
     const int ViewBytes = 32 << 10;
@@ -39,6 +39,8 @@ sealed class KindHistory(ServedKind kind)
     KindSnapshot? now;
     TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     WallTime begunAt, seenAt; // of the first view, and of the one that is being compared
+    long second; // in which the recent changes were seen
+    int recentChanges, changesBefore; // in that second, and in the one before
     int sweepsSinceRead, sweepsSinceChange;
 
     public ServedKind Kind => kind;
@@ -224,11 +226,12 @@ sealed class KindHistory(ServedKind kind)
         seenAt = cluster.View.At;
         List<LastChange> removed = [], added = [];
         var differences = Differences(new ClusterChange(before.Cluster, cluster)).Where(one => (one.Was ?? one.Now) is not null).ToList();
+        var isBurst = CountRecent(differences.Count) >= BurstChanges;
         var unrendered = 0UL;
         TrimLog();
         foreach (var (name, was, entry) in differences)
         {
-            var version = differences.Count >= BurstChanges ? TryAddUnrendered(was, entry, before, ViewBytes / differences.Count) : null;
+            var version = isBurst ? TryAddUnrendered(was, entry, before, ViewBytes / differences.Count) : null;
             if (version is not null) unrendered++;
             else if (log.Last - before.Number - unrendered < ChangesMax
                 || cache.Find(name) is { } cached && ShownCache.IsIrreplaceable(cached))
@@ -242,6 +245,20 @@ sealed class KindHistory(ServedKind kind)
         sweepsSinceChange = 0;
         Announce();
         return now;
+    }
+
+    /// <summary>Returns the changes of this second or of the one before, whichever had more.</summary>
+    int CountRecent(int changes)
+    {
+        var present = seenAt.UnixMilliseconds / 1000;
+        if (present != second)
+        {
+            changesBefore = present == second + 1 ? recentChanges : 0;
+            recentChanges = 0;
+            second = present;
+        }
+        recentChanges += changes;
+        return Math.Max(recentChanges, changesBefore);
     }
 
     void Announce()

@@ -56,6 +56,7 @@ public sealed class KindHistoryTests
             (HttpMethod.Post, "/apis/policy/v1/namespaces/default/poddisruptionbudgets", Object(
                 "policy/v1", "PodDisruptionBudget", "web",
                 """ ,"spec":{"minAvailable":1,"selector":{"matchLabels":{"app":"web"}}}""")),
+            (HttpMethod.Post, $"{Apps}/deployments", Waiting("burst", KindHistory.BurstChanges)),
             (HttpMethod.Post, $"{Apps}/deployments", Workload("Deployment", "web", 2)),
             (HttpMethod.Post, $"{Apps}/statefulsets", Workload("StatefulSet", "db", 1)),
             (HttpMethod.Post, "/api/v1/namespaces", Object("v1", "Namespace", "other")),

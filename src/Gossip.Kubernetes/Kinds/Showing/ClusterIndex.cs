@@ -21,7 +21,7 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Reading the template is most of the cost of a workload's status, and views share unchanged objects.</summary>
     static readonly ConditionalWeakTable<ObjectView, StrongBox<ulong?>> Hashes = [];
 
-    readonly Dictionary<Uid, (ulong Hash, JsonObject Template)?> templates = [];
+    readonly Dictionary<Uid, JsonObject?> templates = [];
     Dictionary<NodeId, NodeView>? nodes;
     ILookup<string, ObjectView>? dependents, jobs;
     Dictionary<ObjectName, string>? balanced;
@@ -91,7 +91,7 @@ sealed class ClusterIndex(ClusterView view)
 
     /// <summary>The owner's template that the pod was made of, as it was sent; null when the owner does not keep it.</summary>
     public JsonObject? TemplateOf(PodView pod) =>
-        Template(pod.OwnerUid) is { } found && found.Hash == pod.Id.Template ? found.Template
+        TemplateHash(pod.OwnerUid) == pod.Id.Template ? Template(pod.OwnerUid)
             : Object(pod.OwnerUid)?.Revisions.FirstOrDefault(revision => revision.Template == pod.Id.Template) is { } old
             ? JsonNode.Parse(old.Json.Span) as JsonObject
             : pod.Ownership is { } record ? JsonNode.Parse(record.TemplateJson.Span) as JsonObject
@@ -99,23 +99,21 @@ sealed class ClusterIndex(ClusterView view)
 
     /// <summary>The hash of a workload's present template, to tell updated pods from old ones; null when it cannot be read.</summary>
     public ulong? TemplateHash(Uid workload) => Object(workload) is { } held
-        ? Hashes.GetOrAdd(held, static (key, index) => new(index.Template(key.Uid)?.Hash), this).Value
+        ? Hashes.GetOrAdd(held, static key => new(HashOf(key))).Value
         : null;
 
     public bool HasNamespace(string name) =>
         name.Length == 0 || NamespaceKind.Initial.Contains(name) || Find(NamespaceKind.Instance.Name("", name)) is { Deleting: false };
 
-    (ulong Hash, JsonObject Template)? Template(Uid workload)
+    JsonObject? Template(Uid workload)
     {
         lock (templates)
         {
             if (templates.TryGetValue(workload, out var known)) return known;
             if (templates.Count == MaxTemplates) templates.Clear();
-            return templates[workload] = Object(workload)?[Fields.Template] is { } json ? Read(json) : null;
+            return templates[workload] = Object(workload)?[Fields.Template] is { } json ? JsonNode.Parse(json.Span) as JsonObject : null;
         }
     }
-    static (ulong Hash, JsonObject Template)? Read(ReadOnlyMemory<byte> json) =>
-        JsonNode.Parse(json.Span) is JsonObject template && PodTemplateReader.TryRead(json, out _) is { } read
-            ? (read.Hash, template)
-            : null;
+
+    static ulong? HashOf(ObjectView held) => held[Fields.Template] is { } json ? PodTemplateReader.TryRead(json, out _)?.Hash : null;
 }
