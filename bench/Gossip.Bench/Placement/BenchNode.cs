@@ -27,11 +27,12 @@ sealed class BenchNode : NodeEffects, INodePart
         Room = new OwnRoom(Config, cluster.Placed, swim);
         var members = cluster.Ring.As(card.Id);
         var ring = new AuctionRing(Config.Timings, members, cluster.Tables);
-        bidder = new Bidder(
-            Config, cluster.Slots, cluster.Placed, cluster.Typical, Room, ring, members, cluster.Tables, outbox, SchedulingRules.Default);
         Auctioneer = new Auctioneer(
             Config, cluster.Slots, cluster.Placed, cluster.Typical, ring, members, cluster.Tables, cluster.Tables,
             new RandomStream((ulong)index + 7), outbox, SchedulingRules.Default);
+        bidder = new Bidder(
+            Config, cluster.Slots, cluster.Placed, cluster.Typical, Room, ring, Auctioneer.Open, members, cluster.Tables, outbox,
+            SchedulingRules.Default);
         parts = new NodeParts(bidder, this, Auctioneer);
         bidder.Start(Turn);
         Auctioneer.Start(Turn);

@@ -106,14 +106,14 @@ sealed class NodeMachine
         if (replicator.NeedsPeer && !KnowsOthers(config))
             Refusal = $"its data is damaged ({replicator.Damage}), and it knows no other node to recover from";
         var ring = new AuctionRing(config.Timings, swim, replicator);
-        bidder = new Bidder(config, slots, Placed, Typical, room, ring, swim, replicator, outbox, rules);
+        Auctioneer = new Auctioneer(
+            config, slots, Placed, Typical, ring, swim, replicator, replicator, random.For("auction"), outbox, rules);
+        bidder = new Bidder(config, slots, Placed, Typical, room, ring, Auctioneer.Open, swim, replicator, outbox, rules);
         var hearsay = new Hearsay(slots, Typical, swim);
         var moves = new MoveReasons();
         var leases = new LeaseHolder(config, Voters, swim, outbox);
         keeper = new PodKeeper(config, slots, Placed, services, Ranges, hearsay, swim, replicator, replicator, room, moves, leases,
             trace is null ? null : trace.OnPreempted);
-        Auctioneer = new Auctioneer(
-            config, slots, Placed, Typical, ring, swim, replicator, replicator, random.For("auction"), outbox, rules);
         var budgetKeeper = new BudgetKeeper(config, slots, Budgets, swim, replicator, replicator, outbox);
         var evictor = new Evictor(slots, swim, budgetKeeper, outbox);
         Rebalancer = new Rebalancer(config, slots, Placed, hearsay, swim, room.Books, moves, evictor);

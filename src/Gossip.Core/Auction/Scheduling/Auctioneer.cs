@@ -63,7 +63,6 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     /// <summary>For checkers.</summary>
     internal IEnumerable<Round> Rounds => rounds.Values;
 
-    /// <summary>For checkers.</summary>
     internal OpenPods Open => open;
 
     internal int AuctionCount => open.Count;

@@ -9,8 +9,8 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>Responds to a request with a bid or a reason for each lot, from this node's exact accounting.</summary>
 sealed class BidMaker(
-    SchedulingRules rules, SlotTable slots, OwnRoom room, OwnNode node, OpenBids open, Objections objections, Preemptions preemptions,
-    BidderReplies replies)
+    SchedulingRules rules, SlotTable slots, OwnRoom room, OwnNode node, OpenBids open, Objections objections, Precedence precedence,
+    Preemptions preemptions, BidderReplies replies)
 {
     const string NobodyToEvict = "; evicting pods of lower priority would not help";
 
@@ -121,6 +121,8 @@ sealed class BidMaker(
                     Filtering.Check(template, facts).Reason + (mayEvict ? NobodyToEvict : ""));
             facts = plan.After;
         }
+        if (precedence.MustWait(slot, turn.Monotonic))
+            return new LotBid(Rejection.HeldBack, "keeps its free capacity for a pod of another namespace that comes first");
 
         HostAnswer? host = null;
         if (rules.AskHost && !bid.HostAnswers.TryGetValue(lot, out host))

@@ -29,8 +29,8 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     readonly LegacyAuctioneers legacy;
 
     public Bidder(
-        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room, AuctionRing ring, IMemberList members,
-        IRowWriter writer, Outbox outbox, SchedulingRules rules)
+        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room, AuctionRing ring, OpenPods pods,
+        IMemberList members, IRowWriter writer, Outbox outbox, SchedulingRules rules)
     {
         this.slots = slots;
         this.room = room;
@@ -39,7 +39,7 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
         var replies = new BidderReplies(outbox, legacy);
         var objections = new Objections(slots, members, room, ring, open);
         var preemptions = new Preemptions(config, slots, room);
-        bids = new BidMaker(rules, slots, room, node, open, objections, preemptions, replies);
+        bids = new BidMaker(rules, slots, room, node, open, objections, new Precedence(slots, pods, room, node), preemptions, replies);
         awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, replies);
     }
 

@@ -53,7 +53,12 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
     {
         Check.That(!checkRoom || ResourceFilter.Fits(template, Free));
         var claim = new Claim { Run = run, Template = template, Devices = devices };
-        Put(claim);
+        claims.Add(run, claim);
+        placed?.Claim(run.Pod, node);
+        inUse += template.Requests;
+        if (template.Device is { } request && (claim.Devices ??= this.devices.Choose(request)) is { } grant)
+            this.devices = this.devices.Take(grant, request.Milli);
+        foreach (var port in PortsOf(template)) ports.Add(port);
         workloads[run.Pod.Workload] = OfWorkload(run.Pod.Workload) + 1;
         return claim;
     }
@@ -85,16 +90,6 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
         foreach (var port in PortsOf(claim.Template)) ports.Remove(port);
         if (--workloads[run.Pod.Workload] is 0) workloads.Remove(run.Pod.Workload);
         return true;
-    }
-
-    void Put(Claim claim)
-    {
-        claims.Add(claim.Run, claim);
-        placed?.Claim(claim.Run.Pod, node);
-        inUse += claim.Template.Requests;
-        if (claim.Template.Device is { } request && (claim.Devices ??= devices.Choose(request)) is { } grant)
-            devices = devices.Take(grant, request.Milli);
-        foreach (var port in PortsOf(claim.Template)) ports.Add(port);
     }
 
     static ReadOnlySpan<HostPort> PortsOf(PodTemplate template) =>

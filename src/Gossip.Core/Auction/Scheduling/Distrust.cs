@@ -20,8 +20,6 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
 
     readonly Dictionary<NodeId, Record> records = [];
 
-    public bool IsEmpty => records.Count == 0;
-
     /// <summary>It was awarded and nothing came of it, or a round ended by its word.</summary>
     public void Failed(NodeId node, Now now)
     {
@@ -51,9 +49,7 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
     public void Forget(NodeId node) => records.Remove(node);
 
     /// <summary><see cref="WhyNot"/> of that moment, for whoever chooses whom to ask; null when nobody is distrusted.</summary>
-    public Func<NodeId, string?>? At(Now now) => IsEmpty ? null : Asker(now);
-
-    Func<NodeId, string?> Asker(Now now) => node => WhyNot(node, now);
+    public Func<NodeId, string?>? At(Now now) => records.Count == 0 ? null : node => WhyNot(node, now);
 
     /// <summary>Why it is not asked; null when it may be.</summary>
     public string? WhyNot(NodeId node, Now now)

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
@@ -8,6 +9,8 @@ namespace Gossip.Core.Scheduling;
 /// <summary>This node as filters and scores see it, from its own exact books.</summary>
 sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room)
 {
+    public NodeId Id => config.Card.Id;
+
     /// <summary>What this node's engines have.</summary>
     public NodeImages Images { get; set; } = NodeImages.None;
 

@@ -34,6 +34,9 @@ sealed class OwnRoom
     /// <summary>What this node tells of its room, and what keeps it from bidding.</summary>
     public CapacityAnnouncer Capacity { get; }
 
+    /// <summary>How many pods have given their room back.</summary>
+    public long Frees { get; private set; }
+
     /// <summary>Room that others are to make.</summary>
     public PreemptionCommands Preemptions { get; } = new();
 
@@ -80,7 +83,9 @@ sealed class OwnRoom
     /// <summary>Takes a pod of which nothing is left out of the books.</summary>
     public void Free(PodRun run, Turn turn)
     {
-        if (Books.Remove(run)) Capacity.Changed(turn);
+        if (!Books.Remove(run)) return;
+        Frees++;
+        Capacity.Changed(turn);
     }
 
     /// <summary>The pod was evicted from here: until then this node does not bid for it.</summary>

@@ -25,11 +25,5 @@ static class SpreadCount
     }
 
     /// <summary>How many soft constraints there are.</summary>
-    public static int Constraints(PlacementRules? rules)
-    {
-        var soft = 0;
-        foreach (var rule in rules?.Spread ?? [])
-            if (!rule.Says.IsHard) soft++;
-        return soft;
-    }
+    public static int Constraints(PlacementRules? rules) => rules?.Spread.Count(rule => !rule.Says.IsHard) ?? 0;
 }

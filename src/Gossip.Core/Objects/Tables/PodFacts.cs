@@ -67,7 +67,7 @@ sealed class PodFacts
     public void TakeSummary(Uid row) => summaries = summaries.RemoveAll(held => held.Uid == row);
 
     /// <summary>The last round of each auctioneer, in no order that matters.</summary>
-    public ReadOnlySpan<Row> Rounds => summaries.AsSpan();
+    public ImmutableArray<Row> Rounds => summaries;
 
     /// <summary>Of a later run; of one run, the one said later. Clocks may be minutes apart, and runs are not.</summary>
     static bool IsLater(in RoundHead one, in RoundHead than) =>

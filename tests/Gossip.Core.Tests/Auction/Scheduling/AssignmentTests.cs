@@ -115,6 +115,17 @@ public class AssignmentTests
         Assert.Equal(Leftover.Deferred, alone.Leftover);
     }
 
+    [Theory, InlineData(10, 2), InlineData(100, 1)]
+    public void More_important_pods_are_not_evicted_while_a_node_may_have_more_of_the_lesser(int secondVictim, int awards)
+    {
+        static LotOffer Evicting(ulong node, int priority) =>
+            new(Node(node, room: 0), LotBid.Of(900) with { Evicts = new PreemptionCost(0, priority, priority, 1, default) });
+
+        var result = Assert.Single(Assign(Lot(1, 3) with { Offers = [Evicting(1, 10), Evicting(2, secondVictim)] }));
+        Assert.Equal(awards, result.Awards.Length);
+        Assert.Equal(Leftover.Deferred, result.Leftover);
+    }
+
     [Fact]
     public void A_gang_that_does_not_fit_leaves_its_capacity_to_the_lots_after_it()
     {

@@ -73,9 +73,10 @@ sealed class TestNode : NodeEffects, IMemberList
         Slots.Load(Placed, Budgets, new Gangs(), typical, voters, services);
         Hearsay = new Hearsay(Slots, typical, this);
         Room = new OwnRoom(config, Placed, swim);
-        Bidder = new Bidder(config, Slots, Placed, typical, Room, ring, this, Tables, outbox, rules ?? SchedulingRules.Default);
         Auctioneer = new Auctioneer(
             config, Slots, Placed, typical, ring, this, Tables, Tables, new RandomStream(2), outbox, rules ?? SchedulingRules.Default);
+        Bidder = new Bidder(
+            config, Slots, Placed, typical, Room, ring, Auctioneer.Open, this, Tables, outbox, rules ?? SchedulingRules.Default);
         Keeper = new PodKeeper(
             config, Slots, Placed, services, new RangeBook(config.Card.Name), Hearsay, this, Tables, Tables, Room, new MoveReasons(),
             new LeaseHolder(config, voters, this, outbox));

@@ -63,7 +63,8 @@ static class Assignment
             }
 
             // A gang cannot wait for a later round, so it takes the node's word for all its pods.
-            if (best.Node.Bidder.TakesOnePod && best.Node.Pods > 0 && lot.Gang is null)
+            var needsNewBid = best.Node.Bidder.TakesOnePod && best.Node.Pods > 0 && lot.Gang is null;
+            if (needsNewBid || ranking.MayFindCheaperVictims(best))
             {
                 leftover = Leftover.Deferred;
                 break;

@@ -64,6 +64,11 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         return best is { Bid.Evicts: null } && siblings is not null ? LeastCrowded(pod, seed, best) : best;
     }
 
+    /// <summary>A node that is done for this round evicts less important pods than the offer, and may have more of them.</summary>
+    public bool MayFindCheaperVictims(RankedOffer than) => than.Bid.Evicts is { } cost && Array.Exists(offers, offer =>
+        offer is { Node.Pods: > 0, Bid.Evicts: { } other }
+        && (other.Violations, other.Greatest).CompareTo((cost.Violations, cost.Greatest)) < 0);
+
     /// <summary>After <see cref="Choose"/>: the eligible offers, best first, and then the others with their reasons.</summary>
     public ImmutableArray<RoundAnswer> Explain(LotPod pod, RankedOffer? winner)
     {

@@ -23,15 +23,10 @@ static class Filtering
     static readonly IFilter[] Alone = [.. All.Except(Neighbours)];
 
     /// <summary>Yes, or no with the reasons of every filter that objects.</summary>
-    public static FilterVerdict Check(PodTemplate pod, in NodeFacts node) => Check(All, pod, node);
-
-    /// <summary>As far as it has to do with the pods around only.</summary>
-    public static FilterVerdict CheckNeighbours(PodTemplate pod, in NodeFacts node) => Check(Neighbours, pod, node);
-
-    static FilterVerdict Check(IFilter[] filters, PodTemplate pod, in NodeFacts node)
+    public static FilterVerdict Check(PodTemplate pod, in NodeFacts node)
     {
         string? reasons = null;
-        foreach (var filter in filters)
+        foreach (var filter in All)
         {
             var verdict = filter.Check(pod, node);
             if (!verdict.Passes) reasons = reasons is null ? verdict.Reason : $"{reasons}; {verdict.Reason}";

@@ -36,7 +36,7 @@ enum Rejection : byte
     /// <summary>A node that comes earlier on the ring auctions the pod.</summary>
     OtherAuctioneer,
 
-    /// <summary>The pod was evicted from this node a moment ago.</summary>
+    /// <summary>Only for a moment: the pod was just evicted from this node, or others come first.</summary>
     HeldBack,
 
     /// <summary>The award came after the bid had expired.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 
@@ -38,8 +39,8 @@ sealed class OpenPod(PodRun run, Lot lot, Instant opened)
     /// <summary>When a round first left it out because another node may be placing it.</summary>
     public Instant? ContestedSince { get; set; }
 
-    /// <summary>The summary that its slot showed last. A slot that changes only in that has no new chance.</summary>
-    public Row? SeenSummary { get; set; }
+    /// <summary>The summaries that its slot had last. A slot that changes only in them has no new chance.</summary>
+    public ImmutableArray<Row> SeenSummaries { get; set; }
 
     /// <summary>Its lot's last summary of a failed round covers it.</summary>
     public bool IsExplained { get; set; }

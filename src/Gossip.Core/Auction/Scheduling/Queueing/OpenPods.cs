@@ -51,17 +51,18 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
             if (known is not null) Close(known, slot, turn);
             return;
         }
+        var summaries = slot.Facts?.Rounds ?? [];
         if (known is null || known.Run.Epoch != slot.NextEpoch || known.Stage == AuctionStage.Waiting && known.Lot.Key != LotKey.Of(slot))
         {
             if (known is not null) Remove(known);
             known = Open(slot, isNextRun: known is not null || slot.WasPlaced, turn.Monotonic);
         }
-        else if (known.SeenSummary == slot.SummaryRow)
+        else if (known.SeenSummaries.SequenceEqual(summaries))
         {
             // What it waits for has changed: a node's settings, a claim, a copy that drains.
             known.Lot.Hasten(turn.Monotonic + timings.RoundBackoffLeast / 2, turn.Monotonic);
         }
-        known.SeenSummary = slot.SummaryRow;
+        known.SeenSummaries = summaries;
         Touch(known.Lot, slot);
     }
 

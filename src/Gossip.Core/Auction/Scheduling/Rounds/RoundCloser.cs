@@ -114,7 +114,8 @@ sealed class RoundCloser(
         var isTransient = round.BidsFor(lot.Index).Any(one => IsTransient(round.Plan.Lots[lot.Index], lot.Sample, one.Node, one.Bid));
         var isLasting = lot.Lot.Fail(isTransient, round.Plan.StartedAt, turn.Monotonic, jitter, timings);
         queue.OnRejected(lot.Lot, turn);
-        if (!isLasting || result.Leftover != Leftover.NoRoom) return;
+        var mayBeBehind = members.Find(members.Self)?.Capacity.Unready == Capacity.Starting; // the pods may be placed by now
+        if (!isLasting || mayBeBehind || result.Leftover != Leftover.NoRoom) return;
         if (lot.Gang is not { State: var gang } demand || result.GangFit is not { } fit)
             summaries.AddFailed(round, lot.Index, left, result, "", turn);
         else if (explainedGangs.Add(demand))

@@ -99,13 +99,12 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
         foreach (var (node, why) in invitation.PassedOver) yield return new RoundAnswer(node, -1, why);
     }
 
-    IEnumerable<Row> OwnRowsOf(PodId pod) => slots.FactsOf(pod) is { Rounds.IsEmpty: false } facts
-        ? facts.Rounds.ToArray().Where(row => PodFacts.HeadOf(row).Auctioneer == members.Self && !removing.Contains(row.Uid))
-        : [];
+    IEnumerable<Row> OwnRowsOf(PodId pod) =>
+        (slots.FactsOf(pod)?.Rounds ?? []).Where(row => PodFacts.HeadOf(row).Auctioneer == members.Self && !removing.Contains(row.Uid));
 
     /// <summary>
-    /// Two rounds found nobody, and differ only in who responded in time, or in which nodes of a large cluster were sampled. A pod may
-    /// wait for months, and its rounds must not fill the log.
+    /// Two rounds found nobody, and differ only in who was invited or responded in time. An invited node may add to what gossip says of it.
+    /// A pod may wait for months, and its rounds must not fill the log.
     /// </summary>
     static bool IsRepetition(RoundSummary last, RoundSummary next, Round round)
     {
@@ -115,7 +114,9 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
         return answers.All(answer =>
             round.Plan.Requests.ContainsKey(answer.Node) && !round.Bids.ContainsKey(answer.Node)
             || (known.Any(one => one.Node == answer.Node)
-                ? known.Any(one => one.Node == answer.Node && one.Says == answer.Says)
+                ? known.Any(one => one.Node == answer.Node && Agree(one.Says, answer.Says))
                 : known.Any(one => PendingReason.Short(one.Says) == PendingReason.Short(answer.Says))));
+
+        static bool Agree(string one, string other) => one.AsSpan().CommonPrefixLength(other) == Math.Min(one.Length, other.Length);
     }
 }

@@ -93,9 +93,17 @@ sealed class Neighbourhood
     public string? WhyNot(string name, string node)
     {
         var (template, facts) = (Find(name).Template, Facts(name, node));
-        var why = Filtering.CheckNeighbours(template, facts).Reason;
+        var why = WhyNot(template, facts);
         Assert.Equal(why is null, Filtering.PassesNeighbours(template, facts));
         return why;
+    }
+
+    /// <summary>What the rules between pods say against a node; null for nothing.</summary>
+    public static string? WhyNot(PodTemplate pod, NodeFacts node)
+    {
+        IFilter[] filters = [new PodAffinityFilter(), new PodAntiAffinityFilter(), new TopologySpreadFilter()];
+        var reasons = filters.Select(filter => filter.Check(pod, node).Reason).OfType<string>().ToArray();
+        return reasons.Length == 0 ? null : string.Join("; ", reasons);
     }
 
     public string Open(string name) =>

@@ -65,9 +65,9 @@ public class TallyTests
         var anew = new SlotTable(near.Cluster.Tables, near.Cluster.Members, NodeTimings.Lan);
         var places = new PlacedPods(near.Cluster.Members.Self, anew.ById);
         anew.Load(places);
-        return names.All(node => Enumerable.Range(0, 4).All(i => near.WhyNot($"p{i}", node) == Filtering.CheckNeighbours(
+        return names.All(node => Enumerable.Range(0, 4).All(i => near.WhyNot($"p{i}", node) == Neighbourhood.WhyNot(
             near.Find($"p{i}").Template,
-            near.Facts($"p{i}", node) with { Around = places.Around(anew.Find("default", $"p{i}")!) }).Reason));
+            near.Facts($"p{i}", node) with { Around = places.Around(anew.Find("default", $"p{i}")!) })));
     }
 
     [Fact]
