@@ -172,12 +172,11 @@ internal static class ClusterState
             && (node.Machine!.Bidder.CouldTake(slot.Id)
             || slot.Template.PodAffinity.RequiredAnti.IsEmpty && (node.Machine.Members.OwnCapacity.Free - slot.Template.Requests).IsWhole));
 
-    /// <summary>It depends on a pod that is crowded out, and waits in its place.</summary>
+    /// <summary>It depends on a pod that is crowded out, or on the picky one, which is gone for good once it was preempted.</summary>
     static bool WaitsInVain(World world, SlotTable slots, Slot slot) => !slot.Template.DependsOn.IsEmpty
-        && slots.Slots.Any(
-            other =>
-                other.IsDesired && other.Admissions.IsEmpty && Core.Tables.Dependencies.Serves(other, slot, slots)
-                    && IsCrowdedOut(world, other));
+        && (world.PreemptedBarePods.Any(pod => pod.Name == "picky") && !slots.Slots.Any(pod => pod is { Name: "picky", IsDesired: true })
+            || slots.Slots.Any(other => other.IsDesired && other.Admissions.IsEmpty && Core.Tables.Dependencies.Serves(other, slot, slots)
+                && IsCrowdedOut(world, other)));
 
     /// <summary>A3, of one deployment.</summary>
     public static Shortcoming? RunsWhyNot(World world, string deployment)

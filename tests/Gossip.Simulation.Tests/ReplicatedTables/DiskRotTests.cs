@@ -122,7 +122,7 @@ public class DiskRotTests
     /// </summary>
     [SystemTest]
     [Theory]
-    [InlineData(467UL), InlineData(2000008UL)]
+    [InlineData(467UL), InlineData(2000008UL), InlineData(2000018UL)]
     [InlineData(213UL), InlineData(733UL), InlineData(790UL), InlineData(922UL), InlineData(940UL), InlineData(1131UL), InlineData(1292UL)]
     public void What_was_found_once_stays_away(ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(Nodes: 5, Pods: 12, Seeds: 1, FirstSeed: seed) { RottenDisks = true }).Violations);

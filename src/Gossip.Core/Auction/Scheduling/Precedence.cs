@@ -10,7 +10,7 @@ namespace Gossip.Core.Scheduling;
 /// </summary>
 sealed class Precedence(SlotTable slots, OpenPods open, OwnRoom room, OwnNode node)
 {
-    /// <summary>Lets their auctioneer hear of the capacity. Pods that fit here and are still not placed delay others only so long.</summary>
+    /// <summary>Lets their auctioneer hear of the capacity. A pod that fits here but is not placed delays others no longer.</summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     (Lot Lot, Slot Sample, int Priority)[] rivals = [];
