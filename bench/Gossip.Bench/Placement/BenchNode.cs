@@ -8,7 +8,7 @@ using Gossip.Core.Wire;
 namespace Gossip.Bench.Placement;
 
 /// <summary>One node's real bidder and auctioneer; what it sends goes to the others in memory.</summary>
-sealed class BenchNode : NodeEffects, INodePart
+sealed class BenchNode : NodeEffects, INodePart, ICommandStep
 {
     readonly BenchCluster cluster;
     readonly Outbox outbox;
@@ -93,7 +93,7 @@ sealed class BenchNode : NodeEffects, INodePart
     }
 
     /// <summary>The pods' keeper's part in a preemption.</summary>
-    void INodePart.OnCommands(Turn turn)
+    void ICommandStep.OnCommands(Turn turn)
     {
         if (Room.Preemptions.TakeAsked() is not { } preemption) return;
         foreach (var victim in preemption.Victims) cluster.Evict(victim, this);

@@ -18,10 +18,10 @@ static class PlacementBench
 
     static readonly string Honestly = $"""
         scheduler_perf's nodes (4 CPU, 32 GiB, 110 pods) and pods (100m, 500 MiB). Real: each node's auctioneer and bidder, candidates,
-        books, filters, scores, tallies, reservations, awards, admission and summary rows, every message encoded and decoded. Modelled:
+        books, filters, scores, tallies, awards, admission and summary rows, every message encoded and decoded. Modelled:
         one copy of the tables and of the member list for all nodes, so gossip takes no time and costs nothing; no fsync, no sealing,
-        no sockets; capacity is known as it is told; one auctioneer's pods after another's; evicted pods end at once. Seconds are a core's, of this
-        process with its collector and compiler. Two baselines send nothing and read exact books: central filters and scores
+        no sockets; capacity is known as it is told; evicted pods end at once. Seconds are a core's, of this process with its
+        collector and compiler. Two baselines send nothing and read exact books: central filters and scores
         every node, sampled as many as kube-scheduler does by default (50 - n/125 per cent that would do, at least 5 and 100 nodes).
 
         {"workload",-24}{"nodes",7}{"pods/s",10}{"filled",10}{"central",10}{"sampled",10}{"a node's",10}{"alloc B",10}{"held B",8}{"as rows",8}{"msgs",8}{"left",6}
