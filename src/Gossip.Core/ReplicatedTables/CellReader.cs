@@ -43,6 +43,10 @@ struct CellReader
 
     public readonly bool IsOf(string field) => Ascii.Equals(Name, field) || !Ascii.IsValid(Name) && NameOf(Name) == field;
 
+    /// <inheritdoc cref="Cell.Overrides"/>
+    public readonly bool Overrides(in CellReader other) =>
+        new Cell("", Dot, Generation, Stamp, default).Overrides(new Cell("", other.Dot, other.Generation, other.Stamp, default));
+
     public bool MoveNext()
     {
         if (end == bytes.Length) return false;

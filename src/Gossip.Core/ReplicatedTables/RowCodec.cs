@@ -95,13 +95,15 @@ static class RowCodec
     public static Row? TryRead(ref MessagePackReader reader)
     {
         var row = reader.CreatePeekReader();
-        Unknown.Skip(ref reader);
         try
         {
-            return Read(ref row);
+            var read = Read(ref row);
+            reader = row;
+            return read;
         }
         catch (Exception poison) when (Codec.IsMalformed(poison))
         {
+            Unknown.Skip(ref reader);
             return null;
         }
     }

@@ -33,8 +33,17 @@ static class RowJoin
 
     static bool BringsNews(Row held, Row other)
     {
-        foreach (var cell in other)
-            if (held[cell.Field] is not { } mine || cell.Overrides(mine)) return true;
+        // Both are in order of field, and mostly have the same ones.
+        var mine = held.GetEnumerator();
+        for (var theirs = other.GetEnumerator(); theirs.MoveNext();)
+        {
+            do
+            {
+                if (!mine.MoveNext()) return true;
+            }
+            while (!mine.Name.SequenceEqual(theirs.Name));
+            if (theirs.Overrides(mine)) return true;
+        }
         return false;
     }
 }

@@ -13,8 +13,11 @@ namespace Gossip.Core.Replication;
 /// <remarks>Messages: <see cref="RowPush"/>, <see cref="RowPushAck"/>. Timer: PushDue.</remarks>
 sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, RandomStream random)
 {
-    /// <summary>The rate limit, and the burst that passes without delay: 200 batches a second, 40 at once.</summary>
-    const int BatchesPerInterval = 40;
+    /// <summary>The rate limit: 50 batches a second. Each wakes a node, which costs more than a dozen rows.</summary>
+    const int BatchesPerInterval = 10;
+
+    /// <summary>The batches of so many intervals pass at once.</summary>
+    const int BurstIntervals = 5;
 
     /// <summary>With 10 % loss each way, one datagram in 150 is still unacknowledged after so many sends.</summary>
     const int MaxAttempts = 3;
@@ -141,7 +144,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
         var batches = 0;
         for (var i = 0; i < links.Count; i++)
             if (links.GetValueAtIndex(i) is { CanSend: true } link) batches += SendQueue(link, leavesAcknowledge, turn);
-        var idleSince = now - timings.GossipInterval;
+        var idleSince = now - BurstIntervals * timings.GossipInterval;
         sendsFrom = (sendsFrom > idleSince ? sendsFrom.Value : idleSince) + timings.GossipInterval * batches / BatchesPerInterval;
         hasWork = wasDelayed = false;
     }

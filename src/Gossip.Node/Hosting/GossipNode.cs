@@ -216,7 +216,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
 
     /// <summary>For the Ingress, which needs no pods without an address.</summary>
     internal Task<ClusterView> EndpointChangesSinceAsync(ulong version, CancellationToken cancel) =>
-        ChangesSinceAsync(version, ViewScope.StartedPods, cancel);
+        ChangesSinceAsync(version, ViewScope.NetworkPods, cancel);
 
     internal async Task<ClusterView> ChangesSinceAsync(ulong version, ViewScope scope, CancellationToken cancel)
     {

@@ -114,7 +114,7 @@ sealed class RunningNode
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
             {
                 Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
-                History = usage = new UsageHistory(own, cancel => LookAsync(Look.AtStartedPods, cancel)),
+                History = usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel)),
                 Volumes = Volumes,
             };
             Sockets?.SessionHandler = handler.ServeAsync;

@@ -11,7 +11,7 @@ sealed class ViewWatchers(NodeMachine machine)
 
     // The full view comes last, because building another may move its version.
     readonly Group[] groups = Array.ConvertAll(
-        [ViewScope.NoPods, ViewScope.StartedPods, ViewScope.Full], scope => new Group(scope, new(), now => machine.View(now, scope)));
+        [ViewScope.NoPods, ViewScope.NetworkPods, ViewScope.Full], scope => new Group(scope, new(), now => machine.View(now, scope)));
 
     /// <inheritdoc cref="Watchers.Due"/>
     public Instant? Due

@@ -48,7 +48,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
                     await Task.Delay(Look, stop).ConfigureAwait(false);
                     continue;
                 }
-                var view = await loop.ChangesSinceAsync(version, stop, ViewScope.StartedPods).ConfigureAwait(false);
+                var view = await loop.ChangesSinceAsync(version, stop, ViewScope.NetworkPods).ConfigureAwait(false);
                 version = view.Version;
                 var plan = planner.Plan(view);
                 if (plan.Claimed.IsEmpty && RangesRecord.Of(view) is null) continue; // a new cluster is about to get its ranges
@@ -82,7 +82,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
         {
             ClusterView? view = null;
             while (view is null || !HasAddress(view, pod))
-                view = await loop.ChangesSinceAsync(view?.Version ?? 0, patience.Token, ViewScope.StartedPods).ConfigureAwait(false);
+                view = await loop.ChangesSinceAsync(view?.Version ?? 0, patience.Token, ViewScope.NetworkPods).ConfigureAwait(false);
             while (true)
             {
                 Task more;

@@ -24,7 +24,7 @@ sealed class RangeMove(
 
     public void OnSettled(Turn turn)
     {
-        if (ranges.Own is not { } own || mover.IsMoving || turn.Monotonic < next) return;
+        if (turn.Monotonic < next || mover.IsMoving || ranges.Own is not { } own) return;
         next = turn.Monotonic + Between;
         foreach (var admission in slots.AdmissionsOf(members.Self))
             if (!admission.Status.HasEnded && Ipv4.TryParse(admission.Status.Ip) is { } address && !own.Contains(address)

@@ -141,7 +141,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, ViewBuilder v
     {
         isDirty = false;
         if (!IsActive) lastRun = turn.Monotonic;
-        needs.Update(views.Build(turn.Now, ViewScope.StartedPods), turn);
+        needs.Update(views.Build(turn.Now, ViewScope.NetworkPods), turn);
         isCordoned = slots.SettingsOf(members.Self).Unschedulable;
         Ipv4[] unused = [.. addresses.Keys.Except(needs.All.Select(need => need.Address))];
         foreach (var address in unused) addresses.Remove(address);

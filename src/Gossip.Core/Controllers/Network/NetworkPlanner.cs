@@ -20,7 +20,6 @@ sealed class NetworkPlanner
     readonly PolicyPlanner policies = new();
     readonly GivenEndpoints given = new();
     readonly DockerPodPlanner dockerPods = new();
-    readonly RunningAddresses running = new();
     SortedChunks<Planned> planned = new((one, other) => one.Service.CompareTo(other.Service));
     ClusterView last = new(0, default, default, [], [], [], [], []);
     IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> written = new Dictionary<ObjectName, ImmutableArray<GivenEndpoint>>();
@@ -42,13 +41,12 @@ sealed class NetworkPlanner
 
     public NetworkPlan Plan(ClusterView view)
     {
-        var nodes = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member);
-        var nodesMoved = view.Self != last.Self || !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs));
-        running.Update(view.PodIndex.Placed, nodes, nodesMoved);
+        var nodesMoved = view.Self != last.Self
+            || (view.Nodes != last.Nodes && !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs)));
         var haveDockerPodsMoved = nodesMoved
             || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
         lastPlan = lastPlan is { HasPolicies: false } && !haveDockerPodsMoved && DiffersOnlyInPods(view)
-            ? lastPlan with { Running = running.All }
+            ? lastPlan with { Running = view.PodAddresses }
             : Replan(view, nodesMoved, haveDockerPodsMoved);
         last = view;
         return lastPlan;
@@ -56,7 +54,7 @@ sealed class NetworkPlanner
 
     /// <summary>As in a burst of pods that no Service selects, when every node plans many times a second.</summary>
     bool DiffersOnlyInPods(ClusterView view) => view.EndpointIndex == last.EndpointIndex
-        && view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf))
+        && (view.Nodes == last.Nodes || view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf)))
         && view.ObjectIndex.Since(last.ObjectIndex).All(one => ObjectKinds.RoleOf((one.After ?? one.Before)!.Name) == KindRole.Workload);
 
     NetworkPlan Replan(ClusterView view, bool nodesMoved, bool haveDockerPodsMoved)
@@ -84,7 +82,7 @@ sealed class NetworkPlanner
         }
         balancers.AddRange(dockerPods.HostPortsBeside(balancers));
         var (routes, home, claimed) = RoutesOf(view, ranges.Pods);
-        return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes, running.All)
+        return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes, view.PodAddresses)
         {
             Gossip = GossipOf(view),
             Home = home,

@@ -44,6 +44,9 @@ public sealed record ClusterView(
     internal PodIndex PodIndex { get; init; } = PodIndex.Of(Pods);
     internal EndpointIndex EndpointIndex { get; init; } = EndpointIndex.Of(Endpoints);
 
+    /// <inheritdoc cref="View.PodAddresses.Build"/>
+    internal ImmutableArray<Ipv4> PodAddresses { get; init; } = [];
+
     /// <summary>The pods that a workload controls: without those that it has released, and with those that it has adopted.</summary>
     internal IEnumerable<PodView> PodsOf(Uid workload) => PodIndex.OfOwner(workload).Where(pod => !pod.IsReleased).Concat(
         (ObjectIndex.Find(workload)?.Adopted?.Sources ?? []).SelectMany(PodIndex.OfOwner).Where(pod => pod.Adopter?.Uid == workload));

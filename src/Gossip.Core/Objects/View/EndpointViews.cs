@@ -58,6 +58,10 @@ sealed class EndpointViews(IMemberList members)
         return endpoints = endpoints.With(removed, added);
     }
 
+    /// <summary>Whether a Service of the last build selects a pod with these labels.</summary>
+    public bool AnySelects(string @namespace, Labels labels) => services.Count > 0 && labels.Append(new("", "")).Any(label =>
+        byLabel.GetValueOrDefault(new LabelKey(@namespace, label.Key, label.Value))?.Exists(one => one.Selector.Matches(labels)) == true);
+
     static bool HasAddress(PodView pod) => pod.Admissions.Any(HasAddress);
 
     static bool HasAddress(Admission run) => run.Status is { Ip.Length: > 0, HasEnded: false };

@@ -6,8 +6,8 @@ using Gossip.Core.Tables;
 namespace Gossip.Core.View;
 
 /// <summary>Keeps the pods as readers see them. Only those are made anew that a change, or the passing of time, may concern.</summary>
-/// <param name="onlyStarted">Leaves out the pods that no runtime has prepared: they have no address, and use nothing.</param>
-sealed class PodViews(SlotTable slots, IMemberList members, bool onlyStarted = false)
+/// <param name="includes">Which pods to keep; null for all.</param>
+sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? includes = null)
 {
     readonly HashSet<PodId> transient = []; // a grace runs, or an award is on its way: they change without a row of their own
     readonly HashSet<PodId> unwanted = []; // their name depends on whether another pod has taken it
@@ -28,7 +28,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, bool onlyStarted = f
     {
         if (changed is null) return;
         // Any pod may take the name of an unwanted one.
-        if (onlyStarted && unwanted.Count == 0 && !IsIncluded(slots.Find(pod)) && index.Find(pod) is null) return;
+        if (includes is not null && unwanted.Count == 0 && !IsIncluded(slots.Find(pod)) && index.Find(pod) is null) return;
         changed.Add(pod);
         if (changed.Count > 64 + index.All.Count) changed = null; // nobody may look for days
     }
@@ -102,13 +102,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, bool onlyStarted = f
         return view with { Version = slot!.Version };
     }
 
-    bool IsIncluded(Slot? slot)
-    {
-        if (slot is null || !onlyStarted) return slot is not null;
-        foreach (var admission in slot.Admissions)
-            if (admission.Status.StartedAt != default || admission.Status.Ip.Length > 0) return true;
-        return false;
-    }
+    bool IsIncluded(Slot? slot) => slot is not null && includes?.Invoke(slot) != false;
 
     static void Track(HashSet<PodId> set, PodId pod, bool belongs)
     {

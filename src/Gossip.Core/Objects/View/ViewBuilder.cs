@@ -18,10 +18,10 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     readonly ObjectViews objects = new(slots);
     readonly PodViews pods = new(slots, members);
     readonly EndpointViews endpoints = new(members);
-    readonly PodViews startedPods = new(slots, members, onlyStarted: true);
-    readonly EndpointViews startedEndpoints = new(members);
+    readonly NetworkPods network = new(slots, members);
+    readonly PodAddresses addresses = new(slots, members);
     readonly Dictionary<NodeId, WallTime> nodeChanges = []; // looked up only
-    ClusterView? built, withStartedPods, withoutPods;
+    ClusterView? built, withNetworkPods, withoutPods;
     ulong partialChangedAt; // the version at which a node or an object last changed as partial views show it
     ulong unwantedPodChanges;
 
@@ -35,8 +35,9 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (change.Kind == RowKind.Object)
         {
             objects.Note(change);
-            if ((built ?? withStartedPods ?? withoutPods) is not null) NoteObject(change);
+            if ((built ?? withNetworkPods ?? withoutPods) is not null) NoteObject(change);
         }
+        if (change.Kind == RowKind.Admission) addresses.Note(slots.LastAdmission.Before, slots.LastAdmission.After);
         if (notesEvents) EventRules.Note(change, slots, NameOf, events, turn.Wall);
         if (notesEvents) WorkloadEvents.Note(change, turn.Wall);
         if (notesEvents) ClaimEvents.Note(change, slots.Objects, events, turn.Wall);
@@ -47,6 +48,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         // A node that restarted at once keeps its state, but its gangs may no longer count on its pods.
         if (change.Before?.Incarnation != change.After?.Incarnation || change.Before?.Since != change.After?.Since)
             NotePods(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
+        addresses.Note(change);
         if (!IsOnlyFreeCapacity(change)) partialChangedAt = slots.Version;
         if (notesEvents) EventRules.Note(change, events, turn.Wall);
         if (change.After is null) nodeChanges.Remove(change.Node);
@@ -57,15 +59,15 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     public void OnSlot(PodId pod, Turn turn)
     {
         pods.Note(pod);
-        startedPods.Note(pod);
+        network.Pods.Note(pod);
         objects.Note(pod);
-        if (slots.Find(pod) is not { IsDesired: true }) unwantedPodChanges++;
+        if (pod.Key != SlotKey.Whole && slots.Find(pod) is not { IsDesired: true }) unwantedPodChanges++;
         if (notesEvents) WorkloadEvents.Note(pod, turn.Wall);
     }
 
     public ClusterView Build(Now now, ViewScope scope = ViewScope.Full) => scope switch
     {
-        ViewScope.StartedPods => BuildWithStartedPods(now),
+        ViewScope.NetworkPods => BuildWithNetworkPods(now),
         ViewScope.NoPods => BuildWithoutPods(now),
         _ => BuildFull(now),
     };
@@ -76,36 +78,37 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (built is not null && built.Version == slots.Version && !isTurned) return built;
         var podIndex = pods.Build(now.Monotonic); // a grace may have passed: that moves the version
         if (built is not null && built.Version == slots.Version) return built;
-        return built = Assemble(podIndex, endpoints, now) with { LazyEvents = events.Snapshot() };
+        var endpointIndex = endpoints.Build(objects.Build(), podIndex, slots.Version);
+        return built = Assemble(Nodes(), podIndex, endpointIndex, now) with { LazyEvents = events.Snapshot() };
     }
 
-    ClusterView BuildWithStartedPods(Now now)
+    ClusterView BuildWithNetworkPods(Now now)
     {
-        var isCurrent = withStartedPods?.Version >= partialChangedAt;
-        if (isCurrent && !startedPods.HasChanges && !(now.Monotonic >= startedPods.TurnsAt)) return withStartedPods!;
-        var podIndex = startedPods.Build(now.Monotonic);
-        if (isCurrent && withStartedPods!.PodIndex == podIndex) return withStartedPods;
-        return withStartedPods = Assemble(podIndex, startedEndpoints, now);
+        var isCurrent = withNetworkPods?.Version >= partialChangedAt && withNetworkPods.PodAddresses == addresses.Build();
+        if (isCurrent && !network.Pods.HasChanges && !(now.Monotonic >= network.Pods.TurnsAt)) return withNetworkPods!;
+        var (podIndex, endpointIndex) = network.Build(objects.Build(), now.Monotonic);
+        if (isCurrent && withNetworkPods!.PodIndex == podIndex) return withNetworkPods;
+        return withNetworkPods = Assemble(NodesSince(withNetworkPods), podIndex, endpointIndex, now);
     }
 
     ClusterView BuildWithoutPods(Now now) =>
         withoutPods?.Version >= partialChangedAt && withoutPods.UnwantedPodChanges == unwantedPodChanges
             ? withoutPods
-            : withoutPods = Assemble(PodIndex.Empty, null, now);
+            : withoutPods = Assemble(NodesSince(withoutPods), PodIndex.Empty, EndpointIndex.Empty, now);
 
-    ClusterView Assemble(PodIndex podIndex, EndpointViews? services, Now now)
-    {
-        var objectIndex = objects.Build();
-        return new ClusterView(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], [])
+    ImmutableArray<NodeView> NodesSince(ClusterView? partial) => partial?.Version >= partialChangedAt ? partial.Nodes : Nodes();
+
+    ClusterView Assemble(ImmutableArray<NodeView> nodes, PodIndex podIndex, EndpointIndex endpointIndex, Now now) =>
+        new(slots.Version, now.Wall, members.Self, nodes, [], [], [], [])
         {
-            ObjectIndex = objectIndex,
+            ObjectIndex = objects.Build(),
             PodIndex = podIndex,
-            EndpointIndex = services?.Build(objectIndex, podIndex, slots.Version) ?? EndpointIndex.Empty,
+            EndpointIndex = endpointIndex,
+            PodAddresses = addresses.Build(),
             UnwantedPodChanges = unwantedPodChanges,
             Budgets = [.. budgets.All.Select(budget => new BudgetView(budget.Uid, budget.Status, budget.Says.Problem))],
             Voters = Voters?.List,
         };
-    }
 
     /// <summary>
     /// The row of a strong object comes a moment before what it shows. Two nodes may each have made one, of one register: one is shown.
@@ -125,7 +128,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if ((held?.Name ?? Catalog.TryReadBirth(change.After ?? change.Before!)?.Name) is not { } name) return;
         var role = ObjectKinds.RoleOf(name);
         if (role != KindRole.Workload) partialChangedAt = slots.Version;
-        foreach (var views in (ReadOnlySpan<PodViews>)[pods, startedPods])
+        foreach (var views in (ReadOnlySpan<PodViews>)[pods, network.Pods])
         {
             if (role is KindRole.Priority or KindRole.Voters) views.NoteAll();
             else if (role == KindRole.Claim) views.NoteClaims();
@@ -138,7 +141,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     void NotePods(IEnumerable<PodId> changed)
     {
         pods.Note(changed);
-        startedPods.Note(changed);
+        network.Pods.Note(changed);
     }
 
     static bool IsOnlyFreeCapacity(in MemberChange change) => change is { Before: { } before, After: { } after }

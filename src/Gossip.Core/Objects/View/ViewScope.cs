@@ -8,8 +8,11 @@ enum ViewScope : byte
 {
     Full,
 
-    /// <summary>Partial, with the endpoints and the pods that a runtime has prepared. Placing a pod does not change it.</summary>
-    StartedPods,
+    /// <summary>
+    /// Partial, with the endpoints and all pods' addresses. Of the pods that a runtime has prepared, it has this node's and those that a
+    /// Service, a NetworkPolicy or a Docker network may concern. Placing a pod does not change it.
+    /// </summary>
+    NetworkPods,
 
     /// <summary>Partial, with only nodes and objects.</summary>
     NoPods,

@@ -19,7 +19,7 @@ public sealed class PartialViewTests
 
     readonly TestCluster cluster = new();
 
-    ClusterView Partial => cluster.Views.Build(cluster.Now, ViewScope.StartedPods);
+    ClusterView Partial => cluster.Views.Build(cluster.Now, ViewScope.NetworkPods);
 
     ClusterView WithoutPods => cluster.Views.Build(cluster.Now, ViewScope.NoPods);
 
