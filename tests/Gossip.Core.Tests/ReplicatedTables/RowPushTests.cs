@@ -104,7 +104,7 @@ public sealed class RowPushTests
     {
         var row = ring[0].Create();
         for (var value = 1; value <= 200; value++) ring[0].Edit(row, "data.x", (byte)value);
-        Run(100);
+        Run(150); // the rate limit for seven children
         Assert.All(ring, peer => Assert.Equal([200], peer.Value(row, "data.x")!));
         Assert.InRange(ring[1].Rows.Changes.Count, 1, 10);
     }

@@ -48,8 +48,24 @@ public sealed class PartialViewTests
         Assert.True(WithoutPods.UnwantedPodChanges > view.UnwantedPodChanges);
     }
 
+    [Theory, InlineData("Service"), InlineData("NetworkPolicy")]
+    public void Another_nodes_pod_is_only_an_address_until_an_object_concerns_it(string kind)
+    {
+        cluster.Create("hello", 1);
+        cluster.Admit(cluster.Wanted[0], "n1");
+        cluster.Do(new CreateObject(new ObjectName("Service", "default", "other"), "v1", [Field("spec.selector", """{"app":"x"}""")]));
+        Assert.Empty(Partial.Pods);
+        Assert.Single(Partial.PodAddresses);
+
+        var name = new ObjectName(kind, "default", "hello");
+        cluster.Do(kind == "Service"
+            ? new CreateObject(name, "v1", [.. ServiceFields])
+            : new CreateObject(name, "networking.k8s.io/v1", [Field("spec.podSelector", "{}")]));
+        Assert.Single(Partial.Pods);
+    }
+
     [Property]
-    public void It_has_the_started_pods_the_endpoints_the_nodes_and_the_services_of_the_full_view(byte[] steps)
+    public void It_has_the_selected_pods_the_endpoints_the_nodes_and_the_services_of_the_full_view(byte[] steps)
     {
         var planner = new NetworkPlanner();
         foreach (var (step, i) in steps.Select((step, i) => (step % 8, i)))
@@ -75,7 +91,7 @@ public sealed class PartialViewTests
 
         static string[] Describe(ClusterView view) =>
         [
-            .. view.Pods.Where(pod => pod.Admissions.Any(run => run.Status.Ip.Length > 0))
+            .. view.Pods.Where(pod => !view.Endpoints.IsEmpty && pod.Admissions.Any(run => run.Status.Ip.Length > 0))
                 .Select(pod => $"{pod.Name} {pod.Uid} {pod.NodeName} {pod.Ip} {pod.Deleting}"),
             .. view.Endpoints.Select(one => $"{one.Service} {string.Join(' ', one.Ready)} / {string.Join(' ', one.Terminating)}"),
             .. view.Nodes.Select(node => $"{node.Member.Name} {node.Member.State}"),
