@@ -67,9 +67,8 @@ public sealed class Cluster
     /// <summary>What it took, on average, to find a place for a pod that has one.</summary>
     public double MessagesPerPod => cost!.MessagesPerPod;
 
-    public int Rounds => cost!.Rounds;
-
-    public int Auctioneers => cost!.Auctioneers;
+    internal int Rounds => cost!.Rounds;
+    internal int Auctioneers => cost!.Auctioneers;
 
     public long Sometimes(string what) => World.Sometimes[what];
 

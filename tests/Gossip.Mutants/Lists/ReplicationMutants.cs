@@ -19,7 +19,7 @@ internal static class ReplicationMutants
         new("a join takes the whole other row", "Replication/RowJoin.JoinCells",
             "theirs[j].Overrides(mine[i]) ? theirs[j] : mine[i]", "theirs[j]"),
         new("a new field is no news", "Replication/RowJoin.BringsNews",
-            "held[cell.Field] is not { } mine || cell.Overrides(mine)", "held[cell.Field] is { } mine && cell.Overrides(mine)"),
+            "if (!mine.MoveNext()) return true;", "if (!mine.MoveNext()) return false;"),
         new("a dead row is taken in again", "Replication/RowTable.Merge", "held is null && Context.Covers(incoming.Uid.Birth)", "false"),
         new("a row's cells do not join the context", "Replication/RowTable.Cover",
             "for (var cells = row.GetEnumerator(); cells.MoveNext();) Context.Add(cells.Dot);", ""),
