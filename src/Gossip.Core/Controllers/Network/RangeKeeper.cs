@@ -16,6 +16,7 @@ sealed class RangeKeeper(NodeConfig config, RangeBook ranges, Catalog objects, I
 {
     bool isSynced;
     bool isAsked;
+    int ownedAt = -1; // the version of the ranges at which it had one
     int fullAt = -1; // the version of the ranges at which none was free
 
     public void OnSynced(Turn turn)
@@ -26,7 +27,12 @@ sealed class RangeKeeper(NodeConfig config, RangeBook ranges, Catalog objects, I
 
     public void OnSettled(Turn turn)
     {
-        if (!isSynced || isAsked || config.Network is null || ranges.Own is not null) return;
+        if (!isSynced || isAsked || config.Network is null || ownedAt == ranges.Version) return;
+        if (ranges.Own is not null)
+        {
+            ownedAt = ranges.Version;
+            return;
+        }
         if (ranges.Record is null || ranges.IsChanging || fullAt == ranges.Version) return;
         if (ranges.Free([.. members.All.ToArray().Select(member => Ipv4.TryParse(member.Address.Host)).OfType<Ipv4>()]) is not { } range)
         {

@@ -79,27 +79,34 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         var podIndex = pods.Build(now.Monotonic); // a grace may have passed: that moves the version
         if (built is not null && built.Version == slots.Version) return built;
         var endpointIndex = endpoints.Build(objects.Build(), podIndex, slots.Version);
-        return built = Assemble(Nodes(), podIndex, endpointIndex, now) with { LazyEvents = events.Snapshot() };
+        return built = Assemble(podIndex, endpointIndex, now) with { LazyEvents = events.Snapshot() };
     }
 
     ClusterView BuildWithNetworkPods(Now now)
     {
-        var isCurrent = withNetworkPods?.Version >= partialChangedAt && withNetworkPods.PodAddresses == addresses.Build();
+        var hasSameObjects = withNetworkPods?.Version >= partialChangedAt;
+        var isCurrent = hasSameObjects && withNetworkPods!.PodAddresses == addresses.Build();
         if (isCurrent && !network.Pods.HasChanges && !(now.Monotonic >= network.Pods.TurnsAt)) return withNetworkPods!;
-        var (podIndex, endpointIndex) = network.Build(objects.Build(), now.Monotonic);
+        var (podIndex, endpointIndex) = network.Build(hasSameObjects ? withNetworkPods!.ObjectIndex : objects.Build(), now.Monotonic);
         if (isCurrent && withNetworkPods!.PodIndex == podIndex) return withNetworkPods;
-        return withNetworkPods = Assemble(NodesSince(withNetworkPods), podIndex, endpointIndex, now);
+        if (!hasSameObjects) return withNetworkPods = Assemble(podIndex, endpointIndex, now);
+        return withNetworkPods = withNetworkPods! with
+        {
+            Version = slots.Version,
+            At = now.Wall,
+            PodIndex = podIndex,
+            EndpointIndex = endpointIndex,
+            PodAddresses = addresses.Build(),
+        };
     }
 
     ClusterView BuildWithoutPods(Now now) =>
         withoutPods?.Version >= partialChangedAt && withoutPods.UnwantedPodChanges == unwantedPodChanges
             ? withoutPods
-            : withoutPods = Assemble(NodesSince(withoutPods), PodIndex.Empty, EndpointIndex.Empty, now);
+            : withoutPods = Assemble(PodIndex.Empty, EndpointIndex.Empty, now);
 
-    ImmutableArray<NodeView> NodesSince(ClusterView? partial) => partial?.Version >= partialChangedAt ? partial.Nodes : Nodes();
-
-    ClusterView Assemble(ImmutableArray<NodeView> nodes, PodIndex podIndex, EndpointIndex endpointIndex, Now now) =>
-        new(slots.Version, now.Wall, members.Self, nodes, [], [], [], [])
+    ClusterView Assemble(PodIndex podIndex, EndpointIndex endpointIndex, Now now) =>
+        new(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], [])
         {
             ObjectIndex = objects.Build(),
             PodIndex = podIndex,
