@@ -16,7 +16,8 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
     /// <summary>An honest node may lose one to the network and one to a race.</summary>
     public const int FailuresMost = 3;
 
-    readonly record struct Record(int Failures, ulong Boot, ulong Version, Instant Until, TimeSpan HoldOff);
+    /// <param name="Version">Null if overload may explain the failure. Then only the hold-off counts.</param>
+    readonly record struct Record(int Failures, ulong Boot, ulong? Version, Instant Until, TimeSpan HoldOff);
 
     readonly Dictionary<NodeId, Record> records = [];
 
@@ -25,7 +26,8 @@ sealed class Distrust(IMemberList members, NodeTimings timings)
     {
         if (members.Find(node) is not { Capacity: var capacity }) return;
         var record = records.GetValueOrDefault(node);
-        record = record with { Failures = record.Failures + 1, Boot = capacity.Boot, Version = capacity.Version };
+        var version = members.LagWith(node) > TimeSpan.Zero ? default(ulong?) : capacity.Version;
+        record = record with { Failures = record.Failures + 1, Boot = capacity.Boot, Version = version };
         if (record.Failures >= FailuresMost && record.Until <= now.Monotonic)
         {
             var holdOff = record.HoldOff == TimeSpan.Zero ? timings.RoundBackoffLeast : 2 * record.HoldOff;

@@ -179,6 +179,15 @@ public class AuctioneerTests
         Assert.All(node.NextRequests(Second), request => Assert.Equal(awards[..1].Runs(), Assert.Single(request.Message.Lots).Runs));
     }
 
+    [Theory, InlineData(Capacity.Starting, false), InlineData("", true)]
+    public void A_node_that_is_starting_does_not_publish_that_a_pod_fits_nowhere(string unready, bool publishes)
+    {
+        var node = new TestNode().Start();
+        node.Change(node.Self, self => self with { Capacity = self.Capacity with { Unready = unready } });
+        node.Respond(node.Requests(), new LotBid(Rejection.DoesNotFit, "no room"));
+        Assert.Equal(publishes, node.Slots.Find(node.Pods[0])!.Summary is not null);
+    }
+
     [Fact]
     public void A_silent_winner_keeps_its_pod_while_it_could_still_accept_and_holds_up_no_other()
     {

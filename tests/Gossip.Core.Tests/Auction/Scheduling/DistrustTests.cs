@@ -69,6 +69,16 @@ public class DistrustTests
     }
 
     [Fact]
+    public void One_that_failed_while_it_was_overloaded_is_asked_again_after_the_hold_off()
+    {
+        desk.Change(node, member => member with { Capacity = member.Capacity with { Lag = TimeSpan.FromSeconds(1) } });
+        Fail(Distrust.FailuresMost);
+        Assert.NotNull(distrust.WhyNot(node, desk.Now));
+        desk.Pass(desk.Timings.RoundBackoffLeast);
+        Assert.Null(distrust.WhyNot(node, desk.Now));
+    }
+
+    [Fact]
     public void One_admission_clears_it()
     {
         Fail(Distrust.FailuresMost);

@@ -102,6 +102,7 @@ sealed class TestNode : NodeEffects, IMemberList
     public Now Now => new(new Instant(ticks), new WallTime(ticks / TimeSpan.TicksPerMillisecond));
     public PodRun Run => new(Pods[0], Slots.Find(Pods[0])!.NextEpoch);
     public NodeId Self { get; }
+    public TimeSpan LagWith(NodeId node) => Find(node)?.Capacity.Lag ?? TimeSpan.Zero;
     public Member? Find(NodeId node) => members.GetValueOrDefault(node);
     public ReadOnlySpan<Member> All => members.Values.ToArray();
     public ReadOnlySpan<Member> Live => members.Values.Where(member => member.IsLive).ToArray();
