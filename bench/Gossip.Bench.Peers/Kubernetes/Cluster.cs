@@ -102,12 +102,25 @@ sealed class Cluster : IAsyncDisposable
             using var request = new HttpRequestMessage(method, path) { Content = new StringContent(json, Encoding.UTF8, type) };
             // As a kubelet does, which spares the server the JSON.
             if (method == HttpMethod.Patch) request.Headers.Accept.Add(new("application/vnd.kubernetes.protobuf"));
-            using var response = await http.SendAsync(request, cancel);
+            using var response = await TrySendAsync(request, cancel);
             // A write that timed out may have been made.
             if (response.IsSuccessStatusCode || rejected > 0 && response.StatusCode == HttpStatusCode.Conflict) return rejected;
             if (response.StatusCode is not (HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError))
                 throw new IOException($"{method} {path}: {await response.Content.ReadAsStringAsync(cancel)}");
             await Task.Delay(TimeSpan.FromMilliseconds(250), cancel);
+        }
+    }
+
+    /// <summary>An overloaded server may drop a new connection, which counts as a rejection.</summary>
+    async Task<HttpResponseMessage> TrySendAsync(HttpRequestMessage request, CancellationToken cancel)
+    {
+        try
+        {
+            return await http.SendAsync(request, cancel);
+        }
+        catch (HttpRequestException)
+        {
+            return new HttpResponseMessage(HttpStatusCode.ServiceUnavailable);
         }
     }
 

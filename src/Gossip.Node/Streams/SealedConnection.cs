@@ -33,7 +33,7 @@ sealed class SealedConnection(IConnection socket, FrameReader reader, Sealer sea
         CancellationToken cancel)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, cancel);
-        deadline.CancelAfter(FrameWire.Handshake);
+        deadline.CancelAfter(FrameWire.Connect);
         var socket = await connect(to, deadline.Token).ConfigureAwait(false);
         try
         {

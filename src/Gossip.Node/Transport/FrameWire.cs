@@ -22,8 +22,11 @@ static class FrameWire
     /// <summary>The connecting side closes first, so that no frame goes to a stream that is being closed.</summary>
     public static readonly TimeSpan SenderIdle = TimeSpan.FromSeconds(30), ReceiverIdle = TimeSpan.FromSeconds(90);
 
-    /// <summary>Connect, challenge and hello: three round trips and a retransmission.</summary>
-    public static readonly TimeSpan Handshake = TimeSpan.FromSeconds(2);
+    /// <summary>Three round trips and a retransmission.</summary>
+    public static readonly TimeSpan Connect = TimeSpan.FromSeconds(2);
+
+    /// <summary>Challenge and hello wait for the CPU on both sides. If a hello is read too late, the frames after it are lost.</summary>
+    public static readonly TimeSpan Handshake = TimeSpan.FromSeconds(10);
 
     /// <summary>A frame of 1.1 MB at 1 Mbit/s. Who is slower, or silent amid a frame, is dropped.</summary>
     public static readonly TimeSpan WholeFrame = TimeSpan.FromSeconds(10);

@@ -11,7 +11,7 @@ namespace Gossip.Node.Transport;
 
 /// <summary>
 /// Accepts streams and reads their frames. Until a stream has proved by its hello that it knows the key it may hold 79
-/// bytes for two seconds; after that a member is trusted with frames, but not with all our memory: of great frames only a
+/// bytes for ten seconds; after that a member is trusted with frames, but not with all our memory: of great frames only a
 /// few are read at once, the others wait in the senders' kernels. A stream whose hello asks for a session is handed on.
 /// </summary>
 /// <param name="sessions">Takes sessions, each until it ends; null refuses them.</param>

@@ -105,8 +105,9 @@ sealed class StreamToPeer(
     async Task ConnectAsync(CancellationToken cancel)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        deadline.CancelAfter(FrameWire.Handshake);
+        deadline.CancelAfter(FrameWire.Connect);
         socket = await connect(to, deadline.Token).ConfigureAwait(false);
+        deadline.CancelAfter(FrameWire.Handshake);
         (socket as TcpConnection)?.LimitRetransmission(2 * FrameWire.WholeFrame);
         var challenge = new byte[SealContext.ChallengeLength];
         if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))

@@ -178,7 +178,7 @@ sealed class StreamTunnel : IAsyncDisposable
     /// <summary>Ends an incoming stream whose handshake does not finish, as when its first packet was a replay.</summary>
     async Task ExpireAsync(Link link)
     {
-        await link.Stream.Connected.WaitAsync(2 * FrameWire.Handshake).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await link.Stream.Connected.WaitAsync(2 * FrameWire.Connect).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!link.Stream.Connected.IsCompleted) End(link.Id, SocketError.TimedOut, tellsPeer: true);
     }
 

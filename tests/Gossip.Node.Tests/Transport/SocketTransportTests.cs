@@ -82,6 +82,17 @@ public sealed class SocketTransportTests : TransportContract
     }
 
     [Fact]
+    public async Task A_frame_arrives_although_its_receiver_gets_no_time_for_longer_than_a_connect_may_take()
+    {
+        await using var starved = Create(Keyring);
+        A.SendFrame(starved.Address, Bytes(10, 7));
+        await Task.Delay(FrameWire.Connect * 1.5);
+        var arrivals = new Arrivals();
+        starved.Start(arrivals);
+        Assert.Equal(Bytes(10, 7), (await arrivals.FrameAsync()).Bytes);
+    }
+
+    [Fact]
     public async Task A_silent_stranger_is_dropped()
     {
         using var stranger = await DialAsync();

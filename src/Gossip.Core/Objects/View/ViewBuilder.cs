@@ -49,7 +49,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (change.Before?.Incarnation != change.After?.Incarnation || change.Before?.Since != change.After?.Since)
             NotePods(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
         addresses.Note(change);
-        if (!IsOnlyFreeCapacity(change)) partialChangedAt = slots.Version;
+        if (!IsOnlyLoad(change)) partialChangedAt = slots.Version;
         if (notesEvents) EventRules.Note(change, events, turn.Wall);
         if (change.After is null) nodeChanges.Remove(change.Node);
         else if (notesEvents && change.Before is { } before
@@ -151,8 +151,11 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         network.Pods.Note(changed);
     }
 
-    static bool IsOnlyFreeCapacity(in MemberChange change) => change is { Before: { } before, After: { } after }
-        && after == before with { Capacity = before.Capacity with { Version = after.Capacity.Version, Free = after.Capacity.Free } };
+    static bool IsOnlyLoad(in MemberChange change) => change is { Before: { } before, After: { } after }
+        && after == before with
+        {
+            Capacity = before.Capacity with { Version = after.Capacity.Version, Free = after.Capacity.Free, Lag = after.Capacity.Lag },
+        };
 
     /// <summary>A custom resource need not have a spec. Its controller skips changes that leave the generation as it is.</summary>
     static bool IsDesiredState(ObjectName name, string field) => field.StartsWith("spec.", StringComparison.Ordinal)

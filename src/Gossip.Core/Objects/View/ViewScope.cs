@@ -2,7 +2,7 @@ namespace Gossip.Core.View;
 
 /// <summary>
 /// How much a <see cref="ClusterView"/> shows. A loop that runs on every node follows the least that it needs. A partial view has no
-/// events, and a change of a workload, a budget's counts or a node's free capacity alone makes no new one.
+/// events, and a change of a workload, a budget's counts or a node's free capacity or lag alone makes no new one.
 /// </summary>
 enum ViewScope : byte
 {

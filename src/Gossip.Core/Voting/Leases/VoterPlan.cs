@@ -64,7 +64,7 @@ sealed class VoterPlan(
 
     bool IsEven => list.Names.Length % 2 == 0;
 
-    bool CanAdd => Candidates.Length > 0 && list.Names.Length < VotersKind.Most;
+    bool CanAdd => list.Names.Length < VotersKind.Most && Candidates.Length > 0;
 
     /// <summary>Null when the list is as it should be, or no majority is left to change it.</summary>
     public VoterMove? Next()
