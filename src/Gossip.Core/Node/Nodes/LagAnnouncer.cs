@@ -6,18 +6,23 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Nodes;
 
 /// <summary>Gossips the node's lag with its capacity, so that peers wait longer for it before they suspect it or declare it dead.</summary>
-sealed class LagAnnouncer(Swim swim) : INodePart
+sealed class LagAnnouncer(Swim swim) : INodePart, IMemberObserver
 {
     TimeSpan last;
+    bool haveMembersChanged;
+
+    public void OnMember(in MemberChange change, Turn turn) => haveMembersChanged |= last != TimeSpan.Zero;
 
     public void OnSettled(Turn turn)
     {
         var lag = swim.Health.Lag;
-        if (lag == last) return;
-        if (last == TimeSpan.Zero || lag == TimeSpan.Zero) Log(lag, turn);
+        if (lag == last && !haveMembersChanged) return;
+        if ((last == TimeSpan.Zero) != (lag == TimeSpan.Zero)) Log(lag, turn);
         last = lag;
+        haveMembersChanged = false;
 
-        // An older node would report the new field as data that it cannot read.
+        // An older node would report the new field as data that it cannot read. A node that is alone may be about to meet one.
+        if (swim.Live.Length <= 1) lag = TimeSpan.Zero;
         foreach (var member in swim.Live)
             if (!member.Supports(Protocol.Lag)) lag = TimeSpan.Zero;
         if (lag == swim.Health.AnnouncedLag) return;
