@@ -27,6 +27,7 @@ public sealed class EarlierDataTests
         await using var node = await ServedNode.StartAsync(data, showsAuthority: true);
         await ServedNode.UntilAsync(async () =>
             (await node.GetAsync("api/v1/namespaces/shop/services/web")).Below("spec", "clusterIP") is not null);
+        await UntilPodsAreGivenUpAsync(node);
         foreach (var (path, before) in DataFixture.Objects(fixture))
         {
             var now = (await node.GetAsync(path))["items"]!.AsArray().ToDictionary(NameOf);
@@ -56,13 +57,7 @@ public sealed class EarlierDataTests
         await using var node = await ServedNode.StartAsync(data);
         async Task<string[]> NamesAsync(string path) => [.. (await node.GetAsync(path))["items"]!.AsArray().Select(NameOf)];
 
-        // The node has no runtime, so it first gives up the pods that the data says are running. They turn Pending before it does.
-        await ServedNode.UntilAsync(async () =>
-        {
-            var listed = (await node.GetAsync("api/v1/pods"))["items"]!.AsArray();
-            Assert.Distinct(listed.Select(NameOf));
-            return listed.All(pod => pod.Below("spec", "nodeName") is null || pod.Below("status", "phase").AsText() == "Succeeded");
-        });
+        await UntilPodsAreGivenUpAsync(node);
         var (pods, sets) = (await NamesAsync("api/v1/pods"), await NamesAsync("apis/apps/v1/replicasets"));
 
         var label = JsonNode.Parse("""{"metadata":{"labels":{"edited":"yes"}}}""")!;
@@ -90,6 +85,14 @@ public sealed class EarlierDataTests
         Assert.Equal((1, 14, "[]"), ((int)json["format"]!, (int)json["rows"]!["objects"]!, json["damage"]!.ToJsonString()));
         Assert.Equal(before, data.Files());
     }
+
+    /// <summary>The node has no runtime, so it gives up the pods that ran. Meanwhile their last runs are listed too.</summary>
+    static Task UntilPodsAreGivenUpAsync(ServedNode node) => ServedNode.UntilAsync(async () =>
+    {
+        var listed = (await node.GetAsync("api/v1/pods"))["items"]!.AsArray();
+        Assert.Distinct(listed.Select(NameOf));
+        return listed.All(pod => pod.Below("spec", "nodeName") is null || pod.Below("status", "phase").AsText() == "Succeeded");
+    });
 
     static string NameOf(JsonNode? item) => $"{item.Below("metadata", "namespace").AsText()}/{item.Below("metadata", "name").AsText()}";
 
