@@ -52,7 +52,7 @@ public sealed class GettingStartedTests
         await SwitchOffAsync(link, first);
         await second.OkAsync(Commands("Lose a machine"));
         await AssertRecoveredAsync(second, replicas: 4, "Hello again!");
-    });
+    }, profile: "lan"); // the guide promises an update without a failed request for the default timings
 
     [Fact]
     public Task An_image_outlives_the_machine_that_it_was_pushed_to() => OnThreeMachinesAsync(async (link, machines) =>
@@ -79,25 +79,25 @@ public sealed class GettingStartedTests
         await RunItAsync(last);
     });
 
-    static async Task OnThreeMachinesAsync(Func<Link, FreshMachine[], Task> test)
+    static async Task OnThreeMachinesAsync(Func<Link, FreshMachine[], Task> test, string profile = "local")
     {
         await using var link = await Link.CreateAsync(3);
-        await using var a = await StartAsync(link.Machines[0]);
-        await using var b = await StartAsync(link.Machines[1]);
-        await using var c = await StartAsync(link.Machines[2]);
+        await using var a = await StartAsync(link.Machines[0], profile);
+        await using var b = await StartAsync(link.Machines[1], profile);
+        await using var c = await StartAsync(link.Machines[2], profile);
         var key = (await a.OkAsync(Commands("Create the cluster"))).TrimEnd().Split('\n')[^1];
         await Task.WhenAll(((FreshMachine[])[b, c]).Select(machine => machine.OkAsync($"echo {key} | {Commands("Add two machines")}")));
         await test(link, [a, b, c]);
     }
 
-    /// <summary>Its sudo adds a data directory of its own, after which the shared control groups are named, and quick timings.</summary>
-    static async Task<FreshMachine> StartAsync(NetworkNamespace network)
+    /// <summary>Its sudo adds a data directory of its own, after which the shared control groups are named, and the timings.</summary>
+    static async Task<FreshMachine> StartAsync(NetworkNamespace network, string profile)
     {
         var machine = await FreshMachine.StartAsync(network);
         await machine.OkAsync($"""
             cat >/run/bin/sudo <<'END'
             #!/bin/sh
-            case $2 in init|join) exec "$@" --data /var/lib/{network.Name} --profile local;; *) exec "$@";; esac
+            case $2 in init|join) exec "$@" --data /var/lib/{network.Name} --profile {profile};; *) exec "$@";; esac
             END
             chmod +x /run/bin/sudo
             """);

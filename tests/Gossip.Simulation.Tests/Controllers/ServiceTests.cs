@@ -1,9 +1,11 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
+using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
 
@@ -11,6 +13,34 @@ namespace Gossip.Simulation.Tests;
 
 public class ServiceTests
 {
+    /// <summary>Counts the served pods that are stopped, and those of them that a peer still takes for ready.</summary>
+    sealed class Stops(World world) : Checker(world, "")
+    {
+        public int All { get; private set; }
+        public int TooEarly { get; private set; }
+
+        public override void Performed(SimNode node, PodCommand command)
+        {
+            if (command is not StopPod stop || node.Machine!.Slots.Find(stop.Pod.Pod)?.Workload.Name != "served") return;
+            All++;
+            if (World.Nodes.Any(peer => peer.Machine!.Slots.Find(stop.Pod.Pod)!.Admissions
+                .Any(run => run.Node == node.Config.Card.Id && run.Status.Ready))) TooEarly++;
+        }
+    }
+
+    [Fact]
+    public void A_pod_on_a_slow_disk_serves_until_its_peers_have_heard_that_it_is_unready()
+    {
+        var cluster = Cluster.Of(3).Seed(1).Pods(1).Served(9).ExpectRest();
+        var stops = new Stops(cluster.World);
+        cluster.World.Check([stops]);
+
+        cluster.SlowDisk(1, 2.Seconds()).Drain(1).For(90.Seconds());
+
+        Assert.NotEqual(0, stops.All);
+        Assert.Equal(0, stops.TooEarly);
+    }
+
     /// <summary>Rule N1 is watched at rest; here the older service keeps what it has, and all agree on where the other went.</summary>
     [Fact]
     public void Two_services_that_got_one_address_in_two_partitions_have_two_after_the_heal()
