@@ -149,7 +149,8 @@ public sealed class WorkloadConformanceTests(TwoNodes nodes)
         List<string> versions = [];
         while (versions.Count < 30) versions.Add((await first.NextAsync()).Below("object", "metadata", "resourceVersion").AsText());
 
-        foreach (var (from, next) in versions.Zip(versions.Skip(1)))
+        // Objects of one millisecond may share a version. A watch then continues after the first, so that it misses none.
+        foreach (var (from, next) in versions.Zip(versions.Skip(1)).DistinctBy(pair => pair.First))
         {
             using var second = await nodes.WatchAsync($"{maps}?watch=true&resourceVersion={from}");
             Assert.Equal(next, (await second.NextAsync()).Below("object", "metadata", "resourceVersion").AsText());
