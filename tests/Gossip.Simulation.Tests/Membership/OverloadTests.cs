@@ -137,6 +137,11 @@ public class OverloadTests
         world.RunFor(30.Seconds());
         Assert.NotEqual(TimeSpan.Zero, world.Nodes[0].Machine!.Members.Health.Lag);
         Assert.Equal(TimeSpan.Zero, world.Nodes[0].Machine!.Members.OwnCapacity.Lag);
+
+        // It still listens while it shuts down.
+        world.Nodes[2].StopCleanly();
+        world.RunFor(10.Seconds());
+        Assert.Equal(TimeSpan.Zero, world.Nodes[0].Machine!.Members.OwnCapacity.Lag);
     }
 
     [Fact]

@@ -21,9 +21,10 @@ sealed class LagAnnouncer(Swim swim) : INodePart, IMemberObserver
         last = lag;
         haveMembersChanged = false;
 
-        // An older node would report the new field as data that it cannot read. A node that is alone may be about to meet one.
+        // An older node would report the new field as data that it cannot read, also while it shuts down or is taken for dead.
+        // A node that is alone may be about to meet one.
         if (swim.Live.Length <= 1) lag = TimeSpan.Zero;
-        foreach (var member in swim.Live)
+        foreach (var member in swim.All)
             if (!member.Supports(Protocol.Lag)) lag = TimeSpan.Zero;
         if (lag == swim.Health.AnnouncedLag) return;
         swim.Health.AnnouncedLag = lag;
