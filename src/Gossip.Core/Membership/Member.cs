@@ -118,7 +118,10 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary>The value of <see cref="Unready"/> from the start of a shutdown until the node says goodbye.</summary>
     internal const string Stopping = "stopping";
 
-    internal bool IsStopping => Unready == Stopping;
+    /// <summary><see cref="Unready"/> while the whole machine goes down. It is a text because older nodes would drop a new field.</summary>
+    internal const string ShuttingDown = "the machine is shutting down";
+
+    internal bool IsStopping => Unready is Stopping or ShuttingDown;
 
     /// <summary><see cref="Unready"/> of a node that has not synced yet.</summary>
     internal const string Starting = "starting";
@@ -204,6 +207,9 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
 
     /// <summary>Pods on it count, it may be asked, probed and gossiped to. A suspect still is.</summary>
     public bool IsLive => State is MemberState.Alive or MemberState.Suspect;
+
+    /// <summary>Its machine goes down, with its pods, and is expected back. It stays true until the node's next start is known.</summary>
+    internal bool IsShuttingDown => Capacity.Unready == Capacity.ShuttingDown;
 
     /// <summary>It went down after it had announced a shutdown, so it is not just out of reach.</summary>
     internal bool HasStopped => State == MemberState.Away || (State == MemberState.Dead && Capacity.IsStopping);

@@ -96,6 +96,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
 
     public void Become(string condition, Now now)
     {
+        if (unready == Capacity.ShuttingDown) return; // final for this process
         unready = condition;
         Announce(now);
     }
