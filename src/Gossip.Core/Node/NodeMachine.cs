@@ -310,7 +310,8 @@ sealed class NodeMachine
         deletion = new NodeDeletion(swim, slots.Objects, replicator),
         .. ClaimFilesWatch.WithReclaimer(swim, claims, slots.Objects, keeper, replicator),
         new ImageHealth(slots, swim), new BackupHealth(slots, swim),
-        new Volumes.ReplicatedVolumes(swim, slots, claims, Library.Auction, strong, replicator),
+        new Volumes.ReplicatedVolumes(
+            swim, slots, claims, new Volumes.ReplicaBids(swim, slots, Placed, Library.Auction), keeper, strong, replicator),
     ];
 
     INodePart[] RequestParts(ServiceBook services, WorkloadReader workloads)

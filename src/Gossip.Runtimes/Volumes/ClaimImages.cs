@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Runtimes.Volumes;
@@ -9,12 +10,23 @@ namespace Gossip.Runtimes.Volumes;
 static class ClaimImages
 {
     /// <summary>ext4 needs so much for its journal and tables.</summary>
-    const long Least = 8 << 20;
+    const long Least = 12 << 20;
+
+    /// <summary>
+    /// Distributions turn on features that older kernels and tools reject, and choose block size and inodes by the first size. With
+    /// meta_bg, growing moves no block.
+    /// </summary>
+    static readonly string[] Format =
+    [
+        "-b", "4096", "-I", "256", "-i", "8192", "-m", "0", "-E", "lazy_journal_init=1", "-O",
+        "none,has_journal,ext_attr,dir_index,filetype,extent,64bit,flex_bg,meta_bg,sparse_super,large_file,huge_file,dir_nlink,"
+        + "extra_isize,metadata_csum",
+    ];
 
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
-    /// <summary>Two mounts at once could each take a device, and destroy the file system between them.</summary>
-    static readonly Lock Gate = new();
+    /// <summary>Two mounts of an image at once could each take a device, and destroy the file system between them.</summary>
+    static readonly ConcurrentDictionary<string, Lock> Gates = new(StringComparer.Ordinal);
 
     public static bool Possible { get; } =
         MemoryMounts.Possible && File.Exists("/dev/loop-control") && ProgramRunner.Find("mkfs.ext4") is not null;
@@ -22,15 +34,18 @@ static class ClaimImages
     /// <summary>A file's name has at most 255 bytes, which a retained claim's name with both endings may exceed.</summary>
     public static bool Fits(string image) => Path.GetFileName(image + ".new").Length <= 255;
 
-    /// <summary>Makes the image if it is not there, grows it if it is smaller, and mounts it.</summary>
+    /// <summary>The size of the image for a claim: whole MiB.</summary>
+    public static long BytesFor(long size) => (size + 0xF_FFFF) & ~0xF_FFFFL;
+
+    /// <summary>Makes the image if it is not there, repairs it if it has errors, grows it if it is smaller, and mounts it.</summary>
     /// <exception cref="IOException">A tool failed.</exception>
     public static void Mount(string image, Bytes size, string folder)
     {
-        var bytes = (Math.Max(Least, size.Value) + 0xF_FFFF) & ~0xF_FFFFL; // whole MiB
-        lock (Gate)
+        var bytes = BytesFor(size.Value);
+        lock (Gates.GetOrAdd(VolumeCalls.RealPath(image), _ => new Lock()))
         {
-            if (!File.Exists(image)) Make(image, bytes);
-            else if (new FileInfo(image).Length < bytes) Grow(image, bytes);
+            if (!File.Exists(image)) Make(image, Math.Max(Least, bytes));
+            else if (NeedsWork(image, bytes) && !IsMounted(image)) ImageRepair.Prepare(image, bytes);
             ProgramRunner.Run("mount", ["-t", "ext4", "-o", "loop,nosuid,nodev,discard", "--", image, folder], Patience);
         }
     }
@@ -41,16 +56,14 @@ static class ClaimImages
         var fresh = image + ".new";
         OwnerOnly.CreateFolder(Path.GetDirectoryName(image)!);
         using (var file = OwnerOnly.Open(fresh, FileMode.Create, FileAccess.Write, FileShare.None)) file.SetLength(bytes);
-        ProgramRunner.Run("mkfs.ext4", ["-q", "-m", "0", "-E", "lazy_journal_init=1", fresh], Patience);
+        var journal = FormattableString.Invariant($"size={Math.Clamp(bytes >> 26, 4, 128)}"); // in MiB: 1/64 of the image
+        ProgramRunner.Run("mkfs.ext4", ["-q", .. Format, "-J", journal, fresh], Patience);
         File.Move(fresh, image);
         ProgramRunner.Run("sync", [Path.GetDirectoryName(image)!], Patience);
     }
 
+    static bool NeedsWork(string image, long bytes) => ImageHeader.Read(image) is var header && (header.HasErrors || header.Size < bytes);
+
     /// <summary>While another pod has it mounted it stays as it is, until a later start.</summary>
-    static void Grow(string image, long bytes)
-    {
-        if (ProgramRunner.Run("losetup", ["--associated", image], Patience).Length > 0) return;
-        ProgramRunner.Run("e2fsck", ["-f", "-p", image], Patience, worstCode: 1); // 1: it mended something
-        ProgramRunner.Run("resize2fs", [image, FormattableString.Invariant($"{bytes >> 20}M")], Patience);
-    }
+    static bool IsMounted(string image) => ProgramRunner.Run("losetup", ["--associated", image], Patience).Length > 0;
 }

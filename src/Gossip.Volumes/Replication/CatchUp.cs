@@ -89,9 +89,9 @@ sealed class CatchUp(DataPath path, string image)
         ],
         TimeSpan.FromMinutes(5));
 
-    async Task CopyAsync(QemuMonitor monitor, CancellationToken cancel)
+    static async Task StartJobAsync(QemuMonitor monitor, CancellationToken cancel)
     {
-        await monitor.RunAsync("blockdev-backup", new()
+        var job = new JsonObject
         {
             ["job-id"] = Job,
             ["device"] = QemuArguments.Top,
@@ -100,7 +100,25 @@ sealed class CatchUp(DataPath path, string image)
             ["bitmap"] = Bitmap,
             ["bitmap-mode"] = "never",
             ["auto-dismiss"] = false,
-        }, cancel);
+
+            // A pod's write waits for a chunk that is in flight. By default there are 64 MiB of those, which a slow link holds for long.
+            ["x-perf"] = new JsonObject { ["max-workers"] = 4 },
+        };
+        try
+        {
+            await monitor.RunAsync("blockdev-backup", job.DeepClone().AsObject(), cancel);
+        }
+        catch (VolumeException rejected) when (rejected.Message.Contains("x-perf", StringComparison.Ordinal))
+        {
+            // QEMU does not promise to keep that option.
+            job.Remove("x-perf");
+            await monitor.RunAsync("blockdev-backup", job, cancel);
+        }
+    }
+
+    async Task CopyAsync(QemuMonitor monitor, CancellationToken cancel)
+    {
+        await StartJobAsync(monitor, cancel);
         while (true)
         {
             var job = (await monitor.RunAsync("query-jobs", [], cancel))[0]!;

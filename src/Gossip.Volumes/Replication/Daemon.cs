@@ -49,14 +49,34 @@ sealed partial class Daemon
         // The child inherits this from the thread. Without it, a machine that is short of memory could wait for the daemon to write out
         // pages, while the daemon waits for memory.
         _ = ControlProcess(SetIoFlusher, 1, 0, 0, 0);
-        const string Script = $"cd \"$0\" || exit; true >{Log}; env -i \"$@\" </dev/null >>{Log} 2>&1 & echo $!";
+        const string Script = $"cd \"$0\" || exit; true >{Log}; true | env -i \"$@\" >>{Log} 2>&1 & echo $!";
         var id = ProgramRunner.Run("sh", ["-c", Script, directory, PathOf("setsid"), PathOf(program), .. arguments], Timeout);
         return new Daemon(int.Parse(id, CultureInfo.InvariantCulture), directory, [program, .. arguments]);
     }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>The value of the first option that begins like this, as in <c>export=</c>.</summary>
-    public string? Option(string prefix) => Arguments.SelectMany(argument => argument.Split(','))
-        .FirstOrDefault(option => option.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..];
+    public string? Option(string prefix) => Options(prefix).FirstOrDefault();
+
+    public IEnumerable<string> Options(string prefix) => Arguments.SelectMany(argument => argument.Split(','))
+        .Where(option => option.StartsWith(prefix, StringComparison.Ordinal)).Select(option => option[prefix.Length..]);
+
+    /// <summary>The sockets that it has open. QEMU closes one only when all of its requests are done.</summary>
+    public int[] Sockets()
+    {
+        try
+        {
+            return
+            [
+                .. from file in Directory.GetFileSystemEntries($"/proc/{Id}/fd")
+                   where LinkOf(file)?.StartsWith("socket:", StringComparison.Ordinal) == true
+                   select int.Parse(Path.GetFileName(file), CultureInfo.InvariantCulture),
+            ];
+        }
+        catch (IOException)
+        {
+            return []; // it has ended
+        }
+    }
 
     /// <exception cref="IOException">It ended or took too long, and is killed.</exception>
     public async Task WaitUntilAsync(Func<Task<bool>> isReady)

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using Gossip.Core.Volumes;
 using Gossip.Volumes.Storage;
 
@@ -11,10 +11,17 @@ sealed class DataPath : IDisposable
 {
     public const int FirstPort = 7400, LastPort = 7499;
 
+    /// <summary>A replica daemon listens on two sockets, for writers and for its monitor.</summary>
+    const int Listeners = 2;
+
+    /// <summary>Mounting takes moments, unless the replica has just died.</summary>
+    static readonly TimeSpan PairedMountTimeout = TimeSpan.FromSeconds(15);
+
     static readonly SemaphoreSlim Ports = new(1);
 
     Daemon? front, writer, replica;
-    long writerStartedAt;
+    string replicaKey = "";
+    bool mayHaveMissedWrite;
 
     /// <summary>Finds the daemons that run already.</summary>
     public DataPath(string directory)
@@ -34,27 +41,43 @@ sealed class DataPath : IDisposable
     /// <summary>Of the writer; null until <see cref="WatchAsync"/> has connected.</summary>
     public QemuMonitor? Monitor { get; private set; }
 
-    public long? Writer => writer is { IsRunning: true } ? QemuArguments.SessionOf(writer) : null;
-    public TimeSpan WriterAge => Stopwatch.GetElapsedTime(writerStartedAt);
-    public long? Serving => replica is { IsRunning: true } ? QemuArguments.SessionOf(replica) : null;
+    public long? Writer => writer is { IsRunning: true } ? QemuArguments.SessionsOf(writer).FirstOrDefault() : null;
+    public long SecondWriter => writer is { IsRunning: true } ? QemuArguments.SessionsOf(writer).ElementAtOrDefault(1) : CopyState.None;
+    public ReplicaEndpoint? Endpoint => replica is { IsRunning: true } ? QemuArguments.EndpointOf(replica, replicaKey) : null;
+    public bool HasClient => replica?.Sockets().Length > Listeners;
 
     public MountState State => front is null && writer is null && !Mount.Exists ? MountState.Unmounted
         : front is { IsRunning: true } && Mount.IsSound && Monitor?.FailedNodes.IsEmpty != false ? MountState.Mounted
         : MountState.Broken;
 
-    public bool ReplicaMissedWrite => Monitor?.FailedNodes.Keys.Any(node => node != QemuArguments.Local) == true;
+    public bool ReplicaMissedWrite => mayHaveMissedWrite || Monitor?.FailedNodes.Keys.Any(node => node != QemuArguments.Local) == true;
+
+    public bool HasOnlyFileSystemErrors =>
+        Mount.HasErrors && front is { IsRunning: true } && Mount.IsServed && Monitor?.FailedNodes.IsEmpty != false;
+
+    /// <summary>Takes over the mount and the key of an earlier process of this node.</summary>
+    public void Adopt()
+    {
+        Mount.Adopt();
+
+        // QEMU reports a failed write only to a node that is running, so ext4's warnings stand in for the time before.
+        mayHaveMissedWrite = Mount.HasWarned && Writer > CopyState.None;
+        replicaKey = Daemon.TextOf(Path.Combine(Directory, QemuArguments.KeyFile))?.Trim().Split(':')[^1] ?? "";
+    }
 
     public async Task WatchAsync()
     {
         if (Monitor is null && writer is { IsRunning: true }) Monitor = await QemuMonitor.TryConnectAsync(writer);
     }
 
-    public async Task MountAsync(string image)
+    public async Task MountAsync(string image, ReplicaEndpoint? peer)
     {
         await UnmountAsync(); // the mount points of daemons that were killed
-        await RestartWriterAsync(image, QemuArguments.OfLoneWriter());
+        await RestartWriterAsync(image, peer, null);
         front = await StartAsync(QemuArguments.OfFront());
-        await Mount.MountAsync();
+        var mounting = Task.Run(Mount.MountAsync);
+        if (peer is not null && await Task.WhenAny(mounting, Task.Delay(PairedMountTimeout)) != mounting) await Mount.AbortAsync();
+        await mounting;
     }
 
     public async Task UnmountAsync()
@@ -64,10 +87,11 @@ sealed class DataPath : IDisposable
             if (daemon is not null) await daemon.KillAsync();
         Dispose();
         (front, writer) = (null, null);
+        mayHaveMissedWrite = false;
     }
 
-    /// <summary>Writes wait meanwhile.</summary>
-    public async Task RestartWriterAsync(string image, string[] arguments)
+    /// <summary>Writes wait until the next one runs.</summary>
+    public async Task StopWriterAsync()
     {
         try
         {
@@ -79,20 +103,32 @@ sealed class DataPath : IDisposable
             await Mount.AbortAsync();
             throw;
         }
+
+        // The next writer's monitor knows nothing of it.
+        mayHaveMissedWrite = ReplicaMissedWrite;
         Dispose();
+    }
+
+    public async Task RestartWriterAsync(string image, ReplicaEndpoint? peer, ReplicaEndpoint? successor)
+    {
+        await StopWriterAsync();
+        if (peer is null) mayHaveMissedWrite = false;
+        else StoreKey(Directory, peer.Key);
+        if (successor is not null) StoreKey(Path.Combine(Directory, QemuArguments.SuccessorKeys), successor.Key);
 
         // The new daemon skips a flush if it has not written since, though the old one may have.
         FileCalls.Sync(image);
         LinkImage(image);
-        writer = await StartAsync(arguments);
+        writer = await StartAsync(
+            peer is null ? QemuArguments.OfLoneWriter() : QemuArguments.OfWriter(peer, successor, new FileInfo(image).Length));
         await WatchAsync();
-        writerStartedAt = Stopwatch.GetTimestamp();
     }
 
-    /// <returns>The port.</returns>
-    public async Task<int> ServeAsync(string image, long session, IPAddress address)
+    public async Task ServeAsync(string image, long session, IPAddress address)
     {
         LinkImage(image);
+        replicaKey = RandomNumberGenerator.GetHexString(64);
+        StoreKey(Directory, replicaKey);
         await Ports.WaitAsync();
         try
         {
@@ -100,8 +136,8 @@ sealed class DataPath : IDisposable
             var port = Enumerable.Range(FirstPort, LastPort - FirstPort + 1).Shuffle()
                 .FirstOrDefault(port => IsFree(new IPEndPoint(address, port)));
             if (port == 0) throw new VolumeException($"none of the ports {FirstPort} to {LastPort} is free at {address}");
-            replica = await StartAsync(QemuArguments.OfReplica(session, new IPEndPoint(address, port)));
-            return port;
+            replica = await StartReplicaAsync(QemuArguments.OfReplica(session, new IPEndPoint(address, port)));
+            DaemonTuning.ProbeClients(replica);
         }
         finally
         {
@@ -114,8 +150,6 @@ sealed class DataPath : IDisposable
         if (replica is not null) await replica.KillAsync();
         replica = null;
     }
-
-    public void StoreKey(string key) => OwnerOnly.Write(Path.Combine(Directory, QemuArguments.KeyFile), $"qemu:{key}\n");
 
     /// <summary>Ends all daemons, and removes the work directory. The image stays.</summary>
     public async Task RemoveAsync()
@@ -139,8 +173,29 @@ sealed class DataPath : IDisposable
             using var monitor = await QemuMonitor.TryConnectAsync(daemon);
             return monitor is not null;
         });
-        SocketTuning.SendAtOnce(daemon);
+        DaemonTuning.SendAtOnce(daemon);
         return daemon;
+    }
+
+    async Task<Daemon> StartReplicaAsync(string[] arguments)
+    {
+        try
+        {
+            var daemon = await StartAsync([.. QemuArguments.TrapErrors, .. arguments]);
+            DaemonTuning.KillOnInput(daemon);
+            return daemon;
+        }
+        catch (VolumeException)
+        {
+            // Some distributions build QEMU without traces to a file.
+            return await StartAsync(arguments);
+        }
+    }
+
+    static void StoreKey(string directory, string key)
+    {
+        OwnerOnly.CreateFolder(directory);
+        OwnerOnly.Write(Path.Combine(directory, QemuArguments.KeyFile), $"qemu:{key}\n");
     }
 
     void LinkImage(string image)

@@ -77,14 +77,40 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         if (Directory.Exists(directory)) Directory.Delete(directory, recursive: true);
     }
 
-    /// <summary>Whether the claim asks for more than the image has, and the disk has room for that.</summary>
-    public bool CanGrow(long size) => HasImage && size > Size && new DriveInfo(Image).AvailableFreeSpace > size - Size;
-
-    public void Grow(long size)
+    /// <summary>A copy that cannot be read counts as worthless.</summary>
+    public CopyState Observe(bool isMounted)
     {
-        store.Mount(Image, size).Dispose();
-        WaitUntilUnmounted();
-        FileCalls.Allocate(Image, Size);
+        try
+        {
+            var header = HasImage ? ImageHeader.Read(Image) : default;
+            return new CopyState
+            {
+                HasFiles = HasFiles,
+                Version = Version,
+                Length = header.Length,
+                Size = header.Size,
+                NeedsCheck = header.HasErrors && !isMounted,
+                FreeSpace = HasImage ? new DriveInfo(Image).AvailableFreeSpace : 0,
+            };
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            return new CopyState { HasFiles = true, Version = CopyState.None };
+        }
+    }
+
+    /// <summary>Repairs and grows the file system as far as needed. No daemon may have the image open.</summary>
+    public void Prepare(long size, bool checks)
+    {
+        ImageRepair.Prepare(Image, ClaimImages.BytesFor(size), checks);
+        try
+        {
+            FileCalls.Allocate(Image, Size);
+        }
+        catch (IOException) when (size == 0)
+        {
+            // Some file systems want free space even for what is allocated already, and a full disk must not keep the pods down.
+        }
     }
 
     /// <summary>From now on the copy is worthless, until it has caught up.</summary>
@@ -92,6 +118,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
     {
         OwnerOnly.CreateFolder(Path.GetDirectoryName(Image)!);
         var isNew = !HasImage;
+        if (size <= 0) throw new VolumeException("the request names no size");
         if (!isNew && Version is null) throw new VolumeException($"{Image} is not a replica: move it away");
         if (new DriveInfo(Path.GetDirectoryName(Image)!).AvailableFreeSpace < size - (isNew ? 0 : Size))
             throw new VolumeException($"its disk has no room for {new Bytes(size)}");

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
@@ -8,19 +9,19 @@ using Gossip.Volumes.Storage;
 
 namespace Gossip.Volumes.Replication;
 
-/// <summary>Runs a <see cref="VolumeController"/> for each replicated volume of which this node has, or is to have, a copy.</summary>
+/// <summary>Runs a <see cref="VolumeDriver"/> for each replicated volume of which this node has, or is to have, a copy.</summary>
 sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
 {
     public const string Move = "replica.move", Promote = "replica.promote";
 
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), IdlePause = TimeSpan.FromSeconds(2);
-    static readonly TimeSpan ConvertEvery = TimeSpan.FromSeconds(10), MoveStart = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan ConvertEvery = TimeSpan.FromSeconds(10), Poll = TimeSpan.FromMilliseconds(50);
 
     readonly ConcurrentDictionary<Uid, Lazy<Running>> running = [];
     readonly CancellationTokenSource stopping = new();
     long convertAt;
 
-    sealed record Running(VolumeController Controller, CancellationTokenSource End, Task Task);
+    sealed record Running(VolumeDriver Driver, CancellationTokenSource End, Task Task);
 
     public bool IsAble { get; } = ReplicaPrograms.Missing().Length == 0;
 
@@ -56,22 +57,28 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
 
     public async Task ServeAsync(string operation, JsonObject request, VolumeChannel channel, CancellationToken cancel)
     {
-        var claim = Uid.TryParse((string?)request["claim"] ?? "") ?? Uid.None;
+        var claim = ReplicaWire.ClaimOf(request);
         if ((await context.Cluster.LookAsync(cancel)).ObjectIndex.Find(claim)?.LocalVolume is not { IsReplicated: true } volume)
             throw new VolumeException("this node knows no such replicated volume");
         if (!IsAble) throw new VolumeException($"it lacks {string.Join(", ", ReplicaPrograms.Missing())}. {ReplicaPrograms.Install}");
-        var (controller, session) = (ControllerOf(volume), (long?)request["session"] ?? 0);
-        if (operation == ReplicaSession.Hashes)
-            await CatchUp.SendHashesAsync(controller.Image, Convert.FromHexString((string)request["key"]!), channel, cancel);
-        else await channel.WriteAsync(operation switch
+        var driver = DriverOf(volume);
+        if (operation == ReplicaWire.Hashes) await CatchUp.SendHashesAsync(driver.Image, ReplicaWire.ReadHashKey(request), channel, cancel);
+        else if (operation == Move) await MoveAsync(new MoveVolume(claim, (string?)request["node"] ?? ""), channel, cancel);
+        else
         {
-            ReplicaSession.Serve => await controller.ServeAsync(session, (long)request["size"]!, cancel),
-            ReplicaSession.Check => new() { ["serving"] = controller.Serving == session, ["mounted"] = controller.IsMounted },
-            ReplicaSession.Confirm => new() { ["serving"] = await controller.ConfirmAsync(session, (long)request["version"]!, cancel) },
-            Promote => await controller.ForceAsync(cancel),
-            Move => await MoveAsync(controller, claim, (string?)request["node"] ?? "", channel, cancel),
-            _ => throw new VolumeException($"{operation} is not supported: upgrade this node"),
-        }, cancel);
+            var call = ReplicaWire.ReadRequest(operation, request)
+                ?? throw new VolumeException($"{operation} is not supported: upgrade this node");
+            var response = await AskAsync<ReplicaResponse>(call, cancel);
+            await channel.WriteAsync(operation == Promote ? new() { ["node"] = context.Cluster.Node } : ReplicaWire.Write(response), cancel);
+        }
+    }
+
+    /// <inheritdoc cref="Node.Streams.IVolumeService.WaitUntilReleasedAsync"/>
+    public async Task WaitUntilReleasedAsync(CancellationToken cancel)
+    {
+        foreach (var claim in running.Keys)
+            while (await context.Cluster.Ask(new CheckRelease(claim), cancel) is VolumeReleased { IsReleased: false })
+                await Task.Delay(Poll, cancel);
     }
 
     static string RootOf(VolumeStore store) => Path.Combine(store.WorkDirectory, "replicated");
@@ -86,7 +93,7 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
         if (await context.Cluster.Ask(new ListReplicatedVolumes([.. present]), stop) is not ReplicatedVolumeList list) return;
         foreach (var volume in list.Volumes)
             if (volume.Node == context.Cluster.Node || present.Contains(volume.Uid) || File.Exists(context.Store.ImageOf(volume)))
-                ControllerOf(volume);
+                DriverOf(volume);
         foreach (var claim in list.Deleted)
         {
             await EndAsync(claim);
@@ -99,17 +106,17 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
                 new ReplicateVolume(volume.Uid, IsAble ? new LocalCopy(context.Store, volume).WhyNotReplicable() : null), stop);
     }
 
-    VolumeController ControllerOf(LocalVolume volume)
+    VolumeDriver DriverOf(LocalVolume volume)
     {
         var entry = running.GetOrAdd(volume.Uid, _ => new Lazy<Running>(() =>
         {
-            var controller = new VolumeController(context, volume, DirectoryOf(volume.Uid));
+            var driver = new VolumeDriver(context, volume, DirectoryOf(volume.Uid));
             var end = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
-            return new Running(controller, end, Task.Run(() => controller.RunAsync(end.Token), CancellationToken.None));
+            return new Running(driver, end, Task.Run(() => driver.RunAsync(end.Token), CancellationToken.None));
         }));
         try
         {
-            return entry.Value.Controller;
+            return entry.Value.Driver;
         }
         catch
         {
@@ -123,34 +130,22 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
         if (!running.TryRemove(claim, out var entry) || !entry.IsValueCreated) return;
         await entry.Value.End.CancelAsync();
         await entry.Value.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        entry.Value.Controller.Dispose();
+        await entry.Value.Driver.DisposeAsync();
         entry.Value.End.Dispose();
     }
 
-    /// <summary>The target becomes the replica, and then the owner. If this is interrupted, the volume stays where it is.</summary>
-    async Task<JsonObject> MoveAsync(
-        VolumeController controller, Uid claim, string target, VolumeChannel channel, CancellationToken cancel)
+    async Task MoveAsync(MoveVolume move, VolumeChannel channel, CancellationToken cancel)
     {
-        controller.MoveTo = target;
-        try
+        while (await AskAsync<VolumeMoving>(move, cancel) is { IsDone: false } progress)
         {
-            var deadline = Environment.TickCount64 + MoveStart.TotalMilliseconds;
-            while ((await context.Cluster.LookAsync(cancel)).ObjectIndex.Find(claim)?.LocalVolume is { } now && now.Node != target)
-            {
-                if (controller.Record?.Owner == target || controller.Goals.Replica == target)
-                    deadline = Environment.TickCount64 + MoveStart.TotalMilliseconds;
-                if (controller.Session is { Failure: { } failure } failed && failed.Node == target) throw new VolumeException(failure);
-                if (Environment.TickCount64 > deadline)
-                    throw new VolumeException($"node {target} cannot take the volume: check that it runs, and run 'gossip doctor' there");
-                var progress = controller.Session?.CatchUp;
-                await channel.WriteAsync(new() { ["copied"] = progress?.Copied ?? 0, ["total"] = progress?.Total ?? 0 }, cancel);
-                await Task.Delay(Pause / 4, cancel);
-            }
-            return new() { ["done"] = true };
+            await channel.WriteAsync(new() { ["copied"] = progress.Copied, ["total"] = progress.Total }, cancel);
+            await Task.Delay(Poll, cancel);
         }
-        finally
-        {
-            controller.MoveTo = "";
-        }
+        await channel.WriteAsync(new() { ["done"] = true }, cancel);
     }
+
+    async Task<T> AskAsync<T>(VolumeRequest request, CancellationToken cancel) where T : Reply =>
+        await context.Cluster.Ask(request, cancel) is var reply && reply is Refused refused
+            ? throw new VolumeException(refused.Message)
+            : (T)reply;
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Gossip.Volumes.Storage;
 
 namespace Gossip.Volumes.Replication;
@@ -13,19 +12,22 @@ sealed class VolumeMount(string directory, Daemon? fuse)
 
     readonly string point = Path.Combine(directory, "mount"), fusePoint = Path.Combine(directory, "fuse");
 
-    /// <summary>Its target is the number of errors that ext4 had counted before the mount. A link needs no block of a full disk.</summary>
-    readonly string errorsLink = Path.Combine(directory, "errors");
+    /// <summary>Their targets are the numbers that ext4 had counted when it was mounted. A link needs no block of a full disk.</summary>
+    readonly string errorsLink = Path.Combine(directory, "errors"), warningsLink = Path.Combine(directory, "warnings");
 
-    string? device, errorsAtMount;
+    string? device, errorsAtMount, warningsAtMount;
     (string Reads, string Writes) completed;
-    long progressAt = Stopwatch.GetTimestamp();
 
     public string Files => Path.Combine(point, VolumeStore.FilesDirectory);
 
     public bool Exists => fuse is not null;
 
-    /// <summary>The file system is up, and has found no error.</summary>
-    public bool IsSound => fuse is { IsRunning: true } && device is not null && Setting("errors_count") == errorsAtMount;
+    public bool IsServed => fuse is { IsRunning: true } && device is not null;
+
+    public bool HasErrors => Setting("errors_count") != errorsAtMount;
+
+    /// <summary>ext4 only warns when it cannot write a file's data, and then keeps in its cache what is not on the disk.</summary>
+    public bool IsSound => IsServed && !HasErrors && Setting("warning_count") == warningsAtMount;
 
     /// <summary>Whether ext4 has logged a failed write, among other things.</summary>
     public bool HasWarned => Setting("warning_count") is not (null or "0");
@@ -40,6 +42,9 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         if (device is null) return;
         if (DeviceAt(point) is null) ProgramRunner.Run("mount", ["-t", "ext4", "-o", "nosuid,nodev", $"/dev/{device}", point], Timeout);
         Tune();
+
+        // The node may have ended in the middle of a handover. Thawing writes, so it can wait for a replica.
+        _ = Task.Run(Thaw);
     }
 
     public async Task MountAsync()
@@ -55,23 +60,31 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         const string Options = "loop,nosuid,nodev,noinit_itable,errors=remount-ro";
         ProgramRunner.Run("mount", ["-t", "ext4", "-o", Options, "--", Path.Combine(directory, file), point], Timeout);
         device = Path.GetFileName(DeviceAt(point));
-        File.Delete(errorsLink);
-        File.CreateSymbolicLink(errorsLink, Setting("errors_count") ?? "0");
+        Remember(errorsLink, "errors_count");
+        Remember(warningsLink, "warning_count");
         Tune();
         VolumeStore.CreateFiles(Files);
     }
 
-    /// <summary>For how long the device has had writes or flushes waiting, and completed none.</summary>
-    public TimeSpan MeasureStall()
+    /// <summary>Whether the device has writes or flushes waiting, and has completed none since the last call.</summary>
+    public bool IsWaiting()
     {
-        if (Counters("stat") is not [var reads, _, _, _, var writes, _, _, _, var waiting, ..]) return TimeSpan.Zero;
+        if (Counters("stat") is not [var reads, _, _, _, var writes, _, _, _, var waiting, ..]) return false;
 
         // A flush does not count as a write in flight, so it shows only while no read completes either.
         var waits = Counters("inflight") is [_, not "0"] || waiting != "0" && reads == completed.Reads;
-        if (!waits || writes != completed.Writes) progressAt = Stopwatch.GetTimestamp();
+        var hasWritten = writes != completed.Writes;
         completed = (reads, writes);
-        return Stopwatch.GetElapsedTime(progressAt);
+        return waits && !hasWritten;
     }
+
+    /// <summary>Of sectors, completed and in flight. Equal texts mean that nothing was written in between.</summary>
+    public string CountWrites() => $"{Counters("stat").ElementAtOrDefault(6)} {Counters("inflight").ElementAtOrDefault(1)}";
+
+    /// <summary>Returns when all writes are flushed, and no more can follow.</summary>
+    public bool TryFreeze() => RunFreeze("--freeze");
+
+    public void Thaw() => RunFreeze("--unfreeze");
 
     public void Sync() => ProgramRunner.Run("sync", ["-f", point], Timeout);
 
@@ -86,9 +99,8 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     {
         await AbortAsync(); // or unmounting would wait for those requests
 
-        // A backup may have frozen it, and could not find it any more to thaw it.
-        if (DeviceAt(point) is not null && ProgramRunner.Find("fsfreeze") is not null)
-            ProgramRunner.Run("fsfreeze", ["--unfreeze", point], Timeout, worstCode: 1);
+        // Whoever has frozen it could not find it any more to thaw it.
+        Thaw();
         foreach (var mount in (string[])[point, fusePoint])
         {
             VolumeCalls.Unmount(mount);
@@ -107,6 +119,28 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         ProgramRunner.Run("losetup", ["--direct-io=on", $"/dev/{device}"], Timeout);
         File.WriteAllText($"/sys/fs/ext4/{device}/extent_max_zeroout_kb", "0");
         errorsAtMount = new FileInfo(errorsLink).LinkTarget;
+        warningsAtMount = new FileInfo(warningsLink).LinkTarget ?? Setting("warning_count"); // release 0.3 wrote no such link
+    }
+
+    void Remember(string link, string counter)
+    {
+        File.Delete(link);
+        File.CreateSymbolicLink(link, Setting(counter) ?? "0");
+    }
+
+    bool RunFreeze(string option)
+    {
+        try
+        {
+            // Otherwise it would act on the file system that has the directory.
+            if (DeviceAt(point) is null) return false;
+            ProgramRunner.Run("fsfreeze", [option, point], Timeout);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     string[] Counters(string file) =>

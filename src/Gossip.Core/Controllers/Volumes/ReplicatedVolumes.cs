@@ -1,5 +1,5 @@
-using Gossip.Core.Groups;
 using Gossip.Core.Membership;
+using Gossip.Core.Pods;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
@@ -11,34 +11,41 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Volumes;
 
-/// <summary>
-/// Connects a node's replicated volumes with the cluster: it swaps their records, plans their copies, and writes the owner and the state
-/// into their claims. The host performs the steps that <see cref="VolumeRules"/> gives.
-/// </summary>
+/// <summary>Has a <see cref="VolumeController"/> for each replicated volume that this machine reports on, and passes it its requests.</summary>
 sealed class ReplicatedVolumes(
-    IMemberList members, SlotTable slots, ClaimBook claims, GroupAuction auction, Proposer proposer, Replicator tables) : INodePart
+    IMemberList members, SlotTable slots, ClaimBook claims, ReplicaBids bids, PodKeeper pods, Proposer proposer, Replicator tables)
+    : INodePart, IMemberObserver
 {
-    const string RecordPrefix = "gossip-volume-";
-
     static readonly TimeSpan CollectEvery = TimeSpan.FromSeconds(30);
 
     readonly TextRegisters registers = new(proposer, slots.Objects);
-    readonly ReplicaPlanner planner = new(members, slots, claims, auction);
+    readonly SortedDictionary<Uid, VolumeController> controllers = [];
     readonly HashSet<Uid> writing = []; // looked up only
     Instant collectAt;
 
-    public ReadOnlySpan<Type> Questions =>
-        new[] { typeof(ListReplicatedVolumes), typeof(ReplicateVolume), typeof(PlanVolume), typeof(SwapVolumeRecord) };
+    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.VolumeDue];
+
+    public ReadOnlySpan<Type> Questions => new[]
+    {
+        typeof(ListReplicatedVolumes), typeof(ReplicateVolume), typeof(ReportCopy), typeof(ReportTask), typeof(ReplicaRequest),
+        typeof(MoveVolume), typeof(CheckRelease),
+    };
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
-        if (question is SwapVolumeRecord swap) Swap(id, swap, turn);
-        else turn.Reply(id, question switch
-        {
-            ListReplicatedVolumes list => List(list, turn),
-            ReplicateVolume replicate => Replicate(replicate, turn),
-            _ => Plan((PlanVolume)question, turn),
-        });
+        if (question is VolumeRequest request) Route(id, request, turn);
+        else turn.Reply(id, question is ListReplicatedVolumes list ? List(list, turn) : Replicate((ReplicateVolume)question, turn));
+    }
+
+    public void OnTimer(NodeTimer timer, Turn turn)
+    {
+        foreach (var controller in controllers.Values) controller.OnTimer(turn);
+    }
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (change.Before?.IsShuttingDown == change.After?.IsShuttingDown) return;
+        foreach (var controller in controllers.Values) controller.Wake(turn);
     }
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
@@ -47,9 +54,11 @@ sealed class ReplicatedVolumes(
         {
             var name = $"{volume.Claim.Namespace}/{volume.Claim.Name}";
             if (NodeId.Of(volume.Node) == members.Self && volume.Replica is { IsInSync: false } status)
-                problems.Add(new HealthProblem("VolumeDegraded", $"the volume of claim {name} has only one copy: {status.Problem}"));
+                problems.Add(claims.Usable.Contains(volume.Uid)
+                    ? new HealthProblem("VolumeDegraded", $"the volume of claim {name} has only one copy: {status.Problem}")
+                    : new HealthProblem("VolumeDegraded", $"the volume of claim {name} is not ready for its pods: {status.Problem}"));
             else if (IsFirstAble() && volume.Replica is { IsInSync: false }
-                && planner.IsLost(volume.Node, [], now.Monotonic))
+                && !slots.Nodes.Answers(NodeId.Of(volume.Node), null, now.Monotonic))
                 problems.Add(new HealthProblem("VolumeUnavailable",
                     $"the only current copy of claim {name} is on node {volume.Node}. Start that node, or see kubectl describe pvc"));
         }
@@ -57,62 +66,55 @@ sealed class ReplicatedVolumes(
 
     bool IsFirstAble() => (Array.Find(members.Live.ToArray(), ReplicaNodes.IsAble) ?? members.Live[0]).Id == members.Self;
 
-    /// <summary>Not in the claim's namespace, whose users could then promote a stale copy.</summary>
-    static ObjectName RecordName(Uid? claim) => TextRegisters.NameOf(RecordPrefix + claim) with { Namespace = "kube-system" };
-
-    void Swap(RequestId id, SwapVolumeRecord swap, Turn turn) => registers.Update(
-        RecordName(swap.Claim), (text, _) => VolumeRecord.Parse(text) == swap.Expected ? swap.Next?.ToText() : null, turn,
-        (result, later) => later.Reply(id, result.Error is { } error
-            ? new Refused(RefusedBecause.Unavailable, error)
-            : new VolumeRecordRead(VolumeRecord.Parse(result.Text))));
+    void Route(RequestId id, VolumeRequest request, Turn turn)
+    {
+        if (slots.Objects.Find(request.Claim) is not { } claim || LocalVolume.Of(claim) is not { IsReplicated: true } volume)
+        {
+            turn.Reply(id, new Refused(RefusedBecause.NotFound, "this node knows no such replicated volume"));
+            return;
+        }
+        if (!controllers.TryGetValue(claim.Uid, out var controller))
+        {
+            var planner = new ReplicaPlanner(members, slots, claims, bids);
+            controller = controllers[claim.Uid] = new VolumeController(volume, members, claims, pods, registers, tables, planner);
+        }
+        switch (request)
+        {
+            case ReportCopy report:
+                controller.OnReport(id, report, claim, turn);
+                break;
+            case ReplicaRequest call:
+                controller.OnPeer(id, call, turn);
+                break;
+            case ReportTask ended:
+                controller.OnTask(ended, turn);
+                turn.Reply(id, new VolumeNoted());
+                break;
+            default:
+                turn.Reply(id, request is MoveVolume move ? controller.OnMove(move, volume, turn) : new VolumeReleased(controller.IsReleased));
+                break;
+        }
+    }
 
     ReplicatedVolumeList List(ListReplicatedVolumes list, Turn turn)
     {
         CollectRecords(turn);
-        Uid[] deleted = [.. list.Present.Where(IsDeleted)];
-        foreach (var claim in deleted)
+        foreach (var claim in controllers.Keys.Where(IsDeleted).ToArray())
         {
-            claims.Usable.Remove(claim);
-            planner.Forget(claim);
+            controllers[claim].End(turn);
+            controllers.Remove(claim);
         }
-        return new ReplicatedVolumeList([.. claims.Replicated], [.. claims.AwaitingReplication(members.Self)], [.. deleted]);
+        return new ReplicatedVolumeList(
+            [.. claims.Replicated], [.. claims.AwaitingReplication(members.Self)], [.. list.Present.Where(IsDeleted)]);
     }
 
     VolumeNoted Replicate(ReplicateVolume request, Turn turn)
     {
         if (slots.Objects.Find(request.Claim) is not { } claim) return new VolumeNoted();
-        if ((request.Obstacle ?? claims.WhyNoReplication(members.Self)) is { } why) Publish(claim, new ReplicaStatus("", false, why), turn);
-        else if (writing.Add(claim.Uid)) tables.Edit(claim.Uid, [ClaimBinding.ReplicatedCell], turn, (_, _) => writing.Remove(claim.Uid));
+        var status = (request.Obstacle ?? claims.WhyNoReplication(members.Self)) is { } why ? new ReplicaStatus("", false, why) : null;
+        if ((status is null || status != ReplicaStatus.Of(claim.Row, members.Self)) && writing.Add(claim.Uid))
+            tables.Edit(claim.Uid, status?.ToCells(members.Self) ?? [ClaimBinding.ReplicatedCell], turn, (_, _) => writing.Remove(claim.Uid));
         return new VolumeNoted();
-    }
-
-    Reply Plan(PlanVolume request, Turn turn)
-    {
-        if (slots.Objects.Find(request.Claim) is not { } claim || LocalVolume.Of(claim) is not { } volume)
-            return new Refused(RefusedBecause.NotFound, "the claim is deleted");
-        var goals = planner.Plan(volume, request, turn.Monotonic);
-        if (request.IsUsable) claims.Usable.Add(claim.Uid);
-        else claims.Usable.Remove(claim.Uid);
-
-        var record = request.Record;
-        if (record is not null && NodeId.Of(record.Owner) == members.Self && record.Epoch > volume.Epoch && writing.Add(claim.Uid))
-            tables.Raise(claim.Uid, ClaimOwner.Field, record.Epoch, new ClaimOwner(record.Epoch, record.Owner).Value, turn,
-                (_, _) => writing.Remove(claim.Uid));
-        if (NodeId.Of(record?.Owner ?? volume.Node) == members.Self && (record is not null || request.Problem.Length > 0))
-            Publish(claim, StatusOf(record, goals, request.Problem), turn);
-        return new VolumePlan(volume, goals, VolumeRecord.Parse(registers.Copy(RecordName(claim.Uid)).Text));
-    }
-
-    static ReplicaStatus StatusOf(VolumeRecord? record, VolumeGoals goals, string problem) =>
-        record is { IsInSync: true } ? new(record.Replica, true, "")
-        : problem.Length > 0 ? new("", false, problem)
-        : goals.Replica.Length > 0 ? new(goals.Replica, false, $"node {goals.Replica} is catching up")
-        : new("", false, "no other node can hold a copy. Start one, and run 'gossip doctor' there");
-
-    void Publish(CatalogObject claim, ReplicaStatus status, Turn turn)
-    {
-        if (ReplicaStatus.Of(claim.Row, members.Self) != status && writing.Add(claim.Uid))
-            tables.Edit(claim.Uid, [status.ToCell(members.Self)], turn, (_, _) => writing.Remove(claim.Uid));
     }
 
     bool IsDeleted(Uid claim) => tables.Covers(claim) && tables.Find(claim) is null;
@@ -121,9 +123,9 @@ sealed class ReplicatedVolumes(
     {
         if (turn.Monotonic < collectAt) return;
         collectAt = turn.Monotonic + CollectEvery;
-        var first = RecordName(null);
-        foreach (var record in slots.Objects.Between(first, first with { Name = RecordPrefix + "g" }).ToArray())
-            if (Uid.TryParse(record.Name.Name[RecordPrefix.Length..]) is { } claim && IsDeleted(claim))
+        var first = VolumeRegister.NameOf(null);
+        foreach (var record in slots.Objects.Between(first, first with { Name = VolumeRegister.Prefix + "g" }).ToArray())
+            if (Uid.TryParse(record.Name.Name[VolumeRegister.Prefix.Length..]) is { } claim && IsDeleted(claim))
                 proposer.Take(new DeleteObject(record.Name, null), null, turn);
     }
 }

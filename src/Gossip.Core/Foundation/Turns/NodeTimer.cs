@@ -55,6 +55,9 @@ enum NodeTimerKind : byte
 
     /// <summary>To renew, report and take floating addresses.</summary>
     AddressesDue,
+
+    /// <summary>To ask for the next report on replicated volumes.</summary>
+    VolumeDue,
 }
 
 /// <summary>

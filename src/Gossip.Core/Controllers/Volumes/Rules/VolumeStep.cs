@@ -16,10 +16,10 @@ enum VolumeAction : byte
     /// <summary>Replaces the record with the step's, unless it has changed.</summary>
     Swap,
 
-    /// <summary>Syncs the image, and mounts it without a replica.</summary>
+    /// <summary>Syncs the image and mounts it, with the replica if the record has one.</summary>
     Mount,
 
-    /// <summary>Stops the pods and syncs the file system, in the background.</summary>
+    /// <summary>Stops the pods and freezes the file system, in the background.</summary>
     Quiesce,
 
     /// <summary>Kills the owner's daemons. Writes that wait fail.</summary>
@@ -28,13 +28,22 @@ enum VolumeAction : byte
     /// <summary>Restarts the writer daemon without a replica.</summary>
     WriteAlone,
 
-    /// <summary>Has the replica start a daemon for the session, and restarts the writer daemon with it.</summary>
+    /// <summary>Kills the writer daemon. Writes wait for the next one.</summary>
+    StopWriter,
+
+    /// <summary>Has the peer give up its copy, and start a daemon for the session.</summary>
+    Serve,
+
+    /// <summary>Has an in-sync replica keep its copy, finish with the last writer, and sync its disk.</summary>
+    Resume,
+
+    /// <summary>Restarts the writer daemon with the peers whose endpoints are known.</summary>
     Connect,
 
-    /// <summary>Sends the replica the chunks that differ, in the background.</summary>
+    /// <summary>Sends the peer the chunks that differ, in the background.</summary>
     CatchUp,
 
-    /// <summary>Has the replica sync its disk and store the version of the step's record.</summary>
+    /// <summary>Has the peer sync its disk and store the version of the step's record.</summary>
     Confirm,
     CheckReplica,
 
@@ -43,7 +52,8 @@ enum VolumeAction : byte
     RemoveCopy,
 }
 
-readonly record struct VolumeStep(VolumeAction Action, VolumeRecord? Record = null)
+/// <param name="IsForSuccessor">The action's peer is the record's successor, not its replica.</param>
+readonly record struct VolumeStep(VolumeAction Action, VolumeRecord? Record = null, bool IsForSuccessor = false)
 {
     public static implicit operator VolumeStep(VolumeAction action) => new(action);
 }

@@ -1,0 +1,70 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
+
+namespace Gossip.Core.Volumes;
+
+/// <summary>Decides when an owner grows or checks its file system. Both happen just before a mount.</summary>
+sealed class ImageUpkeep
+{
+    /// <summary>An error so soon after the volume arrived is in both copies, and would only send it back.</summary>
+    static readonly TimeSpan SettleTime = TimeSpan.FromMinutes(10);
+
+    Instant ownedSince;
+    Instant? checkedAt, recurredAt;
+    bool needsCheck;
+    (long Size, string Why)? failedGrowth;
+
+    /// <summary>The file system is repaired here. Otherwise the replica gets a turn first, because only this disk may be bad.</summary>
+    public bool KeepsOwner { get; private set; }
+
+    public void OnNewOwner(Instant now)
+    {
+        ownedSince = now;
+        needsCheck = false;
+        KeepsOwner = false;
+    }
+
+    public void Observe(CopyState copy, Instant now)
+    {
+        if (!copy.HasErrors || needsCheck) return;
+        needsCheck = true;
+        if (now < checkedAt + SettleTime) recurredAt = now;
+        KeepsOwner = now < ownedSince + SettleTime;
+    }
+
+    public bool Grows(LocalVolume volume, CopyState copy, ReplicaSession? replica) =>
+        IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is null && replica?.Peer.State != ReplicaState.Unknown;
+
+    public MountAlone Mount(LocalVolume volume, VolumeGoals goals) => new(goals.Grows ? volume.Size : 0, needsCheck);
+
+    /// <param name="error">Null if it was mounted.</param>
+    public void OnMounted(MountAlone mount, string? error, Instant now)
+    {
+        // The next attempt does without growing, so that the pods can run.
+        if (error is not null && mount.Size > 0) failedGrowth = (mount.Size, error);
+        if (error is not null) return;
+        if (mount.Checks)
+        {
+            checkedAt = now;
+            failedGrowth = null;
+        }
+        needsCheck = false;
+        KeepsOwner = false;
+    }
+
+    /// <summary>For the claim's status; empty if all is well.</summary>
+    public string Obstacle(LocalVolume volume, CopyState copy, ReplicaSession? replica, Instant now) =>
+        needsCheck ? "its file system has errors, and is checked with e2fsck"
+        : now < recurredAt + SettleTime ? "its file system had errors again after a check with e2fsck: check the disk, or restore a backup"
+        : IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is { } why ? $"it cannot grow to {new Bytes(volume.Size)}: {why}"
+        : "";
+
+    static bool IsSmall(LocalVolume volume, CopyState copy) => copy.Size > 0 && volume.Size > copy.Size;
+
+    /// <summary>A size that only this disk can hold would cost the second copy.</summary>
+    string? WhyNotGrow(LocalVolume volume, CopyState copy, ReplicaSession? replica) =>
+        failedGrowth?.Size == volume.Size ? failedGrowth.Value.Why
+        : copy.FreeSpace <= volume.Size - copy.Size ? $"free some space on node {volume.Node}"
+        : replica?.FreeSpace <= volume.Size - copy.Size ? $"free some space on node {replica.Node}"
+        : null;
+}

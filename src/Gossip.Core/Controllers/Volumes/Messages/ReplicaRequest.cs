@@ -1,0 +1,47 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Volumes;
+
+/// <summary>The names are on the wire.</summary>
+enum ReplicaOperation
+{
+    Check,
+
+    /// <inheritdoc cref="VolumeAction.Serve"/>
+    Serve,
+
+    /// <inheritdoc cref="VolumeAction.Resume"/>
+    Resume,
+
+    /// <inheritdoc cref="VolumeAction.Confirm"/>
+    Confirm,
+
+    /// <summary>From an operator: become the owner, although this copy may lack writes.</summary>
+    Promote,
+}
+
+/// <summary>What one node asks of another about its copy. The response is <see cref="ReplicaResponse"/>, or a rejection.</summary>
+sealed record ReplicaRequest(Uid Claim, ReplicaOperation Operation, long Session = CopyState.None) : VolumeRequest(Claim)
+{
+    /// <summary>Of the owner's image, for <see cref="ReplicaOperation.Serve"/>.</summary>
+    public long Size { get; init; }
+
+    /// <summary>For <see cref="ReplicaOperation.Confirm"/>.</summary>
+    public long Version { get; init; }
+}
+
+/// <param name="IsServing">The daemon of the request's session runs.</param>
+sealed record ReplicaResponse(bool IsServing) : Reply
+{
+    public bool IsMounted { get; init; }
+
+    /// <inheritdoc cref="CopyState.IsClean"/>
+    public bool IsClean { get; init; }
+
+    /// <summary>Of its disk; null from release 0.3.</summary>
+    public long? FreeSpace { get; init; }
+
+    /// <summary>For <see cref="ReplicaOperation.Serve"/> and <see cref="ReplicaOperation.Resume"/>.</summary>
+    public ReplicaEndpoint? Endpoint { get; init; }
+}

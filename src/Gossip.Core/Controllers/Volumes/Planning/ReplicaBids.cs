@@ -1,0 +1,79 @@
+using Gossip.Core.Groups;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Tables.Topology;
+using Gossip.Core.Templates;
+
+namespace Gossip.Core.Volumes;
+
+/// <summary>
+/// Judges nodes for a volume by the auction's filters for its pods. <see cref="BidTier.Rejected"/> means that they could never run
+/// there, and <see cref="BidTier.Reserved"/> that they could not now.
+/// </summary>
+sealed class ReplicaBids(IMemberList members, SlotTable slots, PlacedPods placed, GroupAuction auction)
+{
+    /// <summary>The other nodes that have the programs, the best first. Volumes of one group rank them alike, so they stay together.</summary>
+    public List<CopyCandidate> Rank(VolumeGroup group)
+    {
+        var seed = StableHash.Of(group.Volumes.Min(one => one.Uid).ToString());
+        var able = members.Live.ToArray().Where(member => member.Id != members.Self && ReplicaNodes.IsAble(member));
+        var candidates = able.Select(one =>
+            new CopyCandidate(one, Of(one, group), auction.ZoneOf(one.Id), CopyCandidate.RankOf(seed, one.Id)));
+        return [.. CopyCandidate.InOrder(candidates, [auction.ZoneOf(members.Self)])];
+    }
+
+    public GroupBid Of(Member member, VolumeGroup group)
+    {
+        var facts = Hearsay.Facts(member, slots.SettingsOf(member.Id), Hearsay.Free(member));
+        if (group.Pods.Count == 0) return GroupBid.Of(GroupRules.None, facts).ForCopy(member.Capacity);
+        var bid = WhyNever(facts, group) is { } never ? new GroupBid(BidTier.Rejected, 0, never)
+            : WhyNotNow(member, facts, group) is { } notNow ? new GroupBid(BidTier.Reserved, 0, notNow)
+            : GroupBid.Best;
+        return bid.ForCopy(member.Capacity);
+    }
+
+    /// <summary>As if the node were empty, ready and not cordoned.</summary>
+    static string? WhyNever(NodeFacts node, VolumeGroup group)
+    {
+        var ideal = node with { Unschedulable = false, Unready = "", LostRuntimes = "", Free = node.Allocatable };
+
+        // Gossip tells only which devices and extended resources are free, not which exist.
+        return group.Pods.Select(pod => pod.Template).Where(pod => !Filtering.PassesFixed(pod, ideal) || IsTooLarge(pod))
+            .Select(pod => Filtering.Check(pod, ideal).Reason).FirstOrDefault();
+
+        bool IsTooLarge(PodTemplate pod) => !ResourceFilter.Fits(pod.Requests with { Extended = [] }, node.Allocatable);
+    }
+
+    /// <summary>Whether all pods fit together, in place of those of the group that the node has.</summary>
+    string? WhyNotNow(Member member, NodeFacts node, VolumeGroup group)
+    {
+        var free = node.Free;
+        HashSet<HostPort> taken = [];
+        var hasOwn = false;
+        foreach (var admission in slots.AdmissionsOf(member.Id))
+        {
+            if (admission.Status.HasEnded || slots.Find(admission.Run.Pod) is not { } pod) continue;
+            if (group.IsUsedBy(pod))
+            {
+                free = free.GivenBack(pod.Template.Requests);
+                hasOwn = true;
+            }
+            else taken.UnionWith(PortsOf(pod));
+        }
+        foreach (var pod in group.Pods)
+        {
+            // Rules between pods may object to the group's own, which would be just the same on any other node.
+            var facts = node with { Free = free, Taken = taken, Around = hasOwn ? default : placed.Around(pod) };
+            if (!Filtering.Passes(pod.Template, facts)) return Filtering.Check(pod.Template, facts).Reason;
+            free -= pod.Template.Requests;
+            taken.UnionWith(PortsOf(pod));
+        }
+        return null;
+    }
+
+    static IEnumerable<HostPort> PortsOf(Slot pod) => pod.Template.HostPorts.IsDefault ? [] : pod.Template.HostPorts;
+}
