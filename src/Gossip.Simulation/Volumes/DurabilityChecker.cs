@@ -18,6 +18,8 @@ sealed class DurabilityChecker
         return (block, lastValue);
     }
 
+    public bool HasMountedLast(VolumeMachine machine) => machine == mounted;
+
     public void OnMount(VolumeMachine machine)
     {
         mounted = machine;

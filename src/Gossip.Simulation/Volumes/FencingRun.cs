@@ -5,23 +5,37 @@ using Gossip.Core.Volumes;
 namespace Gossip.Simulation.Volumes;
 
 /// <summary>
-/// Runs <see cref="VolumeRules"/> on three machines, one step at a time. Failure detection is random, so a node may take any other for
-/// dead. Swaps and requests arrive late, the record can be lost, and a pod writes wherever the volume is mounted.
+/// Runs <see cref="VolumeRules"/> on three machines, one step at a time. The goals are random, so a node may take any other for dead.
+/// Swaps and requests arrive late, the record can be lost, and a pod writes wherever the volume is mounted.
 /// </summary>
-sealed class FencingRun(ulong seed)
+sealed class FencingRun
 {
-    readonly RandomStream random = new(seed);
-    readonly VolumeMachine[] machines = [new("a"), new("b"), new("c")];
+    /// <summary>Tasks end at time zero and begin at this one, so no pause between them matters.</summary>
+    static readonly Instant Later = new(TimeSpan.TicksPerHour);
+
+    readonly RandomStream random;
+    readonly VolumeMachine[] machines;
+    readonly Dictionary<VolumeMachine, NodeMemory> memories = [];
     readonly DurabilityChecker checker = new();
     readonly List<Action> late = [];
     readonly List<(VolumeMachine Machine, int[] Disk, long Version)> snapshots = [];
     VolumeRecord? register;
     bool isCalm, wasUsed, wasRestored;
 
+    public FencingRun(ulong seed)
+    {
+        random = new RandomStream(seed);
+        machines = [.. "abc".Select(name => new VolumeMachine($"{name}", checker, Connect))];
+        foreach (var machine in machines) memories[machine] = new NodeMemory();
+    }
+
     /// <summary>How often each step was taken, to show that a run reached it.</summary>
     public Dictionary<VolumeAction, int> Steps { get; } = [];
 
     public int Commits => checker.Commits;
+
+    /// <summary>How often a successor took the replica's place, and a new owner mounted with its replica.</summary>
+    public (int Successions, int Reversals) Overlaps { get; private set; }
 
     /// <exception cref="InvariantBroken">A synced write was lost, or the copies did not become equal.</exception>
     public void Run(int steps)
@@ -29,8 +43,9 @@ sealed class FencingRun(ulong seed)
         for (var i = 0; i < steps; i++)
         {
             var machine = Pick(machines);
-            if (random.Chance(0.02)) Fault(machine);
+            if (random.Chance(0.01)) Fault(machine);
             else if (late.Count > 0 && random.Chance(0.04)) Deliver();
+            else if (random.Chance(0.02)) machine.Serving?.ReadSocket();
             else if (random.Chance(0.3)) RunPod(machine);
             else Step(machine);
             if (register is { IsInSync: true } && Find(register.Replica) is var copy && copy.Version >= register.Version)
@@ -38,7 +53,12 @@ sealed class FencingRun(ulong seed)
         }
         isCalm = true;
         while (late.Count > 0) Deliver();
-        for (var i = 0; i < 200; i++) Step(machines[i % machines.Length]);
+        for (var i = 0; i < 200; i++)
+        {
+            var machine = machines[i % machines.Length];
+            machine.Serving?.ReadSocket();
+            Step(machine);
+        }
 
         // Its record was lost or its only copy was restored, so it waits for an operator.
         if (register is null ? wasUsed : wasRestored && Find(register.Owner).Version < register.Version) return;
@@ -54,11 +74,21 @@ sealed class FencingRun(ulong seed)
 
     bool Fails(double probability) => !isCalm && random.Chance(probability);
 
+    ReplicaDaemon? Connect(VolumeMachine from, ReplicaEndpoint endpoint) =>
+        Find(endpoint.Address).Serving is { } daemon && daemon.Endpoint == endpoint && !Fails(0.03) ? daemon : null;
+
     void Deliver()
     {
         var action = Pick(late);
         late.Remove(action);
         action();
+    }
+
+    void RestartNode(VolumeMachine machine)
+    {
+        memories[machine] = new NodeMemory();
+        machine.IsClean = false;
+        machine.Perform(new EndFreeze());
     }
 
     void Fault(VolumeMachine machine)
@@ -67,22 +97,24 @@ sealed class FencingRun(ulong seed)
         {
             case 0 or 1:
                 machine.LosePower(random);
+                RestartNode(machine);
                 break;
             case 2:
-                machine.Memory = new NodeMemory();
+                RestartNode(machine);
                 break;
             case 3:
                 machine.Serving = null;
                 break;
             case 4:
-                machine.Writer = null;
+                machine.KillWriter();
                 break;
             case 5 when machine.Mount == MountState.Mounted:
                 machine.Mount = MountState.Broken;
                 break;
             case 5 when random.Chance(0.05):
                 late.Clear();
-                (register, wasUsed) = (null, wasUsed || register is not null);
+                wasUsed |= register is not null;
+                register = null;
                 break;
             case 6 when machine is { Disk: { } disk, Version: { } version }:
                 snapshots.Add((machine, [.. disk], version));
@@ -91,152 +123,160 @@ sealed class FencingRun(ulong seed)
                 && snapshots.FindLastIndex(one => one.Machine == machine && one.Version != 1 && one.Version < register?.Version)
                     is >= 0 and var at:
                 machine.LosePower(random);
-                (machine.Cache, machine.Version) = ([.. snapshots[at].Disk], snapshots[at].Version);
-                wasRestored = true;
+                RestartNode(machine);
+                machine.Cache = [.. snapshots[at].Disk];
+                machine.Version = snapshots[at].Version;
                 machine.Sync();
+                wasRestored = true;
                 break;
         }
     }
 
-    /// <summary>Writes a block or syncs, as QEMU's quorum does: the local disk first, and a response only when both are done.</summary>
     void RunPod(VolumeMachine machine)
     {
-        if (machine.Mount != MountState.Mounted) return;
-        if (machine.Waiting is null && !isCalm && random.Chance(0.6))
-            machine.Waiting = checker.Write(machine, random.Below(VolumeMachine.Blocks));
-        if (machine.Writer is not var (_, replica)) return;
-        var isReached = replica is null || replica.IsRunning && !Fails(0.2);
-        if (machine.Waiting is var (block, value))
-        {
-            machine.Cache[block] = value;
-            if (!isReached) return;
-            replica?.Machine.Cache[block] = value;
-            machine.Waiting = null;
-            return;
-        }
-        machine.Sync();
-        if (!isReached) return;
-        replica?.Machine.Sync();
-        checker.OnCommit(machine);
+        machine.RunPod(!isCalm && random.Chance(0.6) ? random.Below(VolumeMachine.Blocks) : null, _ => !Fails(0.2));
+        if (machine is { Waiting: null, Writer.Peers: var peers } && register is { IsInSync: true }
+            && peers.Any(peer => peer.IsRunning && peer.Endpoint.Session == register.Session && !peer.Machine.Cache.SequenceEqual(machine.Cache)))
+            throw new InvariantBroken($"the copies differ although they are in sync: {register}");
     }
 
     void Step(VolumeMachine machine)
     {
-        if (!machine.Memory.IsRead || isCalm || random.Chance(0.1)) Learn(machine);
-        var (record, others) = (machine.Memory.Record, machines.Where(other => other != machine).Select(other => other.Name).ToArray());
-        var goals = new VolumeGoals
-        {
-            Replica = record is { Replica.Length: > 0 } && !Fails(0.01) ? record.Replica : Fails(0.3) ? "" : Pick(others),
-            IsOwnerLost = Fails(0.03),
-            HandsOver = Fails(0.02),
-            Grows = Fails(0.005),
-            IsVersionDue = Fails(0.3),
-        };
-        if (machine.Writer?.Replica is { IsRunning: false } && !Fails(0.8))
-            machine.Memory.Facts = machine.Memory.Facts with { Replica = ReplicaState.Gone };
+        var memory = memories[machine];
+        if (!memory.IsRead || isCalm || random.Chance(0.1)) Learn(machine);
+        foreach (var peer in machine.Writer?.Peers ?? [])
+            if (!Fails(0.8) && memory.Sessions.All.FirstOrDefault(one => one.Number == peer.Endpoint.Session) is { } session)
+                Check(session);
+        foreach (var session in memory.Sessions.All) session.SetStalled(Fails(0.005));
+        var peers = new Peers(memory.Sessions.Replica?.Peer ?? new(), memory.Sessions.Successor?.Peer ?? new(), Fails(0.005));
         var volume = new LocalVolume(default, Uid.None, machines[0].Name, "", 0, wasUsed ? FilesState.Used : FilesState.New, 0, true);
-        var step = VolumeRules.Next(
-            machine.Name, volume, record, machine.State with { IsStalled = Fails(0.005), IsIdle = Fails(0.5) }, goals);
+        var goals = DrawGoals(machine, memory);
+        var step = VolumeRules.Next(machine.Name, volume, memory.Record, machine.State, peers, goals);
         Steps[step.Action] = Steps.GetValueOrDefault(step.Action) + 1;
-        Perform(machine, step, record);
+        if (!goals.NeedsPodsStopped) machine.Perform(new EndFreeze());
+        Perform(machine, step, memory);
+    }
+
+    /// <summary>Some goals take several steps, so they last for a while.</summary>
+    VolumeGoals DrawGoals(VolumeMachine machine, NodeMemory memory)
+    {
+        var (record, last) = (memory.Record, memory.Goals);
+        string[] others = [.. machines.Where(other => other != machine).Select(other => other.Name)];
+        var replica = record is { Replica.Length: > 0 } && !Fails(0.005) ? record.Replica : Fails(0.3) ? "" : Pick(others);
+        return memory.Goals = new VolumeGoals
+        {
+            Replica = replica,
+            Successor = Lasts(last.Successor != "", 0.05, 0.02) ? others.First(other => other != replica) : "",
+            IsOwnerLost = Fails(0.02),
+            HandsOver = Lasts(last.HandsOver, 0.02, 0.1),
+            KeepsOwner = Fails(0.1),
+            Stops = Lasts(last.Stops, 0.003, 0.2),
+            Grows = Lasts(last.Grows, 0.003, 0.2),
+            IsVersionDue = Fails(0.2),
+        };
+
+        bool Lasts(bool holds, double begins, double ends) => Fails(holds ? 1 - ends : begins);
     }
 
     void Learn(VolumeMachine machine)
     {
-        if (machine.Memory.Record?.Session != register?.Session) machine.Memory = new NodeMemory();
-        (machine.Memory.Record, machine.Memory.IsRead) = (register, true);
+        var memory = memories[machine];
+        memory.Record = register;
+        memory.IsRead = true;
+        memory.Sessions.Follow(register?.Owner == machine.Name ? register : null);
     }
 
-    void Perform(VolumeMachine machine, VolumeStep step, VolumeRecord? record)
+    void Perform(VolumeMachine machine, VolumeStep step, NodeMemory memory)
     {
-        var memory = machine.Memory;
+        var (record, sessions) = (memory.Record, memory.Sessions);
         switch (step.Action)
         {
-            case VolumeAction.Create:
-                (machine.Cache, machine.Version) = (new int[VolumeMachine.Blocks], 1);
-                machine.Sync();
-                break;
-            case VolumeAction.StoreVersion:
-                machine.Version = step.Record!.Version;
-                break;
             case VolumeAction.Swap when Fails(0.2):
                 late.Add(() => register = register == record ? step.Record : register);
                 break;
             case VolumeAction.Swap:
+                if (register == record && step.IsForSuccessor) Overlaps = Overlaps with { Successions = Overlaps.Successions + 1 };
                 if (register == record) register = step.Record;
                 Learn(machine);
                 break;
-            case VolumeAction.Mount:
-                machine.Sync();
-                (machine.Mount, machine.Writer) = (MountState.Mounted, (CopyState.None, null));
-                checker.OnMount(machine);
+            case VolumeAction.CheckReplica:
+                Check(sessions.Replica!);
                 break;
-            case VolumeAction.Unmount:
-                machine.Unmount();
-                memory.Facts = memory.Facts with { Replica = ReplicaState.Unknown };
-                break;
-            case VolumeAction.WriteAlone:
-                machine.Sync();
-                machine.Writer = (CopyState.None, null);
-                break;
-            case VolumeAction.StopServing:
-                machine.Serving = null;
-                break;
-            case VolumeAction.RemoveCopy:
-                (machine.Disk, machine.Version, machine.Cache) = (null, null, []);
-                break;
-            case VolumeAction.Connect or VolumeAction.CatchUp or VolumeAction.Confirm or VolumeAction.CheckReplica:
-                CallReplica(machine, Find(record!.Replica), record.Session, step);
-                break;
-        }
-    }
-
-    void CallReplica(VolumeMachine owner, VolumeMachine replica, long session, VolumeStep step)
-    {
-        var memory = owner.Memory;
-        var gone = memory.Facts with { Replica = ReplicaState.Gone };
-        switch (step.Action)
-        {
-            case VolumeAction.Connect when Fails(0.2):
-                late.Add(() => Serve(replica, session));
-                memory.Facts = gone;
-                break;
-            case VolumeAction.Connect:
-                if (Serve(replica, session)) owner.Writer = (session, replica.Serving);
-                else memory.Facts = gone;
-                owner.Sync();
-                break;
-            case VolumeAction.CatchUp when owner.Writer?.Replica is not { IsRunning: true }:
-                memory.Facts = gone;
-                break;
-            case VolumeAction.CatchUp:
-                replica.Cache[memory.NextBlock] = owner.Cache[memory.NextBlock];
-                if (++memory.NextBlock == VolumeMachine.Blocks) memory.Facts = memory.Facts with { CaughtUp = session };
-                break;
-            case VolumeAction.Confirm when !VolumeRules.MayConfirm(replica.State, session):
-                memory.Facts = gone;
-                break;
-            case VolumeAction.Confirm:
-                replica.Sync();
-                replica.Version = Math.Max(replica.Version ?? 0, step.Record!.Version);
-                memory.Facts = memory.Facts with { Confirmed = step.Record.Version };
+            case VolumeAction.Serve or VolumeAction.Resume or VolumeAction.CatchUp or VolumeAction.Confirm:
+                Call(machine, step.IsForSuccessor ? sessions.Successor! : sessions.Replica!, step, memory);
                 break;
             default:
-                var state = Fails(0.3) ? ReplicaState.Silent
-                    : replica.Serving?.Session == session ? ReplicaState.Serving : ReplicaState.Gone;
-                memory.Facts = memory.Facts with { Replica = state };
+                VolumeCommand? command = step.Action switch
+                {
+                    VolumeAction.Create => new CreateImage(1),
+                    VolumeAction.Mount when !record!.IsInSync => new MountAlone(0, false),
+                    VolumeAction.Quiesce => machine.Freeze == FreezeState.None ? new BeginFreeze() : null,
+                    _ => sessions.CommandFor(step),
+                };
+                if (command is MountWith) Overlaps = Overlaps with { Reversals = Overlaps.Reversals + 1 };
+                if (command is not null) sessions.OnPerformed(command, machine.Perform(command), Later);
                 break;
         }
     }
 
-    bool Serve(VolumeMachine replica, long session)
+    void Check(ReplicaSession session)
     {
-        Learn(replica);
-        if (!VolumeRules.MayServe(replica.Name, replica.Memory.Record, replica.State, session)) return false;
-        replica.Unmount();
-        if (replica.Disk is null) replica.Cache = new int[VolumeMachine.Blocks];
-        replica.Sync();
-        (replica.Version, replica.Serving) = (CopyState.None, new ReplicaDaemon(replica, session));
-        return true;
+        if (session.Check(Later) is not { } task) return;
+        var response = Fails(0.2) ? null : ReplicaServer.Describe(Find(session.Node).State, session.Number);
+        session.OnEnded(new ReportTask(Uid.None, task, response, null), default);
+    }
+
+    void Call(VolumeMachine owner, ReplicaSession session, VolumeStep step, NodeMemory memory)
+    {
+        var peer = Find(session.Node);
+        if (step.Action == VolumeAction.Resume && peer.Serving is { HasClient: true }) return;
+        if (step.Action == VolumeAction.CatchUp && owner.Writer?.Peers[^1] is { IsRunning: true } target && target.Machine == peer)
+        {
+            var block = memory.NextBlock.GetValueOrDefault(session);
+            peer.Cache[block] = owner.Cache[block];
+            if ((memory.NextBlock[session] = block + 1) < VolumeMachine.Blocks) return;
+        }
+        if (session.Begin(step, owner.State, Later) is not { } task) return;
+        var response = task is CallReplica call ? Serve(peer, call.Request) : null;
+        var hasFailed = task is CallReplica ? response is null : memory.NextBlock.GetValueOrDefault(session) < VolumeMachine.Blocks;
+        session.OnEnded(new ReportTask(Uid.None, task, response, hasFailed ? "it failed" : null), default);
+    }
+
+    /// <summary>What <see cref="ReplicaServer"/> does, at once or much later. Null for a failure.</summary>
+    ReplicaResponse? Serve(VolumeMachine peer, ReplicaRequest request, bool mayBeLate = true)
+    {
+        if (mayBeLate && Fails(0.1))
+        {
+            late.Add(() => Serve(peer, request, mayBeLate: false));
+            return null;
+        }
+        var session = request.Session;
+        if (request.Operation == ReplicaOperation.Confirm)
+        {
+            if (!VolumeRules.MayConfirm(peer.State, session)) return new ReplicaResponse(false);
+            peer.Sync();
+            peer.Version = Math.Max(peer.Version ?? 0, request.Version);
+            return new ReplicaResponse(true);
+        }
+        Learn(peer);
+        if (request.Operation == ReplicaOperation.Serve)
+        {
+            if (!VolumeRules.MayServe(peer.Name, register, peer.State, session)) return null;
+            peer.Perform(new StartReplica(session, default, request.Size));
+        }
+        else if (VolumeRules.MayServeAsItIs(peer.Name, register, peer.State, session)) peer.Perform(new StartReplica(session, default, null));
+        if (peer.State.Serving != session) return null;
+        peer.Sync();
+        return new ReplicaResponse(true) { Endpoint = peer.Serving!.Endpoint };
+    }
+
+    /// <summary>What a node forgets when it restarts.</summary>
+    sealed class NodeMemory
+    {
+        public bool IsRead { get; set; }
+        public VolumeRecord? Record { get; set; }
+        public VolumeGoals Goals { get; set; } = new();
+        public ReplicaSessions Sessions { get; } = new(Uid.None);
+        public Dictionary<ReplicaSession, int> NextBlock { get; } = [];
     }
 }

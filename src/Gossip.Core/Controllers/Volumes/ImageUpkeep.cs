@@ -9,6 +9,9 @@ sealed class ImageUpkeep
     /// <summary>An error so soon after the volume arrived is in both copies, and would only send it back.</summary>
     static readonly TimeSpan SettleTime = TimeSpan.FromMinutes(10);
 
+    /// <summary>If a check did not help, the next will not either, and each costs the replica a catch-up.</summary>
+    static readonly TimeSpan RecurrencePause = TimeSpan.FromSeconds(30);
+
     Instant ownedSince;
     Instant? checkedAt, recurredAt;
     bool needsCheck;
@@ -35,7 +38,9 @@ sealed class ImageUpkeep
     public bool Grows(LocalVolume volume, CopyState copy, ReplicaSession? replica) =>
         IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is null && replica?.Peer.State != ReplicaState.Unknown;
 
-    public MountAlone Mount(LocalVolume volume, VolumeGoals goals) => new(goals.Grows ? volume.Size : 0, needsCheck);
+    /// <summary>Null while it has to wait.</summary>
+    public MountAlone? Mount(LocalVolume volume, VolumeGoals goals, Instant now) =>
+        now < recurredAt + RecurrencePause ? null : new(goals.Grows ? volume.Size : 0, needsCheck);
 
     /// <param name="error">Null if it was mounted.</param>
     public void OnMounted(MountAlone mount, string? error, Instant now)
@@ -54,8 +59,8 @@ sealed class ImageUpkeep
 
     /// <summary>For the claim's status; empty if all is well.</summary>
     public string Obstacle(LocalVolume volume, CopyState copy, ReplicaSession? replica, Instant now) =>
-        needsCheck ? "its file system has errors, and is checked with e2fsck"
-        : now < recurredAt + SettleTime ? "its file system had errors again after a check with e2fsck: check the disk, or restore a backup"
+        now < recurredAt + SettleTime ? "its file system had errors again after a check with e2fsck: check the disk, or restore a backup"
+        : needsCheck ? "its file system has errors, and is checked with e2fsck"
         : IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is { } why ? $"it cannot grow to {new Bytes(volume.Size)}: {why}"
         : "";
 

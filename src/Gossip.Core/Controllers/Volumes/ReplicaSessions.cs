@@ -37,7 +37,34 @@ sealed class ReplicaSessions(Uid claim)
             : Array.Find(before, known => known.Node == node && known.Number == number) ?? new ReplicaSession(claim, node, number!.Value);
     }
 
-    public void OnWriterStarted(Instant now) => writerStartedAt = now;
+    /// <summary>For the steps that need nothing but the sessions; null for the others.</summary>
+    public VolumeCommand? CommandFor(VolumeStep step) => step.Action switch
+    {
+        VolumeAction.StoreVersion => new StoreVersion(step.Record!.Version),
+        VolumeAction.Mount => new MountWith(Replica!.TakeEndpoint()!),
+        VolumeAction.Unmount => new UnmountImage(),
+        VolumeAction.WriteAlone => new StartWriter(null, null),
+        VolumeAction.Connect => new StartWriter(Replica!.TakeEndpoint(), Successor?.TakeEndpoint()),
+        VolumeAction.StopWriter => new StopWriter(),
+        VolumeAction.StopServing => new StopReplica(),
+        VolumeAction.RemoveCopy => new RemoveImage(),
+        _ => null,
+    };
+
+    /// <returns>Whether a session takes the blame for the error.</returns>
+    public bool OnPerformed(VolumeCommand command, string? error, Instant now)
+    {
+        if (command is StartWriter or MountAlone or MountWith) writerStartedAt = now;
+        if (command is UnmountImage or MountWith) Replica?.Forget();
+        var blamed = error is null ? null : command switch
+        {
+            StartWriter { Successor: not null } => Successor,
+            StartWriter { Replica: not null } or MountWith => Replica,
+            _ => null,
+        };
+        blamed?.Fail(error!);
+        return blamed is not null;
+    }
 
     /// <summary>A new session restarts the writer, which would hide a deadlock.</summary>
     public bool HaveWritesWaited(Instant now) => now > progressAt + SilentStall;

@@ -74,10 +74,7 @@ sealed class ReplicatedVolumes(
             return;
         }
         if (!controllers.TryGetValue(claim.Uid, out var controller))
-        {
-            var planner = new ReplicaPlanner(members, slots, claims, bids);
-            controller = controllers[claim.Uid] = new VolumeController(volume, members, claims, pods, registers, tables, planner);
-        }
+            controller = controllers[claim.Uid] = new VolumeController(volume, members, slots, claims, bids, pods, registers, tables);
         switch (request)
         {
             case ReportCopy report:

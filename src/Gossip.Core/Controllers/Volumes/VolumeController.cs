@@ -51,15 +51,15 @@ sealed class VolumeController
     bool isServerStep, isAtRest;
 
     public VolumeController(
-        LocalVolume volume, IMemberList members, ClaimBook claims, PodKeeper pods, TextRegisters registers, IRowWriter writer,
-        ReplicaPlanner planner)
+        LocalVolume volume, IMemberList members, SlotTable slots, ClaimBook claims, ReplicaBids bids, PodKeeper pods,
+        TextRegisters registers, IRowWriter writer)
     {
         this.volume = volume;
         this.members = members;
         this.claims = claims;
         this.pods = pods;
-        this.planner = planner;
-        register = new VolumeRegister(registers, volume.Uid, OnRegister);
+        planner = new ReplicaPlanner(members, slots, claims, bids);
+        register = new VolumeRegister(registers, slots.Objects, volume.Uid, OnRegister);
         sessions = new ReplicaSessions(volume.Uid);
         server = new ReplicaServer(members, register);
         status = new VolumeStatus(Self, writer);
@@ -204,7 +204,8 @@ sealed class VolumeController
             if (!keepsPodsStopped) ReleasePods(turn);
             running = CommandFor(step, copy, turn);
         }
-        return hold is not null && step.Action != VolumeAction.Nothing ? LookSoon : LookEvery;
+        if (running is UnmountImage) claims.Usable.Remove(volume.Uid);
+        return step.Action is VolumeAction.Quiesce && hold is not null ? LookSoon : LookEvery;
     }
 
     /// <summary>Null if the step needs none, or not yet.</summary>
@@ -226,47 +227,30 @@ sealed class VolumeController
                 return StopPods("is being replicated", turn) ? new CreateImage(volume.Size) : null;
             case VolumeAction.Mount:
                 if (!StopPods("is being mounted again", turn)) return null;
-                return Record!.IsInSync ? new MountWith(sessions.Replica!.TakeEndpoint()!) : upkeep.Mount(volume, goals);
+                return Record!.IsInSync ? sessions.CommandFor(step) : upkeep.Mount(volume, goals, turn.Monotonic);
             case VolumeAction.Quiesce:
                 if (hold is null && copy.IsOpen && !goals.Stops) return null;
                 var areStopped = StopPods(goals.Grows ? "is growing" : "is being moved", turn);
                 return areStopped && copy.Freeze == FreezeState.None ? new BeginFreeze() : null;
-            case VolumeAction.Unmount:
-                claims.Usable.Remove(volume.Uid);
-                return new UnmountImage();
             case VolumeAction.WaitForOperator:
                 status.Report(
                     !copy.HasFiles ? "that copy is gone. Restore a backup, or use an older copy: " + Promote
                     : Record is null ? "the record of its copies is lost. Name the node that ran its pods last: " + Promote
                     : "that copy is older than the cluster's record, as after a restore. To use it anyway: " + Promote, volume, turn);
                 return null;
+            default:
+                return sessions.CommandFor(step);
         }
-        return step.Action switch
-        {
-            VolumeAction.StoreVersion => new StoreVersion(step.Record!.Version),
-            VolumeAction.WriteAlone => new StartWriter(null, null),
-            VolumeAction.Connect => new StartWriter(sessions.Replica!.TakeEndpoint(), sessions.Successor?.TakeEndpoint()),
-            VolumeAction.StopWriter => new StopWriter(),
-            VolumeAction.StopServing => new StopReplica(),
-            VolumeAction.RemoveCopy => new RemoveImage(),
-            _ => null,
-        };
     }
 
     void OnPerformed(VolumeCommand command, string? error, Turn turn)
     {
         var now = turn.Monotonic;
         if (command is MountAlone mount) upkeep.OnMounted(mount, error, now);
-        if (command is StartWriter or MountAlone or MountWith) sessions.OnWriterStarted(now);
-        if (command is UnmountImage or MountWith) sessions.Replica?.Forget();
-        if (error is null)
-        {
-            if (command is CreateImage) firstSyncEnds = now + FirstSync;
-            if (command is MountAlone or MountWith) status.Clear();
-        }
-        else if (command is StartWriter { Successor: not null }) sessions.Successor?.Fail(error);
-        else if (command is StartWriter { Replica: not null } or MountWith) sessions.Replica?.Fail(error);
-        else OnFailure(error, turn);
+        var isBlamed = sessions.OnPerformed(command, error, now);
+        if (error is not null && !isBlamed) OnFailure(error, turn);
+        if (error is null && command is CreateImage) firstSyncEnds = now + FirstSync;
+        if (error is null && command is (MountAlone or MountWith)) status.Clear();
     }
 
     void OnRegister(string? error, Turn turn)

@@ -1,12 +1,13 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
+using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Volumes;
 
 /// <summary>This node's access to a volume's record, which the voters hold. Every decision about the owner follows from it.</summary>
 /// <param name="ended">Called after each read or swap, with the error if there was one.</param>
-sealed class VolumeRegister(TextRegisters registers, Uid claim, Action<string?, Turn> ended)
+sealed class VolumeRegister(TextRegisters registers, Catalog objects, Uid claim, Action<string?, Turn> ended)
 {
     public const string Prefix = "gossip-volume-";
 
@@ -18,7 +19,9 @@ sealed class VolumeRegister(TextRegisters registers, Uid claim, Action<string?, 
     public Instant ChangedAt { get; private set; }
 
     /// <summary>Gossip only hints that there is a later record. What counts is a read.</summary>
-    public bool IsOutdated => !IsRead || VolumeRecord.Parse(registers.Copy(NameOf(claim)).Text)?.IsLaterThan(Record) == true;
+    public bool IsOutdated => !IsRead || CopyIn(objects, claim)?.IsLaterThan(Record) == true;
+
+    public static VolumeRecord? CopyIn(Catalog objects, Uid claim) => VolumeRecord.Parse(TextRegisters.CopyIn(objects, NameOf(claim)).Text);
 
     /// <summary>Not in the claim's namespace, whose users could then promote a stale copy.</summary>
     public static ObjectName NameOf(Uid? claim) => TextRegisters.NameOf(Prefix + claim) with { Namespace = "kube-system" };

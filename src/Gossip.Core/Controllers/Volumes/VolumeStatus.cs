@@ -44,7 +44,8 @@ sealed class VolumeStatus(string self, IRowWriter writer)
         }
         var isCatchingUp = record is { Replica: not "" } && peers.Replica.State == ReplicaState.Serving;
         if (Error.Length > 0 && !isCatchingUp) return new("", false, Error);
-        return goals.Replica.Length > 0 ? new(goals.Replica, false, $"node {goals.Replica} is catching up") : new("", false, goals.WhyAlone);
+        var why = goals.Replica.Length > 0 ? $"node {goals.Replica} is catching up" : goals.WhyAlone;
+        return new(goals.Replica, false, obstacle.Length > 0 ? $"{obstacle}; {why}" : why);
     }
 
     public void Publish(CatalogObject claim, ReplicaStatus status, Turn turn)

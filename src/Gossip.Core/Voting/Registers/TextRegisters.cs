@@ -32,7 +32,9 @@ sealed class TextRegisters(Proposer proposer, Catalog objects)
     /// <summary>The version of this node's gossiped copy, which can lag.</summary>
     public uint CopyVersion(ObjectName name) => objects.Find(name)?.Count ?? 0;
 
-    public RegisterText Copy(ObjectName name) =>
+    public RegisterText Copy(ObjectName name) => CopyIn(objects, name);
+
+    public static RegisterText CopyIn(Catalog objects, ObjectName name) =>
         objects.Find(name) is { Strong: { } strong } copy ? new RegisterText(TextOf(strong.Fields), copy.Count) : default;
 
     /// <summary>Reads the text and writes what <paramref name="change"/> makes of it, again if another write came between.</summary>

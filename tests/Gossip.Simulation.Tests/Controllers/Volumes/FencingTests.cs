@@ -14,26 +14,32 @@ public class FencingTests
     [SystemTest]
     public void No_synced_write_is_lost_and_the_copies_end_equal()
     {
-        var (steps, commits) = (new HashSet<VolumeAction>(), 0);
+        var steps = new HashSet<VolumeAction>();
+        int commits = 0, successions = 0, reversals = 0;
         for (var seed = 1UL; seed <= 500; seed++)
         {
             var run = new FencingRun(seed);
-            var error = Record.Exception(() => run.Run(steps: 2000));
+            var error = Record.Exception(() => run.Run(steps: 4000));
             Assert.True(error is null, $"seed {seed}: {error}");
             steps.UnionWith(run.Steps.Keys);
             commits += run.Commits;
+            successions += run.Overlaps.Successions;
+            reversals += run.Overlaps.Reversals;
         }
 
         Assert.Equal(Enum.GetValues<VolumeAction>(), steps.Order());
         Assert.InRange(commits, 10_000, int.MaxValue);
+        Assert.InRange(successions, 200, int.MaxValue);
+        Assert.InRange(reversals, 200, int.MaxValue);
     }
 
     [Fact]
     public void A_restarted_owner_prefers_a_replica_that_kept_running_to_its_own_disk()
     {
-        var copy = new CopyState { HasFiles = true, Version = 5, Replica = ReplicaState.Serving };
+        var copy = new CopyState { HasFiles = true, Version = 5 };
+        var peers = Peers.None with { Replica = new PeerState { State = ReplicaState.Serving } };
 
-        Assert.Equal("b", VolumeRules.Next("a", Volume, Paired, copy, new VolumeGoals()).Record?.Owner);
+        Assert.Equal("b", VolumeRules.Next("a", Volume, Paired, copy, peers, new VolumeGoals()).Record?.Owner);
     }
 
     [Fact]
@@ -41,7 +47,9 @@ public class FencingTests
     {
         var copy = new CopyState { HasFiles = true, Version = 6, Mount = MountState.Broken, Writer = 3, ReplicaMissedWrite = true };
 
-        Assert.Equal(new VolumeStep(VolumeAction.Swap, Paired.Alone), VolumeRules.Next("a", Volume, Paired, copy, new VolumeGoals()));
+        var step = VolumeRules.Next("a", Volume, Paired, copy, Peers.None, new VolumeGoals());
+
+        Assert.Equal(new VolumeStep(VolumeAction.Swap, Paired.Alone), step);
     }
 
     [Theory]
@@ -53,7 +61,8 @@ public class FencingTests
 
         foreach (var record in (VolumeRecord[])[Paired, Paired.Alone, Paired.Alone.With("b")])
         {
-            Assert.Equal(VolumeAction.Nothing, VolumeRules.Next("b", Volume, record, copy, new VolumeGoals { IsOwnerLost = true }).Action);
+            var step = VolumeRules.Next("b", Volume, record, copy, Peers.None, new VolumeGoals { IsOwnerLost = true });
+            Assert.Equal(VolumeAction.Nothing, step.Action);
             Assert.Equal(mayBeForced ? "b" : null, VolumeRules.Force("b", Volume, record, copy)?.Owner);
         }
     }
@@ -61,6 +70,18 @@ public class FencingTests
     [Fact]
     public void A_used_volume_without_files_is_not_created_again()
     {
-        Assert.Equal(VolumeAction.WaitForOperator, VolumeRules.Next("a", Volume, null, new CopyState(), new VolumeGoals()).Action);
+        var step = VolumeRules.Next("a", Volume, null, new CopyState(), Peers.None, new VolumeGoals());
+
+        Assert.Equal(VolumeAction.WaitForOperator, step.Action);
+    }
+
+    [Fact]
+    public void A_successor_follows_the_six_words_that_release_0_3_reads()
+    {
+        var record = Paired.WithSuccessor("c");
+
+        Assert.Equal("1 6 a b 3 in-sync c 6", record.ToText());
+        Assert.Equal(record, VolumeRecord.Parse(record.ToText()));
+        Assert.Equal("1 7 a b 3 in-sync", record.WithSuccessor("").ToText());
     }
 }

@@ -1,0 +1,88 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+using Gossip.Simulation.Scenarios;
+using Gossip.Simulation.Time;
+using static Gossip.Simulation.Tests.Volumes.VolumeCluster;
+
+namespace Gossip.Simulation.Tests.Volumes;
+
+/// <summary>The copies are where the pods could run.</summary>
+public sealed class ReplicaPlacementTests
+{
+    [Theory]
+    [InlineData("small"), InlineData("tainted"), InlineData("unlabelled"), InlineData("without the runtime")]
+    public void A_node_that_could_never_run_the_pod_gets_no_copy(string kind)
+    {
+        var cluster = new VolumeCluster(pod: """ "nodeSelector":{"db":"yes"}, """, card: Card).Settle();
+        var unsuited = cluster.World.Nodes[2];
+
+        cluster.Replica.LosePower();
+        cluster.For(60.Seconds());
+
+        Assert.Null(cluster.Volume.On(unsuited).Disk);
+        Assert.Contains($"no other node could run its pods (node {NameOf(unsuited)}: ", cluster.Status.Problem);
+
+        NodeCard Card(int index, NodeCard usual)
+        {
+            var card = usual with { Labels = usual.Labels.With(Labels.Of(("db", "yes"))) };
+            return index < 2 ? card : kind switch
+            {
+                "small" => card with { Allocatable = card.Allocatable with { Cpu = new MilliCpu(50) } },
+                "tainted" => card with { Taints = [new Taint("gpu", "", TaintEffect.NoSchedule)] },
+                "unlabelled" => usual,
+                _ => card with { Runtimes = ["other"] },
+            };
+        }
+    }
+
+    [Fact]
+    public void A_replica_leaves_a_node_that_other_pods_have_filled()
+    {
+        var cluster = new VolumeCluster().Settle();
+        var (full, third) = (cluster.Replica, cluster.Third);
+
+        Fill(cluster, NameOf(full), milliCpu: 950);
+        cluster.Until("the replica has moved", () => cluster.Record.Replica == NameOf(third));
+
+        Assert.Equal(0, cluster.DegradedTicks);
+    }
+
+    [Fact]
+    public void A_larger_version_goes_to_the_node_that_has_room_for_it()
+    {
+        var cluster = new VolumeCluster().Settle();
+        var third = cluster.Third;
+        Fill(cluster, NameOf(cluster.Owner), milliCpu: 600);
+        Fill(cluster, NameOf(cluster.Replica), milliCpu: 600);
+
+        cluster.Deploy(milliCpu: 800);
+        cluster.Until("it runs there", () => cluster.Volume.RunsPod(third));
+
+        Assert.Equal(0, cluster.DegradedTicks);
+    }
+
+    [Fact]
+    public void A_pod_that_fits_nowhere_moves_nothing()
+    {
+        var cluster = new VolumeCluster().Settle();
+        var before = cluster.Record;
+
+        cluster.Deploy(milliCpu: 5000);
+        cluster.For(90.Seconds());
+
+        Assert.Equal((before.Epoch, before.Session), (cluster.Record.Epoch, cluster.Record.Session));
+    }
+
+    static void Fill(VolumeCluster cluster, string node, int milliCpu)
+    {
+        cluster.Write(new Core.Requests.CreateObject(new ObjectName("Pod", "default", $"filler-{node}"), "v1",
+        [
+            Field("spec", $$$$"""
+                {"nodeName":"{{{{node}}}}","runtimeClassName":"process",
+                "containers":[{"name":"main","image":"x","command":["x"],"resources":{"requests":{"cpu":"{{{{milliCpu}}}}m"}}}]}
+                """),
+        ]));
+        cluster.Until("it runs", () => cluster.World.Nodes.Any(one => one.Runtime.Pods.Values.Any(pod => pod.Launch.Name == $"filler-{node}")));
+    }
+}
