@@ -124,12 +124,14 @@ sealed class SimVolume
         var peer = HostOf(call.Node);
         var life = peer.Node.Life;
         var deadline = world.Elapsed + call.Timeout;
-        if (Reaches(host, peer) && peer.Node.IsUp && SeenBy(peer.Node) is not null)
+        var isLost = !Reaches(host, peer) || SeenBy(peer.Node) is null;
+        if (!isLost)
         {
             Drive(peer);
             Ask(peer, call.Request, reply =>
             {
-                if (Reaches(host, peer)) End(reply as ReplicaResponse, (reply as Refused)?.Message);
+                isLost = !Reaches(host, peer);
+                if (!isLost) End(reply as ReplicaResponse, (reply as Refused)?.Message);
             });
         }
         Later(host, ReplicaSession.CheckTimeout, Watch);
@@ -137,7 +139,8 @@ sealed class SimVolume
         // A stream fails some time after its other end is gone.
         void Watch()
         {
-            if (!Reaches(host, peer) || !peer.IsDriven || peer.Node.Life != life || world.Elapsed >= deadline) End(null, "it did not respond");
+            isLost |= !Reaches(host, peer) || !peer.IsDriven || peer.Node.Life != life;
+            if (isLost || world.Elapsed >= deadline) End(null, "it did not respond");
             else if (!hasEnded) Later(host, ReplicaSession.CheckTimeout, Watch);
         }
 

@@ -113,9 +113,7 @@ sealed class GroupMove(VolumeContext context, ClaimLocks locks, MoveRecords reco
             await Task.Delay(BudgetPoll, cancel);
         }
         LocalVolume[] replicated = [.. volumes.Where(volume => volume.IsReplicated)];
-        if (target.Length == 0 && replicated[0].Replica is var replica)
-            target = replica is { Node.Length: > 0 } ? replica.Node
-                : throw new VolumeException($"no other node can take the volume of {replicated[0].Claim.Name}: {replica?.Problem}");
+        if (target.Length == 0) target = ChooseTarget(replicated[0], await CheckAsync(cancel));
         Progress.Begin(MoveProgress.Copying, $"{string.Join(", ", replicated.Select(volume => volume.Claim.Name))} to {target}");
 
         // All at once, because none is handed over before all have arrived.
@@ -127,6 +125,15 @@ sealed class GroupMove(VolumeContext context, ClaimLocks locks, MoveRecords reco
             while (await channel.ReadAsync(stop) is var frame && (bool?)frame["done"] != true)
                 if ((long?)frame["total"] is > 0 and var total) Progress.Set((long?)frame["copied"] ?? 0, total);
         });
+    }
+
+    /// <summary>The replica's node needs no copy, unless the pods could not run there.</summary>
+    string ChooseTarget(LocalVolume volume, MoveRules rules)
+    {
+        if (volume.Replica is not { Node.Length: > 0 } replica)
+            throw new VolumeException($"no other node can take the volume of {volume.Claim.Name}: {volume.Replica?.Problem}");
+        string[] nodes = [replica.Node, replica.Successor, .. rules.Targets(Self).Where(rules.CanReplicate)];
+        return Array.Find(nodes, node => rules.WhyNot(node) is null) ?? throw new VolumeException(rules.WhyNot(replica.Node)!);
     }
 
     async Task CleanUpAsync(LocalVolume[] local, CancellationToken cancel)

@@ -46,6 +46,8 @@ sealed class MoveRules(ClaimGroup group, ClusterView view)
         .OrderByDescending(node => group.Volumes.Any(volume => volume.Node == node.Member.Name)).ThenByDescending(Unclaimed)
         .Select(node => node.Member.Name);
 
+    public bool CanReplicate(string node) => Find(node) is { } found && ReplicaNodes.IsAble(found.Member);
+
     /// <summary>The name of a disruption budget that does not allow stopping the pods now; null if there is none.</summary>
     public string? BlockingBudget()
     {

@@ -41,8 +41,12 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
         && ObjectKinds.WorkloadOf(slot.Workload) is DeploymentKind or ReplicaSetKind or ReplicationControllerKind;
 
     /// <summary>It counts, and has ended or its node is live, or dead for less than the grace.</summary>
-    bool IsActive(Slot slot, Admission admission, Instant now) =>
-        slot.Counts(admission) && (admission.Status.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now));
+    bool IsActive(Slot slot, Admission admission, Instant now) => slot.Counts(admission)
+        && (admission.Status.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now) && !IsLeftBehind(slot, admission));
+
+    /// <summary>Its volume has a new owner, and its node is not there to give the pod up. So the grace has nothing left to save.</summary>
+    bool IsLeftBehind(Slot slot, Admission admission) =>
+        slot.IsPinned && slot.Home != admission.Node && members.Find(admission.Node) is { IsLive: false };
 
     bool IsReplacedEarly(Slot slot, Admission admission, Instant now)
     {

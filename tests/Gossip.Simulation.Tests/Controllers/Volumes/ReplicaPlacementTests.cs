@@ -78,9 +78,9 @@ public sealed class ReplicaPlacementTests
     {
         cluster.Write(new Core.Requests.CreateObject(new ObjectName("Pod", "default", $"filler-{node}"), "v1",
         [
-            Field("spec", $$$$"""
-                {"nodeName":"{{{{node}}}}","runtimeClassName":"process",
-                "containers":[{"name":"main","image":"x","command":["x"],"resources":{"requests":{"cpu":"{{{{milliCpu}}}}m"}}}]}
+            Field("spec.nodeName", $"\"{node}\""), Field("spec.runtimeClassName", "\"process\""),
+            Field("spec.containers", $$$$"""
+                [{"name":"main","image":"x","command":["x"],"resources":{"requests":{"cpu":"{{{{milliCpu}}}}m"}}}]
                 """),
         ]));
         cluster.Until("it runs", () => cluster.World.Nodes.Any(one => one.Runtime.Pods.Values.Any(pod => pod.Launch.Name == $"filler-{node}")));

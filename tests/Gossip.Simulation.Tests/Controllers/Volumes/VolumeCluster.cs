@@ -130,7 +130,7 @@ sealed class VolumeCluster
     public Reply Ask(Request request, SimNode? at = null)
     {
         Reply? reply = null;
-        (at ?? World.Nodes.First(node => node.IsUp)).Ask(request, response => reply = response);
+        (at ?? World.Nodes.First(node => node is { IsUp: true, IsDiskFull: false })).Ask(request, response => reply = response);
         Until("the node responds", () => reply is not null);
         return reply!;
     }

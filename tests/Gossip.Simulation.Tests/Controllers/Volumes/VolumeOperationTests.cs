@@ -186,6 +186,7 @@ public sealed class VolumeOperationTests
     public void It_grows_only_when_both_disks_have_room()
     {
         cluster.Volume.On(replica).FreeSpace = Size / 2;
+        cluster.For(2.Seconds());
         cluster.Grow(2 * Size);
         cluster.For(10.Seconds());
         Assert.Contains($"free some space on node {NameOf(replica)}", cluster.Status.Problem);
