@@ -29,6 +29,35 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
     /// <exception cref="CliFailure">A pod would stop without the user's consent.</exception>
     public async Task RunAsync(bool hasOthers, CancellationToken cancel)
     {
+        await MoveOwnAsync(hasOthers, cancel);
+        if (hasOthers) await ReplaceReplicasAsync(cancel);
+    }
+
+    /// <summary>The node keeps its replicas current until others are.</summary>
+    async Task ReplaceReplicasAsync(CancellationToken cancel)
+    {
+        var all = await VolumeDrain.ListAsync(client, null, isRequired: false, cancel);
+
+        // The list may not show yet that the node has become the replica of what it handed over.
+        if (!all.Any(volume => volume.Json.Text("replica") == node) && !drain.Volumes.Any(volume => volume.State == "moved")) return;
+        await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        if (timeout > TimeSpan.Zero && choice != VolumeChoice.Move) limit.CancelAfter(timeout);
+        var replicas = new ReplicaDrain(client, node);
+        try
+        {
+            await replicas.WaitAsync(isOnlyOwn: true, replica => Output.Detail(replica.ToString()), limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new CliFailure($"{node} still has replicas after {timeout.TotalSeconds:0} s. They are being copied: run this again");
+        }
+        foreach (var replica in replicas.Replicas.Where(replica => replica.State == "stays"))
+            Output.Note($"warning: without {node}, the volume {replica.Namespace}/{replica.Name} has only one copy");
+    }
+
+    async Task MoveOwnAsync(bool hasOthers, CancellationToken cancel)
+    {
         var found = await drain.ListAsync(isRequired: choice == VolumeChoice.Move, cancel);
         if (found.Length == 0) return;
         var local = found.Where(volume => !volume.IsReplicated || !hasOthers)

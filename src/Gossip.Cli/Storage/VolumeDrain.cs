@@ -27,11 +27,15 @@ sealed class VolumeDrain(NodeClient client, string node)
 
     /// <summary>Those on the node. A node of an older release, or a user who may not list claims, shows none.</summary>
     /// <param name="isRequired">Fail in those cases instead.</param>
-    public async Task<VolumeInfo[]> ListAsync(bool isRequired, CancellationToken cancel)
+    public Task<VolumeInfo[]> ListAsync(bool isRequired, CancellationToken cancel) => ListAsync(client, node, isRequired, cancel);
+
+    /// <param name="node">Null for all.</param>
+    public static async Task<VolumeInfo[]> ListAsync(NodeClient client, string? node, bool isRequired, CancellationToken cancel)
     {
         try
         {
-            return await VolumeInfo.ListAsync(client, null, node, cancel) ?? (isRequired ? throw VolumeInfo.TooOld(client) : []);
+            return await VolumeInfo.ListAsync(client, null, node, cancel, measures: false)
+                ?? (isRequired ? throw VolumeInfo.TooOld(client) : []);
         }
         catch (CliFailure failure) when (!isRequired && failure.Status == HttpStatusCode.Forbidden)
         {

@@ -19,10 +19,12 @@ sealed record VolumeInfo(JsonNode Json)
     public bool IsReplicated => Json.Flag("replicated");
 
     /// <summary>Null if the node's release has no such route.</summary>
-    public static async Task<VolumeInfo[]?> ListAsync(NodeClient client, string? @namespace, string? node, CancellationToken cancel)
+    /// <param name="measures">Have the owners measure the use, which reads every directory.</param>
+    public static async Task<VolumeInfo[]?> ListAsync(
+        NodeClient client, string? @namespace, string? node, CancellationToken cancel, bool measures = true)
     {
         var query = $"namespace={Uri.EscapeDataString(@namespace ?? "")}&node={Uri.EscapeDataString(node ?? "")}";
-        return await client.FindAsync($"{Root}?{query}", cancel) is { } list
+        return await client.FindAsync($"{Root}?{query}{(measures ? "" : "&measure=false")}", cancel) is { } list
             ? [.. list.Items("volumes").Select(one => new VolumeInfo(one!))]
             : null;
     }

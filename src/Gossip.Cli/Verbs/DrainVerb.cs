@@ -29,6 +29,8 @@ static class DrainVerb
             the node have ended and its singletons, shards and queues have moved, so that it
             can be stopped. Those that no other host can take stay, and are listed.
             So do volumes that are not replicated, whose pods then wait for the node.
+            It also waits until replicated volumes have two current copies elsewhere,
+            and fails if one stays degraded.
             'gossip uncordon' makes the node schedulable again.
 
             Examples:
@@ -45,36 +47,35 @@ static class DrainVerb
             if (most > TimeSpan.Zero) patience.CancelAfter(most > StartTimeout ? most : StartTimeout);
             var drain = new NodeDrain(client, name) { Cordoned = most > TimeSpan.Zero ? () => patience.CancelAfter(most) : null };
             var (groups, volumes) = (new GroupDrain(client, name), new VolumeDrain(client, name));
+            var replicas = new ReplicaDrain(client, name);
             var asJson = parsed.GetValue(json);
             try
             {
                 await groups.NoteAsync(patience.Token);
                 await MoveVolumesAsync(drain, volumes, parsed.GetValue(move), asJson, patience.Token);
-                if (asJson && volumes.Volumes.Any(volume => volume.State == "failed")) Write(name, false, drain, groups, volumes);
+                if (asJson && volumes.Volumes.Any(volume => volume.State == "failed"))
+                    Write(name, false, drain, groups, volumes, replicas);
                 volumes.CheckMoved();
                 if (asJson) await drain.RunAsync(_ => { }, patience.Token);
                 else if (!Screen.IsLive) await drain.RunAsync(pod => Output.Line(pod.ToString()), patience.Token);
                 else await new LiveDisplay(Screen.Console, Table(drain.Pods).Draw())
                     .StartAsync(live => drain.RunAsync(_ => live.UpdateTarget(Table(drain.Pods).Draw()), patience.Token));
                 await groups.WaitAsync(asJson ? _ => { } : group => Output.Line(group.ToString()), patience.Token);
+                await replicas.WaitAsync(isOnlyOwn: false, asJson ? _ => { } : one => Output.Line(one.ToString()), patience.Token);
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                if (asJson) Write(name, false, drain, groups, volumes);
+                if (asJson) Write(name, false, drain, groups, volumes, replicas);
                 if (!drain.IsCordoned)
                     throw new CliFailure($"the node at {client.Server} did not respond in time, so {name} may not be cordoned: try again");
-                string[] pods = [.. drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString())];
-                string[] moving = [.. groups.Groups.Where(group => group.State == "moving").Select(group => group.ToString())];
-                string[] staying = [.. volumes.Volumes.Where(volume => volume.State != "moved").Select(volume => volume.ToString())];
-                var left = pods.Length > 0 ? "pods" : moving.Length > 0 ? "singletons, shards or queues"
-                    : staying.Length > 0 ? "volumes" : "pods";
-                throw new CliFailure(
-                    $"{name} is cordoned, but still has {left} after {most.TotalSeconds:0} s:", 1, [.. pods, .. moving, .. staying]);
+                throw Unfinished(name, most, drain, groups, volumes, replicas);
             }
-            if (asJson) Write(name, drain.Unconfirmed == 0, drain, groups, volumes);
+            var isWhole = replicas.Replicas.All(replica => replica.State != "degraded");
+            if (asJson) Write(name, drain.Unconfirmed == 0 && isWhole, drain, groups, volumes, replicas);
             if (drain.Unconfirmed > 0)
                 throw new CliFailure($"{name} is cordoned but unreachable: its {drain.Unconfirmed} pods may still be running. "
                     + "Switch the machine off, or start its node and drain it again");
+            replicas.CheckWhole();
             if (!asJson) Output.Line($"node/{name} drained");
             return 0;
         });
@@ -96,8 +97,22 @@ static class DrainVerb
         if (volumes.Volumes.Any(volume => volume.State == "stays")) Output.Note("to move the volumes that stay, add --move-volumes");
     }
 
-    static void Write(string node, bool drained, NodeDrain drain, GroupDrain groups, VolumeDrain volumes) =>
-        Output.Json(new DrainReport(node, drained, drain.Pods, groups.Groups, volumes.Volumes), ReportJson.Default.DrainReport);
+    static CliFailure Unfinished(string node, TimeSpan time, NodeDrain drain, GroupDrain groups, VolumeDrain volumes, ReplicaDrain replicas)
+    {
+        string[] pods = [.. drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString())];
+        string[] moving = [.. groups.Groups.Where(group => group.State == "moving").Select(group => group.ToString())];
+        string[] staying =
+        [
+            .. volumes.Volumes.Where(volume => volume.State != "moved").Select(volume => volume.ToString()),
+            .. replicas.Replicas.Where(replica => replica.State != "moved").Select(replica => replica.ToString()),
+        ];
+        var left = pods.Length > 0 ? "pods" : moving.Length > 0 ? "singletons, shards or queues" : staying.Length > 0 ? "volumes" : "pods";
+        return new CliFailure($"{node} is cordoned, but still has {left} after {time.TotalSeconds:0} s:", 1, [.. pods, .. moving, .. staying]);
+    }
+
+    static void Write(string node, bool drained, NodeDrain drain, GroupDrain groups, VolumeDrain volumes, ReplicaDrain replicas) =>
+        Output.Json(
+            new DrainReport(node, drained, drain.Pods, groups.Groups, volumes.Volumes, replicas.Replicas), ReportJson.Default.DrainReport);
 
     internal static TextTable Table(IEnumerable<DrainedPod> pods)
     {

@@ -14,7 +14,8 @@ namespace Gossip.Cli.Verbs;
 sealed record DoctorReport(bool Healthy, IEnumerable<Finding> Checks);
 
 sealed record DrainReport(
-    string Node, bool Drained, IReadOnlyList<DrainedPod> Pods, IReadOnlyList<DrainedGroup> HostApps, IReadOnlyList<DrainedVolume> Volumes);
+    string Node, bool Drained, IReadOnlyList<DrainedPod> Pods, IReadOnlyList<DrainedGroup> HostApps, IReadOnlyList<DrainedVolume> Volumes,
+    IReadOnlyList<DrainedReplica> Replicas);
 
 sealed record SimSummary(
     int Seeds, int Violations, double EventsPerSecond, double EventsPerCoreSecond, long Events, double NodeSecondsPerCoreSecond,

@@ -12,6 +12,8 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
 
     readonly string disk = Path.Combine(directory, $"disk{index + 1}.img");
     Process? boot;
+    string[] seeds = [];
+    bool hasFailed;
 
     public string Name { get; } = $"n{index + 1}";
     public string Address => link.Machines[index].Address;
@@ -21,7 +23,9 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
 
     public string Data => Path.Combine(Root, "data");
     public string Log => Path.Combine(directory, $"{Name}.log");
+    public string KeyFile => Path.Combine(directory, $"{Name}.key");
     public bool IsOn => boot is not null;
+    public bool IsPlugged { get; private set; }
 
     string Init => File.ReadAllText($"/proc/{boot!.Id}/task/{boot.Id}/children").Trim();
 
@@ -35,6 +39,7 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
     {
         if (!File.Exists(disk)) await Command.OkAsync("mkfs.ext4", "-q", "-m", "0", "-E", "lazy_journal_init=1", disk, "2G");
         Directory.CreateDirectory(Root);
+        hasFailed = false;
         await LocalCluster.UntilAsync($"{Name}'s disk is free", async () => await Command.OkAsync("losetup", "-j", disk) == "");
         const string Script = "mount -t tmpfs none /run; mount -o loop $0 $1; echo; while :; do sleep 3600 & wait; done";
         string[] enter = [.. link.Machines[index].Enter, "unshare", "--pid", "--mount", "--fork", "--kill-child", "--mount-proc"];
@@ -50,12 +55,21 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
 
     public Task StartNodeAsync() => RunAsync("""
         : >/run/node.out
-        DOTNET_TieredPGO=0 setsid "${@:2}" </dev/null >/run/node.out 2>>$1 &
+        PATH=$PATH:$2 DOTNET_TieredPGO=0 setsid "${@:3}" </dev/null >/run/node.out 2>>$1 &
         echo $! >/run/node.pid
         until grep -q ^ready /run/node.out; do kill -0 $!; sleep 0.05; done
         """,
-        [Log, GossipProgram.Executable, "run", "--name", Name, "--data", Data, "--bind", Address, "--api", $"{Address}:6443",
-            .. arguments]);
+        [Log, BackupTools.Programs, GossipProgram.Executable, "run", "--name", Name, "--data", Data, "--bind", Address,
+            "--api", $"{Address}:6443", "--key-file", KeyFile, .. arguments, .. seeds]);
+
+    /// <summary>A new machine with an empty disk takes this one's name and address.</summary>
+    public Task ReplaceAsync(string seed, string keyFile)
+    {
+        File.Delete(disk);
+        File.Copy(keyFile, KeyFile, overwrite: true);
+        seeds = ["--join", seed];
+        return PowerOnAsync();
+    }
 
     public Task StopNodeAsync(string signal) =>
         RunAsync("node=$(</run/node.pid); kill -$1 $node; while kill -0 $node 2>/dev/null; do sleep 0.05; done", signal);
@@ -66,15 +80,27 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
           add rule inet test out $1"
         """, rule);
 
-    public Task PlugAsync(bool isIn) => link.PlugAsync(index, isIn);
+    public Task PlugAsync(bool isIn)
+    {
+        IsPlugged = isIn;
+        return link.PlugAsync(index, isIn);
+    }
+
+    /// <summary>From now on, every read and write of its disk fails.</summary>
+    public void FailDisk()
+    {
+        if (hasFailed) return;
+        using var file = File.OpenHandle(PathOf(Path.Combine(Root, "plug")), FileMode.OpenOrCreate);
+        Assert.Equal(0, Control(file, ShutDownFileSystem, WithoutFlush));
+        hasFailed = true;
+    }
 
     /// <summary>Nothing more is sent, and what is only in the page cache never reaches the disk.</summary>
     public async Task PowerOffAsync()
     {
         if (boot is null) return;
         await PlugAsync(false);
-        using (var file = File.OpenHandle(PathOf(Path.Combine(Root, "plug")), FileMode.OpenOrCreate))
-            Assert.Equal(0, Control(file, ShutDownFileSystem, WithoutFlush));
+        FailDisk();
         using (var init = Process.GetProcessById(int.Parse(Init, CultureInfo.InvariantCulture))) init.Kill();
         await boot.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
         boot.Dispose();

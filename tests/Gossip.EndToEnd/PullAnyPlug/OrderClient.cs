@@ -16,10 +16,20 @@ sealed class OrderClient : IAsyncDisposable
     readonly CancellationTokenSource stop = new();
     Task running = Task.CompletedTask;
     int lastId, connections;
+    long committedAt = Stopwatch.GetTimestamp();
 
     OrderClient(Shop shop, string[] addresses) => (this.shop, this.addresses) = (shop, addresses);
 
     public int Commits => acknowledged.Count;
+    public int[] Acknowledged => [.. acknowledged];
+    public TimeSpan SinceCommit => Stopwatch.GetElapsedTime(Volatile.Read(ref committedAt));
+
+    /// <summary>After a restore: of the rows so far, only these must exist.</summary>
+    public void Expect(int[] ids)
+    {
+        acknowledged.Clear();
+        foreach (var id in ids) acknowledged.Enqueue(id);
+    }
 
     public static async Task<OrderClient> StartAsync(Shop shop, params string[] addresses)
     {
@@ -100,6 +110,7 @@ sealed class OrderClient : IAsyncDisposable
             + $"INSERT INTO orders VALUES ({id}, 0, repeat(md5('{id}'), 10));\n\\echo {id}");
         if (await psql.StandardOutput.ReadLineAsync().WaitAsync(Timeout) != $"{id}") return false;
         acknowledged.Enqueue(id);
+        Volatile.Write(ref committedAt, Stopwatch.GetTimestamp());
         return true;
     }
 }

@@ -31,7 +31,7 @@ sealed class Shop : IAsyncDisposable
     Shop(Link link)
     {
         Link = link;
-        string[] all = ["--key-file", PathOf("key"), "--token-file", PathOf("tokens"), "--docker", "none"];
+        string[] all = ["--token-file", PathOf("tokens"), "--docker", "none"];
         string[] joining = [.. all, "--join", link.Machines[0].Address];
         Machines = [.. Enumerable.Range(0, 3).Select(index => new Machine(link, index, directory.FullName, index == 0 ? all : joining))];
     }
@@ -52,7 +52,11 @@ sealed class Shop : IAsyncDisposable
             await GossipProgram.MakeKeyAsync(shop.PathOf("key"));
             await File.WriteAllTextAsync(shop.PathOf("tokens"), $"{Token},admin,1,system:masters\n");
             await Command.OkAsync("chmod", "600", shop.PathOf("tokens"));
-            foreach (var machine in shop.Machines) await machine.PowerOnAsync();
+            foreach (var machine in shop.Machines)
+            {
+                File.Copy(shop.PathOf("key"), machine.KeyFile);
+                await machine.PowerOnAsync();
+            }
             await DatabaseImages.WritePostgresAsync(shop.PathOf("postgres.tar"));
             await shop.UseApiAtAsync(shop.Machines[0].Address);
             await shop.UntilAllAreReadyAsync();
@@ -66,9 +70,11 @@ sealed class Shop : IAsyncDisposable
         }
     }
 
+    public static string ComposeWith(string volume) => $"{Compose} {volume}";
+
     public async Task DeployAsync(string volume = "{driver: replicated, driver_opts: {size: 320m}}")
     {
-        await File.WriteAllTextAsync(PathOf("compose.yaml"), $"{Compose} {volume}");
+        await File.WriteAllTextAsync(PathOf("compose.yaml"), ComposeWith(volume));
         await GossipAsync("apply", "--wait", "-f", PathOf("compose.yaml"));
     }
 
@@ -82,8 +88,11 @@ sealed class Shop : IAsyncDisposable
     public Task<string> OutsideAsync(params string[] command) =>
         Command.OkAsync(Link.EnterOutside[0], [.. Link.EnterOutside[1..], .. command]);
 
-    public async Task<JsonNode> GetAsync(Machine at, string path) => JsonNode.Parse(await OutsideAsync(
-        "curl", "-fsSk", "--noproxy", "*", "-m", "3", "-H", $"Authorization: Bearer {Token}", $"https://{at.Address}:6443/{path}"))!;
+    public Task<JsonNode> GetAsync(Machine at, string path) => SendAsync(at, "GET", path);
+
+    public async Task<JsonNode> SendAsync(Machine at, string method, string path) => JsonNode.Parse(await OutsideAsync(
+        "curl", "-fsSk", "--noproxy", "*", "-m", "3", "-X", method, "-H", $"Authorization: Bearer {Token}",
+        $"https://{at.Address}:6443/{path}"))!;
 
     public Task UntilAllAreReadyAsync() => UntilAsync("every node sees three ready nodes", async () =>
     {

@@ -34,7 +34,6 @@ sealed class VolumeCluster
             nodes, seed, NodeTimings.Lan, index => (card ?? ((_, usual) => usual))(index, CardOf(index)), () => $"seed {seed}",
             WorldFaults.None with { Seeds = 1, KeepsVoters = true });
         World.Check([new BusyLoopChecker(World)]);
-        if (Environment.GetEnvironmentVariable("VLOG") is { } f) World.Log = new StreamWriter(f + seed) { AutoFlush = true };
         operators = new Operators(World, World.RandomStream.For("operators"));
         foreach (var node in World.Nodes) World.After(TimeSpan.FromMilliseconds(node.Index), node.Start);
         Until("there are voters", () => World.Nodes.All(node => node.Machine?.Voters.List?.Names.Length == (nodes < 3 ? 1 : 3)));

@@ -1,0 +1,80 @@
+using Gossip.Cli.Client;
+
+namespace Gossip.Cli.Storage;
+
+/// <param name="State">waiting, moved, stays or degraded.</param>
+/// <param name="Node">Has the second copy, or is getting it; empty for none.</param>
+sealed record DrainedReplica(string Namespace, string Name, string State, string Node, string Why)
+{
+    public override string ToString() => $"volume/{Name} -n {Namespace} " + State switch
+    {
+        "moved" => $"has its replica on {Node}",
+        "stays" => $"keeps its replica on {Node}: {Why}",
+        "degraded" => $"is degraded: {Why}",
+        _ => Node.Length > 0 ? $"is being copied to {Node}" : "waits for a new replica",
+    };
+}
+
+/// <summary>Waits until the owners have replaced the replicas on a cordoned node, and every replicated volume has two current copies.</summary>
+sealed class ReplicaDrain(NodeClient client, string node)
+{
+    static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Polls in which no node is getting a copy, before a replica counts as staying, and before a volume counts as degraded.</summary>
+    const int PollsToStay = 8, PollsToGiveUp = 40;
+
+    readonly SortedDictionary<string, (DrainedReplica Replica, int IdlePolls)> known = new(StringComparer.Ordinal);
+
+    /// <summary>Those that were on the node or degraded at some time.</summary>
+    public IReadOnlyList<DrainedReplica> Replicas => [.. known.Values.Select(one => one.Replica)];
+
+    /// <param name="isOnlyOwn">Ignore degraded volumes that have no copy on the node.</param>
+    public async Task WaitAsync(bool isOnlyOwn, Action<DrainedReplica> changed, CancellationToken cancel)
+    {
+        while (true)
+        {
+            var volumes = await VolumeDrain.ListAsync(client, null, isRequired: false, cancel);
+            foreach (var replica in Observe(volumes, isOnlyOwn)) changed(replica);
+            if (Replicas.All(replica => replica.State != "waiting")) return;
+            await Task.Delay(Poll, cancel);
+        }
+    }
+
+    /// <returns>Those whose state has changed.</returns>
+    public List<DrainedReplica> Observe(VolumeInfo[] volumes, bool isOnlyOwn)
+    {
+        List<DrainedReplica> changed = [];
+        foreach (var deleted in known.Keys.Except(volumes.Select(volume => volume.ToString())).ToArray()) known.Remove(deleted);
+        foreach (var volume in volumes.Where(volume => volume.IsReplicated))
+        {
+            var replica = volume.Json.Text("replica");
+            var next = volume.Json.Text("nextReplica");
+            var isDegraded = volume.Json.Text("status") is "Degraded" or "NodeDown";
+            var isHere = replica == node || volume.Json.Text("node") == node;
+            if (!known.TryGetValue(volume.ToString(), out var last) && !isHere && (isOnlyOwn || !isDegraded)) continue;
+
+            var idle = next.Length > 0 ? 0 : last.IdlePolls + 1;
+            var state = isDegraded ? idle > PollsToGiveUp ? "degraded" : "waiting"
+                : !isHere ? "moved"
+                : idle <= PollsToStay ? "waiting"
+                : replica == node ? "stays" : "moved";
+            var now = new DrainedReplica(volume.Namespace, volume.Name, state, state == "waiting" ? next : replica, WhyOf(volume, state));
+            known[volume.ToString()] = (now, idle);
+            if (now != last.Replica && now is not { State: "waiting", Node: "" }) changed.Add(now);
+        }
+        return changed;
+    }
+
+    /// <exception cref="CliFailure">A volume has only one current copy.</exception>
+    public void CheckWhole()
+    {
+        if (Replicas.Where(replica => replica.State == "degraded").ToArray() is [_, ..] degraded)
+            throw new CliFailure(
+                $"{node} is cordoned and has no pods, but it is not safe to switch off while a volume has only one current copy:", 1,
+                degraded.Select(replica => replica.ToString()));
+    }
+
+    static string WhyOf(VolumeInfo volume, string state) => state is "waiting" or "moved" ? ""
+        : volume.Json["problems"]?.AsArray().FirstOrDefault()?.Text("message")
+            ?? (state == "stays" ? "no other node can take it" : "see 'kubectl describe pvc'");
+}

@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Gossip.EndToEnd.Machines;
+
+namespace Gossip.EndToEnd.PullAnyPlug;
+
+/// <summary>Compares what every node says of the shop with what the client and the machines show, about once a second.</summary>
+sealed class StatusWatch : IAsyncDisposable
+{
+    /// <summary>The second is the time in which nodes notice that a machine is gone.</summary>
+    static readonly TimeSpan LongOutage = TimeSpan.FromMinutes(1), Detection = TimeSpan.FromSeconds(15);
+
+    readonly Shop shop;
+    readonly OrderClient client;
+    readonly CancellationTokenSource stop = new();
+    readonly Task running;
+    int outages, dangers;
+
+    public StatusWatch(Shop shop, OrderClient client)
+    {
+        this.shop = shop;
+        this.client = client;
+        running = Task.Run(RunAsync);
+    }
+
+    public ConcurrentQueue<string> Lies { get; } = [];
+
+    public override string ToString() => $"statuses checked: {outages} in a long outage, {dangers} with one copy";
+
+    public async ValueTask DisposeAsync()
+    {
+        await stop.CancelAsync();
+        await running;
+    }
+
+    async Task RunAsync()
+    {
+        var withOneCopy = new Stopwatch();
+        for (; !stop.IsCancellationRequested; await Task.Delay(TimeSpan.FromSeconds(1)))
+        {
+            if (await HasSpareAsync()) withOneCopy.Reset();
+            else withOneCopy.Start();
+            foreach (var machine in shop.Machines.Where(machine => machine.IsOn))
+            {
+                var (isDown, isInDanger) = (client.SinceCommit > LongOutage, withOneCopy.Elapsed > Detection);
+                if (!isDown && !isInDanger || await ReadAsync(machine) is not var (volume, isReady)) continue;
+
+                // It may have ended while the node responded.
+                if (isDown && client.SinceCommit > LongOutage)
+                {
+                    outages++;
+                    if (isReady && volume["problems"]!.AsArray().Count == 0) Lie(machine, "the database is down", volume);
+                }
+                if (isInDanger && !await HasSpareAsync())
+                {
+                    dangers++;
+                    if ((string?)volume["status"] == "Bound" || (bool?)volume["survivesNodeLoss"] == true)
+                        Lie(machine, "there is one current copy", volume);
+                }
+            }
+        }
+    }
+
+    void Lie(Machine machine, string truth, JsonNode volume) =>
+        Lies.Enqueue($"{DateTime.UtcNow:T} {truth}, but {machine.Name} says {volume.ToJsonString()}");
+
+    /// <summary>Null if the node does not respond, or does not know the volume yet.</summary>
+    async Task<(JsonNode Volume, bool IsReady)?> ReadAsync(Machine machine)
+    {
+        try
+        {
+            var volumes = (await shop.GetAsync(machine, "gossip/v1/volumes?measure=false"))["volumes"]!.AsArray();
+            var pods = (await shop.GetAsync(machine, "api/v1/namespaces/shop/pods"))["items"]!.AsArray();
+            var isReady = pods.SelectMany(pod => pod!["status"]?["conditions"]?.AsArray() ?? [])
+                .Any(one => (string?)one!["type"] == "Ready" && (string?)one["status"] == "True");
+            return volumes is [{ } volume] ? (volume, isReady) : null;
+        }
+        catch (CommandFailed)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>By the machines themselves: two are connected and have a whole copy, and one of them takes the other's writes.</summary>
+    async Task<bool> HasSpareAsync()
+    {
+        var (whole, serving) = (0, 0);
+        foreach (var machine in shop.Machines.Where(machine => machine is { IsOn: true, IsPlugged: true }))
+            try
+            {
+                var version = await machine.RunAsync("od -An -td8 $1/claims/shop/*.version", machine.Data);
+                if (version.Trim() == "0") continue;
+                whole++;
+                serving += (await machine.DaemonsAsync("chardev=replica")).Length;
+            }
+            catch (Exception gone) when (gone is CommandFailed or IOException or NullReferenceException or InvalidOperationException)
+            {
+                // It has no copy, or has just lost power.
+            }
+        return whole >= 2 && serving >= 1;
+    }
+}
