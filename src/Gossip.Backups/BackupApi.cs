@@ -22,7 +22,8 @@ sealed class BackupApi(Func<GossipNode?> node) : IApiModule
 
     const int MaxBodyBytes = 256 << 10;
 
-    static readonly string[] Operations = ["run", "schedule", "list", "read", "nodes", "images", "restore", "filled"];
+    static readonly string[] Operations =
+        ["run", "schedule", "list", "read", "nodes", "images", "restore", "filled", "inspect", "try", "stage", "some-images"];
 
     static readonly BackupSettings DefaultRetention =
         new([new("keep-last", "3"), new("keep-daily", "7"), new("keep-weekly", "4"), new("keep-monthly", "6")]);

@@ -23,8 +23,10 @@ sealed class BackupNodes(VolumeContext context)
 
     /// <summary>The first that has restic and sees the repository. Failing that, the first that responds, which says why.</summary>
     /// <param name="prefersSelf">For a user's request; the schedule needs all nodes to agree.</param>
-    public async Task<string> ChooseAsync(BackupSettings settings, bool prefersSelf, CancellationToken cancel)
+    /// <param name="checks">Passes over nodes of release 0.3.0, which cannot check a repository.</param>
+    public async Task<string> ChooseAsync(BackupSettings settings, bool prefersSelf, CancellationToken cancel, bool checks = false)
     {
+        var probe = checks ? "backup.ready-to-check" : "backup.ready";
         var ranked = Ranked(await context.Cluster.LookAsync(cancel)).Select(node => node.Member.Name);
         if (prefersSelf) ranked = ranked.OrderByDescending(name => name == context.Cluster.Node);
         string? fallback = null;
@@ -34,7 +36,7 @@ sealed class BackupNodes(VolumeContext context)
             limit.CancelAfter(ReadyTimeout);
             try
             {
-                if (await CallAsync(node, "backup.ready", settings, [], limit.Token) is null || settings.Problem() is not null) return node;
+                if (await CallAsync(node, probe, settings, [], limit.Token) is null || settings.Problem() is not null) return node;
                 fallback ??= node;
             }
             catch (Exception silent) when (silent is IOException or OperationCanceledException && !cancel.IsCancellationRequested)
@@ -51,10 +53,28 @@ sealed class BackupNodes(VolumeContext context)
     {
         var view = await context.Cluster.LookAsync(cancel);
         var owners = view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind).Select(claim => claim.LocalVolume?.Node).ToHashSet();
-        var problems = (await ProbeAsync(view, settings, "", call, cancel)).Where(one => one.Problem is not null)
+        var probed = await ProbeAsync(view, settings, "", call, cancel);
+        var problems = probed.Where(one => one.Problem is not null)
             .ToLookup(one => owners.Contains(one.Node.Member.Name), one => one.Problem!);
-        return problems[true].FirstOrDefault() is { } fatal ? throw new VolumeException(fatal) : [.. problems[false]];
+        return problems[true].FirstOrDefault() is { } fatal
+            ? throw new VolumeException(fatal)
+            : [.. problems[false], .. SameHostNames(probed.Select(one => (one.Node.Member.Name, one.Host)))];
     }
+
+    /// <summary>This machine as restic's locks name it, and what tells it from another of the same name.</summary>
+    public static string OwnHost() => !OperatingSystem.IsLinux() ? ""
+        : $"{File.ReadAllText("/proc/sys/kernel/hostname").Trim()} {File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim()}"
+        + new FileInfo("/proc/self/ns/pid").LinkTarget;
+
+    /// <summary>restic takes a lock for stale if it names this host and a process that does not exist here.</summary>
+    /// <param name="nodes">Each with its <see cref="OwnHost"/>.</param>
+    public static IEnumerable<string> SameHostNames(IEnumerable<(string Node, string Host)> nodes) =>
+        from node in nodes
+        where node.Host.Length > 0
+        group node by node.Host.Split(' ')[0] into alike
+        where alike.DistinctBy(node => node.Host).Count() > 1
+        select $"the nodes {string.Join(", ", alike.Select(node => node.Node))} all have the host name {alike.Key}, so restic can remove a "
+            + "lock that another one holds. Give each machine its own";
 
     /// <summary>What a restore must know to place volumes.</summary>
     public async Task<JsonNode?> DescribeAsync(BackupSettings settings, string snapshot, BackupCall call, CancellationToken cancel)
@@ -78,17 +98,18 @@ sealed class BackupNodes(VolumeContext context)
         return BackupCall.CallAsync(context.Peers, node, operation, request, hear, cancel);
     }
 
-    async Task<(NodeView Node, string? Problem)[]> ProbeAsync(
+    async Task<(NodeView Node, string? Problem, string Host)[]> ProbeAsync(
         ClusterView view, BackupSettings settings, string snapshot, BackupCall call, CancellationToken cancel)
     {
         call.Progress = "checking that the nodes can use the repository";
-        (NodeView Node, string? Problem)[] found = [.. Ranked(view).Select(node => (node, (string?)null))];
+        (NodeView Node, string? Problem, string Host)[] found = [.. Ranked(view).Select(node => (node, (string?)null, ""))];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancel };
         await Parallel.ForAsync(0, found.Length, parallel, async (index, token) =>
         {
             try
             {
-                await CallAsync(found[index].Node.Member.Name, "backup.check", settings, new() { ["snapshot"] = snapshot }, token);
+                var name = found[index].Node.Member.Name;
+                found[index].Host = $"{await CallAsync(name, "backup.check", settings, new() { ["snapshot"] = snapshot }, token)}";
             }
             catch (IOException failed)
             {

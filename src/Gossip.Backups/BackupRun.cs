@@ -15,34 +15,39 @@ namespace Gossip.Backups;
 
 /// <param name="Claims">The uids of those whose volumes it has.</param>
 /// <param name="Removed">How many old backups the retention removed.</param>
-sealed record BackupResult(BackupIndex Index, IReadOnlyList<string> Claims, int Removed, string PruneError);
+sealed record BackupResult(BackupIndex Index, IReadOnlyList<string> Claims, int Removed, string PruneError, string[] Warnings);
+
+/// <param name="MayCreate">Never the saved repository: if its directory is not mounted, it would go to the wrong disk.</param>
+/// <param name="Saved">The exclusions that are saved in the cluster.</param>
+/// <param name="Added">Those of this backup alone.</param>
+sealed record BackupRequest(bool MayCreate, bool IsScheduled, VolumeExclusions Saved, VolumeExclusions Added);
 
 /// <summary>One backup. This node saves the objects and the images, each node saves its volumes, and the index comes last.</summary>
-sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSettings settings, BackupCall call)
+sealed class BackupRun(
+    VolumeContext context, BackupSources sources, Restic restic, RepositoryCheck check, BackupRequest request, BackupCall call)
 {
-    const int ParallelNodes = 8;
-
-    readonly Restic restic = new(settings, context.Store, context.Cluster.Node);
+    readonly BackupSettings settings = restic.Runner.Settings;
     readonly BackupIndex index = new();
-    readonly List<string> savedClaims = [];
-    readonly Lock gate = new();
     string[] tags = [];
 
-    public async Task<BackupResult> PerformAsync(string cluster, bool mayCreate, CancellationToken cancel)
+    public async Task<BackupResult> PerformAsync(string cluster, CancellationToken cancel)
     {
         if (!context.Cluster.IsSynced())
             throw new VolumeException($"node {context.Cluster.Node} has not heard from its peers yet: try again");
         call.Progress = "opening the repository";
-        await restic.OpenAsync(mayCreate, cancel);
+        await restic.OpenAsync(request.MayCreate, cancel);
+        // restic uploads nothing that its index lists, even if that data is lost.
+        await check.RunAsync(cancel);
         var now = context.Cluster.Time.GetUtcNow();
         index.Id = string.Create(CultureInfo.InvariantCulture, $"{now:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
         index.Policy = settings.Policy().ToJson().ToDictionary(one => one.Key, one => one.Value.AsText());
+        index.Exclusions = [.. request.Saved.Claims];
         tags = StoredBackup.TagsOf(index.Id, cluster, now);
 
         var objects = await SaveObjectsAsync(cancel);
         // Before the volumes: the image that seeds a volume is removed once the volume has its files.
         await sources.Images(context).SaveAsync(index, write => SaveAsync(BackupIndex.ImagesFile, "images", write, cancel), call, cancel);
-        await SaveVolumesAsync(objects, cancel);
+        var savedClaims = await SaveVolumesAsync(objects, cancel);
 
         call.Progress = "finishing the backup";
         using (var scratch = new Scratch(VolumeSaver.ScratchIn(context.Store)))
@@ -50,19 +55,20 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
             OwnerOnly.Write(scratch[BackupIndex.IndexFile], JsonSerializer.Serialize(index, RepositoryJson.Default.BackupIndex));
             await restic.SaveAsync(scratch[BackupIndex.IndexFile], [.. tags, .. StoredBackup.TagsOf(index)], _ => { }, cancel);
         }
-        var all = await restic.ListAsync(cancel);
+        var all = await check.MarkAsync(cancel);
         if (Array.Find(all, one => one.Id == index.Id) is not { Index: not null } own || !index.Parts().All(own.Has))
             throw new VolumeException($"the repository lacks a part of backup {index.Id}: check that all nodes use the same one");
+        if (own.State == BackupState.Damaged) throw new VolumeException($"the new backup needs data that is damaged: {check.Damage}");
         StoredBackup[] expired = [.. settings.Retention?.Expired(all, own) ?? []];
         try
         {
             call.Progress = "removing old backups";
-            if (expired.Length > 0) await restic.RemoveAsync(expired, cancel);
-            return new BackupResult(index, savedClaims, expired.Length, "");
+            await check.RemoveAsync(expired, cancel);
+            return new BackupResult(index, savedClaims, expired.Length, "", check.Warnings());
         }
         catch (Exception failed) when (failed is IOException or OperationCanceledException)
         {
-            return new BackupResult(index, savedClaims, 0, failed.Message);
+            return new BackupResult(index, savedClaims, 0, failed.Message, check.Warnings());
         }
     }
 
@@ -87,7 +93,8 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
         return snapshot;
     }
 
-    async Task SaveVolumesAsync(JsonObject[] objects, CancellationToken cancel)
+    /// <returns>The uids of the claims whose volumes were saved.</returns>
+    async Task<List<string>> SaveVolumesAsync(JsonObject[] objects, CancellationToken cancel)
     {
         var view = await context.Cluster.LookAsync(cancel);
         var wanted = objects.Where(ClaimDocuments.IsClaim).Select(ClaimDocuments.NameOf)
@@ -96,16 +103,17 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
             .Select(claim => (Name: $"{claim.Name.Namespace}/{claim.Name.Name}", Claim: claim)).Where(one => wanted.Contains(one.Name))
             .DistinctBy(one => one.Name).ToDictionary(one => one.Name, one => one.Claim);
         index.LeftOut.AddRange(BackupScope.Uncovered(view));
+        foreach (var (name, why) in BackupScope.Excluded(objects, new VolumeExclusions([.. request.Saved.Claims, .. request.Added.Claims])))
+            if (claims.Remove(name, out var claim) && claim.LocalVolume is not null)
+                index.LeftOut.Add($"the volume of {name}, which a restore starts empty: {why}");
         await LeaveOutEmptyAsync(claims, view, cancel);
         var uses = view.Pods.Select(pod => ClaimGroup.MountedBy(pod).Select(claim => $"{pod.Namespace}/{claim}")).ToArray();
         var byNode = claims.Where(one => one.Value.LocalVolume is not null).GroupBy(one => one.Value.LocalVolume!.Node, one => one.Key);
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ParallelNodes, CancellationToken = cancel };
-        await Parallel.ForEachAsync(byNode, parallel, async (node, token) =>
-        {
-            foreach (var group in VolumeGroups.Of(node, uses))
-                await SaveGroupAsync([.. group.Select(name => claims[name].LocalVolume!)], token);
-        });
-        index.Volumes.Sort((one, other) => string.CompareOrdinal(one.Claim, other.Claim));
+        // Somebody waits for a backup that is not scheduled, and can end it.
+        var round = new VolumeRound(context, restic, index, tags, TimeSpan.FromDays(request.IsScheduled ? 1 : 45), call);
+        var groups = byNode.SelectMany(node => VolumeGroups.Of(node, uses));
+        await round.SaveAsync(groups.Select(group => Array.ConvertAll(group, name => claims[name].LocalVolume!)), cancel);
+        return round.SavedClaims;
     }
 
     async Task LeaveOutEmptyAsync(Dictionary<string, ObjectView> claims, ClusterView view, CancellationToken cancel)
@@ -121,39 +129,6 @@ sealed class BackupRun(VolumeContext context, BackupSources sources, BackupSetti
             string? WhyEmpty(StoredBackup[] backups) => BackupScope.WhyEmpty(
                 claim.LocalVolume!.State, hasNode, BackupScope.Annotation(claim, ClaimRestore.Unfinished),
                 BackupScope.Annotation(claim, ClaimRestore.Finished), id => backups.Any(backup => backup.Id == id));
-        }
-    }
-
-    async Task SaveGroupAsync(LocalVolume[] volumes, CancellationToken cancel)
-    {
-        var request = new JsonObject
-        {
-            ["snapshot"] = index.ObjectsSnapshot,
-            ["tags"] = JsonSerializer.SerializeToNode(tags, RepositoryJson.Default.StringArray),
-            ["claims"] = new JsonArray([.. volumes.Select(volume => (JsonNode)volume.Uid.ToString())]),
-        };
-        try
-        {
-            var saved = (await new BackupNodes(context).CallAsync(volumes[0].Node, "backup.save", settings, request, cancel, message =>
-            {
-                if (message[BackupCall.ProgressField].AsText() is { Length: > 0 } progress) call.Progress = progress;
-                return Task.CompletedTask;
-            })).Deserialize(RepositoryJson.Default.SavedVolumeArray)!;
-            lock (gate)
-            {
-                index.Volumes.AddRange(saved);
-                index.Bytes += saved.Sum(volume => volume.Bytes);
-                savedClaims.AddRange(volumes.Select(volume => volume.Uid.ToString()));
-            }
-        }
-        catch (IOException failed)
-        {
-            lock (gate)
-                foreach (var name in volumes.Select(volume => $"{volume.Claim.Namespace}/{volume.Claim.Name}"))
-                {
-                    index.MissingVolumes.Add(name);
-                    index.Missing.Add($"the volume of {name} ({failed.Message})");
-                }
         }
     }
 }

@@ -8,6 +8,7 @@ using Gossip.Core.View;
 using Gossip.Formats;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Volumes.Backups;
 
 namespace Gossip.Backups;
 
@@ -21,6 +22,29 @@ static class BackupScope
         .Where(claim => claim is { NameConflict: false, Deleting: false, Volume.Length: > 0 })
         .Select(claim => $"the files of claim {claim.Name.Namespace}/{claim.Name.Name}, which are in PersistentVolume {claim.Volume}")
         .Concat(HostPaths(view));
+
+    /// <summary>The claims whose volumes the user leaves out, each with the reason.</summary>
+    public static Dictionary<string, string> Excluded(IReadOnlyList<JsonObject> documents, VolumeExclusions exclusions)
+    {
+        var labelled = documents.Where(one => one.Label(VolumeExclusions.Label) == "true").Select(NameOf).ToHashSet();
+        return (
+            from claim in documents.Where(ClaimDocuments.IsClaim)
+            let name = NameOf(claim)
+            let why = exclusions.Contains(ClaimDocuments.NameOf(claim)) ? "--exclude-volume names it"
+                : labelled.Contains(name) ? $"its claim has the label {VolumeExclusions.Label}"
+                : labelled.Contains(new ObjectName(NamespaceKind.Kind, "", name.Namespace))
+                ? $"its namespace has the label {VolumeExclusions.Label}"
+                : null
+            where why is not null
+            select (Claim: ClaimDocuments.NameOf(claim), why)).DistinctBy(one => one.Claim).ToDictionary();
+    }
+
+    /// <summary>A warning for each exclusion that matches no claim, as a misspelt one does.</summary>
+    public static IEnumerable<string> Unmatched(VolumeExclusions exclusions, ClusterView view) =>
+        from pattern in exclusions.Claims
+        where !view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind)
+            .Any(claim => new VolumeExclusions([pattern]).Contains($"{claim.Name.Namespace}/{claim.Name.Name}"))
+        select $"--exclude-volume {pattern} matches no claim: 'gossip volume list' shows them";
 
     /// <summary>Jobs and bare pods that have ended.</summary>
     public static HashSet<ObjectName> Finished(ClusterView view) =>

@@ -14,7 +14,9 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
 {
     readonly BackupStore store = new(context.Cluster);
     readonly BackupScheduler scheduler = new(context, sources);
+    readonly VolumeRestorer restorer = new(context);
     readonly TaskCompletionSource cleaned = new();
+    CancellationToken stopping;
 
     public string Name => "backup";
 
@@ -22,9 +24,10 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
 
     public async Task RunAsync(CancellationToken stop)
     {
+        stopping = stop;
         await Task.Yield();
         Scratch.TryDelete(VolumeSaver.ScratchIn(context.Store));
-        Scratch.TryDelete(VolumeRestorer.ScratchIn(context));
+        Scratch.TryDelete(SnapshotFetcher.ScratchIn(context.Store));
         cleaned.SetResult();
         await scheduler.RunAsync(stop);
     }
@@ -36,16 +39,61 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             var settings = BackupSettings.Read(request["settings"]);
             JsonNode? result = operation switch
             {
-                "backup.ready" => settings.Problem() ?? Open(settings).Problem,
-                "backup.run" => Json(await scheduler.RunNowAsync(settings, IsSet(request, "create"), call, token)),
+                "backup.ready" or "backup.ready-to-check" => settings.Problem() ?? await Open(settings, call).Runner.ProblemAsync(token),
+                "backup.run" => await RunNowAsync(settings, request, call, token),
+                "backup.inspect" => await InspectAsync(settings, request, call, token),
                 "backup.schedule" => await ScheduleAsync(settings, request, call, token),
                 "backup.nodes" => await Nodes.DescribeAsync(settings, request["snapshot"].AsText(), call, token),
                 "backup.filled" => await RestoredClaims.DescribeAsync(
                     context, request["claims"].Deserialize(RepositoryJson.Default.StringArray)!, token),
-                _ => await UseAsync(operation, Open(settings), request, call, token),
+                _ => await UseAndMarkAsync(operation, Open(settings, call), request, call, token),
             };
             return result;
         }, cancel);
+
+    async Task<JsonNode?> RunNowAsync(BackupSettings settings, JsonObject request, BackupCall call, CancellationToken cancel)
+    {
+        var added = ExclusionsOf(request) ?? new VolumeExclusions([]);
+        var result = await scheduler.RunNowAsync(settings, IsSet(request, "create"), added, call, cancel);
+        return new JsonObject
+        {
+            ["index"] = JsonSerializer.SerializeToNode(result.Index, RepositoryJson.Default.BackupIndex),
+            ["removed"] = result.Removed,
+            ["pruneError"] = result.PruneError,
+            ["exclude"] = Texts(added.Claims),
+            ["warnings"] = Texts([.. result.Warnings, .. BackupScope.Unmatched(added, await context.Cluster.LookAsync(cancel))]),
+        };
+    }
+
+    async Task<JsonNode?> InspectAsync(BackupSettings settings, JsonObject request, BackupCall call, CancellationToken cancel)
+    {
+        var (removed, warnings) = await scheduler.CheckNowAsync(settings, IsSet(request, "removeDamaged"), call, cancel);
+        return new JsonObject { ["removed"] = Texts(removed), ["warnings"] = Texts(warnings) };
+    }
+
+    /// <summary>Whoever meets damage records it, so that the backup is no longer listed as complete.</summary>
+    async Task<JsonNode?> UseAndMarkAsync(string operation, Restic restic, JsonObject request, BackupCall call, CancellationToken cancel)
+    {
+        try
+        {
+            return await UseAsync(operation, restic, request, call, cancel);
+        }
+        catch (DamagedSnapshotException damaged)
+        {
+            try
+            {
+                var check = new RepositoryCheck(restic, await store.StatusAsync(cancel), store.Now, call);
+                await check.MarkUnreadableAsync(damaged.Snapshot, cancel);
+                if ((await store.SettingsAsync(cancel))?.Repository == restic.Runner.Settings.Repository)
+                    await store.UpdateAsync((status, _) => check.Record(status, store.Now), cancel);
+            }
+            catch (IOException)
+            {
+                // A restore may have no right to write to the repository.
+            }
+            throw new VolumeException($"{damaged.Message}. Choose another from 'gossip backup list'");
+        }
+    }
 
     async Task<JsonNode?> UseAsync(string operation, Restic restic, JsonObject request, BackupCall call, CancellationToken cancel)
     {
@@ -54,7 +102,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
         {
             case "backup.check":
                 await restic.CheckAsync(snapshot.Length > 0 ? snapshot : null, cancel);
-                return null;
+                return BackupNodes.OwnHost();
             case "backup.list":
                 call.Progress = "reading the repository";
                 await restic.CheckAsync(null, cancel);
@@ -65,23 +113,57 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
                 };
             case "backup.read":
                 call.Progress = "reading the backup";
-                await restic.ReadAsync(snapshot, request["file"].AsText(), file => SendAsync(file, call, cancel), cancel);
+                var name = request["file"].AsText();
+                await DamagedSnapshotException.GuardAsync(
+                    snapshot, name, restic.ReadAsync(snapshot, name, file => SendAsync(file, call, cancel), cancel));
                 return null;
-            case "backup.images":
-                await restic.ReadAsync(
-                    snapshot, BackupIndex.ImagesFile, tar => sources.Images(context).RestoreAsync(tar, call, cancel), cancel);
+            case "backup.images" or "backup.some-images":
+                var selection = operation == "backup.images" ? null : new ImageSelection(
+                    request["namespaces"].Deserialize(RepositoryJson.Default.StringArray)!,
+                    request["repositories"].Deserialize(RepositoryJson.Default.StringArray)!);
+                await DamagedSnapshotException.GuardAsync(snapshot, "the images", restic.ReadAsync(
+                    snapshot, BackupIndex.ImagesFile, tar => sources.Images(context).RestoreAsync(tar, selection, call, cancel), cancel));
                 return null;
             case "backup.save":
                 await restic.CheckAsync(snapshot, cancel);
-                var saver = new VolumeSaver(context, restic, request["tags"].Deserialize(RepositoryJson.Default.StringArray)!, call);
-                var saved = await saver.SaveAsync([.. request["claims"]!.AsArray().Select(UidOf)], cancel);
-                return JsonSerializer.SerializeToNode(saved, RepositoryJson.Default.SavedVolumeArray);
+                return await SaveAsync(restic, request, call, cancel);
+            case "backup.try" when IsSet(request, "write"):
+                return await FetcherOf(request).TryAsync(request["size"].AsInteger() ?? 0, cancel);
+            case "backup.try":
+                await FetcherOf(request).ReadThroughAsync(cancel);
+                return false;
+            case "backup.stage":
+                await restorer.StageAsync(
+                    request["volumes"]!.AsArray().Select(one => (UidOf(one!["claim"]), FetcherOf(one))),
+                    () => call.SendAsync(new JsonObject { [BackupCall.ReadyField] = true }), cancel);
+                return null;
             case "backup.restore":
-                var restorer =
-                    new VolumeRestorer(context, restic, request["volume"].Deserialize(RepositoryJson.Default.SavedVolume)!, call);
-                return await restorer.RestoreAsync(UidOf(request["claim"]), IsSet(request, "replace"), cancel);
+                await restorer.RestoreAsync(UidOf(request["claim"]), FetcherOf(request), IsSet(request, "replace"), stopping, cancel);
+                return await restic.KeepsHolesAsync(cancel);
             default:
                 throw new VolumeException($"node {context.Cluster.Node} does not support {operation}: upgrade it");
+        }
+
+        SnapshotFetcher FetcherOf(JsonNode one) =>
+            new(restic, context.Store, one["volume"].Deserialize(RepositoryJson.Default.SavedVolume)!, call);
+    }
+
+    async Task<JsonNode?> SaveAsync(Restic restic, JsonObject request, BackupCall call, CancellationToken cancel)
+    {
+        var saver = new VolumeSaver(context, restic, request["tags"].Deserialize(RepositoryJson.Default.StringArray)!, call);
+        try
+        {
+            var saved = await saver.SaveAsync([.. request["claims"]!.AsArray().Select(UidOf)], cancel);
+            return JsonSerializer.SerializeToNode(saved, RepositoryJson.Default.SavedVolumeArray);
+        }
+        catch (IOException failed) when (IsSet(request, "maySkip")
+            && failed is VolumeSkippedException or ResticException { SkippedFiles: true } or ResticException { Errors.IsFull: true })
+        {
+            return new JsonObject
+            {
+                [VolumeRound.SkippedField] = failed.Message,
+                [VolumeRound.FullField] = failed is ResticException { Errors.IsFull: true },
+            };
         }
     }
 
@@ -94,29 +176,33 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
         // A trial restore must not write as the original, so the id waits for a schedule.
         var continued = settings.Schedule is null ? "" : settings[BackupSettings.ContinuesKey];
         if (adopted.Length > 0 || continued.Length > 0) settings = settings.With(BackupSettings.ContinuesKey, adopted);
+        var exclusions = ExclusionsOf(request) ?? await store.ExclusionsAsync(cancel);
         List<string> warnings = [];
         if (settings.Schedule is not null || IsSet(request, "create") && adopted.Length == 0)
         {
             call.Progress = "opening the repository";
-            await Open(settings).OpenAsync(IsSet(request, "create"), cancel);
+            await Open(settings, call).OpenAsync(IsSet(request, "create"), cancel);
             warnings = await Nodes.CheckAsync(settings, call, cancel);
             warnings.AddRange(BackupScope.Uncovered(await context.Cluster.LookAsync(cancel)).Select(left => $"backups lack {left}"));
         }
+        if (adopted.Length == 0) warnings.AddRange(BackupScope.Unmatched(exclusions, await context.Cluster.LookAsync(cancel)));
         var hasSettings = saved is not null || settings.Repository.Length > 0;
         // A schedule whose Secret somebody has spoiled can still be turned off.
         if (hasSettings && saved?.Problem() is null) settings.Checked();
         var status = await store.UpdateAsync((old, _) =>
         {
             var isFresh = settings.Schedule is null || saved?.Repository != settings.Repository;
-            var next = isFresh ? old with { Error = "", PruneError = "", Failures = 0 } : old;
+            var next = isFresh ? old with { Error = "", PruneError = "", Failures = 0, Lacks = "", CheckError = "", Damage = "" } : old;
+            next = next with { Undecided = request["undecided"].AsText() };
             return next with { Since = store.Now, Cluster = continued.Length > 0 ? continued : old.Cluster };
         }, cancel);
-        if (hasSettings) await store.SaveAsync(settings, cancel);
+        if (hasSettings) await store.SaveAsync(settings, exclusions, cancel);
         return new JsonObject
         {
             ["isSaved"] = hasSettings,
             ["next"] = settings.Schedule?.DueAt(status!),
-            ["warnings"] = new JsonArray([.. warnings.Select(warning => (JsonNode)warning)]),
+            ["exclude"] = Texts(exclusions.Claims),
+            ["warnings"] = Texts(warnings),
         };
     }
 
@@ -127,14 +213,12 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             await call.SendAsync(new JsonObject { ["data"] = Convert.ToBase64String(buffer, 0, count) });
     }
 
-    Restic Open(BackupSettings settings) => new(settings, context.Store, context.Cluster.Node);
+    Restic Open(BackupSettings settings, BackupCall call) => new(new ResticRunner(settings, context.Store, context.Cluster.Node, call));
 
-    static JsonObject Json(BackupResult result) => new()
-    {
-        ["index"] = JsonSerializer.SerializeToNode(result.Index, RepositoryJson.Default.BackupIndex),
-        ["removed"] = result.Removed,
-        ["pruneError"] = result.PruneError,
-    };
+    static VolumeExclusions? ExclusionsOf(JsonObject request) =>
+        request["exclude"].Deserialize(RepositoryJson.Default.StringArray) is { } claims ? new VolumeExclusions(claims) : null;
+
+    static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(text => (JsonNode)text)];
 
     static bool IsSet(JsonObject request, string flag) => request[flag]?.GetValueKind() == JsonValueKind.True;
 

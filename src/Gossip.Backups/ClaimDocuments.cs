@@ -49,21 +49,20 @@ static class ClaimDocuments
                 .Concat(ContainerAnnotations.Split(template.Annotation(ClaimBook.CompanionsAnnotation)))
                 .Where(name => name.Length > 0).Select(name => $"{space}/{name}"),
         ];
-        string[] prefixes =
-        [
-            .. (document.Below("spec", "volumeClaimTemplates") as JsonArray ?? [])
-                .Select(one => $"{space}/{one.Below("metadata", "name").AsText()}-{document.Below("metadata", "name").AsText()}-"),
-        ];
-        if (shared.Length + prefixes.Length == 0) yield break;
+        var byOrdinal = MadeBy(document, claims).ToArray();
+        if (shared.Length + byOrdinal.Length == 0) yield break;
         var pod = PodTemplateReader.TryRead(Encoding.UTF8.GetBytes(WithoutMounts(template).ToJsonString()), out _);
         if (shared.Length > 0) yield return (pod, shared);
-        var byOrdinal =
-            from prefix in prefixes
-            from claim in claims
-            where claim.StartsWith(prefix, StringComparison.Ordinal) && claim[prefix.Length..].All(char.IsAsciiDigit)
-            group claim by claim[prefix.Length..];
         foreach (var own in byOrdinal) yield return (pod, [.. own, .. shared]);
     }
+
+    /// <summary>Those of the claims that a StatefulSet's templates made, by the pod's ordinal.</summary>
+    public static IEnumerable<IGrouping<string, string>> MadeBy(JsonObject document, IReadOnlyCollection<string> claims) =>
+        from template in document.Below("spec", "volumeClaimTemplates") as JsonArray ?? []
+        let prefix = $"{NamespaceOf(document)}/{template.Below("metadata", "name").AsText()}-{document.Below("metadata", "name").AsText()}-"
+        from claim in claims
+        where claim.StartsWith(prefix, StringComparison.Ordinal) && claim[prefix.Length..].All(char.IsAsciiDigit)
+        group claim by claim[prefix.Length..];
 
     /// <summary>A StatefulSet's template mounts volumes that it does not declare.</summary>
     static JsonNode WithoutMounts(JsonObject template)

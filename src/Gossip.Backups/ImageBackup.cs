@@ -59,7 +59,8 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
     }
 
     /// <summary>Tags go back to the backup's images. Others stay.</summary>
-    public async Task RestoreAsync(Stream input, BackupCall call, CancellationToken cancel)
+    /// <param name="selection">Null for all.</param>
+    public async Task RestoreAsync(Stream input, ImageSelection? selection, BackupCall call, CancellationToken cancel)
     {
         await using var tar = new TarReader(input, leaveOpen: true);
         var list = await tar.GetNextEntryAsync(cancellationToken: cancel) is { Name: ListFile, DataStream: { } first }
@@ -78,12 +79,14 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
                     done => call.Progress = $"restoring images: {BackupCall.Size(bytes + done)}", cancel);
                 await writer.CommitAsync(digest, cancel);
             }
+            JsonNode?[] chosen = [.. Items(list, "manifests").Where(one => selection?.Has(Text(one?["repository"])) ?? true)];
+            var prefixes = chosen.Select(one => Text(one?["repository"]).Split('/')[0]).ToHashSet();
             // First, so that no repository of a namespace is public for a moment.
-            foreach (var owner in Items(list, "owners").Select(Text))
+            foreach (var owner in Items(list, "owners").Select(Text).Where(owner => selection is null || prefixes.Contains(owner)))
                 if (await cluster.Ask(new CreateObject(
                     new ObjectName(ImageKinds.Owner, "", owner), ImageKinds.ApiVersion, [new("private", "true"u8.ToArray())]), cancel)
                     is Refused { Because: not RefusedBecause.AlreadyExists } refused) throw new VolumeException(refused.Message);
-            await PutAsync(Items(list, "manifests"), call, cancel);
+            await PutAsync(chosen, selection, call, cancel);
         }
         finally
         {
@@ -91,7 +94,7 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
         }
     }
 
-    async Task PutAsync(JsonArray listed, BackupCall call, CancellationToken cancel)
+    async Task PutAsync(JsonNode?[] listed, ImageSelection? selection, BackupCall call, CancellationToken cancel)
     {
         var waiting = listed.ToDictionary(one => (Repository: Text(one?["repository"]), Digest: Digest.Parse(Text(one?["digest"]))));
         foreach (var (repository, digest) in waiting.Keys.ToArray()) await PutOneAsync(repository, digest);
@@ -104,9 +107,18 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
             foreach (var child in manifest.Manifests) await PutOneAsync(repository, child.Digest);
             foreach (var blob in manifest.Blobs) images.Pushed.AddUpload(repository, blob.Digest);
             call.Progress = $"restoring image {repository}";
+            var tags = Items(entry, "tags").Select(Text).ToList();
+            if (selection?.Owns(repository) == false)
+                foreach (var (tag, current) in (await images.Pushed.CatalogAsync(cancel)).Tags(repository))
+                    if (current != digest && tags.Remove(tag))
+                        await call.SendAsync(new JsonObject
+                        {
+                            ["warning"] = $"the tag {repository}:{tag} has moved since the backup, and stays for others that may use it. "
+                                + $"The backup's image is {repository}@{digest}",
+                        });
             try
             {
-                await images.Pushed.PutManifestAsync(repository, manifest, [.. Items(entry, "tags").Select(Text)], cancel);
+                await images.Pushed.PutManifestAsync(repository, manifest, [.. tags], cancel);
             }
             catch (PushException broken) when (broken.Error == PushError.BlobUnknown)
             {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Gossip.EndToEnd.Machines;
 
@@ -38,6 +39,15 @@ public sealed class BackupScheduleTests
         var listed = Assert.Single(JsonNode.Parse(await RunAsync("list", "--json"))!.AsArray())!;
         Assert.Equal($"{latest} complete", $"{listed["id"]} {listed["status"]}");
         await LocalCluster.UntilAsync("the problem ends", async () => !await HasProblemAsync());
+
+        // restic hangs while it reads a pipe that gets no data.
+        var pipe = $"{directory}/index/{new string('0', 64)}";
+        using (var mkfifo = Process.Start("mkfifo", [pipe])) await mkfifo.WaitForExitAsync();
+        await RunAsync("--schedule", "@every 1s");
+        await using var writer = await Task.Run(() => File.OpenWrite(pipe)).WaitAsync(TimeSpan.FromMinutes(2));
+        await RunAsync("--schedule", "off");
+        await LocalCluster.UntilAsync("the backup is stopped", async () => await StatusAsync("node") == "");
+        Assert.Equal("0", await StatusAsync("failures"));
 
         async Task<bool> HasProblemAsync()
         {

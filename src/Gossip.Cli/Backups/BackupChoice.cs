@@ -22,18 +22,33 @@ static class BackupChoice
                 { Index: null } => throw new CliFailure($"backup {id} did not finish, so it cannot be restored.", 2, SeeList),
                 var named => named,
             };
-        if (all.Any(one => one.Cluster == cluster && one.State == BackupState.Complete))
-            all = Array.FindAll(all, one => one.Cluster == cluster);
-        StoredBackup[] newest =
-            [.. all.Where(one => one.State == BackupState.Complete).GroupBy(one => one.Cluster).Select(alike => alike.Last())];
+        if (all.Any(one => one.Cluster == cluster && one.IsUsable)) all = Array.FindAll(all, one => one.Cluster == cluster);
+        StoredBackup[] newest = [.. all.Where(one => one.IsUsable).GroupBy(one => one.Cluster).Select(alike => alike.Last())];
         if (newest is not [var chosen])
             throw newest.Length > 1
-                ? new CliFailure("the repository has backups of several clusters. Choose one with --backup:", 2,
-                    newest.Select(one => $"{one.Id}, the latest of cluster {one.Cluster}"))
-                : new CliFailure("the repository has no complete backup.", 2, $"Pass --backup ID to restore an incomplete one. {SeeList}");
+                ? SeveralClusters(newest)
+                : new CliFailure("the repository has no complete backup.", 2, $"Pass --backup ID to restore a part of one. {SeeList}");
         StoredBackup[] later = [.. all.Where(one => one.Time > chosen.Time)];
         if (later.Length > 0)
-            warn($"{chosen.Id} is the latest complete backup. Later ones, up to {later[^1].Id}, are not complete. {SeeList}");
+            warn($"the backups after {chosen.Id}, up to {later[^1].Id}, are not complete. {SeeList}");
         return chosen;
     }
+
+    /// <summary>One cluster's backups that have an index, newest first.</summary>
+    /// <inheritdoc cref="Of"/>
+    public static StoredBackup[] Finished(StoredBackup[] all, string? cluster)
+    {
+        var clusters = all.Where(one => one.Index is not null).Reverse().ToLookup(one => one.Cluster);
+        if (cluster is not null && clusters.Contains(cluster)) return [.. clusters[cluster]];
+        return clusters.Count switch
+        {
+            0 => throw new CliFailure("the repository has no finished backup: make one with 'gossip backup'", 2),
+            1 => [.. clusters.Single()],
+            _ => throw SeveralClusters(clusters.Select(alike => alike.First())),
+        };
+    }
+
+    static CliFailure SeveralClusters(IEnumerable<StoredBackup> newest) => new(
+        "the repository has backups of several clusters. Choose one with --backup:", 2,
+        newest.Select(one => $"{one.Id}, the latest of cluster {one.Cluster}"));
 }

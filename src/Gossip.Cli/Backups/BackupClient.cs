@@ -35,18 +35,61 @@ sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet
         to.Position = 0;
     }
 
+    /// <summary>Whether a node of an earlier release lacks the operation.</summary>
+    public static bool IsUnsupported(CliFailure failure) =>
+        failure.Status == HttpStatusCode.NotFound || failure.Message.Contains("does not support backup.", StringComparison.Ordinal);
+
     /// <exception cref="CliFailure">It failed.</exception>
-    public Task<JsonNode?> CallAsync(string operation, JsonObject body, CancellationToken cancel, Stream? data = null) =>
+    public async Task<JsonNode?> CallAsync(string operation, JsonObject body, CancellationToken cancel, Stream? data = null)
+    {
+        using var response = await SendAsync(operation, body, cancel);
+        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancel));
+        var last = await ReadUntilAsync(BackupCall.ResultField, lines, data, cancel);
+        Repository = last.Text("repository");
+        Policy = BackupSettings.Read(last["policy"]);
+        last.Remove(BackupCall.ResultField, out var result);
+        return result;
+    }
+
+    /// <summary>Returns when the node is ready. It keeps what it has prepared until the result is disposed.</summary>
+    /// <exception cref="CliFailure">It failed.</exception>
+    public async Task<IAsyncDisposable> HoldAsync(string operation, JsonObject body, CancellationToken cancel)
+    {
+        var response = await SendAsync(operation, body, cancel);
+        try
+        {
+            var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancel));
+            await ReadUntilAsync(BackupCall.ReadyField, lines, null, cancel);
+            return new Hold(response, lines);
+        }
+        catch
+        {
+            response.Dispose();
+            throw;
+        }
+    }
+
+    async Task<HttpResponseMessage> SendAsync(string operation, JsonObject body, CancellationToken cancel)
+    {
+        body["settings"] ??= settings.ToJson();
+        using var request = new HttpRequestMessage(HttpMethod.Post, BackupApi.Root[1..] + operation);
+        request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+        var response = await node.SendAsync(request, cancel, HttpCompletionOption.ResponseHeadersRead);
+        if (response.IsSuccessStatusCode) return response;
+        using (response)
+        {
+            if (response.StatusCode != HttpStatusCode.NotFound) await NodeClient.ReadAsync(response, cancel);
+            throw new CliFailure($"the node at {node.Server} is too old for this: upgrade it, or choose another with --server")
+            {
+                Status = response.StatusCode,
+            };
+        }
+    }
+
+    /// <returns>The first message that has the field.</returns>
+    Task<JsonObject> ReadUntilAsync(string field, StreamReader lines, Stream? data, CancellationToken cancel) =>
         StatusLine.ShowAsync(async show =>
         {
-            body["settings"] ??= settings.ToJson();
-            using var request = new HttpRequestMessage(HttpMethod.Post, BackupApi.Root[1..] + operation);
-            request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
-            using var response = await node.SendAsync(request, cancel, HttpCompletionOption.ResponseHeadersRead);
-            if (response.StatusCode == HttpStatusCode.NotFound)
-                throw new CliFailure($"the node at {node.Server} cannot use restic: upgrade it, or choose another with --server");
-            if (!response.IsSuccessStatusCode) await NodeClient.ReadAsync(response, cancel);
-            using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancel));
             while (true)
             {
                 var message = await NextAsync(lines, cancel);
@@ -54,9 +97,7 @@ sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet
                 if (message["warning"] is { } warning) Output.Note($"warning: {warning.AsText()}");
                 if (message["data"] is { } bytes) data?.Write(Convert.FromBase64String(bytes.AsText()));
                 if (message[BackupCall.ProgressField] is { } progress) show(progress.AsText());
-                if (!message.Remove(BackupCall.ResultField, out var result)) continue;
-                (Repository, Policy) = (message.Text("repository"), BackupSettings.Read(message["policy"]));
-                return result;
+                if (message.ContainsKey(field)) return message;
             }
         }, isQuiet);
 
@@ -70,6 +111,28 @@ sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet
         catch (Exception lost) when (lost is IOException or HttpRequestException or TimeoutException or JsonException)
         {
             throw new CliFailure($"the node at {node.Server} stopped responding. It is safe to run the command again");
+        }
+    }
+
+    /// <summary>Reads on, because the node gives up a caller that does not.</summary>
+    sealed class Hold : IAsyncDisposable
+    {
+        readonly CancellationTokenSource stop = new();
+        readonly HttpResponseMessage response;
+        readonly Task reading;
+
+        public Hold(HttpResponseMessage response, StreamReader lines)
+        {
+            this.response = response;
+            reading = lines.BaseStream.CopyToAsync(Stream.Null, stop.Token);
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await stop.CancelAsync();
+            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            response.Dispose();
+            stop.Dispose();
         }
     }
 }

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
-using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Volumes.Backups;
@@ -12,33 +12,79 @@ namespace Gossip.Cli.Backups;
 /// <summary>One backup of a repository, opened for a restore.</summary>
 sealed class RepositoryRestore(BackupClient client, StoredBackup stored, BackupIndex index, BackupFile file) : IDisposable
 {
+    /// <summary>Each takes seconds to open.</summary>
+    const int MaxSearched = 50;
+
+    /// <summary>Without the parts that are damaged.</summary>
     public BackupIndex Index => index;
 
     public BackupFile File => file;
 
+    public StoredBackup Stored => stored;
+
+    /// <summary>The id of the cluster that the backup is restored to.</summary>
+    public string OwnCluster { get; private set; } = "";
+
+    /// <summary>The claims whose volumes it had, and has lost.</summary>
+    public List<string> DamagedVolumes { get; } = [];
+
+    bool HasLostImages { get; set; }
+
     /// <exception cref="CliFailure">There is no such backup, or it cannot be read.</exception>
-    public static async Task<RepositoryRestore> OpenAsync(BackupClient client, string id, CancellationToken cancel)
+    public static async Task<RepositoryRestore> OpenAsync(BackupClient client, string id, RestoreScope scope, CancellationToken cancel)
     {
         var (all, cluster) = await client.ListAsync(cancel);
-        var stored = BackupChoice.Of(
-            all, id, client.Given.Repository.Length == 0 ? cluster : null, text => Output.Note($"warning: {text}"));
+        var own = client.Given.Repository.Length == 0 ? cluster : null;
+        var backup = id == BackupChoice.Latest && !scope.IsWhole
+            ? await FindAsync(client, BackupChoice.Finished(all, own), scope, cancel)
+            : await OpenAsync(client, BackupChoice.Of(all, id, own, text => Output.Note($"warning: {text}")), cancel)
+            ?? throw new CliFailure($"backup {id} is damaged, and has lost its objects: choose another from 'gossip backup list'", 2);
+        backup.OwnCluster = cluster;
+        return backup;
+    }
+
+    /// <summary>Whether it has all the volumes and images that belong to the scope, whatever else it lacks.</summary>
+    public static bool Covers(RestoreScope scope, RestoreSelection? selection, BackupIndex index, bool hasLostImages) =>
+        scope.Volumes.Length > 0
+            ? scope.Volumes.All(claim => index.Volumes.Exists(volume => volume.Claim == claim))
+            : selection is not null && !selection.Claims.Any(index.MissingVolumes.Contains) && !hasLostImages;
+
+    /// <summary>The backups that were made after a namespace was deleted are complete, and lack it.</summary>
+    static async Task<RepositoryRestore> FindAsync(
+        BackupClient client, StoredBackup[] newestFirst, RestoreScope scope, CancellationToken cancel)
+    {
+        foreach (var stored in newestFirst.Take(MaxSearched))
+        {
+            if (await OpenAsync(client, stored, cancel) is not { } backup) continue;
+            if (Covers(scope, scope.Select(backup.File.Objects.Documents), backup.Index, backup.HasLostImages))
+            {
+                if (stored != newestFirst[0]) Output.Note($"warning: the backups after {stored.Id} lack {scope}, or a part of it");
+                return backup;
+            }
+            backup.Dispose();
+        }
+        var searched = newestFirst.Length > MaxSearched ? $"none of the last {MaxSearched} backups" : "no backup";
+        throw new CliFailure($"{searched} has all of {scope}.", 2, "Check the name, or pass --backup ID. 'gossip backup list' shows them.");
+    }
+
+    /// <returns>Null if its index or its objects are known to be damaged.</returns>
+    static async Task<RepositoryRestore?> OpenAsync(BackupClient client, StoredBackup stored, CancellationToken cancel)
+    {
+        if (!stored.CanRead(stored.Index!)) return null;
         using var json = new MemoryStream();
         await client.ReadAsync(stored.Index!, BackupIndex.IndexFile, json, cancel);
         var read = JsonNode.Parse(json);
         if (read.Number("format") > BackupIndex.CurrentFormat)
             throw new CliFailure($"backup {stored.Id} has a newer format than Gossip {Releases.Current} reads: use a newer version", 2);
         var index = read.Deserialize(RepositoryJson.Default.BackupIndex)!;
-        foreach (var lost in index.Volumes.Where(volume => !stored.Has(volume.Snapshot)).ToArray())
-        {
-            index.Volumes.Remove(lost);
-            index.MissingVolumes.Add(lost.Claim);
-            index.Missing.Add($"the volume of {lost.Claim} (its snapshot was removed from the repository)");
-        }
+        if (!stored.CanRead(index.ObjectsSnapshot)) return null;
         var copy = Temporary();
         try
         {
             await client.ReadAsync(index.ObjectsSnapshot, BackupIndex.ObjectsFile, copy, cancel);
-            return new RepositoryRestore(client, stored, index, BackupFile.Open($"backup {stored.Id}", key: null, copy));
+            var backup = new RepositoryRestore(client, stored, index, BackupFile.Open($"backup {stored.Id}", key: null, copy));
+            backup.DropDamagedParts();
+            return backup;
         }
         catch
         {
@@ -47,38 +93,40 @@ sealed class RepositoryRestore(BackupClient client, StoredBackup stored, BackupI
         }
     }
 
+    void DropDamagedParts()
+    {
+        foreach (var lost in index.Volumes.Where(volume => !stored.CanRead(volume.Snapshot)).ToArray())
+        {
+            index.Volumes.Remove(lost);
+            index.MissingVolumes.Add(lost.Claim);
+            index.Missing.Add($"the volume of {lost.Claim} (its snapshot is damaged, or was removed from the repository)");
+            DamagedVolumes.Add(lost.Claim);
+        }
+        if (index.ImagesSnapshot is null || stored.CanRead(index.ImagesSnapshot)) return;
+        HasLostImages = true;
+        index.ImagesSnapshot = null;
+        index.Images = 0;
+        index.Missing.Add("the pushed images (their snapshot is damaged, or was removed from the repository)");
+    }
+
+    /// <summary>For <see cref="VolumeStaging.ReadAsync"/>; empty if it has no images.</summary>
+    public SavedVolume[] ImagesPart() => index.ImagesSnapshot is { } snapshot ? [new("the images", "", snapshot, "", 0, null)] : [];
+
     public async Task<TargetNode[]> NodesAsync(CancellationToken cancel) =>
         [.. (await client.CallAsync("nodes", new() { ["snapshot"] = stored.Index }, cancel) as JsonArray ?? []).Select(TargetNode.Read)];
 
-    public async Task RestoreImagesAsync(Action<string> report, CancellationToken cancel)
+    /// <param name="selection">Null for all.</param>
+    public async Task RestoreImagesAsync(ImageSelection? selection, Action<string> report, CancellationToken cancel)
     {
-        if (index.ImagesSnapshot is null) return;
-        await client.CallAsync("images", new() { ["snapshot"] = index.ImagesSnapshot }, cancel);
-        report($"{index.Images} {(index.Images == 1 ? "image" : "images")} restored");
-    }
-
-    /// <summary>
-    /// Saves the repository in a cluster that has none, but starts no schedule: a trial restore must not add to the backups of a cluster
-    /// that still runs, or age them out.
-    /// </summary>
-    public async Task AdoptAsync(CancellationToken cancel)
-    {
-        var policy = new BackupSettings(index.Policy);
-        if (policy.Schedule is null && policy.Retention is null) return;
-        var schedule = policy.Schedule is null ? "daily" : policy[BackupSchedule.Key];
-        var settings = client.Given.Over(policy).With(BackupSchedule.Key, "off");
-        var result = await client.CallAsync("schedule", new() { ["settings"] = settings.ToJson(), ["adopt"] = stored.Cluster }, cancel);
-        if (result.Flag("isSaved"))
-            Output.Note("warning: scheduled backups are off. If this cluster replaces the old one, run: "
-                + $"gossip backup --schedule {ShellWord.Quote(schedule)}");
-    }
-
-    /// <summary>The pool is not restored: the old cluster may still hold its addresses, or the new one be on another network.</summary>
-    public async Task WarnOfAddressesAsync(NodeClient node, CancellationToken cancel)
-    {
-        if (index.Addresses.Count > 0 && (await AddressPool.ReadAsync(node, cancel)).Addresses.Count == 0)
-            Output.Note("warning: floating addresses are not restored. If this cluster replaces the old one on its network, run: "
-                + $"gossip address add {string.Join(' ', index.Addresses.Select(ShellWord.Quote))}");
+        if (index.ImagesSnapshot is null || selection is { IsEmpty: true }) return;
+        var request = new JsonObject { ["snapshot"] = index.ImagesSnapshot };
+        if (selection is not null)
+        {
+            request["namespaces"] = JsonSerializer.SerializeToNode(selection.Namespaces, RepositoryJson.Default.StringArray);
+            request["repositories"] = JsonSerializer.SerializeToNode(selection.Repositories, RepositoryJson.Default.StringArray);
+        }
+        await client.CallAsync(selection is null ? "images" : "some-images", request, cancel);
+        report(selection is null ? $"{index.Images} {(index.Images == 1 ? "image" : "images")} restored" : "its images restored");
     }
 
     /// <summary>What must exist before the volumes are filled: nothing in it starts a pod.</summary>

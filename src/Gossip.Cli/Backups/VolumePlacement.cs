@@ -51,6 +51,14 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
             var node = Choose([.. open.Select(claim => claims[claim])], pods, oldNodes[open[0]], given);
             foreach (var claim in open) ClaimDocuments.Bind(claims[claim], node);
         }
+        // A claim that was left out of the backup starts empty, on the node where its pods' other volumes are.
+        foreach (var group in VolumeGroups.Of(claims.Keys, uses.Select(use => use.Claims)))
+        {
+            var node = group.Select(claim => oldNodes.ContainsKey(claim) ? ClaimDocuments.NodeOf(claims[claim]) : null)
+                .FirstOrDefault(name => name is not null);
+            foreach (var claim in group.Where(claim => !oldNodes.ContainsKey(claim) && !settled.ContainsKey(claim)))
+                if (node is not null && ClaimDocuments.NodeOf(claims[claim]).Length > 0) ClaimDocuments.Bind(claims[claim], node);
+        }
     }
 
     /// <param name="notes">Gets a line for each workload that changed.</param>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Backups;
 using Gossip.Cli.Client;
@@ -43,17 +42,29 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
 
     public List<string> Failures { get; } = [];
 
+    /// <summary>The volumes that have yet to get their files.</summary>
+    public IEnumerable<PlannedFill> Fills =>
+        from step in steps
+        where step.Saved is not null && !IsFilled(step)
+        let uid = step.Present.Below("metadata", "uid").AsText()
+        select new PlannedFill(
+            step.Saved!, HasFiles(step.Present) ? (uid, ClaimDocuments.NodeOf(step.Present!)) : null, stranded.Contains(step.Claim));
+
+    /// <summary>The claims that the cluster has.</summary>
+    public static async Task<Dictionary<string, JsonObject>> PresentAsync(NodeClient node, CancellationToken cancel) =>
+        (await node.GetAsync("api/v1/persistentvolumeclaims", cancel)).Items("items").OfType<JsonObject>()
+            .DistinctBy(ClaimDocuments.NameOf).ToDictionary(ClaimDocuments.NameOf);
+
     /// <summary>Changes nothing.</summary>
     /// <param name="only">The claims to restore, without other objects; empty for everything.</param>
     /// <exception cref="CliFailure">A volume would be overwritten unasked, or no node can take it.</exception>
-    public async Task CheckAsync(
-        ClusterBackup backup, string[] only, TargetNode[] nodes, IReadOnlyDictionary<string, string> successors, CancellationToken cancel)
+    public void Check(
+        ClusterBackup backup, string[] only, Dictionary<string, JsonObject> present, TargetNode[] nodes,
+        IReadOnlyDictionary<string, string> successors)
     {
-        var present = (await node.GetAsync("api/v1/persistentvolumeclaims", cancel)).Items("items").OfType<JsonObject>()
-            .DistinctBy(ClaimDocuments.NameOf).ToDictionary(ClaimDocuments.NameOf);
         var saved = index.Volumes.ToDictionary(volume => volume.Claim);
         if (only.FirstOrDefault(claim => !saved.ContainsKey(claim)) is { } unknown)
-            throw new CliFailure($"backup {index.Id} has no volume {unknown}. It has: {string.Join(", ", saved.Keys.Take(30))}", 2);
+            throw new CliFailure($"backup {index.Id} has no whole volume {unknown}. It has: {string.Join(", ", saved.Keys.Take(30))}", 2);
         var settled = present.Where(one => nodes.Any(live => live.Name == ClaimDocuments.NodeOf(one.Value)))
             .ToDictionary(one => one.Key, one => ClaimDocuments.NodeOf(one.Value));
         var oldNodes = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -148,7 +159,7 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
                 }
                 else
                     Failures.Add($"{step.Claim}: the backup lacks its files. Take them from another with "
-                        + $"'gossip restore --volume {step.Claim} --backup ID'. "
+                        + $"'gossip restore --volume {step.Claim}'. "
                         + $"To start empty, remove its annotation {ClaimRestore.Unfinished}.");
             }
             catch (CliFailure failed)
@@ -200,6 +211,10 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
         }
     }
 
+    /// <summary>A claim that an interrupted restore created has none yet.</summary>
+    bool HasFiles(JsonObject? held) => held is not null && ClaimDocuments.NodeOf(held).Length > 0
+        && (existing == "replace" || MarkOf(held) != index.Id);
+
     /// <summary>By an interrupted restore of this backup. No pod has started since.</summary>
     bool IsFilled(Step step) => existing != "replace"
         && step.Present?.Annotation(ClaimRestore.Unfinished) == index.Id && step.Present.Annotation(ClaimRestore.Finished) == index.Id;
@@ -232,11 +247,11 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
         {
             ["node"] = ClaimDocuments.NodeOf(claim),
             ["claim"] = claim.Below("metadata", "uid").AsText(),
-            ["volume"] = JsonSerializer.SerializeToNode(step.Saved, RepositoryJson.Default.SavedVolume),
+            ["volume"] = VolumeStaging.ToJson(step.Saved!),
             ["replace"] = existing == "replace",
         };
         if ((bool?)await client.CallAsync("restore", request, cancel) == false)
-            Output.Note($"warning: sparse files in {step.Claim} now take their full size, because restic is older than 0.15");
+            Output.Note($"warning: sparse files in {step.Claim} may now take their full size, because restic is older than 0.15");
         await AnnotateAsync(step.Claim, new() { [ClaimRestore.Unfinished] = index.Id, [ClaimRestore.Finished] = index.Id }, cancel);
         return ClaimDocuments.NodeOf(claim);
     }

@@ -48,14 +48,21 @@ sealed class RestorePlan
 
     public int Count => steps.Count;
 
+    /// <summary>Whether it writes over an object that an application may be using.</summary>
+    public bool ReplacesObjects => steps.Exists(step => step.Present is not null && !ClusterBackup.NeededFirst.Contains(step.Item.Kind));
+
     /// <summary>Changes nothing.</summary>
+    /// <param name="ifMissing">Documents that are left out if the cluster has their object.</param>
     /// <exception cref="CliFailure">Items cannot be restored, a line each; or the node cannot be reached.</exception>
-    public static async Task<RestorePlan> CheckAsync(ClusterBackup backup, NodeClient node, CancellationToken cancel)
+    public static async Task<RestorePlan> CheckAsync(
+        ClusterBackup backup, NodeClient node, CancellationToken cancel, IReadOnlySet<JsonObject>? ifMissing = null)
     {
         var plan = new RestorePlan(node);
         var items = backup.Documents.Select((document, index) => new BackupItem(index + 1, document))
             .OrderBy(item => ClusterBackup.NeededFirst.Contains(item.Kind) ? 0 : Limits.Contains(item.Kind) ? 2 : 1);
         foreach (var item in items.TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.AddAsync(item, cancel);
+        foreach (var step in plan.steps.FindAll(step => ifMissing?.Contains(step.Item.Document) == true))
+            if (await node.FindAsync(step.Path, cancel) is not null) plan.steps.Remove(step);
         await plan.CheckClaimsAsync(cancel);
         foreach (var step in plan.steps.TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.DryRunAsync(step, cancel);
         if (plan.problems.Count == 0) return plan;

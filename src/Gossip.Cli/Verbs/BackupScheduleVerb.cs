@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
@@ -17,10 +18,12 @@ static class BackupScheduleVerb
         Array.Find([text.Trim(), $"@{text.Trim()}"], one => one == "off" || BackupSchedule.Parse(one) is not null)
         ?? throw new CliFailure($"--schedule '{text}': write it like daily, '0 3 * * *', '@every 6h' or off", 2);
 
-    public static async Task<int> RunAsync(BackupClient client, bool json, CancellationToken cancel)
+    /// <param name="excluded">Null keeps the saved exclusions.</param>
+    public static async Task<int> RunAsync(BackupClient client, JsonArray? excluded, bool json, CancellationToken cancel)
     {
-        var result = await client.CallAsync("schedule", [], cancel);
-        foreach (var warning in result.Texts("warnings")) Output.Note($"warning: {warning}");
+        var result = await client.CallAsync("schedule", new() { ["exclude"] = excluded }, cancel);
+        BackupVerb.Warn(result, excluded);
+        if (result?["exclude"] is JsonArray { Count: > 0 }) Output.Note($"backups leave out {string.Join(", ", result.Texts("exclude"))}");
         if (client.Given.Repository.Length > 0) Output.Note(WhatToKeep);
         DateTimeOffset? next = result!["next"].AsInteger() is { } due ? DateTimeOffset.FromUnixTimeMilliseconds(due) : null;
         if (json)

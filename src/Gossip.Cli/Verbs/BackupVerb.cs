@@ -6,6 +6,7 @@ using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Pushing;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Verbs;
@@ -26,6 +27,7 @@ static class BackupVerb
           gossip backup --schedule daily --repository /mnt/nfs --password-file key
           gossip backup
           gossip backup list
+          gossip backup --verify
           gossip backup --to cluster.json --key-file cluster.key
         """;
 
@@ -35,6 +37,13 @@ static class BackupVerb
         list.AcceptOnlyFromAmong("list");
         var schedule =
             new Option<string?>("--schedule") { Description = "When to back up: daily, '0 3 * * *' in UTC, '@every 6h', or off" };
+        var exclude = new Option<string[]>("--exclude-volume")
+        {
+            Description = "Leave out the files of this claim, as NAMESPACE/NAME or NAMESPACE/*. --schedule saves the list; '' clears it",
+        };
+        var verify = new Option<bool>("--verify") { Description = "Check the repository and restore a backup on trial instead" };
+        var id = new Option<string?>("--backup") { Description = "The id of the backup to verify; default: latest" };
+        var removeDamaged = new Option<bool>("--remove-damaged") { Description = "Remove the backups that are damaged instead" };
         var to = new Option<string>("--to") { Description = "A new file to write instead, without volumes and images" };
         var keyFile = new Option<string?>("--key-file")
         {
@@ -42,30 +51,59 @@ static class BackupVerb
         };
         var plain = new Option<bool>("--plain") { Description = "Do not encrypt the file, so that kubectl can apply it too" };
         var (objectsOnly, server, json) = (ObjectsOnly(), ServerOption.Create(), ServerOption.Json());
-        var command = new Command("backup", Help) { list, schedule };
+        var command = new Command("backup", Help) { list, schedule, exclude, verify, id, removeDamaged };
         var repository = new RepositoryOptions(command, hasRetention: true);
         foreach (var option in (Option[])[to, keyFile, plain, objectsOnly, server, json]) command.Add(option);
         command.SetAction(async (parsed, cancel) =>
         {
             var (path, when, isList) = (parsed.GetValue(to), parsed.GetValue(schedule), parsed.GetValue(list) is not null);
             using var node = server.Connect(parsed, path is null ? RepositoryOptions.Timeout : null);
+            string[] given =
+            [
+                .. isList ? (string[])[list.Name] : [],
+                .. ((Option[])[verify, removeDamaged, schedule, exclude]).Where(IsGiven).Select(option => option.Name),
+            ];
+            if (IsGiven(id) && !IsGiven(verify)) throw new CliFailure("--backup names the backup to verify: add --verify", 2);
             if (path is not null)
-                return (isList ? list.Name : when is not null ? schedule.Name : repository.FirstGiven(parsed)) is { } other
+                return (given.FirstOrDefault() ?? repository.FirstGiven(parsed)) is { } other
                     ? throw new CliFailure($"{other} is for a restic repository, and --to names a file: pass --repository instead", 2)
                     : await WriteAsync(
                         node, path, parsed.GetValue(keyFile), parsed.GetValue(plain), parsed.GetValue(objectsOnly), parsed.GetValue(json),
                         cancel);
-            if (Array.Find<Option>([keyFile, plain, objectsOnly], one => parsed.GetResult(one) is { Implicit: false }) is { } ofFile)
+            if (Array.Find<Option>([keyFile, plain, objectsOnly], IsGiven) is { } ofFile)
                 throw new CliFailure($"{ofFile.Name} is for a backup file: name that with --to", 2);
             var client = repository.Connect(parsed, node, parsed.GetValue(json), when is null ? "" : BackupScheduleVerb.Read(when));
-            if (isList && (when is not null || client.Given.Retention is not null))
-                throw new CliFailure("list changes nothing: leave out --schedule and the retention", 2);
-            return await (isList ? BackupListVerb.RunAsync(client, parsed.GetValue(json), cancel)
-                : when is not null ? BackupScheduleVerb.RunAsync(client, parsed.GetValue(json), cancel)
-                : SaveAsync(client, parsed.GetValue(json), cancel));
+            if (given is [not ("--schedule" or "--exclude-volume") and var action, ..]
+                && (given.Length > 1 || client.Given.Retention is not null))
+                throw new CliFailure($"{action} makes no backup: leave out {given.ElementAtOrDefault(1) ?? "the retention"}", 2);
+            var excluded = IsGiven(exclude) ? ReadExclusions(parsed.GetValue(exclude)!) : null;
+            var isJson = parsed.GetValue(json);
+            return await (isList ? BackupListVerb.RunAsync(client, isJson, cancel)
+                : parsed.GetValue(verify) ? BackupVerifyVerb.RunAsync(client, parsed.GetValue(id) ?? BackupChoice.Latest, isJson, cancel)
+                : parsed.GetValue(removeDamaged) ? BackupVerifyVerb.RemoveDamagedAsync(client, isJson, cancel)
+                : when is not null ? BackupScheduleVerb.RunAsync(client, excluded, isJson, cancel)
+                : SaveAsync(client, excluded, isJson, cancel));
+
+            bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
         });
         return command;
     }
+
+    /// <summary>Prints the warnings of a backup or of a new schedule.</summary>
+    public static void Warn(JsonNode? result, JsonArray? excluded)
+    {
+        foreach (var warning in result?["warnings"] is null ? [] : result.Texts("warnings")) Output.Note($"warning: {warning}");
+        if (excluded is not null && result?["exclude"] is null)
+            Output.Note("warning: --exclude-volume had no effect, because the node runs release 0.3.0: upgrade it");
+    }
+
+    static JsonArray ReadExclusions(string[] names) =>
+    [
+        .. RepositoryOptions.Claims(names.Where(name => name.Length > 0)).Select(claim =>
+            claim.Split('/') is [var space, var name] && Names.Label(space) is null && (name == "*" || Names.Subdomain(name) is null)
+                ? (JsonNode)claim
+                : throw new CliFailure($"--exclude-volume {claim}: write NAMESPACE/NAME of a claim, or NAMESPACE/*", 2)),
+    ];
 
     public static Option<bool> ObjectsOnly() =>
         new("--objects-only") { Description = "Leave out the queues, schedules and state of host apps" };
@@ -108,9 +146,10 @@ static class BackupVerb
         return 0;
     }
 
-    static async Task<int> SaveAsync(BackupClient client, bool json, CancellationToken cancel)
+    static async Task<int> SaveAsync(BackupClient client, JsonArray? excluded, bool json, CancellationToken cancel)
     {
-        var result = await client.CallAsync("run", [], cancel);
+        var result = await client.CallAsync("run", new() { ["exclude"] = excluded }, cancel);
+        Warn(result, excluded);
         var index = result.Part("index").As(RepositoryJson.Default.BackupIndex);
         foreach (var left in index.LeftOut) Output.Note($"warning: the backup lacks {left}");
         if (result.Text("pruneError") is { Length: > 0 } error) Output.Note($"warning: old backups were not removed: {error}");

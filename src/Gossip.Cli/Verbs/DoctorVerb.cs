@@ -29,8 +29,8 @@ static class DoctorVerb
             Check this machine, or a data directory, without changing it.
 
             Checks the container engine, runc, cgroups, kernel features, forwarding,
-            the firewall, address ranges, ports and the clock, and prints a fix for
-            each problem. It uses the options of the installed node, or else the
+            the firewall, address ranges, ports, the clock and restic, and prints a fix
+            for each problem. It uses the options of the installed node, or else the
             defaults of 'gossip init'. Exit code: 1 if there is an error, else 0.
 
             With --data it verifies the directory's format, its checksums and that its
@@ -65,6 +65,7 @@ static class DoctorVerb
         var isRunning = installed is not null && new NodeService(paths, installed).IsRunning;
         var flags = isRunning && !node.IsWitness ? await WithClusterRangesAsync(node, paths, cancel) : node.AllFlags;
         var findings = await MachineCheck.RunAsync(flags, checksPorts: !isRunning, cancel);
+        if (!node.IsWitness) findings = [.. findings, await ResticCheck.RunAsync()];
         var isHealthy = findings.All(finding => finding.Status != Severity.Error);
         if (asJson) Output.Json(new DoctorReport(isHealthy, findings), ReportJson.Default.DoctorReport);
         else

@@ -45,6 +45,10 @@ sealed class RepositoryOptions
     /// <summary>The name of one that the user passed; null for none.</summary>
     public string? FirstGiven(ParseResult parsed) => All.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false })?.Name;
 
+    /// <summary>As <c>NAMESPACE/NAME</c>.</summary>
+    public static string[] Claims(IEnumerable<string> names) =>
+        [.. names.Select(name => name.Contains('/', StringComparison.Ordinal) ? name : $"default/{name}")];
+
     public bool HasRepository(ParseResult parsed) => parsed.GetValue(repository) is not null;
 
     public BackupClient Connect(ParseResult parsed, NodeClient node, bool isQuiet, string schedule = "")

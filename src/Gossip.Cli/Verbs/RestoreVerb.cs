@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Gossip.Backups;
 using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Verbs;
 
@@ -18,6 +20,15 @@ sealed class RestoreVerb
 
     readonly Option<string?> id = new("--backup") { Description = "The id of a backup in the repository; default: latest" };
     readonly Option<string[]> volume = new("--volume") { Description = "Restore only the volume of this claim, as NAMESPACE/NAME" };
+    readonly Option<string[]> namespaces = new("--namespace", "-n") { Description = "Restore only this namespace" };
+    readonly Option<string?> application = new("--application") { Description = "Restore only this application, as 'gossip ps' names it" };
+    readonly Option<string[]> excluded = new("--exclude-namespace") { Description = "Restore everything but this namespace" };
+
+    readonly Option<string?> takeOver = new("--take-over")
+    {
+        Description = "Whether this cluster gets the old one's backup schedule and floating addresses; default: ask",
+    };
+
     readonly Option<string?> existing =
         new("--existing-volumes") { Description = "Whether to keep or replace a volume that the cluster has" };
     readonly Option<string[]> successor = new("--node") { Description = "Put what was on one node on another, as OLD=NEW" };
@@ -31,6 +42,7 @@ sealed class RestoreVerb
     Command Build()
     {
         state.AcceptOnlyFromAmong("keep", "replace");
+        takeOver.AcceptOnlyFromAmong("yes", "no");
         existing.AcceptOnlyFromAmong("keep", "replace");
         var command = new Command("restore", """
             Restore a backup from a restic repository or a file.
@@ -39,23 +51,29 @@ sealed class RestoreVerb
             replaces each object, adds missing queue items, and deletes nothing else.
             A repository also has images and volumes, and no pod starts before its files
             are there. If a volume or a state exists already, you must choose what to keep.
-            If a restore is interrupted, run it again.
+            No volume is replaced until all the new files are whole. If a restore is
+            interrupted, run it again.
 
             Examples:
               gossip restore --repository /mnt/backups --password-file backup.key
+              gossip restore --namespace shop --existing-volumes replace
               gossip restore --volume shop/data --existing-volumes replace
               gossip restore --from cluster.json --key-file cluster.key
-            """) { from, keyFile, id, volume, existing, successor, dryRun, state, objectsOnly, server, json };
+            """)
+        {
+            from, keyFile, id, namespaces, application, volume, excluded, existing, successor, takeOver, dryRun, state, objectsOnly,
+            server, json,
+        };
         var repository = new RepositoryOptions(command);
         command.SetAction((parsed, cancel) =>
         {
             var ofRepository = repository.FirstGiven(parsed)
-                ?? Array.Find<Option>([id, volume, existing], option => parsed.GetResult(option) is { Implicit: false })?.Name;
+                ?? FirstGiven(parsed, id, volume, existing, namespaces, application, excluded, takeOver);
             if (parsed.GetValue(from) is not null)
                 return ofRepository is null
                     ? FromFileAsync(parsed, cancel)
                     : throw new CliFailure($"{ofRepository} is for a restic repository, and --from names a file: pass only one", 2);
-            return repository.HasRepository(parsed) || parsed.GetValue(id) is not null || parsed.GetValue(volume) is [_, ..]
+            return repository.HasRepository(parsed) || FirstGiven(parsed, id, volume, namespaces, application) is not null
                 ? FromRepositoryAsync(parsed, repository, cancel)
                 : throw new CliFailure("pass --from FILE or --repository. For the saved repository, pass '--backup latest' or --volume", 2);
         });
@@ -87,37 +105,46 @@ sealed class RestoreVerb
 
     async Task<int> FromRepositoryAsync(ParseResult parsed, RepositoryOptions repository, CancellationToken cancel)
     {
+        var scope = ScopeOf(parsed);
+        var (isDry, report) = (parsed.GetValue(dryRun), Reporter(parsed));
         using var node = server.Connect(parsed, RepositoryOptions.Timeout);
         using var patient = server.Connect(parsed, Timeout.InfiniteTimeSpan);
-        string[] only =
-            [.. (parsed.GetValue(volume) ?? []).Select(name => name.Contains('/', StringComparison.Ordinal) ? name : $"default/{name}")];
-        var (isWhole, report) = (only.Length == 0, Reporter(parsed));
         var (client, successors) = (repository.Connect(parsed, node, parsed.GetValue(json)), await SuccessorsAsync(parsed, node, cancel));
-        using var backup = await RepositoryRestore.OpenAsync(client, parsed.GetValue(id) ?? BackupChoice.Latest, cancel);
+        using var backup = await RepositoryRestore.OpenAsync(client, parsed.GetValue(id) ?? BackupChoice.Latest, scope, cancel);
         report($"backup {backup.Index.Id} in {client.Repository}");
-        var volumes = new VolumeRestorePlan(node, client, backup.Index, parsed.GetValue(existing));
-        await volumes.CheckAsync(backup.File.Objects, only, await backup.NodesAsync(cancel), successors, cancel);
-        var hostApps = isWhole ? HostAppsOf(backup.File, patient, parsed) : null;
+        var selection = scope.Select(backup.File.Objects.Documents)
+            ?? throw new CliFailure($"backup {backup.Index.Id} has no {scope}. Leave out --backup to use the latest that has", 2);
+        var volumes = await PlanVolumesAsync(parsed, node, client, backup, scope, selection, successors, cancel);
+        var hostApps = scope.IsWhole ? HostAppsOf(backup.File, patient, parsed) : null;
         var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
-        var plan = await RestorePlan.CheckAsync(new ClusterBackup(volumes.Documents), node, cancel);
-        string[] lacks = isWhole ? [.. backup.Index.Missing, .. backup.Index.LeftOut] : [];
+        var plan = await RestorePlan.CheckAsync(new ClusterBackup(volumes.Documents), node, cancel, selection.Needed);
+        var lacks = Lacks(backup.Index, scope, selection);
         foreach (var missing in lacks) Output.Note($"warning: the backup lacks {missing}");
-        if (parsed.GetValue(dryRun)) volumes.Describe(report);
+        var takeover = scope.IsWhole ? new ClusterTakeover(node, client, backup.Index, backup.Stored.Cluster) : null;
+        var mayAsk = !isDry && !parsed.GetValue(json) && !Console.IsInputRedirected && !Console.IsErrorRedirected;
+        if (takeover is not null) await takeover.DecideAsync(parsed.GetValue(takeOver), backup.OwnCluster, mayAsk, cancel);
+        await using var staging = new VolumeStaging(client);
+        var images = selection.Images is { IsEmpty: true } ? [] : backup.ImagesPart();
+        await ProveWholeAsync(staging, [.. volumes.Fills], images, plan, isDry, cancel);
+        if (isDry)
+        {
+            volumes.Describe(report);
+            takeover?.WarnOfAddresses();
+        }
         else
         {
             await plan.PerformAsync(report, cancel, RepositoryRestore.ComesFirst);
-            if (isWhole) await backup.RestoreImagesAsync(report, cancel);
+            await backup.RestoreImagesAsync(selection.Images, report, cancel);
             await volumes.PerformAsync(report, cancel);
             await plan.PerformAsync(report, cancel, item => !RepositoryRestore.ComesFirst(item));
             await volumes.ReleaseAsync(cancel);
-            if (isWhole) await backup.AdoptAsync(cancel);
             if (hostApps is not null) counts = await hostApps.PerformAsync(cancel);
+            if (takeover is not null) await takeover.PerformAsync(report, cancel);
         }
-        if (isWhole) await backup.WarnOfAddressesAsync(node, cancel);
         Report(plan.Count, counts.Restored, counts.Kept, parsed, new()
         {
             ["backup"] = backup.Index.Id,
-            ["images"] = isWhole ? backup.Index.Images : 0,
+            ["images"] = scope.IsWhole ? backup.Index.Images : scope.Volumes.Length > 0 ? 0 : null,
             ["volumes"] = volumes.Outcomes,
             ["failures"] = Texts(volumes.Failures),
             ["leftOut"] = Texts(lacks),
@@ -125,6 +152,60 @@ sealed class RestoreVerb
         return volumes.Failures.Count == 0 ? 0 : throw new CliFailure(
             "these volumes were not restored, and their pods wait. It is safe to run the restore again:", 1, volumes.Failures);
     }
+
+    RestoreScope ScopeOf(ParseResult parsed)
+    {
+        if (FirstGiven(parsed, namespaces, application) is { } part && FirstGiven(parsed, volume) is not null)
+            throw new CliFailure($"--volume restores no other object: leave out {part}, and write the claim as NAMESPACE/NAME", 2);
+        if (FirstGiven(parsed, namespaces, application, volume) is { } only && FirstGiven(parsed, excluded, takeOver) is { } whole)
+            throw new CliFailure($"{whole} is for a restore of the whole cluster: leave out {only}", 2);
+        return new RestoreScope(
+            parsed.GetValue(namespaces) ?? [], parsed.GetValue(application), RepositoryOptions.Claims(parsed.GetValue(volume) ?? []),
+            parsed.GetValue(excluded) ?? []);
+    }
+
+    async Task<VolumeRestorePlan> PlanVolumesAsync(
+        ParseResult parsed, NodeClient node, BackupClient client, RepositoryRestore backup, RestoreScope scope, RestoreSelection selection,
+        Dictionary<string, string> successors, CancellationToken cancel)
+    {
+        var present = await VolumeRestorePlan.PresentAsync(node, cancel);
+        var wanted = scope.Volumes.Length > 0 ? scope.Volumes : selection.Claims;
+        if (parsed.GetValue(existing) == "replace"
+            && wanted.Intersect(backup.DamagedVolumes).FirstOrDefault(present.ContainsKey) is { } lost)
+            throw new CliFailure($"the volume of {lost} is damaged in backup {backup.Index.Id}. Nothing was changed.", 2,
+                "Choose another from 'gossip backup list'.");
+        var needed = selection.Needed.Where(one => !ClaimDocuments.IsClaim(one) || !present.ContainsKey(ClaimDocuments.NameOf(one)));
+        var volumes = new VolumeRestorePlan(node, client, backup.Index, parsed.GetValue(existing));
+        var nodes = await backup.NodesAsync(cancel);
+        volumes.Check(new ClusterBackup([.. needed, .. selection.Own]), scope.Volumes, present, nodes, successors);
+        return volumes;
+    }
+
+    /// <summary>A restore that replaces nothing has nothing to harm, so it does not read the data twice.</summary>
+    static async Task ProveWholeAsync(
+        VolumeStaging staging, PlannedFill[] fills, SavedVolume[] images, RestorePlan plan, bool isDry, CancellationToken cancel)
+    {
+        if (!isDry && !plan.ReplacesObjects && !fills.Any(fill => fill.Live is not null || fill.DeletesClaim)) return;
+        try
+        {
+            await staging.ReadAsync([.. images, .. fills.Where(fill => isDry || fill.Live is null).Select(fill => fill.Saved)], cancel);
+            if (!isDry) await staging.StageAsync(fills, cancel);
+        }
+        catch (CliFailure failed)
+        {
+            throw new CliFailure("the backup cannot be restored, and nothing was changed:", 1, failed.Message);
+        }
+    }
+
+    /// <summary>Of a part, the lines that name its claims.</summary>
+    static string[] Lacks(BackupIndex index, RestoreScope scope, RestoreSelection selection) => scope.Volumes.Length > 0 ? [] :
+    [
+        .. index.Missing.Concat(index.LeftOut).Where(line => scope.IsWhole || line.StartsWith("the pushed images", StringComparison.Ordinal)
+            || line.Split([' ', ',']).Intersect(selection.Claims).Any()),
+    ];
+
+    static string? FirstGiven(ParseResult parsed, params Option[] options) =>
+        Array.Find(options, option => parsed.GetResult(option) is { Implicit: false })?.Name;
 
     async Task<Dictionary<string, string>> SuccessorsAsync(ParseResult parsed, NodeClient node, CancellationToken cancel)
     {

@@ -11,6 +11,9 @@ sealed class BackupCall
 {
     public const string ProgressField = "progress", ResultField = "result";
 
+    /// <summary>Of work that has no result: it lasts until the caller hangs up.</summary>
+    public const string ReadyField = "ready";
+
     public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);

@@ -37,6 +37,12 @@ sealed class BackupIndex
     /// <summary>The claims among those, as <c>NAMESPACE/NAME</c>.</summary>
     public List<string> MissingVolumes { get; set; } = [];
 
+    /// <summary>The claims among those whose reason lies in their own namespace, such as a pod that does not stop.</summary>
+    public List<string> SkippedVolumes { get; set; } = [];
+
+    /// <summary>The claims that the cluster's settings left out. See <see cref="VolumeExclusions"/>.</summary>
+    public List<string> Exclusions { get; set; } = [];
+
     /// <summary>Files that pods use and no backup covers.</summary>
     public List<string> LeftOut { get; set; } = [];
 

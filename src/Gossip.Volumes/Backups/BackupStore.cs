@@ -23,8 +23,11 @@ sealed class BackupStore(ClusterLink cluster)
 
     public async Task<BackupStatus> StatusAsync(CancellationToken cancel) => BackupStatus.Of(await RefreshAsync(BackupStatus.Name, cancel));
 
-    public Task SaveAsync(BackupSettings settings, CancellationToken cancel) =>
-        WriteAsync(BackupSchedule.Settings, _ => settings.ToFields(), cancel);
+    public async Task<VolumeExclusions> ExclusionsAsync(CancellationToken cancel) =>
+        VolumeExclusions.Of(await RefreshAsync(BackupSchedule.Settings, cancel));
+
+    public Task SaveAsync(BackupSettings settings, VolumeExclusions exclusions, CancellationToken cancel) =>
+        WriteAsync(BackupSchedule.Settings, _ => [.. settings.ToFields(), exclusions.ToField()], cancel);
 
     /// <summary>A compare-and-swap, so of two nodes that reach each other only one begins a backup.</summary>
     /// <param name="change">Returns null to leave it.</param>

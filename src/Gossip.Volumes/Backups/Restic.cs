@@ -1,60 +1,57 @@
-using System.ComponentModel;
-using System.Diagnostics;
-using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Volumes.Storage;
 
 namespace Gossip.Volumes.Backups;
 
-/// <summary>A repository, through the restic program of this node. Its errors are <see cref="VolumeException"/>s.</summary>
-sealed class Restic(BackupSettings settings, VolumeStore store, string node)
+/// <summary>Saves, lists, reads and removes the snapshots of a repository.</summary>
+sealed class Restic(ResticRunner runner)
 {
-    /// <summary>restic tries an unreachable repository for 15 minutes.</summary>
-    static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(30);
+    /// <summary>So many ids fit on a command line.</summary>
+    public const int IdsPerCommand = 400;
 
-    /// <summary>The first backup of terabytes over a slow link takes weeks.</summary>
-    static readonly TimeSpan TransferTimeout = TimeSpan.FromDays(30);
+    /// <summary>For work that a later backup can do as well.</summary>
+    public static readonly TimeSpan ShortLockTimeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>All that restic gets of the node's environment.</summary>
-    static readonly string[] Inherited =
-    [
-        "PATH", "TMPDIR", "TEMP", "SystemRoot", "SSL_CERT_FILE", "SSL_CERT_DIR",
-        "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy",
-    ];
+    static readonly TimeSpan OpenTimeout = ResticRunner.OpenTimeout;
 
-    readonly BackupSettings settings = settings.Checked();
+    readonly BackupSettings settings = runner.Settings;
+    string? restoreHelp;
 
-    static string? Program => ProgramRunner.Find(OperatingSystem.IsWindows() ? "restic.exe" : "restic");
+    public ResticRunner Runner => runner;
 
-    string NoProgram => $"restic is not installed on node {node}: install it there, for example with 'apt install restic'";
+    /// <summary>Null unless the line is the output of <c>restic version</c>.</summary>
+    public static Version? VersionOf(string line) =>
+        line.Split(' ') is ["restic", var number, ..] && Version.TryParse(number.Split('-')[0], out var version) ? version : null;
 
-    /// <summary>What is known without running restic; null if nothing is wrong.</summary>
-    public string? Problem => Program is null ? NoProgram
-        : settings.IsDirectory && !File.Exists(Path.Combine(settings.Repository, "config"))
-        ? $"node {node} has no repository in {settings.Repository}. Mount the same directory on every node that has volumes, or use S3"
-        : null;
+    public static string Hex(string snapshot) =>
+        snapshot.Length is >= 8 and <= 64 && snapshot.All(char.IsAsciiHexDigit)
+            ? snapshot
+            : throw new VolumeException("not a snapshot's id");
 
     /// <summary>Checks that the repository can be written, and removes the locks of programs that have ended.</summary>
     public async Task OpenAsync(bool mayCreate, CancellationToken cancel)
     {
-        if (mayCreate && settings.IsDirectory && Problem is not null) await CreateAsync();
+        if (mayCreate && settings.IsDirectory && await runner.ProblemAsync(cancel) is not null) await CreateAsync();
         try
         {
-            await RunAsync(["unlock"], cancel, timeout: OpenTimeout);
+            await runner.RunAsync(new("unlock") { Timeout = OpenTimeout }, cancel);
         }
-        catch (NoRepository) when (mayCreate)
+        catch (ResticException failed) when (mayCreate && failed.Errors.LacksRepository)
         {
             await CreateAsync();
         }
 
-        Task CreateAsync() => RunAsync(["init"], cancel, timeout: 2 * OpenTimeout);
+        Task CreateAsync() => runner.RunAsync(new("init") { Timeout = 2 * OpenTimeout }, cancel);
     }
 
+    /// <summary>Without the cache, which would hide a damaged snapshot that other machines cannot read.</summary>
     public async Task<StoredBackup[]> ListAsync(CancellationToken cancel)
     {
         JsonNode? snapshots = null;
-        await RunAsync(["snapshots", "--no-lock", "--json", "--tag", StoredBackup.Tag], cancel, timeout: 20 * OpenTimeout,
-            read: async output => snapshots = await JsonNode.ParseAsync(output, cancellationToken: cancel));
+        await runner.RunAsync(new("snapshots", "--no-lock", "--no-cache", "--json", "--tag", StoredBackup.Tag)
+        {
+            Timeout = 20 * OpenTimeout,
+            Read = async output => snapshots = await JsonNode.ParseAsync(output, cancellationToken: cancel),
+        }, cancel);
         return StoredBackup.Read(snapshots);
     }
 
@@ -62,146 +59,94 @@ sealed class Restic(BackupSettings settings, VolumeStore store, string node)
     /// <param name="snapshot">One that it must have. Another directory of the same name has not.</param>
     public async Task CheckAsync(string? snapshot, CancellationToken cancel)
     {
-        if (snapshot is not null && settings.IsDirectory && Problem is null
-            && !Directory.EnumerateFiles(Path.Combine(settings.Repository, "snapshots"), $"{Hex(snapshot)}*").Any())
-            throw new VolumeException($"{settings.Repository} on node {node} is not the directory that the other nodes have. "
+        if (snapshot is not null && settings.IsDirectory && await runner.ProblemAsync(cancel) is null && !await runner.InDirectoryAsync(
+            () => Directory.EnumerateFiles(Path.Combine(settings.Repository, "snapshots"), $"{Hex(snapshot)}*").Any(), cancel))
+            throw new VolumeException($"{settings.Repository} on node {runner.Node} is not the directory that the other nodes have. "
                 + "Mount the same directory on every node that has volumes, or use S3");
-        await RunAsync(["cat", "--no-lock", .. snapshot is null ? ["config"] : (string[])["snapshot", Hex(snapshot)]], cancel,
-            timeout: OpenTimeout);
+        string[] what = snapshot is null ? ["config"] : ["snapshot", Hex(snapshot)];
+        await runner.RunAsync(new(["cat", "--no-lock", .. what]) { Timeout = OpenTimeout }, cancel);
     }
+
+    /// <summary>Returns when no other program has the repository to itself.</summary>
+    public Task WaitForLockAsync(CancellationToken cancel) => runner.RunAsync(new("cat", "config"), cancel);
 
     /// <summary>Saves a file or a directory under its name.</summary>
     /// <param name="progress">Takes the bytes that were read.</param>
     public Task<(string Snapshot, long Bytes)> SaveAsync(string path, string[] tags, Action<long> progress, CancellationToken cancel) =>
-        SaveAsync(["--", Path.GetFileName(path)], Path.GetDirectoryName(path), null, tags, progress, cancel);
+        SaveAsync(new ResticCommand("--", Path.GetFileName(path)) { Directory = Path.GetDirectoryName(path) }, tags, progress, cancel);
 
     /// <summary>Saves a stream as one file.</summary>
     public Task<(string Snapshot, long Bytes)> SaveAsync(
         string file, Func<Stream, Task> write, string[] tags, Action<long> progress, CancellationToken cancel) =>
-        SaveAsync(["--stdin", "--stdin-filename", file], null, write, tags, progress, cancel);
+        SaveAsync(new ResticCommand("--stdin", "--stdin-filename", file) { Write = write }, tags, progress, cancel);
 
     public Task ReadAsync(string snapshot, string file, Func<Stream, Task> read, CancellationToken cancel) =>
-        RunAsync(["dump", "--no-lock", Hex(snapshot), $"/{file}"], cancel, read: read);
+        runner.RunAsync(new("dump", "--no-lock", Hex(snapshot), $"/{file}") { Read = read }, cancel);
 
-    /// <returns>False if this restic is too old to keep the holes of sparse files.</returns>
-    public async Task<bool> RestoreAsync(string snapshot, string target, Action<long> progress, CancellationToken cancel)
+    /// <summary>Reads all of a snapshot as a new machine would, which checks it against its hashes, and keeps nothing.</summary>
+    public Task ReadThroughAsync(string snapshot, Action<long> progress, CancellationToken cancel) =>
+        runner.RunAsync(new("dump", "--no-lock", "--no-cache", Hex(snapshot), "/")
+        {
+            Read = async output =>
+            {
+                var buffer = new byte[64 << 10];
+                for (var done = 0L; await output.ReadAsync(buffer, cancel) is > 0 and var count;) progress(done += count);
+            },
+        }, cancel);
+
+    /// <summary>False if this restic is too old to restore the holes of sparse files.</summary>
+    public Task<bool> KeepsHolesAsync(CancellationToken cancel) => RestoreHasAsync("--sparse", cancel);
+
+    public async Task RestoreAsync(string snapshot, string target, Action<long> progress, CancellationToken cancel)
     {
-        var hasSparse = false;
-        await RunAsync(["restore", "--help"], cancel,
-            read: output => ProgramRunner.ReadLinesAsync(output, line => hasSparse |= line.Contains("--sparse", StringComparison.Ordinal)));
-        await RunAsync(
-            ["restore", "--no-lock", "--json", .. hasSparse ? (string[])["--sparse"] : [], "--target", Path.GetFullPath(target),
-                Hex(snapshot)], cancel,
-            read: output => ProgramRunner.ReadLinesAsync(output, line => progress((long?)Parse(line)?["bytes_restored"] ?? 0)));
-        return hasSparse;
+        List<string> options = ["--no-lock", "--json"];
+        if (await KeepsHolesAsync(cancel)) options.Add("--sparse");
+        // The label belongs to the machine, and SELinux does not let restic remove it.
+        if (await RestoreHasAsync("--exclude-xattr", cancel)) options.AddRange(["--exclude-xattr", "security.selinux"]);
+        await runner.RunAsync(new(["restore", .. options, "--target", Path.GetFullPath(target), Hex(snapshot)])
+        {
+            OnOutput = line => progress((long?)ResticErrors.Parse(line)?["bytes_restored"] ?? 0),
+        }, cancel);
     }
 
     /// <summary>The indexes go first, so that an interruption leaves nothing that looks complete.</summary>
-    public async Task RemoveAsync(IReadOnlyCollection<StoredBackup> backups, CancellationToken cancel)
+    public async Task ForgetAsync(IReadOnlyCollection<StoredBackup> backups, CancellationToken cancel)
     {
-        const int PerCommand = 400;
-        foreach (var snapshots in backups.Select(one => one.Index).OfType<string>().Chunk(PerCommand)
-            .Concat(backups.SelectMany(one => one.Parts).Chunk(PerCommand)))
-            await RunAsync(["forget", .. snapshots.Select(Hex)], cancel);
-        await RunAsync(["prune"], cancel);
+        foreach (var snapshots in backups.Select(one => one.Index).OfType<string>().Chunk(IdsPerCommand)
+            .Concat(backups.SelectMany(one => one.Parts).Chunk(IdsPerCommand)))
+            await runner.RunAsync(new(["forget", .. snapshots.Select(Hex)]) { LockTimeout = ShortLockTimeout }, cancel);
+    }
+
+    /// <summary>Frees the data that no snapshot uses.</summary>
+    /// <param name="isFull">There is no room to rewrite files that are partly used.</param>
+    public Task PruneAsync(bool isFull, CancellationToken cancel) =>
+        runner.RunAsync(new(isFull ? ["prune", "--max-repack-size", "0"] : ["prune"]) { LockTimeout = ShortLockTimeout }, cancel);
+
+    async Task<bool> RestoreHasAsync(string option, CancellationToken cancel)
+    {
+        if (restoreHelp is null)
+            await runner.RunAsync(
+                new("restore", "--help") { Read = async output => restoreHelp = await ProgramRunner.ReadTextAsync(output) }, cancel);
+        return restoreHelp!.Contains(option, StringComparison.Ordinal);
     }
 
     async Task<(string Snapshot, long Bytes)> SaveAsync(
-        string[] source, string? directory, Func<Stream, Task>? write, string[] tags, Action<long> progress, CancellationToken cancel)
+        ResticCommand source, string[] tags, Action<long> progress, CancellationToken cancel)
     {
         JsonNode? summary = null;
-        // Without --force, restic skips files whose times are unchanged, and fdatasync does not save those.
-        await RunAsync(
-            ["backup", "--force", "--json", "--host", StoredBackup.Tag, "--tag", string.Join(',', tags), .. source], cancel,
-            directory, write, output => ProgramRunner.ReadLinesAsync(output, line =>
+        await runner.RunAsync(source with
+        {
+            // Without --force, restic skips files whose times are unchanged, and fdatasync does not save those.
+            Arguments = ["backup", "--force", "--json", "--host", StoredBackup.Tag, "--tag", string.Join(',', tags), .. source.Arguments],
+            OnOutput = line =>
             {
-                var message = Parse(line);
+                var message = ResticErrors.Parse(line);
                 if ((string?)message?["message_type"] == "summary") summary = message;
                 else if ((long?)message?["bytes_done"] is { } done) progress(done);
-            }));
+            },
+        }, cancel);
         return (string?)summary?["snapshot_id"] is { Length: > 0 } snapshot
             ? (snapshot, (long?)summary["total_bytes_processed"] ?? 0)
-            : throw new VolumeException($"restic on node {node} named no snapshot: install version 0.14 or later");
+            : throw new VolumeException($"restic on node {runner.Node} named no snapshot: install version 0.14 or later");
     }
-
-    async Task RunAsync(
-        string[] arguments, CancellationToken cancel, string? directory = null, Func<Stream, Task>? write = null,
-        Func<Stream, Task>? read = null, TimeSpan? timeout = null)
-    {
-        const int MaxLines = 3, MaxLength = 300;
-        if (Problem is { } problem && (Program is null || arguments is not ["init"])) throw new VolumeException(problem);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        List<string> errors = [];
-        try
-        {
-            var exitCode = await ProgramRunner.StreamAsync(
-                StartInfo(arguments, directory), timeout ?? TransferTimeout, write ?? ProgramRunner.Text(""),
-                read ?? (_ => Task.CompletedTask), stream => ProgramRunner.ReadLinesAsync(stream, Complain), limit.Token,
-                readsData: read is not null);
-            if (exitCode == 0) return;
-        }
-        catch (Exception error) when (error is Win32Exception || error is ProgramTimeoutException && timeout is null)
-        {
-            throw new VolumeException(error.Message);
-        }
-        catch (Exception error) when (error is ProgramTimeoutException
-            || error is OperationCanceledException && !cancel.IsCancellationRequested && limit.IsCancellationRequested)
-        {
-            if (LacksBucket()) throw new NoRepository($"the bucket of {settings.Repository} does not exist: check its name");
-            throw new VolumeException(
-                $"node {node} cannot reach {settings.Repository}: check the address and the network. {errors.LastOrDefault()}".Trim());
-        }
-        if (errors.Exists(line => line.Contains("wrong password", StringComparison.Ordinal)))
-            throw new VolumeException($"the password does not open {settings.Repository}: pass the right one with --password-file");
-        if (errors.Exists(line => line.Contains("Is there a repository", StringComparison.Ordinal)))
-            throw new NoRepository($"node {node} cannot open {settings.Repository}: check its name and the credentials. {Said()}");
-        throw new VolumeException($"restic {arguments[0]} failed on node {node}: {(errors.Count > 0 ? Said() : "it was killed")}");
-
-        string Said() => string.Join(' ', errors);
-
-        bool LacksBucket() => errors.Exists(line => line.Contains("bucket does not exist", StringComparison.Ordinal));
-
-        void Complain(string line)
-        {
-            var text = Parse(line) is { } json ? $"{json["message"] ?? (json["error"] as JsonObject)?["message"] ?? json}" : line;
-            if (text.Trim().Length == 0) return;
-            if (errors.Count == MaxLines) errors.RemoveAt(1); // the first is often the cause
-            errors.Add(text[..Math.Min(text.Length, MaxLength)].ReplaceLineEndings(" ").Trim());
-            if (arguments is not ["init"] && LacksBucket()) limit.CancelAfter(0); // restic would try again and again
-        }
-    }
-
-    ProcessStartInfo StartInfo(string[] arguments, string? directory)
-    {
-        var home = Path.GetFullPath(Path.Combine(store.WorkDirectory, "restic"));
-        OwnerOnly.CreateFolder(home);
-        var start = new ProcessStartInfo(Path.GetFullPath(Program!), arguments) { WorkingDirectory = directory ?? home };
-        var variables = start.Environment;
-        foreach (var name in variables.Keys.Except(Inherited, StringComparer.OrdinalIgnoreCase).ToArray()) variables.Remove(name);
-        foreach (var name in BackupSettings.Variables.Where(name => settings[name].Length > 0)) variables[name] = settings[name];
-        variables["RESTIC_REPOSITORY"] = settings.IsDirectory ? $"local:{settings.Repository}" : settings.Repository;
-        variables["RESTIC_PASSWORD"] = settings[BackupSettings.PasswordKey];
-        variables["RESTIC_CACHE_DIR"] = variables["HOME"] = home;
-        variables["RESTIC_PROGRESS_FPS"] = "1"; // which also ends it, by a broken pipe, if the node is killed
-        return start;
-    }
-
-    static string Hex(string snapshot) =>
-        snapshot.Length is >= 8 and <= 64 && snapshot.All(char.IsAsciiHexDigit)
-            ? snapshot
-            : throw new VolumeException("not a snapshot's id");
-
-    static JsonObject? Parse(string line)
-    {
-        try
-        {
-            return line.StartsWith('{') ? JsonNode.Parse(line) as JsonObject : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
-    sealed class NoRepository(string message) : IOException(message);
 }

@@ -20,7 +20,8 @@ sealed record Retention(int[] Counts)
 
     /// <summary>
     /// Only periods that have a complete backup count, so failures age none out. Incomplete backups have the newest copy of whatever they
-    /// did save, and stay under the same rules until a complete one follows.
+    /// did save, and stay under the same rules until a complete one follows. A damaged backup, and one that lacks only what single
+    /// namespaces kept out, stays as long as it would if it were complete, because it has the history of everything else.
     /// </summary>
     /// <param name="latest">The one just made. Other clusters' backups, and those that claim to be later, are left alone.</param>
     public IEnumerable<StoredBackup> Expired(IEnumerable<StoredBackup> all, StoredBackup latest)
@@ -29,6 +30,8 @@ sealed record Retention(int[] Counts)
             [.. all.Where(one => one.Cluster == latest.Cluster && one.Time <= latest.Time).OrderByDescending(one => one.Time)];
         var sinceComplete = own.TakeWhile(one => one.State != BackupState.Complete).Where(one => one.State != BackupState.Unfinished);
         var kept = Kept(own.Where(one => one.State == BackupState.Complete)).Concat(Kept(sinceComplete)).Append(latest.Id).ToHashSet();
+        kept.UnionWith(Kept(own.Where(one => one.IsUsable)));
+        kept.UnionWith(Kept(own.Where(one => one.IsUsable || one.State == BackupState.Damaged)));
         return own.Where(one => !kept.Contains(one.Id));
     }
 

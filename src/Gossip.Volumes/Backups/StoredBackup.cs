@@ -11,7 +11,7 @@ enum BackupState
     /// <summary>Its index names something that could not be saved.</summary>
     [JsonStringEnumMemberName("incomplete")] Incomplete,
 
-    /// <summary>Somebody removed one of its snapshots.</summary>
+    /// <summary>One of its snapshots is gone, or needs data that the repository has lost.</summary>
     [JsonStringEnumMemberName("damaged")] Damaged,
 
     /// <summary>It has no index: it still runs, or it failed.</summary>
@@ -25,6 +25,22 @@ sealed record StoredBackup(
 {
     public const string Tag = "gossip";
 
+    /// <summary>Stands for the index in <see cref="DamagedParts"/>, because its id changes with its tags.</summary>
+    const string IndexPart = "index";
+
+    /// <summary>The short ids of the parts that cannot be read.</summary>
+    public string[] DamagedParts { get; set; } = [];
+
+    /// <summary>Its damage is in data that restic's index still lists.</summary>
+    public bool NeedsFullCheck { get; set; }
+
+    /// <summary>All that it lacks are <see cref="BackupIndex.SkippedVolumes"/>.</summary>
+    public bool OnlySkips { get; set; }
+
+    /// <summary>Whether it is a backup of the cluster, though single namespaces may have kept their volumes out of it.</summary>
+    [JsonIgnore]
+    public bool IsUsable => State == BackupState.Complete || State == BackupState.Incomplete && OnlySkips;
+
     public static string[] TagsOf(string id, string cluster, DateTimeOffset time) =>
         [Tag, $"backup={id}", $"cluster={cluster}", Number("time", time.ToUnixTimeMilliseconds())];
 
@@ -32,10 +48,27 @@ sealed record StoredBackup(
     public static string[] TagsOf(BackupIndex index) =>
     [
         "part=index", Number("parts", index.Parts().Count()), Number("missing", index.Missing.Count),
-        Number("volumes", index.Volumes.Count), Number("bytes", index.Bytes),
+        Number("volumes", index.Volumes.Count), Number("bytes", index.Bytes), Number("skipped", index.SkippedVolumes.Count),
     ];
 
     public bool Has(string snapshot) => Parts.Any(part => part.StartsWith(snapshot, StringComparison.Ordinal));
+
+    /// <summary>Whether the snapshot is in the repository, and no check has found it damaged.</summary>
+    public bool CanRead(string snapshot) =>
+        (snapshot == Index || Has(snapshot)) && !DamagedSnapshots().Any(id => snapshot.StartsWith(id, StringComparison.Ordinal));
+
+    /// <summary>Their short ids.</summary>
+    public IEnumerable<string> DamagedSnapshots() => DamagedParts.Select(part => part == IndexPart ? Index![..8] : part);
+
+    /// <param name="snapshots">The short ids of all that are damaged, in any backup.</param>
+    public StoredBackup WithDamage(IReadOnlyCollection<string> snapshots, bool needsFullCheck)
+    {
+        List<string> damaged = [.. Parts.Select(part => part[..8]).Where(snapshots.Contains)];
+        if (snapshots.Contains(Index![..8])) damaged.Add(IndexPart);
+        return this with { DamagedParts = [.. damaged], NeedsFullCheck = needsFullCheck && damaged.Count > 0 };
+    }
+
+    public IEnumerable<string> DamageTags() => DamagedParts.Select(part => $"damaged={part}").Concat(NeedsFullCheck ? ["check=full"] : []);
 
     /// <param name="snapshots">As <c>restic snapshots --json</c> prints them.</param>
     /// <returns>Oldest first.</returns>
@@ -53,17 +86,25 @@ sealed record StoredBackup(
     {
         var index = Array.Find(snapshots, one => Text(one, "part") == "index");
         string[] parts = [.. snapshots.Where(one => one != index).Select(one => (string)one["id"]!)];
+        string[] damaged = [.. Texts(index, "damaged")];
         var state = index is null ? BackupState.Unfinished
-            : parts.Length < Number(index, "parts") ? BackupState.Damaged
+            : parts.Length < Number(index, "parts") || damaged.Length > 0 ? BackupState.Damaged
             : Number(index, "missing") > 0 ? BackupState.Incomplete
             : BackupState.Complete;
         return new StoredBackup(
             id, Text(snapshots[0], "cluster"), DateTimeOffset.FromUnixTimeMilliseconds(Number(snapshots[0], "time")), state,
-            Number(index, "volumes"), Number(index, "bytes"), (string?)index?["id"], parts);
+            Number(index, "volumes"), Number(index, "bytes"), (string?)index?["id"], parts)
+        {
+            DamagedParts = damaged,
+            NeedsFullCheck = Text(index, "check") == "full",
+            OnlySkips = Number(index, "skipped") >= Number(index, "missing"),
+        };
     }
 
-    static string Text(JsonNode? snapshot, string key) => (snapshot?["tags"] as JsonArray ?? [])
-        .Select(tag => $"{tag}".Split('=', 2)).FirstOrDefault(pair => pair.Length == 2 && pair[0] == key)?[1] ?? "";
+    static string Text(JsonNode? snapshot, string key) => Texts(snapshot, key).FirstOrDefault("");
+
+    static IEnumerable<string> Texts(JsonNode? snapshot, string key) => (snapshot?["tags"] as JsonArray ?? [])
+        .Select(tag => $"{tag}".Split('=', 2)).Where(pair => pair.Length == 2 && pair[0] == key).Select(pair => pair[1]);
 
     static long Number(JsonNode? snapshot, string key) =>
         long.TryParse(Text(snapshot, key), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;

@@ -6,14 +6,13 @@ using Gossip.Volumes.Storage;
 namespace Gossip.Volumes.Backups;
 
 /// <summary>Puts saved files in the volume of a claim that is marked with <see cref="ClaimRestore.Unfinished"/>.</summary>
-sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume saved, BackupCall call)
+sealed class VolumeRestorer(VolumeContext context)
 {
     static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100), MaxWait = TimeSpan.FromMinutes(2);
 
     readonly VolumeStore store = context.Store;
-
-    /// <summary>On the file system of the claims, so that the files can be renamed. No namespace has a '+'.</summary>
-    public static string ScratchIn(VolumeContext context) => Path.Combine(context.Facts.Folder, LocalClaims.Folder, "+restore");
+    readonly List<StagedVolume> staged = [];
+    readonly SemaphoreSlim swapping = new(1);
 
     /// <summary>Whether a restore has begun to write in the volume, and has not ended.</summary>
     public static bool HasBegun(VolumeStore store, Uid claim) => File.Exists(NoteOf(store, claim));
@@ -24,73 +23,75 @@ sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume sa
         if (HasBegun(store, claim)) File.Delete(NoteOf(store, claim));
     }
 
-    /// <returns>False if sparse files lost their holes.</returns>
-    public async Task<bool> RestoreAsync(Uid claim, bool mayReplace, CancellationToken cancel)
+    /// <summary>
+    /// Fetches the volumes while their pods run on, says so, and keeps them for <see cref="RestoreAsync"/> until the caller hangs up.
+    /// </summary>
+    public async Task StageAsync(
+        IEnumerable<(Uid Claim, SnapshotFetcher Fetcher)> volumes, Func<Task> announce, CancellationToken cancel)
     {
-        if (saved.Root is "" or "." or ".." || saved.Root != Path.GetFileName(saved.Root))
-            throw new VolumeException("the backup's index is damaged: restore another backup");
-        call.Progress = $"preparing {saved.Claim}";
-        var volume = await RetryAsync(() => MarkedAsync(claim, cancel), cancel);
-        await restic.CheckAsync(saved.Snapshot, cancel);
-        await using var hold = await context.HoldAsync(claim, "is being restored", cancel);
-        if (volume.IsReplicated)
-        {
-            using var open = await RetryAsync(async () => store.Open(await MarkedAsync(claim, cancel)), cancel);
-            Begin(volume, mayReplace || !Directory.EnumerateFileSystemEntries(open.Directory).Any());
-            return await FillAsync(open.Mount!, cancel);
-        }
-        Begin(volume, mayReplace || IsEmpty(volume));
-        store.Gate.Enter(volume);
+        List<StagedVolume> own = [];
         try
         {
-            return await ReplaceAsync(volume, cancel);
+            foreach (var (claim, fetcher) in volumes)
+            {
+                own.Add(await FetchAsync(await RetryAsync(() => context.OwnVolumeAsync(claim, cancel), cancel), fetcher, cancel));
+                lock (staged) staged.Add(own[^1]);
+            }
+            await announce();
+            await Task.Delay(Timeout.Infinite, cancel);
         }
         finally
         {
-            store.Gate.Leave(volume);
+            lock (staged) own.RemoveAll(one => !staged.Remove(one));
+            foreach (var unused in own) unused.Dispose();
         }
     }
 
-    /// <summary>The old files stay until the new ones are all on the disk.</summary>
-    async Task<bool> ReplaceAsync(LocalVolume volume, CancellationToken cancel)
+    /// <param name="stop">Ends with the node. A caller that hangs up must not leave a volume half overwritten.</param>
+    public async Task RestoreAsync(Uid claim, SnapshotFetcher fetcher, bool mayReplace, CancellationToken stop, CancellationToken cancel)
     {
-        var (directory, image) = (store.DirectoryOf(volume), store.ImageOf(volume));
-        var isImage = File.Exists(image)
-            || ClaimImages.Possible && volume.Size > 0 && ClaimImages.Fits(image) && !Directory.Exists(directory);
-        using var scratch = new Scratch(ScratchIn(context));
-        bool keptHoles;
-        using (var fresh = isImage ? store.Mount(scratch["image"], volume.Size) : null)
-            keptHoles = await FillAsync(fresh?.Mount ?? scratch.Path, cancel);
-        await MarkedAsync(volume.Uid, cancel);
-        OwnerOnly.CreateFolder(Path.GetDirectoryName(directory)!);
-        if (isImage) File.Move(scratch["image"], image, overwrite: true);
-        else
+        fetcher.Call.Progress = $"preparing {fetcher.Saved.Claim}";
+        var volume = await RetryAsync(() => MarkedAsync(claim, cancel), cancel);
+        using var fresh = Take(claim, fetcher.Saved) ?? await FetchAsync(volume, fetcher, cancel);
+        fetcher.Call.Progress = $"stopping the pods of {fetcher.Saved.Claim}";
+        await using var hold = await context.HoldAsync(claim, "is being restored", cancel);
+        await swapping.WaitAsync(cancel);
+        try
         {
-            if (Directory.Exists(directory)) Directory.Move(directory, scratch["old"]);
-            Directory.Move(scratch[VolumeStore.FilesDirectory], directory);
+            fetcher.Call.Progress = $"replacing the files of {fetcher.Saved.Claim}";
+            volume = await MarkedAsync(claim, cancel);
+            using var open = volume.IsReplicated ? await OpenAsync(volume, cancel) : null;
+            Begin(volume, fetcher.Saved, mayReplace || IsEmpty(volume));
+            if (open is null) await fresh.ReplaceLocalAsync(volume, stop);
+            else await fresh.ReplaceReplicatedAsync(open.Mount!, stop);
         }
-        await SyncAsync(Path.GetDirectoryName(directory)!, cancel);
-        return keptHoles;
+        finally
+        {
+            swapping.Release();
+        }
     }
 
-    async Task<bool> FillAsync(string parent, CancellationToken cancel)
+    StagedVolume? Take(Uid claim, SavedVolume saved)
     {
-        var files = Path.Combine(parent, VolumeStore.FilesDirectory);
-        if (Directory.Exists(files)) await DiskCommand.RunAsync("find", [files, "-mindepth", "1", "-delete"], cancel);
-        call.Progress = $"restoring {saved.Claim}";
-        var keptHoles = await restic.RestoreAsync(saved.Snapshot, parent, done =>
-            call.Progress = $"restoring {saved.Claim}: {BackupCall.Size(done)} of {BackupCall.Size(saved.Bytes)}", cancel);
-        if (saved.Root != VolumeStore.FilesDirectory)
-        {
-            Scratch.Delete(files);
-            Directory.Move(Path.Combine(parent, saved.Root), files);
-        }
-        await SyncAsync(files, cancel);
-        return keptHoles;
+        lock (staged)
+            return staged.Find(one => one.Claim == claim && one.Saved == saved) is { } found && staged.Remove(found) ? found : null;
     }
+
+    async Task<StagedVolume> FetchAsync(LocalVolume volume, SnapshotFetcher fetcher, CancellationToken cancel)
+    {
+        // An earlier attempt may still be overwriting this volume.
+        await swapping.WaitAsync(cancel);
+        swapping.Release();
+        if (!volume.IsReplicated) return await StagedVolume.OfLocalAsync(store, volume, fetcher, cancel);
+        using var open = await OpenAsync(volume, cancel);
+        return await StagedVolume.OfReplicatedAsync(store, volume.Uid, open.Mount!, fetcher, cancel);
+    }
+
+    Task<OpenVolume> OpenAsync(LocalVolume volume, CancellationToken cancel) =>
+        RetryAsync(async () => store.Open(await context.OwnVolumeAsync(volume.Uid, cancel)), cancel);
 
     /// <summary>Remembers that any files are this restore's own, so that it can be repeated. A new claim may find retained ones.</summary>
-    void Begin(LocalVolume volume, bool mayWrite)
+    void Begin(LocalVolume volume, SavedVolume saved, bool mayWrite)
     {
         var note = NoteOf(store, volume.Uid);
         if (!mayWrite && !(File.Exists(note) && File.ReadAllText(note) == saved.Snapshot))
@@ -104,7 +105,7 @@ sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume sa
 
     bool IsEmpty(LocalVolume volume)
     {
-        if (store.FindFiles(volume) is null) return true;
+        if (!volume.IsReplicated && store.FindFiles(volume) is null) return true;
         using var open = store.Open(volume);
         return !Directory.EnumerateFileSystemEntries(open.Directory).Any();
     }
@@ -127,7 +128,4 @@ sealed class VolumeRestorer(VolumeContext context, Restic restic, SavedVolume sa
                 // Not yet.
             }
     }
-
-    static Task SyncAsync(string path, CancellationToken cancel) =>
-        OperatingSystem.IsLinux() ? DiskCommand.RunAsync("sync", ["-f", path], cancel) : Task.CompletedTask;
 }

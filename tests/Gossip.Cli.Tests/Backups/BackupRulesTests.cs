@@ -61,6 +61,23 @@ public sealed class BackupRulesTests
         Assert.Empty(VolumeRestorePlan.Companions([Workload("Deployment", "db")], all, all[..2]));
     }
 
+    [Fact]
+    public void Machines_with_one_host_name_are_named_but_not_nodes_of_one_machine() => Assert.StartsWith(
+        "the nodes a, b all have the host name debian",
+        Assert.Single(BackupNodes.SameHostNames([("a", "debian 1"), ("b", "debian 2"), ("c", "vm 3"), ("d", "vm 3"), ("old", "")])));
+
+    [Theory]
+    [InlineData(null, "Warning restic is not installed")]
+    [InlineData("restic 0.12.1 compiled with go1.18.1 on linux/amd64", "Warning restic 0.12.1 cannot open")]
+    [InlineData("restic 0.14.0 compiled with go1.19.8 on linux/amd64", "Ok restic 0.14.0")]
+    [InlineData("restic 0.18.1-dev (compiled manually)", "Ok restic 0.18.1")]
+    public void The_doctor_checks_for_restic(string? version, string expected)
+    {
+        var finding = Doctor.ResticCheck.Of(version);
+
+        Assert.StartsWith(expected, $"{finding.Status} {finding.Detail}");
+    }
+
     static JsonObject Claim(string name, string annotations = "") => JsonNode.Parse($$"""
         {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "spec": {"volumeName": "pvc-1"},
          "metadata": {"name": "{{name}}", "namespace": "shop", "uid": "1", "annotations": { {{annotations}} } } }

@@ -47,6 +47,23 @@ public sealed class VolumePlacementTests
         [Node("x"), Node("y"), Node("z", (TargetNode.ReplicatesLabel, "true"))]));
 
     [Fact]
+    public void A_claim_that_was_left_out_follows_the_other_volume_of_its_pod()
+    {
+        JsonObject[] documents =
+        [
+            Claim("data", "a"), Claim("media", "a"), Workload("db", """
+                , "nodeSelector": {"disk": "ssd"}, "volumes": [{"name": "a", "persistentVolumeClaim": {"claimName": "data"}},
+                  {"name": "b", "persistentVolumeClaim": {"claimName": "media"}}]
+                """),
+        ];
+
+        new VolumePlacement([Node("x"), Node("y", ("disk", "ssd"))], new Dictionary<string, string>()).Place(
+            documents, new Dictionary<string, string> { [ClaimDocuments.NameOf(documents[0])] = "a" }, new Dictionary<string, string>());
+
+        Assert.Equal(["y", "y"], documents[..2].Select(ClaimDocuments.NodeOf));
+    }
+
+    [Fact]
     public void The_latest_backup_is_a_complete_one_and_later_ones_are_named()
     {
         StoredBackup[] all = [Backup(1, BackupState.Complete), Backup(2, BackupState.Complete), Backup(3, BackupState.Incomplete)];

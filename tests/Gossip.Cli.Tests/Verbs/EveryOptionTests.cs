@@ -113,6 +113,10 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("backup", "--schedule", [], "daily"),
         new("restore", "--backup", [], "latest"), new("restore", "--volume", [], "data"),
         new("restore", "--node", ["--backup", "latest"], "a"),
+        new("backup", "--exclude-volume", [], "a/b/c"), new("backup", "--backup", [], "latest"),
+        new("backup", "--verify", ["list"]), new("backup", "--remove-damaged", ["list"]),
+        new("restore", "--namespace", [], "shop"), new("restore", "--application", [], "shop"),
+        new("restore", "--exclude-namespace", ["--volume", "data"], "shop"), new("restore", "--take-over", ["--volume", "data"], "yes"),
         new("hello", "--port", ["--port", "{taken}"], "70000"),
     ];
 

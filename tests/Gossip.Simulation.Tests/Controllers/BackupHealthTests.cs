@@ -47,6 +47,17 @@ public sealed class BackupHealthTests
         Assert.StartsWith($"BackupFailed: node {node.Config.Card.Name} stopped", Assert.Single(Problems));
     }
 
+    [Fact]
+    public void Damage_is_a_problem_although_the_last_backup_succeeded()
+    {
+        var status = new BackupStatus { Damage = "backup 1 is damaged", CheckError = "no memory", Undecided = "@daily" };
+
+        Create(BackupStatus.Name, [.. status.Succeeded(1, "backup 2 lacks a volume", 2).ToFields()]);
+
+        Assert.Equal(["BackupDamaged", "BackupIncomplete", "BackupsNotChecked", "BackupsOff"],
+            Problems.Select(problem => problem.Split(':')[0]).Order(StringComparer.Ordinal));
+    }
+
     [Theory, InlineData(0, 3600), InlineData(1, 15), InlineData(2, 120), InlineData(3, 960), InlineData(4, 3600), InlineData(9999, 3600)]
     public void A_failed_backup_is_repeated_ever_later_but_by_the_next_tick(int failures, long seconds) =>
         Assert.Equal(seconds * 1000, BackupSchedule.Parse("@hourly")!.DueAt(new BackupStatus { Failures = failures }));

@@ -28,6 +28,22 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void Damaged_backups_keep_their_turn_and_never_age_out_a_complete_one()
+    {
+        StoredBackup[] all = [Backup(0), Backup(1), Backup(2, BackupState.Damaged), Backup(3, BackupState.Damaged), Backup(4)];
+
+        Assert.Equal([1, 3, 4], Kept(new Retention([2, 0, 0, 0, 0, 0]), all));
+    }
+
+    [Fact]
+    public void A_namespace_that_keeps_its_volume_out_costs_the_others_no_history()
+    {
+        var skipping = Enumerable.Range(1, 5).Select(day => Backup(24 * day, BackupState.Incomplete) with { OnlySkips = true });
+
+        Assert.Equal([0, 96, 120, 144], Kept(new Retention([0, 0, 3, 0, 0, 0]), [Backup(0), .. skipping, Backup(144)]));
+    }
+
+    [Fact]
     public void Backups_of_other_clusters_and_from_a_clock_that_was_ahead_neither_count_nor_go() =>
         Assert.Equal(
             [1, 9000, 2], Kept(new Retention([1, 0, 0, 0, 0, 0]), [Backup(0), Backup(1) with { Cluster = "b" }, Backup(9000), Backup(2)]));

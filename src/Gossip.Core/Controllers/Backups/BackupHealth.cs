@@ -8,7 +8,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Backups;
 
-/// <summary>Reports failed and overdue backups. One node does, and it needs neither restic nor the node that ran them.</summary>
+/// <summary>Reports failed, overdue and damaged backups. One node does, and it needs neither restic nor the node that ran them.</summary>
 sealed class BackupHealth(SlotTable slots, IMemberList members) : INodePart
 {
     /// <summary>Of the problems' types.</summary>
@@ -25,6 +25,13 @@ sealed class BackupHealth(SlotTable slots, IMemberList members) : INodePart
         if (status.Error.Length > 0) problems.Add(new HealthProblem("BackupFailed", $"{status.Error.TrimEnd('.')}. {last}"));
         else if (settings is not null && WhyOverdue(settings, status, now) is { } why)
             problems.Add(new HealthProblem("BackupOverdue", $"{why}. {last}"));
+        if (status is { Error: "", Lacks.Length: > 0 }) problems.Add(new HealthProblem("BackupIncomplete", $"{status.Lacks}. {last}"));
+        if (status.Damage.Length > 0) problems.Add(new HealthProblem("BackupDamaged", status.Damage));
+        if (status.CheckError.Length > 0)
+            problems.Add(new HealthProblem("BackupsNotChecked", $"the repository was not checked: {status.CheckError}"));
+        if (status.Undecided.Length > 0)
+            problems.Add(new HealthProblem("BackupsOff", "this cluster was restored, and makes no backups. If it is only a trial, run "
+                + $"'gossip backup --schedule off'. If it replaces the old one, run: gossip backup --schedule '{status.Undecided}'"));
         if (status.PruneError.Length > 0)
             problems.Add(new HealthProblem("BackupsNotPruned", $"old backups were not removed: {status.PruneError}"));
     }

@@ -38,6 +38,26 @@ sealed record BackupStatus
 
     public long GoodEndedAt { get; init; }
 
+    /// <summary>What the last backup lacks for reasons that lie in single namespaces. Repeating it would not help.</summary>
+    public string Lacks { get; init; } = "";
+
+    /// <summary>When a check of the repository last ended.</summary>
+    public long CheckedAt { get; init; }
+
+    /// <summary>Why that check did not finish.</summary>
+    public string CheckError { get; init; } = "";
+
+    /// <summary>When a check last read a <see cref="DataShare"/>.</summary>
+    public long DataCheckedAt { get; init; }
+
+    public int NextSlice { get; init; }
+
+    /// <summary>What is wrong with the repository, and the remedy.</summary>
+    public string Damage { get; init; } = "";
+
+    /// <summary>The schedule of the cluster that this one was restored from, until the user turns it on or off.</summary>
+    public string Undecided { get; init; } = "";
+
     /// <summary>The <see cref="VolumeTimes"/>, as words of the form UID=TIME.</summary>
     public string Volumes { get; init; } = "";
 
@@ -49,6 +69,18 @@ sealed record BackupStatus
         this with { Volumes = string.Join(' ', times.Select(one => $"{one.Key}={Text(one.Value)}")) };
 
     public BackupStatus Failed(string error, long now) => this with { Node = "", EndedAt = now, Failures = Failures + 1, Error = error };
+
+    /// <summary>The schedule goes on as after a success, so that no namespace can have the others backed up again and again.</summary>
+    /// <param name="lacks">See <see cref="Lacks"/>; empty for a complete backup.</param>
+    public BackupStatus Succeeded(long started, string lacks, long now) => this with
+    {
+        EndedAt = now,
+        GoodEndedAt = now,
+        GoodAt = lacks.Length == 0 ? started : GoodAt,
+        Failures = 0,
+        Error = "",
+        Lacks = lacks,
+    };
 
     public static BackupStatus Of(ClusterView view) => view.ObjectIndex.Find(Name) is { } stored
         ? Read(path => stored[path] ?? default) with { Volumes = Value(path => stored[path] ?? default, "volumes") }
@@ -66,13 +98,22 @@ sealed record BackupStatus
         PruneError = Value(json, "pruneError"),
         GoodAt = Number(Value(json, "goodAt")),
         GoodEndedAt = Number(Value(json, "goodEndedAt")),
+        Lacks = Value(json, "lacks"),
+        CheckedAt = Number(Value(json, "checkedAt")),
+        CheckError = Value(json, "checkError"),
+        DataCheckedAt = Number(Value(json, "dataCheckedAt")),
+        NextSlice = (int)(Number(Value(json, "nextSlice")) % DataShare.Slices),
+        Damage = Value(json, "damage"),
+        Undecided = Value(json, "undecided"),
     };
 
     public ImmutableArray<ObjectField> ToFields() =>
     [
-        Field("cluster", Cluster), Field("endedAt", Text(EndedAt)), Field("error", Error), Field("failures", Text(Failures)),
-        Field("goodAt", Text(GoodAt)), Field("goodEndedAt", Text(GoodEndedAt)), Field("node", Node), Field("pruneError", PruneError),
-        Field("since", Text(Since)), Field("volumes", Volumes),
+        Field("checkError", CheckError), Field("checkedAt", Text(CheckedAt)), Field("cluster", Cluster), Field("damage", Damage),
+        Field("dataCheckedAt", Text(DataCheckedAt)), Field("endedAt", Text(EndedAt)), Field("error", Error),
+        Field("failures", Text(Failures)), Field("goodAt", Text(GoodAt)), Field("goodEndedAt", Text(GoodEndedAt)), Field("lacks", Lacks),
+        Field("nextSlice", Text(NextSlice)), Field("node", Node), Field("pruneError", PruneError), Field("since", Text(Since)),
+        Field("undecided", Undecided), Field("volumes", Volumes),
     ];
 
     /// <summary>A key in the data of a ConfigMap or Secret.</summary>
