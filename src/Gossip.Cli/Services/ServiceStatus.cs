@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
+using Gossip.Cli.Storage;
 using Gossip.Formats;
 using Gossip.Kubernetes.Manifests;
 
@@ -9,13 +10,21 @@ namespace Gossip.Cli.Services;
 /// <param name="Application">Empty for an object that belongs to none.</param>
 /// <param name="State">One of <see cref="Replica.State"/>, or degraded (only some replicas are ready), stopped or scheduled.</param>
 /// <param name="ExitCode">Null unless it has exited.</param>
-/// <param name="Message">Why a replica does not run, or an empty text.</param>
+/// <param name="Message">Why a replica does not run, or else the worst problem of a volume, or an empty text.</param>
 sealed record ServiceStatus(
     string Namespace, string Application, string Service, string Kind, string State, int? ExitCode, int Ready, int Desired, int Restarts,
     string[] Nodes, string[] Pods, PublishedPort[] Ports, string[] Urls, string Message)
 {
     /// <summary>The state of a service without a ready replica is the first of these that a replica has.</summary>
     static readonly string[] WorstFirst = ["restarting", "unhealthy", "pending", "starting", "exited"];
+
+    /// <summary>Null if it has no pod yet, or the node is too old to say.</summary>
+    public bool? SurvivesNodeLoss { get; init; }
+
+    /// <summary>The nodes whose loss it would not survive, and why.</summary>
+    public RiskInfo[] Risks { get; set; } = [];
+
+    public ServiceVolume[] Volumes { get; set; } = [];
 
     /// <param name="namespace">Null for all that the user may read.</param>
     public static async Task<ServiceStatus[]> ListAsync(NodeClient node, string? @namespace, CancellationToken cancel)
@@ -27,7 +36,10 @@ sealed record ServiceStatus(
             Dictionary<string, JsonObject[]> objects = [];
             foreach (var kind in (string[])["Pod", .. WorkloadReader.Kinds, "Service", "Ingress"])
                 objects[kind] = await reader.ListAsync(kind, scope, cancel, isRequired: kind == "Pod");
-            rows.AddRange(Of(objects, DateTimeOffset.UtcNow));
+            var survival = (await SurvivalInfo.ReadAsync(node, scope, cancel))?.Items("workloads") ?? [];
+            var byName = survival.ToLookup(one => (one.Text("kind"), one.Text("namespace"), one.Text("name")));
+            rows.AddRange(Of(objects, DateTimeOffset.UtcNow)
+                .Select(row => byName[(row.Kind, row.Namespace, row.Service)].FirstOrDefault() is { } its ? row.With(its) : row));
         }
         return [.. rows.OrderBy(row => $"{row.Namespace} {row.Application} {row.Service}", StringComparer.Ordinal)];
     }
@@ -43,6 +55,25 @@ sealed record ServiceStatus(
                let workload = new Workload(kind, root)
                let own = kind == "Pod" ? [root] : workload.PodOwnerKeys(objects["Job"]).SelectMany(key => pods[key])
                select Of(workload, Current(workload, own), published, now);
+    }
+
+    /// <param name="survival">Its entry in <see cref="SurvivalInfo.ReadAsync"/>.</param>
+    public ServiceStatus With(JsonNode survival)
+    {
+        var volumes = SurvivalInfo.VolumesOf(survival);
+        var problems = volumes.SelectMany(volume => volume.Problems, (volume, problem) => (volume.Name, problem.Reason, problem.Message));
+
+        // A pod stays ready while its writes hang, and for a while after its node is gone.
+        var stopping = problems.FirstOrDefault(problem => problem.Reason is "WritesBlocked" or "NodeDown" or "Lost");
+        var worst = stopping.Name is null ? problems.FirstOrDefault() : stopping;
+        return this with
+        {
+            SurvivesNodeLoss = (bool?)survival["survivesNodeLoss"],
+            Risks = SurvivalInfo.RisksOf(survival),
+            Volumes = volumes,
+            State = stopping.Name is not null && State is "healthy" or "running" ? "degraded" : State,
+            Message = Message.Length > 0 || worst.Name is null ? Message : $"volume {worst.Name}: {worst.Message}",
+        };
     }
 
     static bool IsPartOfAnother(JsonObject root) =>

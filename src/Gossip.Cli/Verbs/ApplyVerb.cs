@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Storage;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Verbs;
@@ -40,6 +41,7 @@ static class ApplyVerb
             var store = new ApiObjectStore(node);
             await ChangePrinter.PerformAsync(store, await input.PlanChangesAsync(store, cancel), json, cancel);
             await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);
+            await FailoverAdvice.WarnAsync(node, conversion.Applications, cancel);
             if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, conversion.Applications, limit, json, cancel);
             else await WaitPrinter.WarnOfTakenPortsAsync(store, conversion.Applications, cancel);
             await ApiProjectCluster.NotePlacesAsync(store, conversion.Project, cancel);
@@ -73,6 +75,7 @@ static class ApplyVerb
     static void Print(JsonObject plan)
     {
         foreach (var warning in plan.Items("warnings")) Output.Line($"warning: {Line(warning)}");
+        foreach (var warning in plan["failoverWarnings"] as JsonArray ?? []) Output.Line($"warning: {warning}");
         foreach (var step in plan.Items("steps"))
         {
             var ns = step.TextOrNone("namespace");

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Gossip.Cli.Display;
 using Gossip.Cli.Services;
+using Gossip.Cli.Storage;
 
 namespace Gossip.Cli.Verbs;
 
@@ -18,6 +19,7 @@ static class PsVerb
             List applications and services, with health and addresses.
 
             A service is a Compose service, a unit, a Score workload, or any other workload.
+            SURVIVES LOSS names the machines without which it would stay down.
 
             Examples:
               gossip ps
@@ -29,10 +31,16 @@ static class PsVerb
             var rows = Select(await ServiceStatus.ListAsync(node, parsed.GetValue(ns), cancel), parsed.GetValue(applications) ?? []);
             if (parsed.GetValue(json)) Output.Json(rows, ReportJson.Default.ServiceStatusArray);
             else if (rows.Length == 0) Output.Note("no services: start some with 'gossip apply -f FILE'");
-            else Screen.Draw(Table(rows).Draw());
+            else Show(rows);
             return 0;
         });
         return command;
+    }
+
+    static void Show(ServiceStatus[] rows)
+    {
+        Screen.Draw(Table(rows).Draw());
+        foreach (var line in SurvivalInfo.Explain(rows.Select(row => ($"{row.Namespace}/{row.Service}", row.Risks)))) Output.Note(line);
     }
 
     static ServiceStatus[] Select(ServiceStatus[] rows, string[] names)
@@ -48,7 +56,7 @@ static class PsVerb
     /// <summary>Problems have a column only if there are any.</summary>
     internal static TextTable Table(ServiceStatus[] rows)
     {
-        string[] columns = ["NAMESPACE", "APPLICATION", "SERVICE", "STATE", "READY", "RESTARTS", "ADDRESSES", "MESSAGE"];
+        string[] columns = ["NAMESPACE", "APPLICATION", "SERVICE", "STATE", "READY", "RESTARTS", "ADDRESSES", "SURVIVES LOSS", "MESSAGE"];
         var count = columns.Length - (rows.Any(row => row.Message.Length > 0) ? 0 : 1);
         var table = new TextTable(columns[..count]);
         foreach (var row in rows)
@@ -57,7 +65,7 @@ static class PsVerb
             [
                 row.Namespace, OrDash(row.Application), row.Service, StateOf(row), $"{row.Ready}/{row.Desired}",
                 row.Restarts.ToString(CultureInfo.InvariantCulture), OrDash(string.Join(", ", row.Ports.Select(Text).Concat(row.Urls))),
-                row.Message,
+                SurvivalInfo.CellOf(row.SurvivesNodeLoss, row.Risks), row.Message,
             ];
             table.Add(cells[..count]);
         }

@@ -21,7 +21,8 @@ static class VolumeVerb
         var list = new Command("list", """
             List the claims with their size, use, node, pods and last backup.
 
-            USED is missing while the volume's node does not respond.
+            SURVIVES LOSS names the machines without which the volume's pods would not
+            run. The reasons, and each volume's problems, follow the table.
             """);
         var command = new Command("volume", """
             List volumes, copy files in and out, and move them.
@@ -41,7 +42,7 @@ static class VolumeVerb
             var volumes = await VolumeInfo.ListAsync(client, parsed.GetValue(ns), null, cancel) ?? throw VolumeInfo.TooOld(client);
             if (parsed.GetValue(json)) Print(new JsonArray([.. volumes.Select(volume => volume.Json.DeepClone())]));
             else if (volumes.Length == 0) Output.Note("no volumes: a PersistentVolumeClaim or a Compose volume creates one");
-            else Screen.Draw(Table(volumes).Draw());
+            else Show(volumes);
             return 0;
         }
     }
@@ -137,21 +138,42 @@ static class VolumeVerb
 
     static void Print(JsonNode json) => Output.Json(json.ToJsonString(ResponseJson.Default.Options));
 
+    static void Show(VolumeInfo[] volumes)
+    {
+        Screen.Draw(Table(volumes).Draw());
+        foreach (var volume in volumes)
+            foreach (var problem in SurvivalInfo.ProblemsOf(volume.Json))
+                Output.Note($"warning: {volume}: {problem.Message}");
+        // That a local volume is lost with its node needs no line.
+        var replicated = volumes.Where(volume => volume.IsReplicated);
+        foreach (var line in SurvivalInfo.Explain(replicated.Select(volume => (volume.ToString(), SurvivalInfo.RisksOf(volume.Json)))))
+            Output.Note(line);
+    }
+
     static TextTable Table(VolumeInfo[] volumes)
     {
-        var table = new TextTable("NAMESPACE", "NAME", "STATUS", "SIZE", "USED", "NODE", "REPLICA", "PODS", "LAST BACKUP");
+        var table = new TextTable("NAMESPACE", "NAME", "STATUS", "SIZE", "USED", "NODE", "REPLICA", "SURVIVES LOSS", "PODS", "LAST BACKUP");
         foreach (var volume in volumes)
         {
-            var (json, status) = (volume.Json, volume.Json.Text("status"));
+            var json = volume.Json;
+            var percent = (int?)json["usedPercent"] is { } share ? FormattableString.Invariant($" ({share}%)") : "";
             table.Add(
-                volume.Namespace, volume.Name,
-                new Cell(status, status switch { "Bound" => Tone.Good, "Lost" or "NodeDown" => Tone.Bad, _ => Tone.Waiting }),
+                volume.Namespace, volume.Name, StatusOf(json),
                 (long?)json["size"] is > 0 and var size ? VolumeInfo.Size(size) : "-",
-                (long?)json["used"] is { } used ? VolumeInfo.Size(used) : "-",
+                (long?)json["used"] is { } used ? VolumeInfo.Size(used) + percent : "-",
                 (string?)json["node"] ?? "-", (string?)json["replica"] ?? "-",
+                SurvivalInfo.CellOf((bool?)json["survivesNodeLoss"], SurvivalInfo.RisksOf(json)),
                 volume.Pods.Length > 0 ? string.Join(",", volume.Pods) : "-",
                 json["lastBackup"] is { } time ? $"{Ages.Since(time, DateTimeOffset.UtcNow)} ago" : "never");
         }
         return table;
+    }
+
+    /// <summary>With the problems that the status itself does not imply.</summary>
+    static Cell StatusOf(JsonNode volume)
+    {
+        var further = SurvivalInfo.ProblemsOf(volume).Select(problem => problem.Reason).Except(["ReplicaDown", "NotInSync", "NodeDown"]);
+        var text = string.Join(",", further.Prepend(volume.Text("status")).Distinct());
+        return new Cell(text, text == "Bound" ? Tone.Good : volume.Text("status") is "Lost" or "NodeDown" ? Tone.Bad : Tone.Waiting);
     }
 }

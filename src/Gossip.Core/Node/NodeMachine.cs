@@ -309,6 +309,7 @@ sealed class NodeMachine
         new MemberMemory(config.Timings, replicator.Own, swim, swim.Former),
         deletion = new NodeDeletion(swim, slots.Objects, replicator),
         .. ClaimFilesWatch.WithReclaimer(swim, claims, slots.Objects, keeper, replicator),
+        new Survival.VolumeHealth(swim, slots.Objects, claims, views, replicator),
         new ImageHealth(slots, swim), new BackupHealth(slots, swim),
         new Volumes.ReplicatedVolumes(
             swim, slots, claims, new Volumes.ReplicaBids(swim, slots, Placed, Library.Auction), keeper, strong, replicator),

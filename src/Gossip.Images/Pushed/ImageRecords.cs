@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Gossip.Core.Kinds;
@@ -14,11 +13,12 @@ sealed record PushedTag(string Repository, string Tag, Digest Digest);
 /// <summary>How pushed manifests and tags are stored as objects. Each holder is a field, so two partitions' lists merge.</summary>
 static class ImageRecords
 {
-    const string ContentField = "content", HolderPrefix = ImageKinds.HolderPrefix;
+    const string ContentField = ImageKinds.ContentField, HolderPrefix = ImageKinds.HolderPrefix;
 
-    public static ObjectName ManifestName(string repository, Digest digest) => NameOf(ImageKinds.Manifest, $"{repository}@{digest}");
+    public static ObjectName ManifestName(string repository, Digest digest) =>
+        ImageKinds.NameOf(ImageKinds.Manifest, $"{repository}@{digest}");
 
-    public static ObjectName TagName(string repository, string tag) => NameOf(ImageKinds.Tag, $"{repository}:{tag}");
+    public static ObjectName TagName(string repository, string tag) => ImageKinds.NameOf(ImageKinds.Tag, $"{repository}:{tag}");
 
     public static ImmutableArray<ObjectField> ToFields(PushedManifest manifest)
     {
@@ -70,9 +70,6 @@ static class ImageRecords
             return null;
         }
     }
-
-    /// <summary>A reference may be longer than an object's name.</summary>
-    static ObjectName NameOf(string kind, string reference) => new(kind, "", Digest.Of(Encoding.UTF8.GetBytes(reference)).Hex[..40]);
 
     static StoredBlob Store(Descriptor blob) => new(blob.Digest.ToString(), blob.Size);
 

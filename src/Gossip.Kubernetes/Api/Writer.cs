@@ -52,6 +52,7 @@ sealed class Writer(ClusterAccess node)
         var isCompleted = kind.CompleteNew(submission.Root, cluster);
         if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
+        submission = WithFailoverWarnings(submission, cluster);
         isCompleted |= CertificateRequests.NameRequester(kind, submission.Root, null, node.Admission.Requester?.Caller);
         isCompleted |= NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
         submission = await TemplateAdmission.AdmitAsync(submission, null, node, cluster, ct);
@@ -80,6 +81,11 @@ sealed class Writer(ClusterAccess node)
             await node.UntilAsync(now => now.Find(name) is not null, CopyWithin, ct);
         return await ShowAsync(reply, 201, submission, ct);
     }
+
+    static Submission WithFailoverWarnings(Submission submission, ClusterIndex cluster) =>
+        !submission.OfStatus && FailoverWarnings.OfWrites([new(submission.Name, submission.Manifest.Fields)], cluster.View) is [_, ..] found
+            ? submission with { Warnings = [.. submission.Warnings, .. found] }
+            : submission;
 
     /// <summary>Before a create is rejected, checks that another node has not just created its namespace, or deleted the name.</summary>
     async Task<ClusterIndex> LookBeforeCreateAsync(Submission submission, CancellationToken ct)
@@ -132,7 +138,7 @@ sealed class Writer(ClusterAccess node)
         if (refused is not null) return refused;
         var warnings = kind.ChangeWarnings(present, wanted, cluster.View)
             .Concat(KubernetesLimitsRule.ChangeWarnings(kind, present, wanted));
-        submission = submission with { Warnings = [.. submission.Warnings, .. warnings] };
+        submission = WithFailoverWarnings(submission with { Warnings = [.. submission.Warnings, .. warnings] }, cluster);
         var managers = ManagersAfter(submission, present, wanted);
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);

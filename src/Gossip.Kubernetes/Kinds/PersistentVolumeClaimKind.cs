@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Survival;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
@@ -29,12 +30,14 @@ sealed class PersistentVolumeClaimKind : ServedKind
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,
-        new("Status", (claim, _) => Cells.PhaseOrTerminating(claim)),
+        new("Status", (claim, _) => Cells.PhaseOrTerminating(claim) + ClaimConditions.Troubles(claim)),
         Column.At("Volume", "spec.volumeName", ""),
         Column.At("Capacity", "status.capacity.storage", ""),
         new("Access Modes", (claim, _) => Cells.AccessModes(claim.Below("status", "accessModes"))),
         Column.At("StorageClass", "spec.storageClassName", ""),
         Column.OfAge,
+        new("Used", (claim, _) => ClaimConditions.Used(claim), Wide: true),
+        new("Survives Node Loss", (claim, _) => ClaimConditions.Survival(claim), Wide: true),
     ];
 
     public override string CaveatOf(JsonObject root, ClusterView cluster)
@@ -107,10 +110,11 @@ sealed class PersistentVolumeClaimKind : ServedKind
     }
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.MovesNodes || change.Touches(Core.Kinds.DeletedNodeKind.Kind)
+        change.MovesNodes || change.Touches(Core.Kinds.DeletedNodeKind.Kind) || change.Before.View.Voters != change.After.View.Voters
         || change.Touches(PersistentVolumeKind.Instance.Kind, StorageClassKind.Instance.Kind, NodeKind.Instance.Kind)
             ? null
-            : change.Names(Kind);
+            : change.Names(Kind).Union(change.Pods.SelectMany(pod => PodStorage.ClaimsOf(pod, change.After.View))
+                .Where(use => use.Claim.LocalVolume is { IsReplicated: true }).Select(use => use.Claim.Name));
 
     /// <summary>Its status follows from volumes and nodes.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
@@ -125,6 +129,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
             : volume.Below("claimRef", "uid").AsText() == held.Uid.ToString() ? "Bound" : "Lost";
         if (WhyFilesAreLost(held, node, cluster) is not null) phase = "Lost";
         var status = new JsonObject { ["phase"] = phase };
+        var report = ClaimReport.Of(held, cluster.NodeStates);
         if (root["spec"] is JsonObject spec)
         {
             if (held.Volume.Length + node.Length > 0) spec["volumeName"] = held.Volume.Length > 0 ? held.Volume : LocalVolumes.NameOf(held);
@@ -133,9 +138,10 @@ sealed class PersistentVolumeClaimKind : ServedKind
             {
                 status["accessModes"] = (volume ?? spec)["accessModes"]?.DeepClone();
                 status["capacity"] = (volume?["capacity"] ?? spec.Below("resources", "requests"))?.DeepClone();
+                if (report.Size < report.Requested) status["capacity"] = new JsonObject { ["storage"] = ClaimReport.Amount(report.Size) };
             }
         }
-        if (Trouble(held, node, phase, cluster) is var (reason, why)) status["conditions"] = new JsonArray(new JsonObject
+        if (Trouble(held, node, phase, report, cluster) is var (reason, why)) status["conditions"] = new JsonArray(new JsonObject
         {
             ["type"] = "Usable", ["status"] = "False", ["reason"] = reason, ["message"] = why,
             ["lastTransitionTime"] = phase == "Pending" ? ShownTime.Of(held.CreatedAt.UnixMilliseconds) : null,
@@ -146,20 +152,21 @@ sealed class PersistentVolumeClaimKind : ServedKind
                 ["type"] = "AsRequested", ["status"] = "False", ["reason"] = "LocalVolume", ["message"] = less,
                 ["lastTransitionTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds),
             });
-        if (ReplicaCondition.Of(held, StorageOf(held, cluster), cluster.View) is { } replicated)
-            (status["conditions"] ??= new JsonArray()).AsArray().Add((JsonNode)replicated);
+        var replicated = ReplicaCondition.Of(held, StorageOf(held, cluster), report);
+        foreach (var condition in ClaimConditions.Of(held, report, cluster).Append(replicated).OfType<JsonNode>())
+            (status["conditions"] ??= new JsonArray()).AsArray().Add(condition);
         root["status"] = status;
         return root;
     }
 
     /// <summary>What keeps pods with it from running, and what would help; null for nothing.</summary>
-    static (string Reason, string Why)? Trouble(ObjectView held, string node, string phase, ClusterIndex cluster)
+    static (string Reason, string Why)? Trouble(ObjectView held, string node, string phase, ClaimReport report, ClusterIndex cluster)
     {
         if (WhyFilesAreLost(held, node, cluster) is { } lost) return (PodReasons.VolumeLost, lost);
         if (phase == "Lost")
             return ("VolumeLost", $"PersistentVolume {held.Volume} is gone, or bound to another claim: delete and recreate this claim");
         if (held.LocalVolume is { IsReplicated: true } replicated && !NodeKind.IsRunning(node, cluster))
-            return ("NodeLost", ReplicaCondition.WithoutOwner(replicated));
+            return ("NodeLost", ReplicaCondition.WithoutOwner(replicated, report));
         if (node.Length > 0)
             return cluster.View.Nodes.Any(one => one.Member.Name == node && one.Member.IsLive) ? null : (
                 "NodeLost", $"its files are on node {node}, which is gone: its pods wait for that node. To start without the files, delete "

@@ -51,6 +51,8 @@ static class PlanReport
         }
         ManifestFault[] faults = [.. set.Faults, .. diagnostics.Errors];
         var report = new JsonObject { ["steps"] = steps, ["faults"] = Lines(faults), ["warnings"] = Lines(set.Warnings) };
+        if (view is not null && faults.Length == 0 && FailoverWarnings.OfWrites(intents, view) is [_, ..] defeats)
+            report["failoverWarnings"] = new JsonArray([.. defeats.Select(warning => (JsonNode)warning)]);
         if (place) report["placement"] = faults.Length == 0 ? ShownPlacement.Of(Placing.Of(view!, [.. intents], cancel)) : null;
         return report;
     }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -11,10 +12,13 @@ using Gossip.Volumes.Moving;
 
 namespace Gossip.Volumes.Api;
 
-/// <summary>One row for each claim. All but the use comes from this node's tables, so it is there while the owner is down.</summary>
+/// <summary>One row for each claim. The owners measure the use; all else is in this node's tables.</summary>
 static class VolumeList
 {
     static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(3);
+
+    /// <param name="Usage">Null for a plain directory, and from a node of release 0.3.0.</param>
+    sealed record Measured(long? Used, VolumeUsage? Usage);
 
     /// <param name="namespace">Empty for all.</param>
     /// <param name="node">Empty for all.</param>
@@ -33,36 +37,26 @@ static class VolumeList
                     select (Claim: (pod.Namespace, claim), pod.Name)).ToLookup(use => use.Claim, use => use.Name);
         var used = await MeasureAsync(context, claims.Select(claim => claim.LocalVolume).OfType<LocalVolume>(), cancel);
         var saved = BackupStatus.Of(view).VolumeTimes();
-        var rows = claims.Select(one => Row(one, view, pods[(one.Name.Namespace, one.Name.Name)], used.GetValueOrDefault(one.Uid), saved));
+        var cluster = new ClusterIndex(view);
+        var rows = claims.Select(one =>
+            Row(one, cluster, pods[(one.Name.Namespace, one.Name.Name)], used.GetValueOrDefault(one.Uid), saved));
         return new JsonObject { ["volumes"] = new JsonArray([.. rows]) };
     }
 
-    static JsonObject Row(ObjectView claim, ClusterView view, IEnumerable<string> pods, long? used, Dictionary<string, long> saved) => new()
+    static JsonObject Row(ObjectView claim, ClusterIndex cluster, IEnumerable<string> pods, Measured? now, Dictionary<string, long> saved)
     {
-        ["namespace"] = claim.Name.Namespace,
-        ["name"] = claim.Name.Name,
-        ["status"] = StatusOf(claim, view),
-        ["size"] = ClaimTerms.Read(path => claim[path] ?? default).Storage,
-        ["used"] = used,
-        ["node"] = ClaimGroup.NodeOf(claim),
-        ["persistentVolume"] = claim.Volume.Length > 0 ? claim.Volume : null,
-        ["replicated"] = claim.LocalVolume is { IsReplicated: true },
-        ["replica"] = claim.LocalVolume is { IsReplicated: true, Replica: { IsInSync: true } replica } ? replica.Node : null,
-        ["pods"] = new JsonArray([.. pods.Distinct().Select(pod => (JsonNode)pod)]),
-        ["lastBackup"] = saved.TryGetValue(claim.Uid.ToString(), out var at) ? ShownTime.Of(at) : null,
-    };
+        var row = SurvivalJson.Of(claim, ClaimReport.Of(claim, cluster.NodeStates, now?.Usage));
+        if (now?.Used is { } used) row["used"] = used;
+        row["persistentVolume"] = claim.Volume.Length > 0 ? claim.Volume : null;
+        row["pods"] = new JsonArray([.. pods.Distinct().Select(pod => (JsonNode)pod)]);
+        row["lastBackup"] = saved.TryGetValue(claim.Uid.ToString(), out var at) ? ShownTime.Of(at) : null;
+        return row.WithRisks(cluster.Survival.OfClaim(claim));
+    }
 
-    static string StatusOf(ObjectView claim, ClusterView view) =>
-        claim.Deleting ? "Terminating"
-        : claim.WhyLost is not null ? "Lost"
-        : ClaimGroup.NodeOf(claim) is not { } node ? claim.Volume.Length > 0 ? "Bound" : "Pending"
-        : !view.Nodes.Any(one => one.Member.Name == node && one.Member.IsLive) ? "NodeDown"
-        : claim.LocalVolume is { IsReplicated: true, Replica: not { IsInSync: true } } ? "Degraded" : "Bound";
-
-    static async Task<IReadOnlyDictionary<Uid, long?>> MeasureAsync(
+    static async Task<IReadOnlyDictionary<Uid, Measured>> MeasureAsync(
         VolumeContext context, IEnumerable<LocalVolume> volumes, CancellationToken cancel)
     {
-        var used = new ConcurrentDictionary<Uid, long?>();
+        var used = new ConcurrentDictionary<Uid, Measured>();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(MeasureTimeout);
         var token = timeout.Token;
@@ -71,7 +65,7 @@ static class VolumeList
             var request = new JsonObject { ["claims"] = new JsonArray([.. own.Select(volume => (JsonNode)volume.Uid.ToString())]) };
             await using var channel = await context.Peers.OpenAsync(own.Key, FilesFeature.Usage, request, token);
             while (await channel.ReadAsync(token) is { Count: > 0 } frame)
-                used[FilesFeature.ClaimOf(frame["claim"])] = (long?)frame["used"];
+                used[FilesFeature.ClaimOf(frame["claim"])] = new((long?)frame["used"], VolumeUsage.Parse((string?)frame["usage"] ?? ""));
         }));
         // A node that is down, old or slow only leaves its figures out.
         await calls.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

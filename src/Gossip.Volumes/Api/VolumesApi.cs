@@ -10,11 +10,11 @@ namespace Gossip.Volumes.Api;
 
 /// <summary>
 /// <c>/gossip/v1/volumes</c>, and below it <c>NAMESPACE/CLAIM/</c> with <c>files</c>, <c>move</c> or <c>promote</c>. Roles name those as
-/// subresources of claims. Any node serves them, and calls the volume's owner.
+/// subresources of claims. Any node serves them, and calls the volume's owner. <c>/gossip/v1/survival</c> is for those who may list pods.
 /// </summary>
 sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
 {
-    const string Root = "/gossip/v1/volumes", Resource = "persistentvolumeclaims";
+    const string Root = "/gossip/v1/volumes", SurvivalPath = "/gossip/v1/survival", Resource = "persistentvolumeclaims";
 
     public ModuleRequest? Match(HttpRequest request) => PermissionFor(request) is { } needed ? new ModuleRequest("volumes", needed) : null;
 
@@ -23,6 +23,13 @@ sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
         var (asked, cancel) = (PermissionFor(context.Request)!, context.RequestAborted);
         var volumes = (node()?.Current?.Volumes as VolumeService)?.Context
             ?? throw new RequestRejected(Statuses.Unavailable("the node is starting: try again in a moment"));
+        if (asked.Resource != Resource)
+        {
+            var seesClaims = permissions.Allow(asked with { Resource = Resource });
+            var report = SurvivalList.Read(await volumes.Cluster.LookAsync(cancel), asked.Namespace, seesClaims);
+            await AnswerWriter.WriteAsync(context, new ApiAnswer(StatusCodes.Status200OK, report));
+            return;
+        }
         if (asked.Verb == "list")
         {
             var list = await VolumeList.ReadAsync(volumes, asked.Namespace, context.Request.Query["node"].ToString(), cancel);
@@ -54,6 +61,8 @@ sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
 
     static Permission? PermissionFor(HttpRequest request)
     {
+        if (request is { Method: "GET", Path.Value: SurvivalPath })
+            return new Permission("list", "", "pods", request.Query["namespace"].ToString());
         if (request.Path.Value is not { } path || !path.StartsWith(Root, StringComparison.Ordinal)) return null;
         return (request.Method, path[Root.Length..].Split('/')) switch
         {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
 using Gossip.Volumes.Peers;
 using Gossip.Volumes.Storage;
@@ -10,7 +11,7 @@ namespace Gossip.Volumes.Files;
 /// <summary>Measures this node's volumes, and copies files in and out of them.</summary>
 sealed class FilesFeature(VolumeContext context) : IVolumeFeature
 {
-    /// <summary>Takes <c>claims</c>. Sends <c>claim</c> and <c>used</c> for each when it is measured, then an empty frame.</summary>
+    /// <summary>Takes <c>claims</c>. Sends a frame for each when it is measured, then an empty one.</summary>
     public const string Usage = "files.usage";
 
     /// <summary>Takes <c>claim</c> and <c>path</c>. Sends a frame when the volume is open, and then a tar archive.</summary>
@@ -22,9 +23,26 @@ sealed class FilesFeature(VolumeContext context) : IVolumeFeature
     /// <summary>A replicated volume that was just bound is not mounted at once.</summary>
     static readonly TimeSpan MountTimeout = TimeSpan.FromMinutes(1), MountPoll = TimeSpan.FromMilliseconds(200);
 
+    static readonly TimeSpan MeasureEvery = TimeSpan.FromSeconds(5);
+
     public string Name => "files";
 
-    public Task RunAsync(CancellationToken stop) => Task.CompletedTask;
+    /// <summary>Keeps the size and the use of this node's volumes current in their claims.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(MeasureEvery);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            if (await context.Cluster.Ask(new ReportVolumeUsage([]), stop) is not OwnVolumes { Volumes: [_, ..] own }) continue;
+            List<(Uid, VolumeUsage)> measured = [];
+            await ChannelStream.OnThreadAsync(() =>
+            {
+                foreach (var volume in own)
+                    if (UsageMeter.Measure(context.Store, volume) is { } usage) measured.Add((volume.Uid, usage));
+            }).WaitAsync(stop);
+            if (measured.Count > 0) await context.Cluster.Ask(new ReportVolumeUsage([.. measured]), stop);
+        }
+    }
 
     public async Task ServeAsync(string operation, JsonObject request, VolumeChannel channel, CancellationToken cancel)
     {
@@ -75,9 +93,14 @@ sealed class FilesFeature(VolumeContext context) : IVolumeFeature
         // Directories come last: they must be walked, and the caller does not wait for ever.
         foreach (var volume in own.OrderBy(volume => Directory.Exists(context.Store.DirectoryOf(volume))))
         {
-            long? used = null;
-            await ChannelStream.OnThreadAsync(() => used = UsedBytes(volume, cancel));
-            await channel.WriteAsync(new JsonObject { ["claim"] = volume.Uid.ToString(), ["used"] = used }, cancel);
+            var frame = new JsonObject { ["claim"] = volume.Uid.ToString() };
+            await ChannelStream.OnThreadAsync(() =>
+            {
+                var usage = UsageMeter.Measure(context.Store, volume);
+                frame["used"] = usage?.Used ?? UsedBytes(volume, cancel);
+                if (usage is not null) frame["usage"] = usage.ToText();
+            });
+            await channel.WriteAsync(frame, cancel);
         }
         await channel.WriteAsync([], cancel);
     }

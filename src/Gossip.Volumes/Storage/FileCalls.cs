@@ -48,7 +48,8 @@ static partial class FileCalls
 
     public static uint Group() => getegid();
 
-    static SafeFileHandle Open(string path)
+    /// <summary>For reading, and without the lock that .NET takes.</summary>
+    public static SafeFileHandle Open(string path)
     {
         const int ReadOnlyNotInherited = 0x80000; // O_RDONLY | O_CLOEXEC
         var descriptor = open(path, OperatingSystem.IsLinux() ? ReadOnlyNotInherited : 0);

@@ -1,3 +1,7 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gossip.Core.Primitives;
+
 namespace Gossip.Core.Kinds;
 
 /// <summary>The objects that describe images. They have a group, like custom kinds, so 0.1.0 stores them without complaint.</summary>
@@ -18,4 +22,11 @@ static class ImageKinds
 
     /// <summary>The digest that all pods of one template run for one image name.</summary>
     public const string Pin = "ImagePin.gossip.dev";
+
+    /// <summary>Of a manifest's or a tag's fields: its record, as JSON.</summary>
+    public const string ContentField = "content";
+
+    /// <summary>A reference may be longer than an object's name.</summary>
+    public static ObjectName NameOf(string kind, string reference) =>
+        new(kind, "", Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(reference)))[..40]);
 }

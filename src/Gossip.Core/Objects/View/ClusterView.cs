@@ -127,6 +127,8 @@ public sealed record ObjectView(
 
     internal Tables.Claims.LocalVolume? LocalVolume { get; init; }
 
+    internal Tables.Claims.VolumeUsage? Usage { get; init; }
+
     /// <summary>Of a Service: the floating address that was recorded for it; null for none.</summary>
     internal Ipv4? FloatingAddress { get; init; }
 

@@ -197,6 +197,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             Volume = ClaimBook.VolumeOf(held),
             WhyLost = ClaimFiles.WhyLost(held),
             LocalVolume = LocalVolume.Of(held),
+            Usage = VolumeUsage.Of(held.Row),
             FloatingAddress = ObjectKinds.RoleOf(held.Name) == KindRole.Service
                 ? Ipv4.TryParse(System.Text.Encoding.UTF8.GetString(held.Json(FloatingPoolKind.AssignedField).Span)) : null,
             LastTick = held.LastTick,

@@ -10,6 +10,7 @@ import { Bar } from '../ui/meter.js';
 import { Card, Empty, Facts, Forbidden, Heading, joined, labels, Missing, Outdated, tags, time, workloadLink } from '../ui/parts.js';
 import { Badge } from '../ui/status.js';
 import { askToRestart, askToScale, askToUndo } from './actions.js';
+import { Survival, Volumes } from './survival.js';
 
 const parent = ['Workloads', 'workloads'];
 
@@ -31,6 +32,7 @@ export function WorkloadPage({ id }) {
     <div class="columns">
       <div class="stack">
         ${workload.kind !== 'CronJob' && html`<${Rollout} ...${workload} />`}
+        <${Volumes} volumes=${workload.volumes} />
         ${revisions?.length !== 0 && html`<${Revisions} workload=${workload} />`}
         <${Card} title="Pods" aside=${number(pods.length)}>
           ${pods.length ? html`<${PodTable} rows=${pods} without=${['Workload', 'Namespace']} />`
@@ -46,6 +48,7 @@ export function WorkloadPage({ id }) {
             'Created': time(workload.createdAt), 'Labels': labels(workload.labels),
           }} />
         <//>
+        <${Survival} ...${workload} />
         <${Events} events=${workload.events} of=${workload.name} />
       </div>
     </div>`;

@@ -42,6 +42,8 @@ static class WorkloadDetails
             ["restart"] = mayRollOut,
             ["undo"] = mayRollOut && seesHistory && workload.Revisions.Length > 1,
         };
+        if (visitor.MayList(PodKind.Instance, ns)) page.WithRisks(cluster.Survival.OfWorkload(workload.Uid));
+        if (visitor.MayList(PersistentVolumeClaimKind.Instance, ns)) page["volumes"] = SurvivalJson.VolumesOf(workload, cluster);
         if (kind is CronJobKind) AddSchedule(page, workload, cluster, visitor);
         return page.With("autoscaler", AutoscalerOf(name, cluster, visitor));
     }

@@ -30,6 +30,10 @@ sealed class ClaimStorage
 
     public string WhyNoVolume => VolumeChoice.WhyNone(name, Terms, [.. AllVolumes]);
 
+    /// <summary>Whichever PersistentVolume it gets ties its pods to a node.</summary>
+    public bool FitsOnlyMachinePaths =>
+        VolumeChoice.Fitting(name, Terms, [.. AllVolumes]).ToList() is [_, ..] fitting && fitting.TrueForAll(volume => volume.IsOfMachine);
+
     public bool AsksForReplication => Classes.Replicates(Terms.Class, provisioner) && !IsForVolumes;
 
     /// <summary>Null if the claim does not ask for it, or can have it.</summary>

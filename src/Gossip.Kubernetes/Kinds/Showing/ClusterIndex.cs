@@ -6,6 +6,7 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Survival;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Bounds;
@@ -34,6 +35,10 @@ sealed class ClusterIndex(ClusterView view)
 
     /// <summary>What keeps pending pods from every node.</summary>
     public Diagnoses Diagnoses { get; init; } = new(view);
+
+    public SurvivalCheck Survival => field ??= new SurvivalCheck(view);
+
+    public NodeStates NodeStates => field ??= new NodeStates(view);
 
     /// <summary>The view that <see cref="Diagnoses"/> is of: this one, or an earlier one (<see cref="DiagnosisCache"/>).</summary>
     public ClusterView Diagnosed { get => field ?? view; init; }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Survival;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
@@ -30,11 +31,14 @@ static class LocalVolumes
     {
         var asked = ManifestMapper.ToJson(claim)["spec"];
         var reclaim = Annotation(claim, ClaimBinding.ReclaimAnnotation) == "Delete" ? "Delete" : "Retain";
+        var size = claim.Usage is { } usage && usage.Size < claim.LocalVolume?.Size
+            ? ClaimReport.Amount(usage.Size)
+            : asked.Below("resources", "requests", "storage")?.DeepClone() ?? "0";
         root["metadata"]!["creationTimestamp"] = ShownTime.Of(claim.CreatedAt.UnixMilliseconds);
         root["metadata"]!["annotations"] = new JsonObject { [ProvisionedBy] = Classes.LocalProvisioner };
         root["spec"] = new JsonObject
         {
-            ["capacity"] = new JsonObject { ["storage"] = asked.Below("resources", "requests", "storage")?.DeepClone() ?? "0" },
+            ["capacity"] = new JsonObject { ["storage"] = size },
             ["accessModes"] = asked.Below("accessModes")?.DeepClone() ?? new JsonArray((JsonNode)"ReadWriteOnce"),
             ["claimRef"] = new JsonObject
             {

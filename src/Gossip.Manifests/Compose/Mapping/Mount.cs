@@ -60,11 +60,13 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
             mounts.AddRange(
                 from path in images.VolumesOf(service)
                 where !covered.Any(other => LocalPath.IsBelow(path, other))
-                where lenders.Contains(service.Key) || !ScratchPaths.Any(scratch => LocalPath.IsBelow(path, scratch))
+                where lenders.Contains(service.Key) || !IsScratch(path)
                 select new Mount(service, service["image"].Or(service["build"]).AsMap(("type", "volume"), ("target", path)), false));
             return mounts;
         }
     }
+
+    public static bool IsScratch(string path) => ScratchPaths.Any(scratch => LocalPath.IsBelow(path, scratch));
 
     bool IsAt(string path) => Path.TrimEnd('/') == path.TrimEnd('/');
 }

@@ -1,3 +1,5 @@
+using Gossip.Core.Survival;
+
 namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>
@@ -6,11 +8,9 @@ namespace Gossip.Formats.Compose.Mapping;
 /// </summary>
 sealed class NodePaths(Target target, IEnumerable<(Service Service, Mount Mount)> all)
 {
-    /// <summary>What a service wants from these is its own node's, wherever it runs.</summary>
-    static readonly string[] MachinePaths =
-        ["/dev", "/proc", "/sys", "/run", "/tmp", "/var/run", "/var/log", "/lib/modules", "/etc/localtime", "/etc/timezone"];
+    static readonly string[] MachinePaths = PodStorage.MachinePaths;
 
-    /// <summary>The same, for a service that only reads them.</summary>
+    /// <summary>What a service reads from these is also its own node's.</summary>
     static readonly string[] SystemPaths = ["/etc", "/usr", "/lib", "/lib64", "/bin", "/sbin", "/boot", "/var/lib/docker"];
 
     readonly List<(Service Service, string Path)> tied = [.. all.Where(each => Ties(each.Service, each.Mount))

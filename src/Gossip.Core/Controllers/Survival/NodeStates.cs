@@ -1,0 +1,37 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.View;
+
+namespace Gossip.Core.Survival;
+
+/// <summary>Which nodes of a view run, and what follows from that for copies and votes.</summary>
+sealed class NodeStates(ClusterView view)
+{
+    const int MachinesForMajority = 3;
+
+    Dictionary<NodeId, Member> Members => field ??= view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member); // looked up only
+
+    public bool IsLive(string node) => Members.GetValueOrDefault(NodeId.Of(node)) is { IsLive: true };
+
+    /// <summary>Also while only its process restarts: pods and storage daemons run on.</summary>
+    public bool HasPods(string node) =>
+        Members.GetValueOrDefault(NodeId.Of(node)) is { IsLive: true } or { HasPods: true, IsShuttingDown: false };
+
+    /// <summary>Null without one. An owner that is down or has no majority cannot report a lost replica, so membership counts too.</summary>
+    public string? CurrentReplicaOf(LocalVolume volume) =>
+        volume is { IsReplicated: true, Replica: { IsInSync: true } replica } && HasPods(replica.Node) ? replica.Node : null;
+
+    /// <summary>The cause and the remedy; null if the other voters that run are a majority.</summary>
+    public string? WhyNoMajorityWithout(string lost)
+    {
+        if (view.Voters is not { } voters) return "the cluster has no voters: see 'gossip voters'";
+        if (voters.Names.Count(name => name != lost && IsLive(name)) >= voters.Majority) return null;
+        var down = voters.Names.Where(name => !IsLive(name)).ToList();
+        var cause = voters.Has(NodeId.Of(lost)) ? $"the voters have no majority without node {lost}" : "the voters have no majority";
+        return view.Nodes.Count(node => node.Member.State != MemberState.Left) < MachinesForMajority
+            ? $"{cause}, and a witness is missing: run 'gossip join ADDRESS --witness' on a third machine"
+            : down.Count > 0 ? $"{cause}: start or replace {string.Join(", ", down)}"
+            : $"{cause}: see 'gossip voters'";
+    }
+}
