@@ -17,6 +17,7 @@ sealed class VolumeService : IVolumeService
         features =
         [
             new Files.FilesFeature(Context),
+            new Files.RemovalFeature(Context),
             new Moving.MoveFeature(Context),
             new Replication.ReplicationFeature(Context),
         ];

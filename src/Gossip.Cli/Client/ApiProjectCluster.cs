@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Cli.Display;
 using Gossip.Cli.Pushing;
+using Gossip.Cli.Storage;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
@@ -55,6 +56,9 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
         await PushProgress.PushAsync(pusher, image, name, json, cancel);
         return name.ToString();
     }
+
+    public Task<StoredDirectory?> ReadAsync(string @namespace, LocalFiles files, CancellationToken cancel) =>
+        DirectoryEdits.ReadAsync(node, @namespace, files, cancel);
 
     /// <summary>Says where the data is that the files themselves put in no named volume.</summary>
     public static async Task NotePlacesAsync(IObjectStore store, Application? project, CancellationToken cancel)

@@ -26,7 +26,8 @@ static class FailoverAdvice
         foreach (var @namespace in applied.Select(each => each.Name.Namespace).Distinct())
         {
             if (await SurvivalInfo.ReadAsync(node, @namespace, cancel) is not { } report) continue;
-            warnings.AddRange(report.Items("warnings").Where(one => names.Overlaps(one.Texts("objects"))).Select(one => one.Text("message")));
+            var own = report.Items("warnings").Where(warning => names.Overlaps(warning.Texts("objects")));
+            warnings.AddRange(own.Select(warning => warning.Text("message")));
             foreach (var workload in report.Items("workloads"))
             {
                 // In a Compose project an image's VOLUME is a claim, so the node has warned of it.

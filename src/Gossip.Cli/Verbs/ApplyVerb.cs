@@ -39,7 +39,9 @@ static class ApplyVerb
             if (parsed.GetValue(dry)) return await PrintAsync(input, node, files.IsServerNamed(parsed), json, cancel);
             input.ThrowIfInvalid().PrintWarnings();
             var store = new ApiObjectStore(node);
-            await ChangePrinter.PerformAsync(store, await input.PlanChangesAsync(store, cancel), json, cancel);
+            var changes = await input.PlanChangesAsync(store, cancel);
+            await DirectoryEdits.WriteAsync(node, conversion.Project, json, cancel);
+            await ChangePrinter.PerformAsync(store, changes, json, cancel);
             await ComponentsVerb.NoteUsersAsync(node, conversion.Applications, cancel);
             await FailoverAdvice.WarnAsync(node, conversion.Applications, cancel);
             if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, conversion.Applications, limit, json, cancel);

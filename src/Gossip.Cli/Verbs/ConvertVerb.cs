@@ -30,8 +30,9 @@ static class ConvertVerb
             new CheckedFiles(conversion, files.Namespace(parsed)).ThrowIfInvalid().PrintWarnings();
             foreach (var secret in conversion.Objects.Where(manifest => manifest.Root.Annotation(ObjectMeta.Generate).Length > 0))
                 Output.Note($"warning: Secret {secret.Name} gets its passwords only from 'gossip apply', not from kubectl");
-            foreach (var local in conversion.Project?.Needs?.Files.Where(each => Fingerprint.HasFiles(new DiskFiles(), each.Source)) ?? [])
-                Output.Note($"warning: the files of {local.Name} are sent only by 'gossip apply', not by kubectl");
+            var local = conversion.Project?.Needs?.Files.Where(each => Fingerprint.HasFiles(new DiskFiles(), each.Source)) ?? [];
+            if (string.Join(", ", local.Select(each => each.Name)) is { Length: > 0 } names)
+                Output.Note($"warning: the files of {names} are sent only by 'gossip apply', not by kubectl");
             if (parsed.GetValue(files.Json))
             {
                 var items = new JsonArray([.. conversion.Documents().Select(document => document.DeepClone())]);

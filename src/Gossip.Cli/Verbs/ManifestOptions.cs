@@ -102,6 +102,13 @@ sealed class ManifestOptions
             || !new CheckedFiles(conversion, Namespace(parsed)).Offline.IsSound) return conversion;
 
         var (pushes, json) = (preparation == Preparation.Push, parsed.GetValue(Json));
+        if (conversion.Project is { Needs.Buildable.Count: > 0 } mixed
+            && await FindUnpullableAsync(node, input.Files, mixed, pushes, cancel) is [_, ..] lacking)
+        {
+            builds = new ImageBuilds { Unpullable = lacking };
+            conversion = Conversion.Of(input, options, applied, builds, trustsNamespace);
+            if (conversion.Project is null) return conversion;
+        }
         var digests = builds.All.Count == 0 ? null
             : pushes ? await BuildRunner.BuildAsync(node, builds.All, json, cancel)
             : await BuildRunner.FindEarlierAsync(node, builds.All, cancel);
@@ -116,7 +123,24 @@ sealed class ManifestOptions
         {
             Output.Note($"converted without what the images declare, and without the files for volumes: {failure.Message}");
         }
-        return Conversion.Of(input, options, applied, new ImageBuilds(digests), trustsNamespace, facts);
+        return Conversion.Of(input, options, applied, new ImageBuilds(digests) { Unpullable = builds.Unpullable }, trustsNamespace, facts);
+    }
+
+    /// <summary>None without a node or a builder: the images are then left to the nodes, and the lookup says what is wrong.</summary>
+    static async Task<string[]> FindUnpullableAsync(
+        NodeClient node, IFileSystem disk, Application project, bool builds, CancellationToken cancel)
+    {
+        try
+        {
+            var found = await new ProjectLookup(new ApiProjectCluster(node, false, false), disk, project).FindUnpullableAsync(cancel);
+            if (builds && found.Count > 0) await LocalEngine.FindBuilderAsync();
+            foreach (var (image, problem) in found) Output.Note($"{image} is built, because it cannot be pulled: {problem}");
+            return [.. found.Keys];
+        }
+        catch (CliFailure)
+        {
+            return [];
+        }
     }
 
     ApplicationOptions OptionsOf(ParseResult parsed)

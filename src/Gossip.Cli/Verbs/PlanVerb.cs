@@ -39,6 +39,8 @@ static class PlanVerb
                 ? await new Status(Screen.Console).StartAsync("planning", _ => input.ReportAsync(node, place: true, cancel))
                 : await input.ReportAsync(node, place: true, cancel);
             if (plan.Items("faults") is { Count: > 0 } faults) throw CheckedFiles.Invalid(faults.Select(ApplyVerb.Line));
+            if (!wantsJson && plan["failoverWarnings"] is not null)
+                foreach (var warning in plan.Texts("failoverWarnings")) Output.Note($"warning: {warning}");
             if (wantsJson) Output.Json(plan.ToJsonString(ResponseJson.Default.Options));
             else if (isLive) Screen.Draw(PlanPage.Table(plan).Draw());
             else foreach (var line in PlanPage.Lines(plan)) Output.Line(line);

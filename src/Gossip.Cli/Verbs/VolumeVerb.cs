@@ -152,19 +152,20 @@ static class VolumeVerb
 
     static TextTable Table(VolumeInfo[] volumes)
     {
-        var table = new TextTable("NAMESPACE", "NAME", "STATUS", "SIZE", "USED", "NODE", "REPLICA", "SURVIVES LOSS", "PODS", "LAST BACKUP");
+        var table = new TextTable(
+            "NAMESPACE", "NAME", "STATUS", "SIZE", "USED", "NODE", "REPLICA", "PODS", "LAST BACKUP", "FULL", "SURVIVES LOSS");
         foreach (var volume in volumes)
         {
             var json = volume.Json;
-            var percent = (int?)json["usedPercent"] is { } share ? FormattableString.Invariant($" ({share}%)") : "";
             table.Add(
                 volume.Namespace, volume.Name, StatusOf(json),
                 (long?)json["size"] is > 0 and var size ? VolumeInfo.Size(size) : "-",
-                (long?)json["used"] is { } used ? VolumeInfo.Size(used) + percent : "-",
+                (long?)json["used"] is { } used ? VolumeInfo.Size(used) : "-",
                 (string?)json["node"] ?? "-", (string?)json["replica"] ?? "-",
-                SurvivalInfo.CellOf((bool?)json["survivesNodeLoss"], SurvivalInfo.RisksOf(json)),
                 volume.Pods.Length > 0 ? string.Join(",", volume.Pods) : "-",
-                json["lastBackup"] is { } time ? $"{Ages.Since(time, DateTimeOffset.UtcNow)} ago" : "never");
+                json["lastBackup"] is { } time ? $"{Ages.Since(time, DateTimeOffset.UtcNow)} ago" : "never",
+                json["usedPercent"] is { } percent ? $"{percent}%" : "-",
+                SurvivalInfo.CellOf((bool?)json["survivesNodeLoss"], SurvivalInfo.RisksOf(json)));
         }
         return table;
     }

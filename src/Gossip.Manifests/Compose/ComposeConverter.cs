@@ -45,6 +45,10 @@ static class ComposeConverter
         }
     }
 
+    /// <summary>In the short syntax the key is the whole mount, which does have an effect.</summary>
+    static string Ignored(ComposeKey key, Entry value) =>
+        key.Path == "services.volumes.bind.selinux" && value.Origin.Key.EndsWith(']') ? "has the SELinux option z or Z, which has" : "has";
+
     /// <summary>Runs on the resolved model, so a key that was reset, or whose profile is off, is not reported.</summary>
     static void ReportUnsupported(Entry section, string path, ConvertContext context)
     {
@@ -53,7 +57,7 @@ static class ComposeConverter
         {
             var key = ComposeKeys.Find(ComposeKeys.Join(path, name))!;
             if (key.Path == "services.platform" && Builds.IsBuilt(section, context)) continue; // the builder gets it
-            if (key.Support == Support.Warning) diagnostics.Warn(value, $"has no effect: {key.Note}");
+            if (key.Support == Support.Warning) diagnostics.Warn(value, $"{Ignored(key, value)} no effect: {key.Note}");
             if (key.Support == Support.Rejected && !(key.Shape == Shape.Flag && !value.IsTrue))
                 diagnostics.Error(value, $"is not supported: {key.Note}");
             IEnumerable<Entry> below = key.Shape switch

@@ -26,6 +26,9 @@ sealed class ImageBuilds(IReadOnlyDictionary<string, string>? digests = null)
 
     public IReadOnlyList<ImageBuild> All => all;
 
+    /// <summary>The images that are built because they cannot be pulled, by the names that the files give them.</summary>
+    public IReadOnlyCollection<string> Unpullable { get; init; } = [];
+
     /// <summary>The repository starts with the namespace, whose roles then apply. The tag keeps clear of the user's own pushes.</summary>
     public static string NameFor(string @namespace, string application, string part) =>
         $"{ImageName.ClusterRegistry}/{@namespace}/{(application == @namespace ? "" : $"{application}/")}{part}:build";

@@ -19,4 +19,7 @@ sealed class NodeProjectCluster(GossipNode node, IObjectStore store) : IProjectC
 
     /// <summary>Only the executable has a registry.</summary>
     public Task<string?> SendAsync(LocalFiles files, string repository, CancellationToken cancel) => Task.FromResult<string?>(null);
+
+    public Task<StoredDirectory?> ReadAsync(string @namespace, LocalFiles files, CancellationToken cancel) =>
+        Task.FromResult<StoredDirectory?>(null);
 }

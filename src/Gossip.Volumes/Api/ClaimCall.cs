@@ -75,6 +75,12 @@ sealed class ClaimCall(HttpContext http, VolumeContext context, ObjectView claim
         await AnswerWriter.WriteAsync(http, new ApiAnswer(StatusCodes.Status200OK, result));
     }
 
+    public async Task RemoveFileAsync()
+    {
+        await using var channel = await OpenAsync(Volume.Node, RemovalFeature.Remove, new JsonObject { ["path"] = PathInVolume() });
+        await AnswerWriter.WriteAsync(http, new ApiAnswer(StatusCodes.Status200OK, await channel.ReadAsync(Cancel)));
+    }
+
     /// <summary>The body has one JSON object a line: progress, a result for each node that had a part of the group, and the end.</summary>
     public async Task MoveAsync()
     {

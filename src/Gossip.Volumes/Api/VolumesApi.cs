@@ -46,6 +46,7 @@ sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
             await (asked switch
             {
                 { Verb: "get" } => call.ReadFilesAsync(),
+                { Verb: "update" } when HttpMethods.IsDelete(context.Request.Method) => call.RemoveFileAsync(),
                 { Verb: "update" } => call.WriteFilesAsync(),
                 { Subresource: "promote" } => call.PromoteAsync(),
                 _ => call.MoveAsync(),
@@ -68,7 +69,7 @@ sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
         {
             ("GET", [""]) => new Permission("list", "", Resource, request.Query["namespace"].ToString()),
             ("GET", ["", { Length: > 0 } space, { Length: > 0 } name, "files"]) => Of("get", space, name, "files"),
-            ("PUT", ["", { Length: > 0 } space, { Length: > 0 } name, "files"]) => Of("update", space, name, "files"),
+            ("PUT" or "DELETE", ["", { Length: > 0 } space, { Length: > 0 } name, "files"]) => Of("update", space, name, "files"),
             ("POST", ["", { Length: > 0 } space, { Length: > 0 } name, ("move" or "promote") and var part]) =>
                 Of("create", space, name, part),
             _ => null,

@@ -19,7 +19,7 @@ public sealed class ComposeDataTests
             group_add: [video]
             environment: [VERSION]
             devices: ["/dev/fuse:/dev/mine"]
-            volumes: [./data:/data, "./site:/site:ro", ./app.db:/app.db, outer:/outer]
+            volumes: [./data:/data, "./site:/site:ro", ./app.db:/app.db, ./conf:/conf, outer:/outer]
           replicas: {image: gossip.internal/box:1, restart: always, scale: 2}
           reader: {image: gossip.internal/box:1, restart: always, volumes_from: ["db:ro"]}
         volumes: {outer: }
@@ -36,6 +36,7 @@ public sealed class ComposeDataTests
         mkdir -p data/base data/empty site; echo one >data/base/rows; ln -s base/rows data/link; touch app.db data/.hidden
         chown -Rh 65534:6 data app.db; chmod 700 data; chmod 600 data/base/rows
         head -c 1000000 /dev/zero >site/film; echo first >site/page
+        mkdir -p conf/old; echo first >conf/level; touch conf/old/rule
         """;
 
     [Theory, InlineData("oci"), InlineData("docker"), InlineData("podman")]
@@ -79,10 +80,12 @@ public sealed class ComposeDataTests
                 && (int)status["restartCount"]! == 1 && (bool)status["ready"]!) == 2);
         Assert.Equal("two", await InAsync("replicas", "cat /cache/rows"));
 
+        await shell("echo second >conf/level; rm -r conf/old");
         Assert.Contains("filled only once", await shell("echo three >data/base/rows; echo second >site/page; VERSION=2 apply"));
         const string Read = "echo $(cat /data/link /app.db /cache/rows /outer/inner/rows /site/page) $(ls -A /data)";
         Assert.Equal("two two two two second base empty link", await InAsync("db", Read));
         Assert.Equal("two two two two second base empty link", await InAsync("reader", Read));
+        Assert.Equal("second level", await InAsync("db", "echo $(cat /conf/level) $(ls /conf)"));
         Assert.DoesNotMatch("shop-data|app-db", await shell("gossip image list"));
 
         await shell("VERSION=2 gossip delete -f . --volumes; VERSION=2 apply");

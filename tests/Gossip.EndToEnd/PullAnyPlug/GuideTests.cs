@@ -20,6 +20,8 @@ public sealed class GuideTests
         await using var client = await OrderClient.StartAsync(shop, Address);
 
         var (first, _) = await shop.UntilInSyncAsync();
+        await Shop.UntilAsync("the list says that any plug may be pulled", async () =>
+            (await shop.GossipAsync("volume", "list")).Contains("any node"));
         foreach (var machine in shop.Machines.OrderByDescending(machine => machine == first))
         {
             await client.UntilCommittingAsync();

@@ -1,3 +1,4 @@
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Tests.Compose;
@@ -50,6 +51,7 @@ public sealed class ComposeBuildTests
     [InlineData("build: .", Web, true)]
     [InlineData("build: ., image: shop", "shop", false)]
     [InlineData("build: ., image: shop, pull_policy: build", Web, true)]
+    [InlineData("build: ., image: shop, pull_policy: never", Web, true)]
     [InlineData("build: ., image: gossip.internal/shop/front", "gossip.internal/shop/front:latest", true)]
     public void A_service_with_an_image_is_built_only_on_request(string keys, string image, bool isBuilt)
     {
@@ -57,6 +59,23 @@ public sealed class ComposeBuildTests
 
         Assert.Equal($"'{image}'", converted.Template().At("spec/containers/0/image"));
         Assert.Equal((isBuilt ? 1 : 0, isBuilt ? 0 : 1), (builds.Count, converted.Warnings.Length));
+    }
+
+    [Fact]
+    public async Task An_image_is_built_if_it_cannot_be_pulled_and_never_was()
+    {
+        const string Services = "web: {build: ., image: shop}, db: {build: ., image: db}, far: {build: ./absent, image: far}";
+        var cluster = new FakeProjectCluster { Images = { ["db"] = FakeProjectCluster.Image('1') } };
+        await cluster.ApplyAsync(Services);
+        cluster.Images.Clear();
+        var files = new MemoryFiles().Add("compose.yaml", $"services: {{{Services}}}");
+        var project = Converted.Of(files, ["compose.yaml"], builds: new ImageBuilds()).Conversion.Project!;
+
+        var unpullable = await new ProjectLookup(cluster, files, project).FindUnpullableAsync(default);
+        var builds = new ImageBuilds { Unpullable = unpullable.Keys };
+
+        Assert.Equal($"'{Web}'", Converted.Of(files, ["compose.yaml"], builds: builds).Template().At("spec/containers/0/image"));
+        Assert.Equal("web", Assert.Single(builds.All).Name);
     }
 
     [Fact]

@@ -24,6 +24,7 @@ public class ComposeDataTests
         Assert.Equal("{'type':'Recreate'}", first["Deployment", "web"].At("spec/strategy"));
         Assert.Empty(first.Warnings);
 
+        cluster.Stored!["data/rows"] = "written by the service";
         var changed = await cluster.ApplyAsync(Web("./data:/d"), ("data/rows", "2"));
         var elsewhere = await cluster.ApplyAsync(Web("./data:/d"));
         Assert.Contains("filled only once", Assert.Single(changed.Warnings));

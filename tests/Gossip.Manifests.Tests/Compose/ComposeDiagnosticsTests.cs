@@ -73,6 +73,19 @@ public class ComposeDiagnosticsTests
     }
 
     [Fact]
+    public void A_warning_names_the_ignored_option_and_appears_once_with_its_other_lines()
+    {
+        var services = Enumerable.Range(0, 20).Select(i =>
+            $"  s{i}: {{image: a, volumes: ['v:/v:{(i % 2 == 0 ? "z" : "ro,Z")}'], user: $WHO, oom_score_adj: 1, oom_kill_disable: true}}");
+
+        var warnings = Convert($"services:\n{string.Join('\n', services)}\nvolumes: {{v: }}").Valid().Warnings;
+
+        Assert.Equal(4, warnings.Length);
+        foreach (var option in (string[])["SELinux option z or Z", "variable WHO", ".oom_score_adj: ", ".oom_kill_disable: "])
+            Assert.Matches(@"\(also at lines 3, 4, .*, 17 and 4 more\)$", Assert.Single(warnings, warning => warning.Contains(option)));
+    }
+
+    [Fact]
     public void Each_unsupported_key_is_reported_by_name_and_each_key_checks_its_type()
     {
         foreach (var key in ComposeKeys.All)

@@ -1,6 +1,9 @@
+using System.Formats.Tar;
+using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
@@ -16,7 +19,16 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
 
     public Dictionary<string, string> RunningOn { get; } = [];
 
+    /// <summary>As if the first pod had started.</summary>
+    public bool BindsClaims { get; set; } = true;
+
     public List<string> Sent { get; } = [];
+
+    /// <summary>The files of the claims' volumes, by their paths in them. Null while their node is down.</summary>
+    public SortedDictionary<string, string>? Stored { get; set; } = new(StringComparer.Ordinal);
+
+    /// <summary>Further lines of the Compose file.</summary>
+    public string Rest { get; set; } = "";
 
     public IObjectStore Store => this;
 
@@ -29,14 +41,17 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
 
     public async Task<Converted> ApplyAsync(string services, bool pull, params (string Path, string Text)[] others)
     {
-        var files = new MemoryFiles().Add("compose.yaml", $"services: {{{services}}}");
+        var files = new MemoryFiles().Add("compose.yaml", $"services: {{{services}}}\n{Rest}");
         foreach (var (path, text) in others) files.Add(path, text);
         var options = new ApplicationOptions { Environment = new Dictionary<string, string> { ["HOME"] = "/home/ann" } };
         var first = Converted.Of(files, ["compose.yaml"], options, builds: new ImageBuilds()).Valid();
         var facts = await new ProjectLookup(this, files, first.Conversion.Project!).FindAsync(pull, default);
         var converted = Converted.Of(files, ["compose.yaml"], options, builds: new ImageBuilds(), facts: facts).Valid();
         var project = converted.Conversion.Project!;
-        foreach (var manifest in project.Objects) objects[project.NameOf(manifest)] = manifest.Root;
+        foreach (var manifest in project.Objects)
+            objects[project.NameOf(manifest)] = BindsClaims && manifest.Kind == "PersistentVolumeClaim"
+                ? manifest.Root.DeepClone().AsObject().WithAnnotation(ClaimBinding.NodeAnnotation, "n1")
+                : manifest.Root;
         objects[Inventory.Of(project).StoredAs] = Inventory.Of(project).ToConfigMap();
         return converted;
     }
@@ -55,6 +70,22 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
     {
         Sent.Add(files.Name);
         return Task.FromResult<string?>($"sent:{Sent.Count}");
+    }
+
+    public Task<StoredDirectory?> ReadAsync(string @namespace, LocalFiles files, CancellationToken cancel)
+    {
+        var inside = (Stored ?? throw new IOException("its node is down")).Where(file => file.Key.StartsWith($"{files.Path}/")).ToList();
+        using var archive = new MemoryStream();
+        using (var writer = new TarWriter(archive, leaveOpen: true))
+            foreach (var (path, text) in inside)
+            {
+                var name = $".{path[files.Path.Length..]}";
+                writer.WriteEntry(new PaxTarEntry(TarEntryType.Directory, name[..name.LastIndexOf('/')]));
+                var content = new MemoryStream(Encoding.UTF8.GetBytes(text));
+                writer.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = content });
+            }
+        archive.Position = 0;
+        return Task.FromResult<StoredDirectory?>(inside.Count > 0 ? StoredDirectory.Read(archive) : new StoredDirectory());
     }
 
     public Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel) => Task.FromResult(objects.GetValueOrDefault(name));

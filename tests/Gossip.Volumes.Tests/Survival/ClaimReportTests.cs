@@ -53,7 +53,8 @@ public sealed class ClaimReportTests
         Assert.Equal((32 << 20, Scene.Size), (ReportOf(scene).Size, ReportOf(scene).Requested));
         Assert.Equal("32Mi", (string?)scene.Shown("data")["status"]!["capacity"]!["storage"]);
         Assert.Contains("32Mi of the requested 64Mi", (string?)Condition(scene, "FileSystemResizePending")["message"]);
-        Assert.Equal("32Mi", (string?)LocalVolumes.Show(new() { ["metadata"] = new JsonObject() }, scene.Find("data"))["spec"]!["capacity"]!["storage"]);
+        var volume = LocalVolumes.Show(new() { ["metadata"] = new JsonObject() }, scene.Find("data"));
+        Assert.Equal("32Mi", (string?)volume["spec"]!["capacity"]!["storage"]);
     }
 
     [Theory]
@@ -62,7 +63,9 @@ public sealed class ClaimReportTests
     [InlineData(10, 97, "True", "97% of its inodes are used")]
     public void A_volume_is_nearly_full_by_its_bytes_or_its_inodes(int used, int inodes, string status, string message)
     {
-        var condition = Condition(new Scene().Claim("data", "n1", usage: new VolumeUsage(Scene.Size, used, 100 - used, inodes)), "NearlyFull");
+        var scene = new Scene().Claim("data", "n1", usage: new VolumeUsage(Scene.Size, used, 100 - used, inodes));
+
+        var condition = Condition(scene, "NearlyFull");
 
         Assert.Equal(status, (string?)condition["status"]);
         Assert.StartsWith(message, (string?)condition["message"], StringComparison.Ordinal);

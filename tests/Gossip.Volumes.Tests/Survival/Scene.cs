@@ -70,8 +70,8 @@ sealed class Scene
         var claim = Add(
             ClaimName(name), Field("metadata.annotations", $"{{{annotations}'{ClaimBinding.NodeAnnotation}':'{node}'}}"),
             Field("spec.resources", "{'requests':{'storage':'64Mi'}}"));
-        var volume = new LocalVolume(claim.Name, claim.Uid, node, name, Size, FilesState.Seen, 1, replica is not null) { Replica = replica };
-        objects[^1] = claim with { LocalVolume = volume, Usage = usage };
+        var volume = new LocalVolume(claim.Name, claim.Uid, node, name, Size, FilesState.Seen, 1, replica is not null);
+        objects[^1] = claim with { LocalVolume = volume with { Replica = replica }, Usage = usage };
         return this;
     }
 
@@ -85,7 +85,8 @@ sealed class Scene
         foreach (var (ordinal, node) in on.Index())
         {
             var id = new PodId(owner.Uid, ordinal, read.Hash);
-            var admission = new Admission(new Uid(8, ++next), new AdmissionBirth(NodeId.Of(node), new(id, Epoch.First), default, ""), status);
+            var birth = new AdmissionBirth(NodeId.Of(node), new(id, Epoch.First), default, "");
+            var admission = new Admission(new Uid(8, ++next), birth, status);
             pods.Add(new PodView(
                 id, $"{name}-{ordinal}", "default", "", owner.Name, owner.Uid, read, default, 1, false, admission, node, PodPhase.Running,
                 "", null, [admission]));
@@ -99,7 +100,8 @@ sealed class Scene
     public Scene Image(params string[] holders)
     {
         Add(ImageKinds.NameOf(ImageKinds.Tag, "db:1"), Field(ImageKinds.ContentField, "{'digest':'sha256:1'}"));
-        Add(ImageKinds.NameOf(ImageKinds.Manifest, "db@sha256:1"), [.. holders.Select(node => Field(ImageKinds.HolderPrefix + node, "true"))]);
+        var fields = holders.Select(node => Field(ImageKinds.HolderPrefix + node, "true"));
+        Add(ImageKinds.NameOf(ImageKinds.Manifest, "db@sha256:1"), [.. fields]);
         return this;
     }
 
@@ -114,5 +116,5 @@ sealed class Scene
     public LossRisk[] RisksOf(string workload) => new SurvivalCheck(View).OfWorkload(Find(workload).Uid)!;
 
     public JsonObject Shown(string claim) =>
-        Kubernetes.Kinds.PersistentVolumeClaimKind.Instance.EntryOf(Find(claim), new(View)).Build();
+        Kubernetes.Kinds.PersistentVolumeClaimKind.Instance.EntryOf(Find(claim), new(View)).Render();
 }

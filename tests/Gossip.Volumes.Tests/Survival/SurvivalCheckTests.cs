@@ -130,7 +130,8 @@ public sealed class SurvivalCheckTests
 
     [Fact]
     public void A_singleton_needs_the_voters() => Assert.Equal(
-        "n1 NoMajority", Short(new Scene(2).Service("one", Template([], annotations: "'gossip.dev/singleton':'true'"), "n2").RisksOf("one")));
+        "n1 NoMajority",
+        Short(new Scene(2).Service("one", Template([], annotations: "'gossip.dev/singleton':'true'"), "n2").RisksOf("one")));
 
     [Fact]
     public void Nothing_is_claimed_of_a_service_without_pods() => Assert.Null(new Scene().Service("web", Template([])).RisksOf("web"));

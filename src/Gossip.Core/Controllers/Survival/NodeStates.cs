@@ -18,7 +18,7 @@ sealed class NodeStates(ClusterView view)
     public bool HasPods(string node) =>
         Members.GetValueOrDefault(NodeId.Of(node)) is { IsLive: true } or { HasPods: true, IsShuttingDown: false };
 
-    /// <summary>Null without one. An owner that is down or has no majority cannot report a lost replica, so membership counts too.</summary>
+    /// <summary>Null without one. An owner that is down or has no majority cannot report a loss, so membership counts too.</summary>
     public string? CurrentReplicaOf(LocalVolume volume) =>
         volume is { IsReplicated: true, Replica: { IsInSync: true } replica } && HasPods(replica.Node) ? replica.Node : null;
 

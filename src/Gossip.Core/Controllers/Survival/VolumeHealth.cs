@@ -47,7 +47,8 @@ sealed class VolumeHealth(IMemberList members, Catalog objects, ClaimBook claims
     bool IsReporter(LocalVolume volume)
     {
         var holders = ((string[])[volume.Node, volume.Replica?.Node ?? ""]).Select(name => members.Find(NodeId.Of(name)));
-        return (holders.FirstOrDefault(holder => holder is { IsLive: true }) ?? members.Live.ToArray().FirstOrDefault())?.Id == members.Self;
+        var first = holders.FirstOrDefault(holder => holder is { IsLive: true }) ?? members.Live.ToArray().FirstOrDefault();
+        return first?.Id == members.Self;
     }
 
     static List<HealthProblem> Check(List<Uid> concerned, ClusterView view)
@@ -63,8 +64,8 @@ sealed class VolumeHealth(IMemberList members, Catalog objects, ClaimBook claims
             // A missing copy has problems of its own. This one is for what a second copy does not cure.
             var risks = claim.LocalVolume is { IsReplicated: true } ? survival.OfClaim(claim) : null;
             if (risks?.FirstOrDefault(risk => risk.Reason != LossReason.OneCopy) is { } risk)
-                found.Add(new HealthProblem(
-                    "FailoverBlocked", $"{name} is replicated, but its pods would not survive the loss of node {risk.Node}: {risk.Message}"));
+                found.Add(new HealthProblem("FailoverBlocked",
+                    $"{name} is replicated, but its pods would not survive the loss of node {risk.Node}: {risk.Message}"));
         }
         return [.. found.GroupBy(problem => problem.Type).Select(Summarize)];
     }

@@ -90,8 +90,12 @@ static class FailoverWarnings
     static string RemedyFor(Use use, PodTemplate template)
     {
         if (!ContainerAnnotations.KeepsImageVolumes(template.Annotations)) return "Give that claim the class replicated too";
-        var isDirectory = use.Claim is not null && PodStorage.Annotation(use.Claim, ObjectMeta.BindMount) == "true";
-        return $"Add 'x-gossip-replicated: true' to the Compose file{(isDirectory ? ", or :ro to the mount if it is only read" : "")}";
+        const string Line = "Add 'x-gossip-replicated: true' to the Compose file";
+        return Has(ObjectMeta.BindMount) ? $"{Line}, or :ro to the mount if it is only read"
+            : Has(ReleasedVolume.AnonymousAnnotation) ? Line
+            : "Give it 'driver: replicated' too";
+
+        bool Has(string annotation) => use.Claim is not null && PodStorage.Annotation(use.Claim, annotation) == "true";
     }
 
     static string? OfCluster(ClusterView view)

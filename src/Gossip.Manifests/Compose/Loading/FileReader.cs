@@ -47,7 +47,7 @@ sealed class FileReader(
         }
     }
 
-    static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal);
+    static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal) && key != ComposeKeys.Replicated;
 
     Entry? Section(Entry entry, string path)
     {

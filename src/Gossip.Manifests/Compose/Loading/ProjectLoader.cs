@@ -102,7 +102,12 @@ sealed class ProjectLoader(ConvertContext context)
     }
 
     /// <summary>What the including file says of an included resource overrides it.</summary>
-    Entry Import(Entry root, Entry included) => Merger.Merge(included.Without("name").Without("version"), root, "", budget);
+    Entry Import(Entry root, Entry included)
+    {
+        if (included[ComposeKeys.Replicated] is { IsSet: true } line && !root[ComposeKeys.Replicated].IsSet)
+            diagnostics.Warn(line, "has no effect in an included file: add it to the project's own");
+        return Merger.Merge(included.Without("name").Without("version").Without(ComposeKeys.Replicated), root, "", budget);
+    }
 
     SourceFile? Open(Entry path)
     {

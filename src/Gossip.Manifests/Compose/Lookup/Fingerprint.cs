@@ -10,7 +10,7 @@ static class Fingerprint
     public const string Empty = "empty";
 
     /// <summary>Beyond these, only a file's name and length count, and then nothing.</summary>
-    const int MaxFileBytes = 1 << 20, MaxBytes = 64 << 20, MaxEntries = 100_000;
+    public const int MaxFileBytes = 1 << 20, MaxBytes = 64 << 20, MaxEntries = 100_000;
 
     /// <summary>A directory that cannot be read counts as having some.</summary>
     public static bool HasFiles(IFileSystem disk, string source)
@@ -23,6 +23,21 @@ static class Fingerprint
         {
             return true;
         }
+    }
+
+    /// <summary>The length of its files, as far as they are counted.</summary>
+    /// <exception cref="IOException">A directory cannot be read.</exception>
+    public static long SizeOf(IFileSystem disk, string source)
+    {
+        var pending = new Stack<string>([source]);
+        var bytes = 0L;
+        for (var entries = 0; entries < MaxEntries && pending.TryPop(out var path); entries++)
+        {
+            if (disk.Describe(path) is not { } facts || facts.IsLink && path != source) continue;
+            bytes += facts.Length;
+            foreach (var child in disk.List(path) ?? []) pending.Push(child);
+        }
+        return bytes;
     }
 
     /// <summary>Null if it cannot be read.</summary>

@@ -18,4 +18,9 @@ interface IProjectCluster
     /// <returns>The image's name with its digest. Null if this caller cannot push.</returns>
     /// <exception cref="IOException">A file cannot be read.</exception>
     Task<string?> SendAsync(LocalFiles files, string repository, CancellationToken cancel);
+
+    /// <summary>Reads a directory of a bound claim.</summary>
+    /// <returns>Null if it is too large for a <see cref="StoredDirectory"/>, or if this caller cannot read volumes.</returns>
+    /// <exception cref="IOException">It cannot be read now.</exception>
+    Task<StoredDirectory?> ReadAsync(string @namespace, LocalFiles files, CancellationToken cancel);
 }

@@ -11,7 +11,16 @@ sealed class ProjectNeeds
     /// <summary>By name, each with the policy that counts: <c>always</c> if any service says so.</summary>
     public SortedDictionary<string, string> Images { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The images that a service can also build.</summary>
+    public SortedSet<string> Buildable { get; } = new(StringComparer.Ordinal);
+
     public List<LocalFiles> Files { get; } = [];
+
+    /// <summary>In bytes, of the claims for <see cref="Files"/> that have a limit.</summary>
+    public Dictionary<string, long> Sizes { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Known in the second conversion. They must be in their volumes before the objects are written.</summary>
+    public List<DirectoryEdit> Edits { get; } = [];
 
     /// <summary>Single files that may be in a claim. One that became data stays so, whatever the local file looks like later.</summary>
     public HashSet<LocalFiles> WritableFiles { get; } = [];
@@ -34,7 +43,7 @@ sealed record LocalFiles(string Source, string Name, string Claim, string Path)
 }
 
 /// <summary>What was sent to a path of a claim. The claim keeps this, because it outlives the application.</summary>
-/// <param name="Image">Holds the files until a node has copied them. Empty if there were none.</param>
+/// <param name="Image">Holds the files until a node has copied them. Empty if there were none, and after an edit.</param>
 readonly record struct CopyRecord(string Fingerprint, string Image)
 {
     public const string Annotation = "gossip.dev/copied";
@@ -68,6 +77,8 @@ sealed class ProjectFacts
 
     /// <summary>By claim, then by path.</summary>
     public Dictionary<string, SortedDictionary<string, CopyRecord>> Copies { get; } = new(StringComparer.Ordinal);
+
+    public List<DirectoryEdit> Edits { get; } = [];
 
     /// <summary>The images of read-only copies, by <see cref="LocalFiles.Source"/>.</summary>
     public Dictionary<string, string> ReadOnlyCopies { get; } = new(StringComparer.Ordinal);

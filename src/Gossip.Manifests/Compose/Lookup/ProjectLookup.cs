@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Formats.Compose.Mapping;
 
@@ -21,8 +22,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
     /// <param name="pull">Takes the newest image of every tag, as with <c>pull_policy: always</c>.</param>
     public async Task<ProjectFacts> FindAsync(bool pull, CancellationToken cancel)
     {
-        var stored = await cluster.Store.FindAsync(Inventory.Of(application).StoredAs, cancel);
-        var record = facts.Record = stored is null ? null : Inventory.Read(stored)?.Record;
+        var record = facts.Record = await ReadRecordAsync(cancel);
         await Parallel.ForEachAsync(needs.Images, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancel },
             async (image, stop) =>
             {
@@ -49,6 +49,22 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         foreach (var (claim, services) in needs.NodeClaims) await FindFirstNodeAsync(claim, services, cancel);
         return facts;
     }
+
+    /// <summary>Which images to build, with the reason. One that was pulled before is kept, also while its registry is down.</summary>
+    public async Task<Dictionary<string, string>> FindUnpullableAsync(CancellationToken cancel)
+    {
+        var record = await ReadRecordAsync(cancel);
+        var unpullable = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var image in needs.Buildable.Where(image => record?.ContainsKey(ProjectFacts.RecordKey(image)) != true))
+        {
+            var query = new ImageQuery(application.Namespace, image, PullPolicy.IfNotPresent);
+            if (await DescribeAsync(query, DescribeTimeout, cancel) is (null, var problem)) unpullable[image] = problem;
+        }
+        return unpullable;
+    }
+
+    async Task<IReadOnlyDictionary<string, string>?> ReadRecordAsync(CancellationToken cancel) =>
+        await cluster.Store.FindAsync(Inventory.Of(application).StoredAs, cancel) is { } stored ? Inventory.Read(stored)?.Record : null;
 
     /// <summary>
     /// As with Compose, a tag that was pulled once stays as it is until someone asks for a pull: the next image may be a new major version
@@ -103,17 +119,59 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
 
     async Task CopyOnceAsync(LocalFiles files, SortedDictionary<string, CopyRecord> records, CancellationToken cancel)
     {
-        var fingerprint = Fingerprint.Of(disk, files.Source);
-        if (records.Keys.Any(path => LocalPath.Overlap(path, files.Path)))
+        // What was copied as a whole is compared as a whole, also when only a part of it is mounted now.
+        var mounted = files.Source;
+        if (records.Keys.FirstOrDefault(path => path != files.Path && LocalPath.IsBelow(files.Path, path)) is { } outer)
         {
-            var isNew = !records.Keys.Any(path => LocalPath.IsBelow(files.Path, path));
-            var hasChanged = records.TryGetValue(files.Path, out var sent) && sent.Fingerprint != fingerprint;
-            if (fingerprint is not (null or Fingerprint.Empty) && (isNew || hasChanged))
-                facts.Messages[files.Source] = ($"has files that the volume {files.Claim} does not get: a volume is filled only once. "
-                    + "Copy them in with kubectl cp, or deploy every change by adding :ro to all mounts in it", IsError: false);
+            var inner = files.Path.Length - outer.Length;
+            files = files with { Source = files.Source[..^inner], Name = files.Name[..^inner], Path = outer };
         }
-        else if (fingerprint == Fingerprint.Empty) records[files.Path] = new CopyRecord(fingerprint, "");
+        var fingerprint = Fingerprint.Of(disk, files.Source);
+        if (!records.Keys.Any(path => LocalPath.Overlap(path, files.Path))) await CopyAsync(files, fingerprint, records, cancel);
+        else if (fingerprint is null or Fingerprint.Empty || records.GetValueOrDefault(files.Path).Fingerprint == fingerprint) return;
+        else if (await WhyNotDeployedAsync(files, fingerprint, records, cancel) is { } why)
+            facts.Messages[mounted] = ($"has files that the volume {files.Claim} does not get: {why}. "
+                + "Copy them in with 'gossip volume cp', or deploy every change by adding :ro to all mounts in it", IsError: false);
+    }
+
+    async Task CopyAsync(LocalFiles files, string? fingerprint, SortedDictionary<string, CopyRecord> records, CancellationToken cancel)
+    {
+        if (fingerprint == Fingerprint.Empty) records[files.Path] = new CopyRecord(fingerprint, "");
         else if (await SendAsync(files, cancel) is { } image) records[files.Path] = new CopyRecord(fingerprint ?? "unknown", image);
+    }
+
+    /// <summary>Deploys a changed directory if no service has changed its copy: then it holds settings, and not data.</summary>
+    /// <returns>Null if it is deployed.</returns>
+    async Task<string?> WhyNotDeployedAsync(
+        LocalFiles files, string fingerprint, SortedDictionary<string, CopyRecord> records, CancellationToken cancel)
+    {
+        const string Once = "a volume is filled only once";
+        if (!records.TryGetValue(files.Path, out var sent) || disk.Describe(files.Source) is not { IsDirectory: true }) return Once;
+        if ((await FindClaimAsync(files.Claim, cancel))?.Annotation(ClaimBinding.NodeAnnotation) is null or "")
+        {
+            await CopyAsync(files, fingerprint, records, cancel);
+            return null;
+        }
+        try
+        {
+            if (await cluster.ReadAsync(application.Namespace, files, cancel) is not { } stored) return Once;
+            if (!stored.Matches(fingerprint, disk, files.Source))
+            {
+                // A pod that has not started yet has not made the first copy.
+                if (stored.Exists && !stored.Matches(sent.Fingerprint, disk, files.Source)) return $"a service writes there, so {Once}";
+
+                // Another checkout of a project has only placeholders, such as .gitkeep, where the first one had data.
+                var removed = stored.MissingIn(disk, files.Source);
+                if (removed.Length > 0 && disk.List(files.Source)!.All(path => Path.GetFileName(path).StartsWith('.'))) return Once;
+                facts.Edits.Add(new DirectoryEdit(files, stored, removed));
+            }
+            records[files.Path] = new CopyRecord(fingerprint, "");
+            return null;
+        }
+        catch (IOException failed)
+        {
+            return $"its copy cannot be compared now ({failed.Message.TrimEnd('.')})";
+        }
     }
 
     async Task<string?> SendAsync(LocalFiles files, CancellationToken cancel)
@@ -122,6 +180,14 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         var name = $"{Target.LabelOf($"{application.Name}-{files.Name}")}-{hash}";
         try
         {
+            // The file system's own tables take up to a fifth of a small volume.
+            if (needs.Sizes.TryGetValue(files.Claim, out var size) && Fingerprint.SizeOf(disk, files.Source) is var bytes
+                && bytes > size * 0.8)
+            {
+                facts.Messages[files.Source] = (FormattableString.Invariant(
+                    $"has {bytes >> 20} MiB, too much for a volume of {size >> 20} MiB: give x-gossip-replicated a larger size"), true);
+                return null;
+            }
             if (await cluster.SendAsync(files, $"{application.Namespace}/{VolumeSeed.Repositories}/{name}", cancel) is { } image)
                 return image;
             facts.Messages[files.Source] = ("has files that only 'gossip apply' can send: use that once, or put them in the image", true);

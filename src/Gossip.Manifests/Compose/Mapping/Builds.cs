@@ -16,17 +16,24 @@ sealed class Builds
         foreach (var service in target.Services.Where(service => service["build"].IsSet))
         {
             if (IsBuilt(service.Entry, target.Context)) images[service.Key] = target.Context.Builds!.Add(Read(service));
-            else if (service["image"].IsSet)
-                diagnostics.Warn(service["build"], target.Context.Builds is null
-                    ? "has no effect: only 'gossip apply' builds, so nodes pull the image"
-                    : "has no effect: nodes pull the image. To build it instead, set 'pull_policy: build' or remove 'image'");
+            else if (service["image"].IsSet && target.Context.Builds is null)
+                diagnostics.Warn(service["build"], "has no effect: only 'gossip apply' builds, so nodes pull the image");
+            else if (service["image"].Text is { } image)
+            {
+                // A file is often applied without the sources, which its published image makes needless.
+                var context = service["build"]["context"].Text ?? target.Project.Directory;
+                if (!Path.IsPathRooted(context) || target.Context.Files.Describe(context) is not null) target.Needs.Buildable.Add(image);
+                diagnostics.Warn(service["build"],
+                    "is used only if the image cannot be pulled. To always build it, set 'pull_policy: build' or remove 'image'");
+            }
         }
     }
 
-    /// <summary>As in Compose, an image that has a name is pulled unless the policy says otherwise.</summary>
+    /// <summary>As in Compose, an image that has a name is built only if the policy forbids a pull, or the pull fails.</summary>
     public static bool IsBuilt(Entry service, ConvertContext context) =>
         context.Builds is not null && service["build"].IsSet
-        && (service["image"].Text is null or "" || service["pull_policy"].Text == "build" || OwnName(service) is not null);
+        && (service["image"].Text is not { Length: > 0 } image || service["pull_policy"].Text is "build" or "never"
+            || OwnName(service) is not null || context.Builds.Unpullable.Contains(image));
 
     /// <summary>Null if it is pulled. A service may also run, by its name, the image that another one builds.</summary>
     public string? ImageOf(Service service) => images.GetValueOrDefault(service.Key) ?? target.Services

@@ -12,9 +12,12 @@ sealed class Claims(Target target)
     public const string ReplicatedDriver = "replicated";
 
     /// <summary>A replicated volume needs a size, and takes all of it on two disks.</summary>
-    const decimal ReplicatedSize = 2L << 30;
+    const decimal ReplicatedSize = 2L << 30, MinReplicatedSize = 8 << 20;
 
     readonly Dictionary<string, List<Service>> users = new(StringComparer.Ordinal);
+
+    /// <summary>The size of each replicated volume that has none of its own; null unless the project replicates all its volumes.</summary>
+    readonly decimal? projectSize = ReadProjectSize(target.Project.Root[ComposeKeys.Replicated], target.Diagnostics);
 
     public string OfNamed(Service service, Mount mount)
     {
@@ -30,11 +33,10 @@ sealed class Claims(Target target)
             target.Diagnostics.Warn(volume["external"], $"needs the PersistentVolumeClaim {name}: Docker's own volumes are not used");
             return name;
         }
-        var isReplicated = volume["driver"].Text == ReplicatedDriver;
-        if (isReplicated && size == 0)
+        var isReplicated = volume["driver"].Text == ReplicatedDriver || projectSize is not null && !volume["driver"].IsSet;
+        if (isReplicated && size == 0 && projectSize is null)
             target.Diagnostics.Warn(volume["driver"], "gives the volume 2 GiB. For another size, add driver_opts: {size: 20g}");
-        var claim = New(name, isReplicated && size == 0 ? ReplicatedSize : size);
-        if (isReplicated) claim["spec"]!["storageClassName"] = Core.Kinds.StorageClassKind.Replicated;
+        var claim = isReplicated ? NewReplicated(name, size is > 0 and { } own ? own : projectSize ?? ReplicatedSize) : New(name, size);
         if (volume["name"].Text != $"{target.Project.Name}_{mount.Source}") claim.WithAnnotation(ObjectMeta.Shared, "true");
         target.Add(claim, volume);
         return Use(name, service, mount);
@@ -46,7 +48,7 @@ sealed class Claims(Target target)
         var path = mount.Path.TrimEnd('/');
         var name = Target.UniqueLabelOf(
             $"{target.Application.Name}-{mount.Owner.Name}-{Target.LabelOf(path)}", $"{mount.Owner.Name}{path}");
-        var claim = New(name).WithAnnotation(ReleasedVolume.AnonymousAnnotation, "true");
+        var claim = NewUnnamed(name).WithAnnotation(ReleasedVolume.AnonymousAnnotation, "true");
         AddOnce(claim, mount, $"{path} of {mount.Owner.Key} is in the volume {name}, on");
         return Use(name, service, mount);
     }
@@ -54,7 +56,8 @@ sealed class Claims(Target target)
     public string OfLocal(Service service, Mount mount, LocalVolume volume)
     {
         var name = volume.Files.Claim;
-        var claim = New(name).WithAnnotation(ObjectMeta.BindMount, "true");
+        var claim = NewUnnamed(name).WithAnnotation(ObjectMeta.BindMount, "true");
+        if (projectSize is { } size) target.Needs.Sizes[name] = (long)Math.Min(size, long.MaxValue);
         if (target.Context.Facts?.Copies.GetValueOrDefault(name) is { Count: > 0 } copies)
             claim.WithAnnotation(CopyRecord.Annotation, CopyRecord.Write(copies));
         AddOnce(claim, mount, $"the data of {volume.Top} is not on this machine, but in the volume {name}, on");
@@ -97,6 +100,28 @@ sealed class Claims(Target target)
         else if (service.HasReplicas) target.Diagnostics.Warn(mount.Entry, "is on one node, so all replicas run there");
         users.TryAdd(claim, []);
         users[claim].Add(service);
+        return claim;
+    }
+
+    static decimal? ReadProjectSize(Entry line, Diagnostics diagnostics)
+    {
+        if (line.Text is not { } text || Scalars.Flag(text) == false) return null;
+        if (Scalars.Flag(text) == true)
+        {
+            diagnostics.Warn(line, "gives each volume 2 GiB, on two nodes. For another size, write that in place of true, such as 20g");
+            return ReplicatedSize;
+        }
+        if (Scalars.Bytes(text) is >= MinReplicatedSize and var size) return size;
+        diagnostics.Error(line, "must be true, false, or a size of at least 8m for each volume, such as 20g");
+        return null;
+    }
+
+    JsonObject NewUnnamed(string name) => projectSize is { } size ? NewReplicated(name, size) : New(name);
+
+    static JsonObject NewReplicated(string name, decimal size)
+    {
+        var claim = New(name, size);
+        claim["spec"]!["storageClassName"] = Core.Kinds.StorageClassKind.Replicated;
         return claim;
     }
 

@@ -64,6 +64,12 @@ sealed class LocalMounts
         where copy.Value.Image.Length > 0 && LocalPath.Overlap(copy.Key, files.Path)
         select new VolumeSeed(volume, copy.Value.Image, copy.Key);
 
+    /// <summary>What changes when an edit of this part of the claim is deployed, so that the pods are replaced.</summary>
+    public IEnumerable<string> EditsOf(LocalFiles files) =>
+        from copy in target.Context.Facts?.Copies.GetValueOrDefault(files.Claim) ?? []
+        where copy.Value is { Image: "", Fingerprint: not Fingerprint.Empty } && LocalPath.Overlap(copy.Key, files.Path)
+        select copy.Value.Fingerprint;
+
     public void Check(Mount mount, LocalVolume volume)
     {
         var (diagnostics, path) = (target.Diagnostics, LocalPath.Of(mount));

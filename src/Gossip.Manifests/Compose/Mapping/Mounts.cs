@@ -111,8 +111,8 @@ sealed class Mounts
         if (mount.NodePath is not null) return OnNode(mount);
         if (options["type"].Text is "nfs" or "nfs4" && options["device"].Text?.Split(':', 2) is [var host, ['/', ..] export])
         {
-            if (flags.Any(flag => flag is not ("" or "ro" or "rw") && !flag.StartsWith("addr=", StringComparison.Ordinal)))
-                diagnostics.Warn(options["o"], "has no effect but for addr and ro: for mount options, use a PersistentVolume");
+            foreach (var flag in flags.Select(flag => flag.Split('=')[0]).Except(["", "ro", "rw", "addr"]))
+                diagnostics.Warn(options["o"], $"has the option '{flag}', which has no effect: for mount options, use a PersistentVolume");
             return ("nfs", Map(("server", Option("addr") ?? host), ("path", export), ("readOnly", IfTrue(flags.Contains("ro"))))!);
         }
         return OfClaim(mount.IsAnonymous ? storage.Claims.OfAnonymous(service, mount) : storage.Claims.OfNamed(service, mount));
@@ -130,6 +130,7 @@ sealed class Mounts
             var claim = storage.Claims.OfLocal(service, mount, volume);
             var name = Add(entry, mount.Path, OfClaim(claim), volume.Files.Path, mount.IsReadOnly, sharedAs: $"/{claim}");
             seeds.AddRange(storage.Local.SeedsOf(volume.Files, name));
+            Hashes.AddRange(storage.Local.EditsOf(volume.Files));
             Files.Add(volume.Files);
             HoldsData |= !mount.IsReadOnly;
         }

@@ -45,6 +45,9 @@ sealed record ComposeKey(string Path, Shape Shape, Support Support, string Note,
 /// <summary>Every key of the Compose specification. The loader, the warnings and docs/guides/compose.md all follow this table.</summary>
 static class ComposeKeys
 {
+    /// <summary>The one extension that is read. Docker ignores it, so the file still runs there.</summary>
+    public const string Replicated = "x-gossip-replicated";
+
     const string Engine = "the runtime has no such setting";
 
     public static IReadOnlyList<ComposeKey> All { get; } =
@@ -59,6 +62,7 @@ static class ComposeKeys
     static ComposeKey[] Project() =>
     [
         .. Yes("", "The application and its namespace", ("name", Text)),
+        .. Yes("", "See [replicating a project](#replicating-a-project)", (Replicated, Text)),
         .. Warn("", "it is obsolete, so remove it", ("version", Text)),
         .. Yes("", "See the table below", ("services", Named), ("networks", Named), ("volumes", Named), ("secrets", Named),
             ("configs", Named)),
@@ -164,7 +168,8 @@ static class ComposeKeys
             ("volumes.volume.nocopy", Flag), ("volumes.volume.subpath", Text), ("volumes_from", Texts)),
         .. Yes("services", "A volume in memory", ("tmpfs", Texts), ("shm_size", Size), ("volumes.tmpfs", Section),
             ("volumes.tmpfs.size", Size), ("volumes.tmpfs.mode", Shape.FileMode)),
-        .. Warn("services.volumes", Engine, ("consistency", Text), ("bind.selinux", Text), ("bind.recursive", Text),
+        .. Warn("services.volumes", "the mount works, and its files are not relabelled", ("bind.selinux", Text)),
+        .. Warn("services.volumes", Engine, ("consistency", Text), ("bind.recursive", Text),
             ("volume.labels", Pairs)),
         .. No("services", "share a named volume instead", ("volumes.image", Opaque)),
         .. Yes("volumes", "A PersistentVolumeClaim", ("name", Text), ("external", Flag)),

@@ -90,8 +90,13 @@ static class EntryDiagnostics
     public static void Error(this Diagnostics diagnostics, Entry at, string message) =>
         diagnostics.Error(at.Origin.File, at.Origin.At, at.Origin.Key, message);
 
-    public static void Warn(this Diagnostics diagnostics, Entry at, string message) =>
-        diagnostics.Warn(at.Origin.File, at.Origin.At, at.Origin.Key, message);
+    /// <summary>It appears once, however many services repeat the option.</summary>
+    public static void Warn(this Diagnostics diagnostics, Entry at, string message)
+    {
+        // Only its key says what such a message is about. Any other names its subject, such as a variable, or fits one key only.
+        var topic = message.StartsWith("has no effect", StringComparison.Ordinal) ? at.Origin.Key.Split('.')[^1].Split('[')[0] : "";
+        diagnostics.WarnOnce(topic, at.Origin.File, at.Origin.At, at.Origin.Key, message);
+    }
 
     /// <summary>Pays for an entry that is a copy, and returns it.</summary>
     public static Entry Spend(this ExpansionBudget budget, Entry copy)
