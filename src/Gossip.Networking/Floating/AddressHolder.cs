@@ -38,6 +38,7 @@ sealed class AddressHolder(string? command, Action<NodeNote> note) : IDisposable
     readonly Dictionary<Ipv4, Held> held = [];
     readonly ConcurrentDictionary<Ipv4, (string Message, long At)> failures = new();
     readonly AutoResetEvent bell = new(false);
+    readonly ArpListener listener = new();
     ImmutableArray<AddressCheck> reported = [];
     List<Uplink> links = [];
     long linksReadAt;
@@ -60,6 +61,7 @@ sealed class AddressHolder(string? command, Action<NodeNote> note) : IDisposable
         isStopped = true;
         bell.Set();
         thread?.Join();
+        listener.Dispose();
         foreach (var one in held.Values) one.Command?.Dispose();
     }
 
@@ -79,11 +81,17 @@ sealed class AddressHolder(string? command, Action<NodeNote> note) : IDisposable
         foreach (var address in held.Keys.Except(orders.Where(one => one.Takeover != 0).Select(one => one.Address)).ToArray())
             Release(address);
         var checks = ImmutableArray.CreateBuilder<AddressCheck>(orders.Length);
-        foreach (var (address, takeover) in orders)
+        var announcements = listener.Read(isNeeded: !orders.IsEmpty);
+        foreach (var one in orders)
         {
+            var address = one.Address;
             var (link, obstacle) = Uplink.For(address, links, command is null ? null : next.Hold.Own);
             if (held.TryGetValue(address, out var before) && before.Link.Index != link?.Index) Release(address);
-            if (takeover != 0 && link is not null) Renew(address, takeover, link);
+            if (one.Takeover != 0 && link is not null) Renew(one, link);
+
+            // Only from the address's own interface, so that no pod can forge one.
+            var fromLink = announcements[address].Where(heard => heard.Device == link?.Index);
+            foreach (var heard in fromLink.Reverse().DistinctBy(heard => heard.Sender)) next.Report(new AddressOverheard(address, heard.Tag));
             var isFailing = failures.TryGetValue(address, out var failure) && Stopwatch.GetElapsedTime(failure.At) < FailureMemory;
             checks.Add(new AddressCheck(address, obstacle, isFailing ? failure.Message : ""));
         }
@@ -103,17 +111,18 @@ sealed class AddressHolder(string? command, Action<NodeNote> note) : IDisposable
         }
     }
 
-    void Renew(Ipv4 address, ulong takeover, Uplink link)
+    void Renew(AddressOrder order, Uplink link)
     {
+        var (address, takeover) = order;
         if (!held.TryGetValue(address, out var one))
             held[address] = one = new Held(
                 link, command is null ? null : new TakeoverCommand(command, address, link.Name, failure => Record(address, failure), note));
         var (isNew, now) = (one.Takeover != takeover, Stopwatch.GetTimestamp());
         if (isNew) (one.Takeover, one.TakenAt) = (takeover, now);
         var error = AddressKernel.Renew(address, link.Index);
-        if (error.Length == 0 && (one.KernelError.Length > 0 || Stopwatch.GetElapsedTime(one.TakenAt) < AnnounceBurst
+        if (error.Length == 0 && (order.IsContested || one.KernelError.Length > 0 || Stopwatch.GetElapsedTime(one.TakenAt) < AnnounceBurst
             || Stopwatch.GetElapsedTime(one.AnnouncedAt) >= AnnounceInterval))
-            (error, one.AnnouncedAt) = (AddressKernel.Announce(address, link.Index, link.Hardware), now);
+            (error, one.AnnouncedAt) = (AddressKernel.Announce(address, link.Index, link.Hardware, order.Tag.Span), now);
         if (error.Length > 0) Record(address, $"it cannot be added to {link.Name} and announced: {error}");
         else if (one.Command is null || one.KernelError.Length > 0) Record(address, "");
         one.KernelError = error;

@@ -32,8 +32,9 @@ static class AddressKernel
     public static void Remove(Ipv4 address, int device) => Change(DeleteAddress, 0, address, device, []);
 
     /// <summary>Broadcasts an ARP announcement (RFC 5227), as a request and as a reply: some devices heed only one of them.</summary>
+    /// <param name="tag">Follows the packet, in the place of the frame's padding.</param>
     /// <returns>What went wrong; empty if nothing did.</returns>
-    public static string Announce(Ipv4 address, int device, byte[] hardware)
+    public static string Announce(Ipv4 address, int device, byte[] hardware, ReadOnlySpan<byte> tag)
     {
         if (hardware.Length != 6) return ""; // a tunnel has no neighbours
         if (socket(Packet, Datagram | CloseOnExec, 0) is not (>= 0 and var descriptor)) return LastError();
@@ -42,7 +43,7 @@ static class AddressKernel
         byte[] to = [.. BitConverter.GetBytes((ushort)Packet), 8, 6, .. BitConverter.GetBytes(device), 0, 0, 0, 6, .. everyone, 0, 0];
         foreach (var (operation, target) in ((byte, byte[])[])[(1, new byte[6]), (2, hardware)])
         {
-            byte[] arp = [0, 1, 8, 0, 6, 4, 0, operation, .. hardware, .. BytesOf(address), .. target, .. BytesOf(address)];
+            byte[] arp = [0, 1, 8, 0, 6, 4, 0, operation, .. hardware, .. BytesOf(address), .. target, .. BytesOf(address), .. tag];
             if (sendto(descriptor, arp, arp.Length, 0, to, to.Length) < 0) return LastError();
         }
         return "";

@@ -17,7 +17,7 @@ namespace Gossip.Core.Floating;
 sealed record AddressNeed(Ipv4 Address, ImmutableArray<string> Unmet, string? Objection);
 
 /// <summary>Finds the addresses that are in use, and records each Service's so that it keeps it.</summary>
-sealed class AddressNeeds(IMemberList members, IRowWriter writer)
+sealed class AddressNeeds(IMemberList members, ReachMeter reach, IRowWriter writer)
 {
     readonly HashSet<Uid> writing = []; // looked up only
     ClusterView? last;
@@ -30,7 +30,10 @@ sealed class AddressNeeds(IMemberList members, IRowWriter writer)
         if (ReferenceEquals(view, last)) return;
         if (last is null || view.ObjectIndex.Since(last.ObjectIndex).Any(pair => Matters((pair.Before ?? pair.After)!))
             || !view.Nodes.Select(node => node.Member.Card).SequenceEqual(last.Nodes.Select(node => node.Member.Card)))
+        {
             assignment = FloatingAssignment.Of(view);
+            reach.Assign(assignment, view);
+        }
         last = view;
         var unmet = assignment!.Services.Where(one => one.Value.Address is not null && LacksPod(one.Key, view))
             .ToLookup(one => one.Value.Address, one => $"Service {one.Key.Namespace}/{one.Key.Name}");
@@ -39,7 +42,8 @@ sealed class AddressNeeds(IMemberList members, IRowWriter writer)
         if (IsRecorder()) Record(view, turn);
     }
 
-    static bool Matters(ObjectView changed) => ObjectKinds.RoleOf(changed.Name) is KindRole.Service or KindRole.FloatingPool;
+    static bool Matters(ObjectView changed) =>
+        ObjectKinds.RoleOf(changed.Name) is KindRole.Service or KindRole.FloatingPool || changed.Name.Kind == ReachMeter.IngressKind;
 
     bool LacksPod(ObjectName service, ClusterView view) =>
         view.EndpointIndex.Find(service) is { Ready: [_, ..] ready } && !ready.Any(pod => NodeId.Of(pod.NodeName) == members.Self)

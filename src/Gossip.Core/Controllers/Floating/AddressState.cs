@@ -13,6 +13,8 @@ sealed class AddressState(AddressNeed need)
     /// <summary>Null until the machine's network has responded. One that cannot hold addresses never does.</summary>
     public AddressCheck? Check { get; set; }
 
+    public AddressReach Reach { get; set; }
+
     /// <summary>The highest of all claims that this node has seen or made.</summary>
     public ulong Epoch { get; set; }
 
@@ -21,6 +23,15 @@ sealed class AddressState(AddressNeed need)
 
     /// <summary>Since when this node has had a reason to take it; null if it has none.</summary>
     public Instant? WantedSince { get; set; }
+
+    /// <summary>Since when a better claim has been known while this node holds it.</summary>
+    public Instant? OutrankedSince { get; set; }
+
+    /// <summary>Until then, this node leaves it to a machine that announces it without a claim.</summary>
+    public Instant LeftToStrangerUntil { get; set; }
+
+    /// <summary>A rival was last heard by ARP, so the clients' traffic may have gone there.</summary>
+    public bool HasRival { get; set; }
 
     public Instant? VacantSince { get; set; }
 
@@ -47,4 +58,8 @@ sealed class AddressState(AddressNeed need)
 }
 
 /// <param name="Takeover">See <see cref="AddressOrder"/>.</param>
-sealed record Holding(ulong Epoch, Instant Since, ulong Takeover);
+sealed record Holding(ulong Epoch, Instant Since, ulong Takeover)
+{
+    /// <summary>A rival that is cut off has been heard. It needs frequent announcements, even after it is forgotten as a member.</summary>
+    public NodeId? Rival { get; init; }
+}

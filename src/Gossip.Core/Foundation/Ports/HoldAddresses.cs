@@ -11,7 +11,18 @@ namespace Gossip.Core.Ports;
 sealed record HoldAddresses(ImmutableArray<AddressOrder> Addresses, Ipv4? Own) : HostEvent;
 
 /// <param name="Takeover">Zero unless this node holds it. It changes whenever the network must be told where the address is.</param>
-readonly record struct AddressOrder(Ipv4 Address, ulong Takeover);
+readonly record struct AddressOrder(Ipv4 Address, ulong Takeover)
+{
+    /// <summary>The holder's claim, to be appended to its ARP announcements.</summary>
+    public ReadOnlyMemory<byte> Tag { get; init; }
+
+    /// <summary>A node that is cut off may hold it too, so every renewal must be announced.</summary>
+    public bool IsContested { get; init; }
+}
+
+/// <summary>Some machine has announced a floating address by ARP, on the interface that is for that address.</summary>
+/// <param name="Tag">The bytes that followed the ARP packet.</param>
+sealed record AddressOverheard(Ipv4 Address, ReadOnlyMemory<byte> Tag) : PodReport;
 
 /// <summary>What the machine can do about each address of the last <see cref="HoldAddresses"/>.</summary>
 sealed record AddressesChecked(ImmutableArray<AddressCheck> Addresses) : PodReport;
