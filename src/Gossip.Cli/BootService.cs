@@ -35,6 +35,8 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
         Description=Gossip node
         Wants=network-online.target
         After=network-online.target
+        # At a shutdown, the node stops its pods while their engine still runs.
+        After=docker.service podman.socket podman.service
         # Never give up: the node's address may appear long after boot.
         StartLimitIntervalSec=0
 
@@ -75,6 +77,7 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
 
         depend() {"{"}
             want net
+            after docker podman
         {"}"}
 
         """, true, [["rc-update", "add", "gossip", "default"], ["rc-service", "gossip", "start"]],

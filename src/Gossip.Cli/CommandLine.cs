@@ -26,7 +26,7 @@ static class CommandLine
             {
                 EnableDefaultExceptionHandler = false,
                 ProcessTerminationTimeout = parsed.CommandResult.Command.Name is "run" or "boot"
-                    ? NodeHost.ShutdownTimeout + TimeSpan.FromSeconds(5)
+                    ? MachineShutdownWatch.MaxDuration + TimeSpan.FromSeconds(5)
                     : TimeSpan.FromSeconds(20),
             });
         }

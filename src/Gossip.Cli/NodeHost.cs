@@ -98,7 +98,8 @@ static class NodeHost
         options.RestrictsPods = settings.PodSecurity != SecurityLevel.Privileged;
         ProcessRuntime.ProtectNode(options.Legacy);
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;
-        if (input is not null) stop = input.Token;
+        using var machine = new MachineShutdownWatch(input?.Token ?? stop);
+        stop = machine.Token;
         using var logs = Logs();
         if (!await Predecessor.WaitAsync(options, settings.Api, logs, stop)) return 0;
         using var memory = new IdleMemory();
@@ -147,9 +148,7 @@ static class NodeHost
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            if (options.DataFolder is { } own && File.Exists(NodePaths.LeaveMarker(own))) options.LeaveOnStop = true;
-            using var timeout = new CancellationTokenSource(ShutdownTimeout);
-            await started.StopAsync(timeout.Token);
+            await StopAsync(started, options, machine);
             if (input is { HasEnded: true } && options.DataFolder is { } data) await ProcessRuntime.EndAllAsync(data);
             return 0;
         }
@@ -158,6 +157,20 @@ static class NodeHost
             throw new CliFailure($"node {started.Name} stopped after an error: {fault.Message}");
         }
         return 1;
+    }
+
+    static async Task StopAsync(GossipNode node, GossipOptions options, MachineShutdownWatch machine)
+    {
+        if (options.DataFolder is { } own && File.Exists(NodePaths.LeaveMarker(own))) options.LeaveOnStop = true;
+
+        // A node that leaves stops its pods anyway.
+        if (!options.LeavesOnStop && await machine.IsShuttingDownAsync())
+        {
+            await MachineShutdownWatch.ShutDownAsync(node);
+            return;
+        }
+        using var timeout = new CancellationTokenSource(ShutdownTimeout);
+        await node.StopAsync(timeout.Token);
     }
 
     static void Announce(Settings settings, GossipNode started)

@@ -36,6 +36,14 @@ static class ServiceManager
         }
     }
 
+    /// <summary>Asks for more time than the unit's stop timeout gives. False if no service manager listens.</summary>
+    public static bool TryExtendStop(TimeSpan time)
+    {
+        if (Environment.GetEnvironmentVariable(SocketVariable) is not { Length: > 1 } path) return false;
+        Tell(path, FormattableString.Invariant($"EXTEND_TIMEOUT_USEC={(long)time.TotalMicroseconds}"));
+        return true;
+    }
+
     static void Tell(string path, string what)
     {
         try

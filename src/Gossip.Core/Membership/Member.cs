@@ -123,6 +123,9 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
 
     internal bool IsStopping => Unready is Stopping or ShuttingDown;
 
+    /// <summary>This node's own machine goes down, whatever it announces to older peers. It does not travel.</summary>
+    internal bool IsOwnShutdown { get; init; }
+
     /// <summary><see cref="Unready"/> of a node that has not synced yet.</summary>
     internal const string Starting = "starting";
 
@@ -209,13 +212,13 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     public bool IsLive => State is MemberState.Alive or MemberState.Suspect;
 
     /// <summary>Its machine goes down, with its pods, and is expected back. It stays true until the node's next start is known.</summary>
-    internal bool IsShuttingDown => Capacity.Unready == Capacity.ShuttingDown;
+    internal bool IsShuttingDown => Capacity.Unready == Capacity.ShuttingDown || Capacity.IsOwnShutdown;
 
     /// <summary>It went down after it had announced a shutdown, so it is not just out of reach.</summary>
     internal bool HasStopped => State == MemberState.Away || (State == MemberState.Dead && Capacity.IsStopping);
 
     /// <summary>As far as anybody knows its pods run, and are as ready as they were: it lives, or only its process is away.</summary>
-    public bool HasPods => IsLive || State == MemberState.Away;
+    public bool HasPods => IsLive || (State == MemberState.Away && !IsShuttingDown);
 }
 
 /// <summary>

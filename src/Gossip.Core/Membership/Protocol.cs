@@ -35,6 +35,7 @@ static class Protocol
     public const ProtocolLevel Links = ProtocolLevel.V3;
     public const ProtocolLevel Locks = ProtocolLevel.V2;
     public const ProtocolLevel Lots = ProtocolLevel.V4;
+    public const ProtocolLevel MachineShutdown = ProtocolLevel.V4;
     public const ProtocolLevel Nacks = ProtocolLevel.V2;
     public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
     public const ProtocolLevel PausedSchedules = ProtocolLevel.V3;

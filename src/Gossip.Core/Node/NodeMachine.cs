@@ -130,7 +130,7 @@ sealed class NodeMachine
             swim, WatchAuthority(config), replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
             new LagAnnouncer(swim), disk, alone, newer = new NewerDataWatch(config, replicator.Table, slots.Objects, swim, room.Capacity),
             keeper, Auctioneer, leases, leases.Shared, .. voting.All, .. LossParts(config, claims),
-            budgetKeeper, evictor, Rebalancer, Spreader, new MachineShutdown(swim, room.Capacity, outbox),
+            budgetKeeper, evictor, Rebalancer, Spreader, new MachineShutdown(swim, room.Capacity, keeper, outbox),
             new WorkloadKeeper(config, slots, swim, replicator, replicator), new Autoscaler(config, slots, swim, replicator, replicator),
             new VolumeKeeper(claims, slots.Objects, swim, replicator, replicator),
             new DiskEvacuation(slots, Placed, hearsay, swim, moves, evictor, disk),

@@ -1,5 +1,6 @@
 using Gossip.Core;
 using Gossip.Core.Leases;
+using Gossip.Core.Pods;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.State;
@@ -24,6 +25,13 @@ internal static class SimShutdown
             node.Kill();
         });
         return grace;
+    }
+
+    /// <summary>The shutdown of a whole machine: its pods stop first.</summary>
+    public static void BeginOfMachine(SimNode node)
+    {
+        node.Ask(new AnnounceShutdown(), _ => { });
+        node.Ask(new AwaitPodShutdown(), _ => node.World.After(TimeSpan.Zero, () => Begin(node, leaves: false)));
     }
 
     /// <param name="leaves">It leaves the cluster, as a host without a data directory does. Otherwise it says that it is away.</param>

@@ -9,6 +9,7 @@ public class BootServiceTests
         Assert.Contains("""ExecStart="/opt/gossip" "run" "--label" "a=50%% \"of\" $$x" """.TrimEnd(), unit, StringComparison.Ordinal);
         Assert.Contains("Type=notify", unit, StringComparison.Ordinal);
         Assert.Contains("TasksMax=infinity", unit, StringComparison.Ordinal);
+        Assert.Contains("After=docker.service", unit, StringComparison.Ordinal);
         Assert.Contains("KillMode=process", unit, StringComparison.Ordinal);
     }
 
@@ -17,6 +18,6 @@ public class BootServiceTests
     {
         var script = BootService.OpenRc(["/opt/gossip", "run", "--label", "a='b'"]).Content;
         Assert.StartsWith("#!/sbin/openrc-run\n", script, StringComparison.Ordinal);
-        Assert.Contains("depend() {\n    want net\n}", script, StringComparison.Ordinal);
+        Assert.Contains("depend() {\n    want net\n    after docker podman\n}", script, StringComparison.Ordinal);
     }
 }

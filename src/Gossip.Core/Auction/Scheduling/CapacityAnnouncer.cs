@@ -18,7 +18,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     static readonly TimeSpan HostFaultShown = TimeSpan.FromSeconds(10);
 
     Instant announcedAt;
-    bool isDue, isImpaired;
+    bool isDue, isImpaired, isShuttingDown;
     string hostFault = "";
     Instant hostFaultAt;
 
@@ -96,8 +96,12 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
 
     public void Become(string condition, Now now)
     {
-        if (unready == Capacity.ShuttingDown) return; // final for this process
-        unready = condition;
+        isShuttingDown |= condition == Capacity.ShuttingDown;
+
+        // A shutdown is final. But older nodes take over a vote only from a node that is "stopping", so that is its last word to them.
+        var isForOlderPeers = condition == Capacity.Stopping
+            && members.Live.ToArray().Any(member => !member.Supports(Protocol.MachineShutdown));
+        unready = isShuttingDown && !isForOlderPeers ? Capacity.ShuttingDown : condition;
         Announce(now);
     }
 
@@ -149,6 +153,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
             HostFault = hostFault,
             StoreDamage = StoreDamage,
             Alone = trouble,
+            IsOwnShutdown = isShuttingDown,
             Disk = disk,
             NewerData = NewerData,
             Pressures = Unready == pressure.Why ? pressure.Now : Pressures.None, // what Unready tells of

@@ -53,6 +53,9 @@ enum NodeTimerKind : byte
     /// <summary>To ping a peer again whose pods do not answer.</summary>
     QuickPing,
 
+    /// <summary>To see whether the pods of a machine that shuts down have ended.</summary>
+    ShutdownDue,
+
     /// <summary>To renew, report and take floating addresses.</summary>
     AddressesDue,
 

@@ -124,7 +124,7 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
         }
         strangersSince.Remove(node);
         return member.IsLive || member.State == MemberState.Dead && IsBefore(member.Since + grace, now)
-            || member.State == MemberState.Away && IsBefore(member.Since + timings.AwayGrace, now);
+            || member is { State: MemberState.Away, IsShuttingDown: false } && IsBefore(member.Since + timings.AwayGrace, now);
     }
 
     /// <summary>

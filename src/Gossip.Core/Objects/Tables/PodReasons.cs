@@ -23,6 +23,8 @@ static class PodReasons
         CrashLoopBackOff = "CrashLoopBackOff", ErrImagePull = "ErrImagePull", ImagePullBackOff = "ImagePullBackOff",
         Completed = "Completed", Error = "Error", StatusUnknown = "ContainerStatusUnknown";
 
+    internal const string NodeShutdown = "NodeShutdown";
+
     /// <summary>Another node bound one of its claims first.</summary>
     internal const string VolumeConflict = "VolumeConflict", VolumeLost = "VolumeLost", VolumeHeld = "VolumeHeld";
 }

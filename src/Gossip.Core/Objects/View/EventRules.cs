@@ -34,6 +34,9 @@ static class EventRules
             case MemberState.Alive: events.Note(about, uid, false, "NodeReady", $"{member.Name} is alive", at); break;
             case MemberState.Suspect: events.Note(about, uid, true, "NodeSuspect", $"{member.Name} does not respond", at); break;
             case MemberState.Dead: events.Note(about, uid, true, "NodeNotReady", $"{member.Name} is dead", at); break;
+            case MemberState.Away when change.After.IsShuttingDown:
+                events.Note(about, uid, false, "NodeNotReady", $"{member.Name} is away: its machine was shut down", at);
+                break;
             case MemberState.Away:
                 events.Note(
                     about, uid, false, "NodeNotReady", $"{member.Name} is away: its process was stopped, its pods keep running", at);

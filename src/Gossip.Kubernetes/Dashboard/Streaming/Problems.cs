@@ -73,6 +73,7 @@ sealed class Problems(Visitor visitor)
             null or MemberState.Left => [],
             MemberState.Dead => [new(ProblemKind.Node, true, "node", name, "the node stopped responding")],
             MemberState.Suspect => [new(ProblemKind.Node, false, "node", name, "the node does not respond, and may have failed")],
+            MemberState.Away when node.Member.IsShuttingDown => [new(ProblemKind.Node, false, "node", name, "the machine was shut down")],
             MemberState.Away => [new(ProblemKind.Node, false, "node", name, "the node's process is stopped; its pods keep running")],
             _ => [.. NodeConditions.Troubles(node, view)
                 .Where(text => !text.StartsWith(ReachabilityHealth.NoMajority, StringComparison.Ordinal)) // OfVoters lists it once.

@@ -126,6 +126,8 @@ static class NodeConditions
     public static NodeCondition ReadyCondition(NodeView node) => node.Member switch
     {
         { State: MemberState.Dead } => Ready("Unknown", "NodeStatusUnknown", "the node stopped responding"),
+        { State: MemberState.Away, IsShuttingDown: true } =>
+            Ready("False", "NodeShutdown", "the machine was shut down; its pods were stopped, and it is expected back"),
         { State: MemberState.Away } =>
             Ready("Unknown", "NodeAway", "the node's process was stopped; its pods keep running, and it is expected back"),
         { State: MemberState.Left } => Ready("False", "NodeLeft", "the node left the cluster"),
