@@ -38,7 +38,7 @@ static class SurvivalList
     }
 
     /// <summary>The caller reads the images, which may take long, and compares their <c>VOLUME</c>s with the mounts.</summary>
-    static JsonArray ImagesOf(PodTemplate template) => !RuntimeNames.RunsImages(template.RuntimeClass) ? [] :
+    static JsonArray ImagesOf(PodTemplate template) => !RuntimeNames.RunsImages(template.RuntimeClass) ? [] : new JsonArray(
     [
         .. template.Containers.Select(container => new JsonObject
         {
@@ -46,7 +46,7 @@ static class SurvivalList
             ["mounts"] = Texts(container.Mounts.Select(mount => mount.Path)),
             ["coversInner"] = ContainerAnnotations.KeepsImageVolumes(template.Annotations) || template.RuntimeClass == RuntimeNames.Oci,
         }),
-    ];
+    ]);
 
     static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(text => (JsonNode)text)];
 }

@@ -38,7 +38,7 @@ public sealed class DirectoryEditTests
     }
 
     [Theory]
-    [InlineData("conf/a", "changed"), InlineData("conf/new", ""), InlineData("conf/large", null)]
+    [InlineData("conf/a", "changed"), InlineData("conf/new", "1"), InlineData("conf/large", null)]
     public async Task What_the_service_has_written_is_never_replaced(string path, string? text)
     {
         var large = new string('x', 2 << 20);
@@ -50,6 +50,15 @@ public sealed class DirectoryEditTests
         Assert.Empty(EditsOf(second));
         Assert.Contains("a service writes there", Assert.Single(second.Warnings));
         Assert.Equal(first.Template().ToJsonString(), second.Template().ToJsonString());
+    }
+
+    [Fact]
+    public async Task The_mount_point_of_another_volume_is_no_write_and_stays()
+    {
+        await DeployAsync(("conf/a", "1"));
+        cluster.Stored!["conf/secrets/key"] = "";
+
+        Assert.Empty(Assert.Single(EditsOf(await ApplyAsync(("conf/a", "2")))).Removed);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class ReplicatedProjectTests
         var after = await cluster.ApplyAsync(Services, ("data/rows", "1"));
 
         Assert.Equal(
-            ["cache", "dir 'replicated' '64Mi'", "named 'replicated' '64Mi'", "node", "sized 'replicated' '1Gi'",
+            ["cache", "dir 'replicated' '64Mi'", "named 'replicated' '64Mi'", "node", "sized 'replicated' '1024Mi'",
                 "web 'replicated' '64Mi'"],
             after.Objects.Where(root => root["kind"].AsText() == "PersistentVolumeClaim").Select(Describe).Order(StringComparer.Ordinal));
         Assert.Equal(before.Template().ToJsonString(), after.Template().ToJsonString());

@@ -33,10 +33,10 @@ static class SurvivalJson
     };
 
     /// <summary>The claims that a workload's pods mount.</summary>
-    public static JsonArray VolumesOf(ObjectView workload, ClusterIndex cluster) =>
+    public static JsonArray VolumesOf(ObjectView workload, ClusterIndex cluster) => new(
     [
         .. cluster.PodsOf(workload.Uid).Where(pod => pod is { Deleting: false, HasEnded: false })
             .SelectMany(pod => PodStorage.ClaimsOf(pod, cluster.View)).Select(use => use.Claim).DistinctBy(claim => claim.Uid)
             .Select(claim => Of(claim, ClaimReport.Of(claim, cluster.NodeStates))),
-    ];
+    ]);
 }

@@ -131,7 +131,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         else if (fingerprint is null or Fingerprint.Empty || records.GetValueOrDefault(files.Path).Fingerprint == fingerprint) return;
         else if (await WhyNotDeployedAsync(files, fingerprint, records, cancel) is { } why)
             facts.Messages[mounted] = ($"has files that the volume {files.Claim} does not get: {why}. "
-                + "Copy them in with 'gossip volume cp', or deploy every change by adding :ro to all mounts in it", IsError: false);
+                + $"Copy them in with 'gossip volume cp FILE {application.Namespace}/{files.Claim}:/{files.Path}', "
+                + "or deploy every change by adding :ro to all mounts in it", IsError: false);
     }
 
     async Task CopyAsync(LocalFiles files, string? fingerprint, SortedDictionary<string, CopyRecord> records, CancellationToken cancel)
@@ -155,6 +156,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         try
         {
             if (await cluster.ReadAsync(application.Namespace, files, cancel) is not { } stored) return Once;
+            if (!stored.Matches(sent.Fingerprint, disk, files.Source)) stored = stored.WithoutMountPoints(disk, files.Source);
             if (!stored.Matches(fingerprint, disk, files.Source))
             {
                 // A pod that has not started yet has not made the first copy.

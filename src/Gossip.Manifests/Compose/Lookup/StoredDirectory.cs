@@ -47,6 +47,22 @@ sealed class StoredDirectory : IFileSystem
             .All(item => item.Value.Content.AsSpan().SequenceEqual(disk.Read(source + item.Key[Root.Length..], item.Value.Content.Length)));
     }
 
+    /// <summary>Without the empty files and directories that only it has. A runtime creates those for mounts inside it.</summary>
+    public StoredDirectory WithoutMountPoints(IFileSystem disk, string source)
+    {
+        var kept = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var (path, item) in items.Reverse())
+        {
+            var isEmpty = item is { Type: TarEntryType.Directory or TarEntryType.RegularFile, Content: [] };
+            if (isEmpty && !kept.Contains(path) && disk.Describe(source + path[Root.Length..]) is null) continue;
+            kept.Add(path);
+            kept.Add(ParentOf(path));
+        }
+        var result = new StoredDirectory { Exists = Exists };
+        foreach (var (path, item) in items.Where(item => kept.Contains(item.Key))) result.Add(path, item);
+        return result;
+    }
+
     /// <summary>The entries that a copy of the local directory would not replace. See <see cref="DirectoryEdit.Removed"/>.</summary>
     public string[] MissingIn(IFileSystem disk, string source)
     {
