@@ -8,8 +8,8 @@ internal static class VolumeMutants
     public static readonly Mutant[] List =
     [
         new("volume: an owner goes on alone before the record says so", "Volumes/VolumeRules.AsOwner",
-            "goals.Replica != record.Replica) return Change(record.Alone, copy)",
-            "goals.Replica != record.Replica) return VolumeAction.WriteAlone", Tests),
+            "if (peers.Replica.HasFailed || goals.Replica != record.Replica) return Change(record.Alone, copy);",
+            "if (peers.Replica.HasFailed || goals.Replica != record.Replica) return VolumeAction.WriteAlone;", Tests),
         new("volume: a new owner mounts while it still serves the old one", "Volumes/VolumeRules.AsOwner",
             "copy.Serving is not null", "copy.Serving < 0", Tests),
         new("volume: a restarted owner mounts while its replica counts as in sync", "Volumes/VolumeRules.Recover",
@@ -43,6 +43,6 @@ internal static class VolumeMutants
         new("volume: a writer goes on without a successor that may be in sync", "Volumes/VolumeRules.InSync",
             "copy.Writer is null && successor.Endpoint is null", "false", Tests),
         new("volume: a drain drops the replica first", "Volumes/ReplicaPlanner.AsOwner",
-            "return overlaps ?", "return !overlaps ?", "VolumeOperationTests"),
+            "record.IsInSync && current != \"\" && IsRecent(current) && IsRecent(target)", "false", "VolumeOperationTests"),
     ];
 }
