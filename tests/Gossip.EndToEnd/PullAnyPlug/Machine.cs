@@ -24,6 +24,7 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
     public string Data => Path.Combine(Root, "data");
     public string Log => Path.Combine(directory, $"{Name}.log");
     public string KeyFile => Path.Combine(directory, $"{Name}.key");
+    public string Executable { get; set; } = GossipProgram.Executable;
     public bool IsOn => boot is not null;
     public bool IsPlugged { get; private set; }
 
@@ -59,7 +60,7 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
         echo $! >/run/node.pid
         until grep -q ^ready /run/node.out; do kill -0 $!; sleep 0.05; done
         """,
-        [Log, BackupTools.Programs, GossipProgram.Executable, "run", "--name", Name, "--data", Data, "--bind", Address,
+        [Log, BackupTools.Programs, Executable, "run", "--name", Name, "--data", Data, "--bind", Address,
             "--api", $"{Address}:6443", "--key-file", KeyFile, .. arguments, .. seeds]);
 
     /// <summary>A new machine with an empty disk takes this one's name and address.</summary>

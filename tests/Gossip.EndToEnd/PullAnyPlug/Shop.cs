@@ -44,7 +44,8 @@ sealed class Shop : IAsyncDisposable
 
     public string PathOf(string name) => Path.Combine(directory.FullName, name);
 
-    public static async Task<Shop> StartAsync()
+    /// <param name="executable">Of the nodes, if it is not this build's.</param>
+    public static async Task<Shop> StartAsync(string? executable = null)
     {
         var shop = new Shop(await Link.CreateAsync(3));
         try
@@ -55,6 +56,7 @@ sealed class Shop : IAsyncDisposable
             foreach (var machine in shop.Machines)
             {
                 File.Copy(shop.PathOf("key"), machine.KeyFile);
+                machine.Executable = executable ?? machine.Executable;
                 await machine.PowerOnAsync();
             }
             await DatabaseImages.WritePostgresAsync(shop.PathOf("postgres.tar"));
