@@ -22,7 +22,9 @@ static class VolumeList
 
     /// <param name="namespace">Empty for all.</param>
     /// <param name="node">Empty for all.</param>
-    public static async Task<JsonObject> ReadAsync(VolumeContext context, string @namespace, string node, CancellationToken cancel)
+    /// <param name="measures">False for the stored figures, which is cheap enough to poll.</param>
+    public static async Task<JsonObject> ReadAsync(
+        VolumeContext context, string @namespace, string node, bool measures, CancellationToken cancel)
     {
         var view = await context.Cluster.LookAsync(cancel);
         ObjectView[] claims =
@@ -35,7 +37,7 @@ static class VolumeList
                     where !pod.HasEnded
                     from claim in ClaimGroup.MountedBy(pod).Distinct()
                     select (Claim: (pod.Namespace, claim), pod.Name)).ToLookup(use => use.Claim, use => use.Name);
-        var used = await MeasureAsync(context, claims.Select(claim => claim.LocalVolume).OfType<LocalVolume>(), cancel);
+        var used = await MeasureAsync(context, measures ? claims.Select(claim => claim.LocalVolume).OfType<LocalVolume>() : [], cancel);
         var saved = BackupStatus.Of(view).VolumeTimes();
         var cluster = new ClusterIndex(view);
         var rows = claims.Select(one =>
@@ -48,10 +50,18 @@ static class VolumeList
         var row = SurvivalJson.Of(claim, ClaimReport.Of(claim, cluster.NodeStates, now?.Usage));
         if (now?.Used is { } used) row["used"] = used;
         row["persistentVolume"] = claim.Volume.Length > 0 ? claim.Volume : null;
+        row["nextReplica"] = NextReplicaOf(claim.LocalVolume, cluster);
         row["pods"] = new JsonArray([.. pods.Distinct().Select(pod => (JsonNode)pod)]);
         row["lastBackup"] = saved.TryGetValue(claim.Uid.ToString(), out var at) ? ShownTime.Of(at) : null;
         return row.WithRisks(cluster.Survival.OfClaim(claim));
     }
+
+    /// <summary>The node that is getting a copy. What an owner that is down last reported does not count.</summary>
+    static string? NextReplicaOf(LocalVolume? volume, ClusterIndex cluster) =>
+        volume is { IsReplicated: true, Replica: { } status } && cluster.NodeStates.IsLive(volume.Node)
+        && (status.IsInSync ? status.Successor : status.Node) is { Length: > 0 } next && cluster.NodeStates.IsLive(next)
+            ? next
+            : null;
 
     static async Task<IReadOnlyDictionary<Uid, Measured>> MeasureAsync(
         VolumeContext context, IEnumerable<LocalVolume> volumes, CancellationToken cancel)

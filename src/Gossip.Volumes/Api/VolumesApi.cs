@@ -32,7 +32,8 @@ sealed class VolumesApi(Func<GossipNode?> node) : IApiModule
         }
         if (asked.Verb == "list")
         {
-            var list = await VolumeList.ReadAsync(volumes, asked.Namespace, context.Request.Query["node"].ToString(), cancel);
+            var query = context.Request.Query;
+            var list = await VolumeList.ReadAsync(volumes, asked.Namespace, query["node"].ToString(), query["measure"] != "false", cancel);
             await AnswerWriter.WriteAsync(context, new ApiAnswer(StatusCodes.Status200OK, list));
             return;
         }

@@ -42,19 +42,18 @@ static partial class UsageMeter
         }
         if (BinaryPrimitives.ReadUInt16LittleEndian(superblock.AsSpan(Magic)) != Ext4Magic || At(BlocksPerGroup) == 0) return null;
         var block = 1024L << (int)At(BlockShift);
-        var size = At(Blocks) * block;
-
-        // mkfs and resize2fs leave out a last block group that is too small for its own tables.
-        if (At(Blocks) % At(BlocksPerGroup) <= 1 && length - size < At(BlocksPerGroup) * block / 8) size = length;
+        var header = ImageHeader.Read(image);
         if (mount is null)
             return new VolumeUsage(
-                size, Math.Max(0, At(Blocks) - At(FreeBlocks) - At(Overhead)) * block, At(FreeBlocks) * block,
-                Percent(At(Inodes), At(FreeInodes)));
+                header.Size, Math.Max(0, At(Blocks) - At(FreeBlocks) - At(Overhead)) * block, At(FreeBlocks) * block,
+                Percent(At(Inodes), At(FreeInodes)))
+            { HasErrors = header.HasErrors };
 
         // A volume that was unmounted meanwhile shows the node's own disk.
         return statvfs(mount, out var counts) != 0 || counts.Blocks * counts.FragmentSize > length ? null : new VolumeUsage(
-            size, (counts.Blocks - counts.FreeBlocks) * counts.FragmentSize, counts.AvailableBlocks * counts.FragmentSize,
-            Percent(counts.Inodes, counts.FreeInodes));
+            header.Size, (counts.Blocks - counts.FreeBlocks) * counts.FragmentSize, counts.AvailableBlocks * counts.FragmentSize,
+            Percent(counts.Inodes, counts.FreeInodes))
+        { HasErrors = header.HasErrors };
 
         long At(int offset) => BinaryPrimitives.ReadUInt32LittleEndian(superblock.AsSpan(offset));
     }

@@ -24,5 +24,9 @@ public sealed class UsageMeterTests : IDisposable
         Assert.InRange(usage.Used >> 20, 8, 16);
         Assert.Null(UsageMeter.Measure(shell["image"], mount: shell["files"]));
         Assert.Null(UsageMeter.Measure(shell["files/rows"], mount: null));
+
+        shell.Run("/sbin/debugfs -w -R 'ssv state 3' image 2>&1");
+        Assert.False(usage.HasErrors);
+        Assert.True(Core.Tables.Claims.VolumeUsage.Parse(UsageMeter.Measure(shell["image"], mount: null)!.ToText())!.HasErrors);
     }
 }

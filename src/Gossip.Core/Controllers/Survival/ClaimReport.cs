@@ -20,7 +20,7 @@ enum VolumeTrouble
     /// <summary>The owner reports that no replica is in sync.</summary>
     NotInSync,
 
-    /// <summary>The owner reports a problem although the replica is in sync.</summary>
+    /// <summary>Its node reports a problem that is not about a missing copy.</summary>
     Faulty,
 
     NearlyFull,
@@ -53,6 +53,8 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
         if (volume is { IsReplicated: true } && OfReplica(volume, nodes) is { } problem) problems.Add(problem);
         if (volume is { IsReplicated: false, Replica.Problem: [_, ..] obstacle } && terms.Class is not (null or StorageClassKind.Local))
             problems.Add(new(VolumeTrouble.NotReplicated, $"it is not replicated: {obstacle}"));
+        if (usage is { HasErrors: true } && volume is { IsReplicated: false })
+            problems.Add(new(VolumeTrouble.Faulty, "its file system has errors: stop all its pods, and e2fsck runs before the next starts"));
         if (usage is { IsNearlyFull: true })
             problems.Add(new(VolumeTrouble.NearlyFull, $"{Fullness(usage)}: delete files, or raise the claim's size"));
         if (size < requested)

@@ -36,8 +36,8 @@ sealed class VolumeHealth(IMemberList members, Catalog objects, ClaimBook claims
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
-        var full = claims.LocalTo(members.Self).Where(claim => VolumeUsage.Of(claim.Row) is { IsNearlyFull: true });
-        List<Uid> concerned = [.. claims.Replicated.Where(IsReporter).Select(volume => volume.Uid).Union(full.Select(claim => claim.Uid))];
+        var own = claims.LocalTo(members.Self).Where(claim => VolumeUsage.Of(claim.Row) is { IsNearlyFull: true } or { HasErrors: true });
+        List<Uid> concerned = [.. claims.Replicated.Where(IsReporter).Select(volume => volume.Uid).Union(own.Select(claim => claim.Uid))];
         var view = concerned.Count > 0 ? views.Build(now) : null;
         if (!ReferenceEquals(view, last.View)) last = (view, view is null ? [] : Check(concerned, view));
         problems.AddRange(last.Problems);

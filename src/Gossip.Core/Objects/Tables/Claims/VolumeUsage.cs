@@ -16,6 +16,9 @@ sealed record VolumeUsage(long Size, long Used, long Available, int InodePercent
     /// <summary>Each stored change goes to every node, so smaller ones are not stored.</summary>
     const int StepPercent = 5;
 
+    /// <summary>ext4 has marked it as having errors.</summary>
+    public bool HasErrors { get; init; }
+
     /// <summary>As <c>df</c> counts.</summary>
     public int BytePercent => Used <= 0 ? 0 : (int)Math.Ceiling(100.0 * Used / ((double)Used + Available));
 
@@ -28,15 +31,16 @@ sealed record VolumeUsage(long Size, long Used, long Available, int InodePercent
         claim[Field] is { IsNull: false } cell ? Parse(Encoding.UTF8.GetString(cell.Value.Span)) : null;
 
     public static VolumeUsage? Parse(string text) =>
-        text.Split(' ').Select(Number).ToArray() is [{ } size, { } used, { } free, { } inodes, ..]
-            ? new VolumeUsage(size, used, free, (int)Math.Min(inodes, 100))
+        text.Split(' ').Select(Number).ToArray() is [{ } size, { } used, { } free, { } inodes, .. var rest]
+            ? new VolumeUsage(size, used, free, (int)Math.Min(inodes, 100)) { HasErrors = rest is [1, ..] }
             : null;
 
     public bool IsWorthStoring(VolumeUsage? stored) =>
         stored is null || Size != stored.Size || IsNearlyFull != stored.IsNearlyFull || Percent == 100 != (stored.Percent == 100)
+        || HasErrors != stored.HasErrors
         || Math.Abs(BytePercent - stored.BytePercent) >= StepPercent || Math.Abs(InodePercent - stored.InodePercent) >= StepPercent;
 
-    public string ToText() => string.Create(CultureInfo.InvariantCulture, $"{Size} {Used} {Available} {InodePercent}");
+    public string ToText() => string.Create(CultureInfo.InvariantCulture, $"{Size} {Used} {Available} {InodePercent} {(HasErrors ? 1 : 0)}");
 
     public (string Field, ReadOnlyMemory<byte> Value) ToCell() => (Field, Encoding.UTF8.GetBytes(ToText()));
 
