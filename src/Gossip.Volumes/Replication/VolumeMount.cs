@@ -106,7 +106,8 @@ sealed class VolumeMount(string directory, Daemon? fuse)
             VolumeCalls.Unmount(mount);
 
             // This also unmounts it in the namespaces of pods that started meanwhile.
-            if (Directory.Exists(mount)) Directory.Delete(mount);
+            // A restore that lost the mount under it may have left files in the bare directory.
+            if (Directory.Exists(mount)) Directory.Delete(mount, recursive: DeviceAt(mount) is null);
         }
         (fuse, device) = (null, null);
     }
