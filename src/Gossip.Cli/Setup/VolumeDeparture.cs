@@ -39,7 +39,7 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
         var all = await VolumeDrain.ListAsync(client, null, isRequired: false, cancel);
 
         // The list may not show yet that the node has become the replica of what it handed over.
-        if (!all.Any(volume => volume.Json.Text("replica") == node) && !drain.Volumes.Any(volume => volume.State == "moved")) return;
+        if (!all.Any(volume => volume.Replica == node) && !drain.Volumes.Any(volume => volume.State == "moved")) return;
         await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         if (timeout > TimeSpan.Zero && choice != VolumeChoice.Move) limit.CancelAfter(timeout);

@@ -47,10 +47,10 @@ sealed class ReplicaDrain(NodeClient client, string node)
         foreach (var deleted in known.Keys.Except(volumes.Select(volume => volume.ToString())).ToArray()) known.Remove(deleted);
         foreach (var volume in volumes.Where(volume => volume.IsReplicated))
         {
-            var replica = volume.Json.Text("replica");
-            var next = volume.Json.Text("nextReplica");
+            var replica = volume.Replica;
+            var next = volume.NextReplica;
             var isDegraded = volume.Json.Text("status") is "Degraded" or "NodeDown";
-            var isHere = replica == node || volume.Json.Text("node") == node;
+            var isHere = replica == node || volume.Node == node;
             if (!known.TryGetValue(volume.ToString(), out var last) && !isHere && (isOnlyOwn || !isDegraded)) continue;
 
             var idle = next.Length > 0 ? 0 : last.IdlePolls + 1;

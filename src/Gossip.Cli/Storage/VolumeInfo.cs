@@ -18,6 +18,15 @@ sealed record VolumeInfo(JsonNode Json)
 
     public bool IsReplicated => Json.Flag("replicated");
 
+    /// <summary>Its owner, the node with a current second copy, and the node that is getting one. Each is empty if there is none.</summary>
+    public string Node => (string?)Json["node"] ?? "";
+
+    /// <inheritdoc cref="Node"/>
+    public string Replica => (string?)Json["replica"] ?? "";
+
+    /// <inheritdoc cref="Node"/>
+    public string NextReplica => (string?)Json["nextReplica"] ?? "";
+
     /// <summary>Null if the node's release has no such route.</summary>
     /// <param name="measures">Have the owners measure the use, which reads every directory.</param>
     public static async Task<VolumeInfo[]?> ListAsync(

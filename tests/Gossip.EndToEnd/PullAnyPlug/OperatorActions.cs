@@ -116,7 +116,7 @@ sealed class OperatorActions(Shop shop, OrderClient client)
         }
         catch (CommandFailed failed)
         {
-            TestContext.Current.TestOutputHelper?.WriteLine($"  repeats {words[0]}: {failed.Message.Trim().Split('\n')[^1]}");
+            TestContext.Current.TestOutputHelper?.WriteLine($"  repeats {words[0]}: {failed.Message.Split("exited with")[^1].Trim()}");
             Repeats++;
             await Task.Delay(TimeSpan.FromSeconds(2));
             throw;

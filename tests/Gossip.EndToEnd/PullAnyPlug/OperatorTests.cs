@@ -37,6 +37,7 @@ public sealed class OperatorTests(ITestOutputHelper output)
             output.WriteLine($"{DateTime.UtcNow:T} {number + 1}. {name} ({subject.Name}), and {victim.Name} {fault}; "
                 + $"owner {owner.Name}, replica {replica.Name}");
             var clock = Stopwatch.StartNew();
+            var repeats = actions.Repeats;
 
             var (delay, length) = (TimeSpan.FromSeconds(3 * random.NextDouble()), TimeSpan.FromSeconds(1 + (24 * random.NextDouble())));
             var faulting = Task.Run(async () =>
@@ -51,6 +52,7 @@ public sealed class OperatorTests(ITestOutputHelper output)
             await client.CheckRowsAsync();
             await shop.UntilInSyncAsync();
             Assert.Empty(watch.Lies);
+            Assert.True(number % 2 == 1 || actions.Repeats == repeats, "a command failed without a fault");
             output.WriteLine($"  whole after {clock.Elapsed.TotalSeconds:0} s: {client.Commits} rows, {actions.Repeats} commands repeated, {watch}");
         }
     }
