@@ -74,6 +74,39 @@ sealed class Cluster : IAsyncDisposable
             && node["status"]!["conditions"]!.AsArray().Any(one => ((string?)one!["type"], (string?)one["status"]) == ("Ready", "True"));
     }
 
+    /// <summary>Tells a Gossip node that its machine shuts down, and unplugs the machine as soon as the node has ended.</summary>
+    public async Task ShutDownAsync(int machine)
+    {
+        var node = Directory.GetDirectories("/proc").Single(IsNode);
+        using (var kill = Process.Start("bash", ["-c", "kill -s PWR $0", Path.GetFileName(node)])) await kill.WaitForExitAsync();
+        await UntilAsync("the node has ended", () => Task.FromResult(File.Exists(script.PathOf($"n{machine}.off"))), everyMilliseconds: 20);
+        await MachineScript.PlugAsync(machine, isIn: false);
+
+        bool IsNode(string process)
+        {
+            try
+            {
+                return File.ReadAllText($"{process}/cmdline").Split('\0') is [_, "run", ..] words
+                    && words.Contains(script.PathOf($"n{machine}"));
+            }
+            catch (IOException)
+            {
+                return false; // it has ended, or is no process
+            }
+        }
+    }
+
+    /// <summary>Follows <see cref="ShutDownAsync"/>.</summary>
+    public async Task BootAsync(int machine)
+    {
+        var before = Starts();
+        await MachineScript.PlugAsync(machine, isIn: true);
+        File.Delete(script.PathOf($"n{machine}.off"));
+        await UntilAsync("the node has started", () => Task.FromResult(Starts() > before));
+
+        int Starts() => script.ReadLog($"n{machine}").Count(line => line.StartsWith("ready", StringComparison.Ordinal));
+    }
+
     public static async Task UntilAsync(string what, Func<Task<bool>> holds, int everyMilliseconds = 200)
     {
         for (var clock = Stopwatch.StartNew(); !await holds(); await Task.Delay(everyMilliseconds))

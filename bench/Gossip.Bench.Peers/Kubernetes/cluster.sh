@@ -25,6 +25,15 @@ build_image() {
   tar -C image -cf image.tar config.json manifest.json layer.tar
 }
 
+# A node that has ended leaves the file nI.off, and starts again when that is removed.
+power() { # MACHINE COMMAND...
+  while :; do
+    on "$@" || true
+    touch "n$1.off"
+    while [ -e "n$1.off" ]; do sleep 0.2; done
+  done
+}
+
 run_gossip() {
   local node=("$programs" run --key-file key --token-file tokens --docker none --pods "$pods" --cpu "$cpu" --memory "$memory") join=()
   "$programs" keygen >key
@@ -43,7 +52,7 @@ run_gossip() {
   fi
   server=https://10.0.0.1:6443
   for i in 1 2 3; do
-    start "n$i" on "$i" "${node[@]}" --name "n$i" --data "$PWD/n$i" --bind "10.0.0.$i" --api "10.0.0.$i:6443" "${join[@]}"
+    start "n$i" power "$i" "${node[@]}" --name "n$i" --data "$PWD/n$i" --bind "10.0.0.$i" --api "10.0.0.$i:6443" "${join[@]}"
     wait_for grep -q '^ready' "n$i.log"
     join=(--join 10.0.0.1)
   done

@@ -41,6 +41,8 @@ sealed class MachineScript : IAsyncDisposable
         return line[Ready.Length..].Trim();
     }
 
+    public string PathOf(string file) => Path.Combine(state.FullName, file);
+
     /// <summary>What a program has written that the script began with <c>start NAME</c>.</summary>
     public string[] ReadLog(string program) => File.ReadAllLines(Path.Combine(state.FullName, $"{program}.log"));
 

@@ -33,9 +33,10 @@ sealed class Database(string programs, int port)
     /// <returns>The own address of the server that answers through this machine.</returns>
     public async Task<string> ServerAsync(int machine) => (string)(await QueryAsync(machine, "SELECT host(inet_server_addr())"))!;
 
-    /// <summary>Unplugs the server's machine while a client commits. Fails if an acknowledged commit is missing afterwards.</summary>
-    /// <returns>The seconds until the next commit at the survivor's address.</returns>
-    public async Task<double> FailOverAsync(int machine, int survivor)
+    /// <summary>Ends the server's machine while a client commits. Fails if an acknowledged commit is missing afterwards.</summary>
+    /// <param name="shutDown">Shuts the machine down in order; null to unplug it.</param>
+    /// <returns>The seconds from the cut, or from the beginning of the shutdown, until the next server's first commit.</returns>
+    public async Task<double> FailOverAsync(int machine, int survivor, Func<Task>? shutDown = null)
     {
         await QueryAsync(machine, "CREATE TABLE IF NOT EXISTS orders (id int PRIMARY KEY)");
         var server = await ServerAsync(machine);
@@ -45,19 +46,24 @@ sealed class Database(string programs, int port)
         });
         await Task.Delay(TimeSpan.FromSeconds(2 + Random.Shared.NextDouble())); // at any point of a heartbeat period
         if (load.IsCompleted) throw new IOException("the database failed before its machine was unplugged");
-        await MachineScript.PlugAsync(machine, isIn: false);
+        if (shutDown is null) await MachineScript.PlugAsync(machine, isIn: false);
         var clock = Stopwatch.StartNew();
+        var shutdown = shutDown?.Invoke() ?? Task.CompletedTask;
 
         // The attempts overlap, so that one that hangs adds nothing to the time.
         List<Task<bool>> attempts = [];
         await Cluster.UntilAsync("the database commits again", () =>
         {
             if (attempts.Exists(attempt => attempt is { IsCompletedSuccessfully: true, Result: true })) return Task.FromResult(true);
-            attempts.Add(TryAsync(survivor, CommitAsync));
+            attempts.Add(TryAsync(survivor, async connection =>
+            {
+                // During a shutdown, the old server still commits for a moment.
+                if (await CommitAsync(connection) == server) throw new NpgsqlException("the old server has answered");
+            }));
             return Task.FromResult(false);
         }, everyMilliseconds: 100);
         var seconds = clock.Elapsed.TotalSeconds;
-        await Task.WhenAll([load, .. attempts]);
+        await Task.WhenAll([load, shutdown, .. attempts]);
         if (await ServerAsync(survivor) == server) throw new IOException("the database was not on the unplugged machine");
         await CheckRowsAsync(survivor);
         return seconds;
@@ -100,11 +106,13 @@ sealed class Database(string programs, int port)
         return result;
     }
 
-    async Task CommitAsync(NpgsqlConnection connection)
+    /// <returns>The server's own address.</returns>
+    async Task<string> CommitAsync(NpgsqlConnection connection)
     {
         var id = Interlocked.Increment(ref lastId);
-        await ExecuteAsync(connection, $"INSERT INTO orders VALUES ({id})");
+        var server = await ExecuteAsync(connection, $"INSERT INTO orders VALUES ({id}) RETURNING host(inet_server_addr())");
         acknowledged.Enqueue(id);
+        return (string)server!;
     }
 
     static async Task<object?> ExecuteAsync(NpgsqlConnection connection, string sql)

@@ -4,6 +4,7 @@ using Gossip.Bench.Peers.Kubernetes;
 namespace Gossip.Bench.Peers.Volumes;
 
 /// <summary>PostgreSQL as a Deployment with a claim and a NodePort Service, all named after the claim's storage class.</summary>
+/// <remarks>It is stopped with SIGINT, as PostgreSQL's official image is. After SIGTERM it would wait for its clients to leave.</remarks>
 sealed record DatabasePod(Cluster Cluster, string Class, Database Database)
 {
     const string Claims = "api/v1/namespaces/default/persistentvolumeclaims";
@@ -18,6 +19,7 @@ sealed record DatabasePod(Cluster Cluster, string Class, Database Database)
         await cluster.SendAsync(HttpMethod.Post, Cluster.Deployments, Manifests.Deployment(name, 1, $$"""
             "runtimeClassName": "process", "volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "{{name}}"} }],
             "containers": [{"name": "postgres", "volumeMounts": [{"name": "v", "mountPath": "/volume"}],
+              "lifecycle": {"stopSignal": "SIGINT"},
               "command": {{JsonSerializer.Serialize(Database.Command(programs))}}, "args": ["/volume"]}]
             """));
         var service = await cluster.SendAsync(HttpMethod.Post, Cluster.Services, Manifests.Service(name, 5432));

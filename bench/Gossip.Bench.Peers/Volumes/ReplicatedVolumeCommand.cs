@@ -17,7 +17,7 @@ static class ReplicatedVolumeCommand
             Description = "The directory with postgres, initdb and pgbench",
             DefaultValueFactory = _ => new("/opt/gossip-tools/postgres/bin"),
         };
-        var runs = Count("--runs", 3, "Gossip's failovers, and the pgbench runs on each volume");
+        var runs = Count("--runs", 3, "Gossip's failovers of each kind, and the pgbench runs on each volume");
         var glusterRuns = Count("--gluster-runs", 1, "GlusterFS's failovers, which take a minute each");
         var seconds = Count("--seconds", 5, "The length of a pgbench run");
         var command = new Command("replicated-volume", "Measure PostgreSQL's failover beside GlusterFS, and pgbench beside a local volume.")
@@ -28,16 +28,18 @@ static class ReplicatedVolumeCommand
         {
             if (!KubernetesCommand.HasBridge) return await KubernetesCommand.EnterNamespaceAsync(args, cancel);
             var programs = parsed.GetValue(postgres)!.FullName;
-            List<double> ours = [], theirs = [];
+            List<double> ours = [], theirs = [], shutdowns = [];
             for (var run = 0; run < parsed.GetValue(glusterRuns); run++) theirs.Add(await FailOverGlusterAsync(programs));
 
             await using var cluster = await Cluster.StartAsync("gossip", parsed.GetValue(gossip)!.FullName);
             var replicated = await DatabasePod.CreateAsync(cluster, "replicated", programs, Mebibytes);
             for (var run = 0; run < parsed.GetValue(runs); run++) ours.Add(await FailOverAsync(replicated));
+            for (var run = 0; run < parsed.GetValue(runs); run++) shutdowns.Add(await ShutDownAsync(replicated));
             var local = await DatabasePod.CreateAsync(cluster, "local", programs, Mebibytes);
             Row[] rows =
             [
                 new("Database's machine unplugged until the next commit", "s", Median(ours), new Result("GlusterFS", Median(theirs))),
+                new("Database's machine shut down until the next commit", "s", Median(shutdowns), new Result("unplugged", Median(ours))),
                 await CompareRatesAsync(replicated, local, parsed.GetValue(runs), parsed.GetValue(seconds)),
             ];
             Console.WriteLine(Row.Header);
@@ -77,6 +79,17 @@ static class ReplicatedVolumeCommand
         Console.Error.WriteLine($"Gossip {seconds:0.0} s");
         await MachineScript.PlugAsync(machine, isIn: true);
         await Task.Delay(TimeSpan.FromSeconds(5)); // the API may be the returning machine's, which has yet to learn what happened
+        await pod.Cluster.UntilReadyAsync(3);
+        return seconds;
+    }
+
+    static async Task<double> ShutDownAsync(DatabasePod pod)
+    {
+        var machine = await pod.UntilWholeAsync();
+        var seconds = await pod.Database.FailOverAsync(machine, survivor: machine % 3 + 1, () => pod.Cluster.ShutDownAsync(machine));
+        Console.Error.WriteLine($"Gossip, shut down, {seconds:0.0} s");
+        await pod.Cluster.BootAsync(machine);
+        await Task.Delay(TimeSpan.FromSeconds(5)); // as after a pulled plug
         await pod.Cluster.UntilReadyAsync(3);
         return seconds;
     }
