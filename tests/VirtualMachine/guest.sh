@@ -1,26 +1,6 @@
 #!/bin/bash
 # Runs at each boot of the machine that scripts/test-vm starts: once to install Gossip, and once more after the reboot.
-set -uo pipefail
-exec > >(cat) 2>&1 # not a terminal, so that commands print plain output
-
-fail() {
-  echo "guest: FAILED: $1"
-  kubectl get pods -o wide
-  kubectl get events
-  journalctl --no-pager -b -u gossip | tail -60
-  systemctl poweroff
-  exit 1
-}
-check() { # WHAT COMMAND...
-  "${@:2}" && echo "guest: ok after $SECONDS s: $1" || fail "$1"
-}
-eventually() { # COMMAND...
-  local deadline=$((SECONDS + 60))
-  until "$@" >/dev/null 2>&1; do
-    [ "$SECONDS" -lt "$deadline" ] || { "$@"; return; }
-    sleep 3
-  done
-}
+source /opt/checks.sh
 
 server() { pgrep -f '^busybox httpd'; }
 limit_is() { [ "$(<"/sys/fs/cgroup$(cut -d: -f3 "/proc/$(server)/cgroup")/$1")" = "$2" ]; }
@@ -35,7 +15,6 @@ looks_right_inside() {
   [ "$seen" = "$(</etc/debian_version)"$'\nno key\nno journal' ]
 }
 was_killed_for_memory() { kubectl get pod greedy -o jsonpath='{..terminated.reason}' | grep -q OOMKilled; }
-unit() { systemctl show --value --property "$1" gossip; }
 score_is() { [ "$(<"/proc/$1/oom_score_adj")" = "$2" ]; }
 spare_goes_first() { [ "$(kubectl logs spare)" = 1000 ]; }
 resolves() { resolvectl query "$1" && getent hosts "$1"; }
