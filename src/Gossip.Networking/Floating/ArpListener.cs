@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Gossip.Core.Primitives;
-using Microsoft.Win32.SafeHandles;
 using static Gossip.SocketCalls;
 
 namespace Gossip.Networking.Floating;
@@ -37,22 +37,22 @@ sealed partial class ArpListener : IDisposable
         new(0x06, 0, 0, 0), // drop
     ];
 
-    SafeFileHandle? handle;
+    Socket? listener;
 
     /// <summary>What has arrived since the last call, in order. Nothing if the socket cannot be opened.</summary>
     /// <param name="isNeeded">False closes the socket until a later call.</param>
     public ILookup<Ipv4, ArpAnnouncement> Read(bool isNeeded)
     {
-        if (isNeeded) handle ??= Open();
+        if (isNeeded) listener ??= Open();
         else Dispose();
 
         List<ArpAnnouncement> found = [];
         Span<byte> packet = stackalloc byte[128];
         Span<byte> source = stackalloc byte[SourceBytes];
-        for (var count = 0; handle is not null && count < MaxPerRead; count++)
+        for (var count = 0; listener is not null && count < MaxPerRead; count++)
         {
             var sourceLength = SourceBytes;
-            var length = (int)recvfrom((int)handle.DangerousGetHandle(), packet, packet.Length, DontWait, source, ref sourceLength);
+            var length = (int)recvfrom((int)listener.Handle, packet, packet.Length, DontWait, source, ref sourceLength);
             if (length < 0) break;
             if (length < ArpBytes || !packet[SenderAt..].StartsWith(packet[TargetAt..ArpBytes])) continue;
             found.Add(new ArpAnnouncement(
@@ -64,24 +64,28 @@ sealed partial class ArpListener : IDisposable
 
     public void Dispose()
     {
-        handle?.Dispose();
-        handle = null;
+        listener?.Dispose();
+        listener = null;
     }
 
-    static unsafe SafeFileHandle? Open()
+    static unsafe Socket? Open()
     {
         if (socket(Packet, DatagramAndCloseOnExec, Arp) is not (>= 0 and var descriptor)) return null;
-        fixed (Instruction* first = OnlyAnnouncements)
+        var opened = new Socket(new SafeSocketHandle(descriptor, ownsHandle: true));
+        try
+        {
+            fixed (Instruction* first = OnlyAnnouncements)
+            {
+                var program = new FilterProgram((ushort)OnlyAnnouncements.Length, (nint)first);
+                opened.SetRawSocketOption(SocketLevel, AttachFilter, new ReadOnlySpan<byte>(&program, sizeof(FilterProgram)));
+            }
+        }
+        catch (SocketException)
         {
             // Without the filter it still works, unless the LAN is so busy that the socket's buffer overflows.
-            var program = new FilterProgram((ushort)OnlyAnnouncements.Length, (nint)first);
-            _ = setsockopt(descriptor, SocketLevel, AttachFilter, &program, sizeof(FilterProgram));
         }
-        return new(descriptor, ownsHandle: true);
+        return opened;
     }
-
-    [LibraryImport("libc")]
-    private static unsafe partial int setsockopt(int socket, int level, int name, void* value, int length);
 
     [LibraryImport("libc")]
     private static partial nint recvfrom(int socket, Span<byte> bytes, nint length, int flags, Span<byte> from, ref int fromLength);

@@ -43,7 +43,7 @@ sealed class AddressNeeds(IMemberList members, ReachMeter reach, IRowWriter writ
     }
 
     static bool Matters(ObjectView changed) =>
-        ObjectKinds.RoleOf(changed.Name) is KindRole.Service or KindRole.FloatingPool || changed.Name.Kind == ReachMeter.IngressKind;
+        ObjectKinds.RoleOf(changed.Name) is KindRole.Service or KindRole.FloatingPool || IngressBackends.IsIngress(changed.Name);
 
     bool LacksPod(ObjectName service, ClusterView view) =>
         view.EndpointIndex.Find(service) is { Ready: [_, ..] ready } && !ready.Any(pod => NodeId.Of(pod.NodeName) == members.Self)

@@ -41,7 +41,7 @@ sealed class PeerReplies(IMemberList members)
     public bool Reaches(NodeId node, Instant now)
     {
         if (node == members.Self || repliedAt.ContainsKey(node)) return true;
-        if (members.ReachesNobody || members.Find(node) is not { HasPods: true, State: not MemberState.Suspect } member) return false;
+        if (members.Find(node) is not { HasPods: true, State: not MemberState.Suspect } member) return false;
         if (unansweredSince.TryGetValue(node, out var since)) return !member.IsLive || now - since < Timeout;
 
         // In a large cluster most members are not asked. They are out of reach too if none of the others replies.

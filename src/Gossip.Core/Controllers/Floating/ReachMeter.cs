@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
@@ -12,8 +11,6 @@ namespace Gossip.Core.Floating;
 /// <summary>Finds this node's <see cref="AddressReach"/> for each address.</summary>
 sealed class ReachMeter(IMemberList members, SlotTable slots, VoterBook voters, PeerReplies replies)
 {
-    public const string IngressKind = "Ingress";
-
     ILookup<Ipv4, ObjectName>? services;
 
     /// <summary>Finds the Services behind each address. Those of node ports and Ingresses count for the first.</summary>
@@ -29,8 +26,9 @@ sealed class ReachMeter(IMemberList members, SlotTable slots, VoterBook voters, 
                 else if (spec.HasNodePorts) found.Add((first, service.Name));
                 found.AddRange(spec.ExternalIps.Select(address => (address, service.Name)));
             }
-            foreach (var ingress in view.ObjectIndex.OfKind(IngressKind))
-                found.AddRange(BackendsOf(ingress).Select(name => (first, new ObjectName(ServiceKind.Kind, ingress.Name.Namespace, name))));
+            foreach (var ingress in view.ObjectIndex.OfKind(IngressBackends.Kind))
+                foreach (var backend in IngressBackends.Of(ingress.Fields))
+                    found.Add((first, new ObjectName(ServiceKind.Kind, ingress.Name.Namespace, backend)));
         }
         services = found.Distinct().ToLookup(one => one.Address, one => one.Service);
     }
@@ -49,18 +47,5 @@ sealed class ReachMeter(IMemberList members, SlotTable slots, VoterBook voters, 
         bool WaitsForReplica(string @namespace, EndpointView pod) => slots.Find(@namespace, pod.PodName) is { } slot
             && MountedVolumes.Of(slot, slots.Objects)
                 .Any(volume => volume.Replica is { IsInSync: true } replica && !Reaches(NodeId.Of(replica.Node)));
-    }
-
-    static IEnumerable<string> BackendsOf(ObjectView ingress) => ingress.Fields
-        .Where(field => field.Path.StartsWith("spec.", StringComparison.Ordinal))
-        .SelectMany(field => JsonTexts.TryParse(field.Json) is { } json ? BackendsIn(json) : []);
-
-    static IEnumerable<string> BackendsIn(JsonElement json)
-    {
-        if (json.ValueKind == JsonValueKind.Array) return json.EnumerateArray().SelectMany(BackendsIn);
-        if (json.ValueKind != JsonValueKind.Object) return [];
-        return JsonTexts.Member(json, "service", JsonValueKind.Object) is { } service && JsonTexts.Text(service, "name") is { } name
-            ? [name]
-            : json.EnumerateObject().SelectMany(member => BackendsIn(member.Value));
     }
 }
