@@ -120,6 +120,8 @@ sealed class RestoreVerb
         var plan = await RestorePlan.CheckAsync(new ClusterBackup(volumes.Documents), node, cancel, selection.Needed);
         var lacks = Lacks(backup.Index, scope, selection);
         foreach (var missing in lacks) Output.Note($"warning: the backup lacks {missing}");
+        foreach (var space in backup.Index.SkippedVolumes.Select(claim => claim.Split('/')[0]).Distinct().Where(_ => scope.IsWhole))
+            Output.Note($"to get all of namespace {space} from an earlier backup, restore it with '--namespace {space}'");
         var takeover = scope.IsWhole ? new ClusterTakeover(node, client, backup.Index, backup.Stored.Cluster) : null;
         var mayAsk = !isDry && !parsed.GetValue(json) && !Console.IsInputRedirected && !Console.IsErrorRedirected;
         if (takeover is not null) await takeover.DecideAsync(parsed.GetValue(takeOver), backup.OwnCluster, mayAsk, cancel);
@@ -133,8 +135,10 @@ sealed class RestoreVerb
         }
         else
         {
+            // A node of 0.3.0 cannot restore only some images, and must say so before anything is changed.
+            if (selection.Images is not null) await backup.RestoreImagesAsync(selection.Images, report, cancel);
             await plan.PerformAsync(report, cancel, RepositoryRestore.ComesFirst);
-            await backup.RestoreImagesAsync(selection.Images, report, cancel);
+            if (selection.Images is null) await backup.RestoreImagesAsync(null, report, cancel);
             await volumes.PerformAsync(report, cancel);
             await plan.PerformAsync(report, cancel, item => !RepositoryRestore.ComesFirst(item));
             await volumes.ReleaseAsync(cancel);

@@ -19,19 +19,18 @@ sealed partial class CheckFindings
     /// <summary>A directory's listing is corrupt. Only reading all data finds its pack file.</summary>
     public bool HasCorruptTree { get; private set; }
 
+    /// <summary>The index is damaged, or lists pack files that are missing or cut. The check may then not have read its share.</summary>
+    public bool HasWrongIndex { get; private set; }
+
     /// <summary>restic believes that it has data which is lost, so a new backup would not upload it.</summary>
-    public bool MisleadsBackups { get; private set; }
+    public bool MisleadsBackups => HasWrongIndex || HasCorruptTree || CorruptPacks.Count > 0;
 
     public void Add(string line)
     {
-        if (CorruptPack().Match(line) is { Success: true } pack)
-        {
-            CorruptPacks.Add(pack.Groups["id"].Value);
-            MisleadsBackups = true;
-        }
+        if (CorruptPack().Match(line) is { Success: true } pack) CorruptPacks.Add(pack.Groups["id"].Value);
         else if (CorruptSnapshot().Match(line) is { Success: true } snapshot) CorruptSnapshots.Add(snapshot.Groups["id"].Value);
-        else if (CorruptTree().IsMatch(line)) HasCorruptTree = MisleadsBackups = true;
-        else if (WrongIndex().IsMatch(line)) MisleadsBackups = true;
+        else if (CorruptTree().IsMatch(line)) HasCorruptTree = true;
+        else if (WrongIndex().IsMatch(line)) HasWrongIndex = true;
         else if (!MissingBlob().IsMatch(line)) return;
         var summary = line.Split(": [")[0].Trim();
         if (First.Length == 0) First = summary[..Math.Min(summary.Length, MaxLength)];

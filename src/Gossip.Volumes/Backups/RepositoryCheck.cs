@@ -150,9 +150,7 @@ sealed class RepositoryCheck(Restic restic, BackupStatus status, long now, Backu
         if (unlocked.HasCorruptTree) share = DataShare.All;
         var found = findings = unlocked.MisleadsBackups ? await repair.CheckAsync(share, locks: true, cancel) : unlocked;
         if (found.First.Length > 0) corruptFiles = await repair.RepairAsync(found, cancel);
-        // restic reads no data while its index is damaged.
-        if (found is { MisleadsBackups: true, CorruptPacks.Count: 0 } && backups.Any(one => one.NeedsFullCheck)
-            && await repair.CheckAsync(share, locks: true, cancel) is { MisleadsBackups: true } second)
+        if (found.HasWrongIndex && await repair.CheckAsync(share, locks: true, cancel) is { MisleadsBackups: true } second)
             corruptFiles = await repair.RepairAsync(second, cancel);
         if (IsSuspect()) await MarkAsync(cancel);
     }

@@ -16,15 +16,22 @@ sealed class RepositoryRepair(ResticRunner runner, BackupCall call)
         List<string> arguments = locks ? ["check"] : ["check", "--no-lock"];
         if (share is { } due) arguments.AddRange(["--read-data-subset", due.Subset]);
         call.Progress = "checking the repository";
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try
         {
             await runner.RunAsync(new([.. arguments])
             {
-                OnError = findings.Add,
+                OnError = line =>
+                {
+                    findings.Add(line);
+                    // Before 0.17, restic tries each file that it knows to be missing for most of a minute.
+                    if (findings.HasWrongIndex && line.Contains("retrying after", StringComparison.Ordinal)) limit.CancelAfter(0);
+                },
                 OnOutput = line => call.Progress = line.StartsWith('[') ? $"checking the repository: {line}" : call.Progress,
-            }, cancel);
+            }, limit.Token);
         }
-        catch (ResticException) when (findings.First.Length > 0)
+        catch (Exception ended) when (ended is ResticException or OperationCanceledException
+            && findings.First.Length > 0 && !cancel.IsCancellationRequested)
         {
             // That is its result.
         }

@@ -10,7 +10,7 @@ public sealed class RepositoryCheckTests
 
     [Theory]
     [InlineData(TestRepository.Current, "rm $pack"), InlineData(TestRepository.Current, Corrupt)]
-    [InlineData(TestRepository.Debian, Corrupt)]
+    [InlineData(TestRepository.Debian, "rm $pack")]
     public async Task The_next_backup_uploads_lost_data_again_which_also_heals_the_old_one(string version, string damage)
     {
         using var repository = await TestRepository.CreateAsync(version);
