@@ -88,6 +88,7 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
                 [
                     .. candidates.Take(10).Select(node => Objection(node)!),
                     given is null ? $"Correct one of these, or choose with '--node {old}=NODE'." : $"It must go to node {given}.",
+                    "--exclude-namespace restores the other namespaces.",
                 ]);
         (best.Disk, best.Memory, best.MilliCpu) = (best.Disk - size, best.Memory - memory, best.MilliCpu - cpu);
         return best.Name;
