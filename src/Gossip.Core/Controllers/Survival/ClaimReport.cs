@@ -59,7 +59,7 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
             problems.Add(new(VolumeTrouble.NearlyFull, $"{Fullness(usage)}: delete files, or raise the claim's size"));
         if (size < requested)
             problems.Add(new(VolumeTrouble.ResizePending, $"it has {Amount(size)} of the requested {Amount(requested)}"
-                + (volume is { IsReplicated: true } ? ", and has not grown yet" : ", and grows when all its pods restart")));
+                + (volume is { IsReplicated: true } ? ", and has not grown yet" : ", and grows after all its pods have stopped")));
 
         var status = claim.Deleting ? "Terminating"
             : claim.WhyLost is not null ? "Lost"

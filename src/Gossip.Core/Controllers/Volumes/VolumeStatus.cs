@@ -40,7 +40,7 @@ sealed class VolumeStatus(string self, IRowWriter writer)
             // Without a majority the record cannot follow, so what the owner has seen comes first.
             if (!peers.Replica.HasFailed && goals.Replica == record.Replica)
                 return new(record.Replica, true, Error.Length > 0 ? Error : obstacle) { Successor = goals.Successor };
-            return new("", false, $"node {record.Replica} takes no more writes{(Error.Length > 0 ? $", and {Error}" : "")}");
+            return new(record.Replica, false, $"node {record.Replica} takes no more writes{(Error.Length > 0 ? $", and {Error}" : "")}");
         }
         var isCatchingUp = record is { Replica: not "" } && peers.Replica.State == ReplicaState.Serving;
         if (Error.Length > 0 && !isCatchingUp) return new("", false, Error);
