@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Storage;
 using Gossip.Core.Kinds;
 using Gossip.Core.Tables.Claims;
 using Gossip.Formats;
@@ -107,6 +108,23 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
                 : only.Length == 0 && !present.ContainsKey(ClaimDocuments.NameOf(document))
             : only.Length == 0 || IsNamespaceOf(document, only.Where(claim => !present.ContainsKey(claim)))));
     }
+
+    /// <summary>Call it just before the first change: reading a backup takes long enough for a node to return.</summary>
+    /// <exception cref="CliFailure">A claim that would be deleted has files on a running node.</exception>
+    public async Task CheckStrandedAsync(CancellationToken cancel)
+    {
+        string[] claims = [.. steps.Select(step => step.Claim).Intersect(stranded)];
+        if (claims.Length == 0) return;
+        foreach (var volume in await VolumeInfo.ListAsync(node, null, null, cancel, measures: false) ?? [])
+            if (claims.Contains(volume.ToString()) && WhyNotDeleted(volume) is { } why)
+                throw new CliFailure($"claim {volume} cannot be restored now, and nothing was changed.", 2, why);
+    }
+
+    /// <summary>Deleting a claim erases its copies on running nodes before the new files are anywhere. Null if it has none.</summary>
+    public static string? WhyNotDeleted(VolumeInfo volume) =>
+        volume.Json.Text("status") is "Bound" or "Degraded" ? $"It is on node {volume.Node}, which runs: run the restore again."
+        : volume.Replica.Length > 0 ? $"Node {volume.Replica} has a current copy. Run the restore again when that node has taken over."
+        : null;
 
     /// <summary>Why a claim that has a volume cannot be filled, with the remedy; null if it can.</summary>
     public static string? WhyNotReplaced(JsonObject held, string? existing) =>

@@ -128,6 +128,7 @@ sealed class RestoreVerb
         await using var staging = new VolumeStaging(client);
         var images = selection.Images is { IsEmpty: true } ? [] : backup.ImagesPart();
         await ProveWholeAsync(staging, [.. volumes.Fills], images, plan, isDry, cancel);
+        await volumes.CheckStrandedAsync(cancel);
         if (isDry)
         {
             volumes.Describe(report);

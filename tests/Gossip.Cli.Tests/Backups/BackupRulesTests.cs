@@ -16,6 +16,16 @@ public sealed class BackupRulesTests
         Assert.Equal(["web", "migrate", "seed"], kept.Select(one => BackupScope.NameOf(one).Name));
     }
 
+    [Theory]
+    [InlineData("NodeDown", null, true), InlineData("Lost", null, true)]
+    [InlineData("NodeDown", "n2", false), InlineData("Bound", null, false), InlineData("Degraded", null, false)]
+    public void A_restore_deletes_a_claim_only_if_no_running_node_has_its_files(string status, string? replica, bool isDeleted)
+    {
+        var volume = new Cli.Storage.VolumeInfo(new JsonObject { ["status"] = status, ["node"] = "n1", ["replica"] = replica });
+
+        Assert.Equal(isDeleted, VolumeRestorePlan.WhyNotDeleted(volume) is null);
+    }
+
     [Fact]
     public void Only_a_bind_claim_that_pods_declare_and_do_not_mount_is_of_a_node_path()
     {

@@ -89,9 +89,15 @@ sealed class OperatorActions(Shop shop, OrderClient client)
         if (saved is null) await BackUpAsync(api);
         var marker = $"later_{++version}";
         await client.QueryAsync($"CREATE TABLE IF NOT EXISTS {marker} ()");
+        var uid = await UidAsync();
         await RunAsync(api, "restore", "--volume", Claim, "--existing-volumes", "replace");
+        Assert.Equal(uid, await UidAsync());
         client.Expect(saved!);
         Assert.Equal("", (await client.QueryAsync($"SELECT to_regclass('{marker}')")).Trim());
+
+        // A claim that was deleted and created again had no data for a while.
+        async Task<string?> UidAsync() =>
+            (string?)(await shop.GetAsync(api, $"api/v1/namespaces/shop/persistentvolumeclaims/{Shop.Claim}"))["metadata"]!["uid"];
     }
 
     async Task ReplaceAsync(Machine machine, Machine api)

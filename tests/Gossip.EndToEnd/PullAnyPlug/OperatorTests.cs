@@ -51,7 +51,7 @@ public sealed class OperatorTests(ITestOutputHelper output)
             await client.UntilCommittingAsync();
             await client.CheckRowsAsync();
             await shop.UntilInSyncAsync();
-            Assert.Empty(watch.Lies);
+            Assert.True(watch.Lies.IsEmpty, string.Join('\n', watch.Lies));
             Assert.True(number % 2 == 1 || actions.Repeats == repeats, "a command failed without a fault");
             output.WriteLine($"  whole after {clock.Elapsed.TotalSeconds:0} s: {client.Commits} rows, {actions.Repeats} commands repeated, {watch}");
         }

@@ -35,6 +35,16 @@ public sealed class ClaimReportTests
         Assert.Equal(down == "" ? "True" : "False", (string?)Condition(scene, "SurvivesNodeLoss")["status"]);
     }
 
+    [Theory, InlineData("n1"), InlineData("n2")]
+    public void A_copy_on_a_suspect_node_does_not_count(string silent)
+    {
+        var scene = new Scene().Claim("data", "n1", OnSecond)
+            .Node(silent, node => node with { Member = node.Member with { State = Core.Membership.MemberState.Suspect } });
+
+        Assert.Equal("Degraded - NotInSync", Short(ReportOf(scene)));
+        Assert.Equal("False", (string?)Condition(scene, "SurvivesNodeLoss")["status"]);
+    }
+
     [Fact]
     public void A_problem_is_shown_although_the_replica_is_in_sync()
     {

@@ -98,6 +98,8 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
                 ? new(VolumeTrouble.WritesBlocked, $"{down}, and writes wait because {why}{earlier}")
                 : new(VolumeTrouble.ReplicaDown, down + earlier);
         }
+        if (status is { IsInSync: true } && nodes.SilentHolderOf(volume) is { } silent)
+            return new(VolumeTrouble.NotInSync, $"node {silent} has one of its two copies, and does not respond");
         if (status is { IsInSync: true }) return reported.Length > 0 ? new(VolumeTrouble.Faulty, reported) : null;
         var cause = reported.Length > 0 ? reported : "it is being mounted";
         return new(VolumeTrouble.NotInSync, $"only node {volume.Node} has a current copy: {cause}");

@@ -20,7 +20,13 @@ sealed class NodeStates(ClusterView view)
 
     /// <summary>Null without one. An owner that is down or has no majority cannot report a loss, so membership counts too.</summary>
     public string? CurrentReplicaOf(LocalVolume volume) =>
-        volume is { IsReplicated: true, Replica: { IsInSync: true } replica } && HasPods(replica.Node) ? replica.Node : null;
+        volume is { IsReplicated: true, Replica: { IsInSync: true } replica } && HasPods(replica.Node) && SilentHolderOf(volume) is null
+            ? replica.Node
+            : null;
+
+    /// <summary>A busy cluster takes long to declare a node dead, and its copy must not count meanwhile.</summary>
+    public string? SilentHolderOf(LocalVolume volume) => Array.Find(
+        [volume.Node, volume.Replica?.Node ?? ""], node => Members.GetValueOrDefault(NodeId.Of(node)) is { State: MemberState.Suspect });
 
     /// <summary>The cause and the remedy; null if the other voters that run are a majority.</summary>
     public string? WhyNoMajorityWithout(string lost)

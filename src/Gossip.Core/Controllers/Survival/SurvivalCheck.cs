@@ -90,7 +90,8 @@ sealed class SurvivalCheck(ClusterView view)
     IEnumerable<LossRisk> OfReplicated(LocalVolume volume)
     {
         var (owner, replica) = (volume.Node, nodes.CurrentReplicaOf(volume));
-        if (replica is null) yield return OnlyCopy(owner);
+        if (volume.Replica is { IsInSync: true } second && nodes.SilentHolderOf(volume) == owner) yield return OnlyCopy(second.Node);
+        else if (replica is null) yield return OnlyCopy(owner);
         else if (!nodes.HasPods(owner)) yield return OnlyCopy(replica);
 
         // The replica takes over by a vote, and the owner's writes wait until a vote has dropped the replica.
