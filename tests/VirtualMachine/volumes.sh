@@ -37,11 +37,11 @@ survives_memory_pressure() {
   fallocate -l $((available - 80))M /dev/shm/ballast
   local stalls
   stalls=$(awk '/^allocstall|^pgscan_kswapd/ { sum += $2 } END { print sum }' /proc/vmstat)
-  yes 0123456789abcde | timeout 300 dd of="$file" bs=1M count=160 iflag=fullblock conv=fsync status=none
+  yes 0123456789abcde 2>/dev/null | timeout 300 dd of="$file" bs=1M count=160 iflag=fullblock conv=fsync status=none
   echo "pages scanned for reclaim: $(($(awk '/^allocstall|^pgscan_kswapd/ { sum += $2 } END { print sum }' /proc/vmstat) - stalls))"
   rm /dev/shm/ballast
   sysctl -q vm.dirty_ratio=20 vm.dirty_background_ratio=10 vm.drop_caches=1
-  cmp "$file" <(yes 0123456789abcde | head -c 160M) && rm "$file" && [ "$(db) $(daemons)" = "$before" ]
+  cmp "$file" <(yes 0123456789abcde 2>/dev/null | head -c 160M) && rm "$file" && [ "$(db) $(daemons)" = "$before" ]
 }
 
 # A stopped daemon is what a deadlock looks like from outside.
@@ -97,7 +97,7 @@ UNIT
 After=lan.service network.target
 Before=gossip.service
 [Service]
-ExecStart=ip netns exec peer unshare --mount sh -ec 'mount -t tmpfs none /run; exec gossip run --name peer --bind 10.9.0.2 \
+ExecStart=nsenter --net=/run/netns/peer unshare --mount sh -ec 'mount -t tmpfs none /run; exec gossip run --name peer --bind 10.9.0.2 \
   --join 10.9.0.1 --key-file /etc/gossip/cluster.key --data /var/lib/peer --docker none --oci off --api 127.0.0.1:8080 --insecure-api'
 ExecStop=/opt/guest.sh before-the-peer-stops $MAINPID
 KillMode=process
