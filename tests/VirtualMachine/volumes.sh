@@ -120,7 +120,7 @@ first_boot() {
   check "the unit stops before Docker" grep -qw docker.service <(unit After)
   check "the peer starts" systemctl enable --now peer.service
   check "both nodes are ready" eventually nodes_are_ready
-  check "the peer is cordoned" kubectl cordon peer
+  check "the peer takes neither pods nor a replica" kubectl taint node peer wait=yes:NoSchedule
   check "kubectl applies" kubectl apply --validate=false -f <(saving_pod db data 2 replicated 'runtimeClassName: process'
     saving_pod boxed boxed 2 local 'nodeName: guest'
     saving_pod slow slow 70 local $'runtimeClassName: process\n  nodeName: guest')
@@ -129,7 +129,7 @@ first_boot() {
   check "every thread of the volume's daemons is an IO flusher" daemons_are_flushers
   check "a lone copy takes writes under memory pressure" survives_memory_pressure
   check "a lone copy that stalls is mounted again, with what was synced" recovers_from_a_stall
-  check "the peer is uncordoned" kubectl uncordon peer
+  check "the peer takes both" kubectl taint node peer wait-
   check "the volume has two copies" eventually is_in_sync
   check "two copies take writes under memory pressure" survives_memory_pressure
 
