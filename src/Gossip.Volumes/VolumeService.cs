@@ -37,7 +37,8 @@ sealed class VolumeService : IVolumeService
         return Task.WhenAll(features.Select(feature => feature.RunAsync(stop)));
     }
 
-    public Task WaitUntilReleasedAsync(CancellationToken cancel) => Feature<Replication.ReplicationFeature>().WaitUntilReleasedAsync(cancel);
+    public Task WaitUntilReleasedAsync(CancellationToken cancel) =>
+        Feature<Replication.ReplicationFeature>().WaitUntilReleasedAsync(cancel);
 
     public async Task ServeAsync(Stream input, Stream output, CancellationToken cancel)
     {

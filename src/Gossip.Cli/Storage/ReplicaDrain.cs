@@ -15,12 +15,12 @@ sealed record DrainedReplica(string Namespace, string Name, string State, string
     };
 }
 
-/// <summary>Waits until the owners have replaced the replicas on a cordoned node, and every replicated volume has two current copies.</summary>
+/// <summary>Waits until the replicas on a cordoned node are replaced, and every replicated volume has two current copies.</summary>
 sealed class ReplicaDrain(NodeClient client, string node)
 {
     static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Polls in which no node is getting a copy, before a replica counts as staying, and before a volume counts as degraded.</summary>
+    /// <summary>Polls in which no node is getting a copy, before a replica counts as staying, and a volume as degraded.</summary>
     const int PollsToStay = 8, PollsToGiveUp = 40;
 
     readonly SortedDictionary<string, (DrainedReplica Replica, int IdlePolls)> known = new(StringComparer.Ordinal);

@@ -107,7 +107,8 @@ static class DrainVerb
             .. replicas.Replicas.Where(replica => replica.State != "moved").Select(replica => replica.ToString()),
         ];
         var left = pods.Length > 0 ? "pods" : moving.Length > 0 ? "singletons, shards or queues" : staying.Length > 0 ? "volumes" : "pods";
-        return new CliFailure($"{node} is cordoned, but still has {left} after {time.TotalSeconds:0} s:", 1, [.. pods, .. moving, .. staying]);
+        return new CliFailure(
+            $"{node} is cordoned, but still has {left} after {time.TotalSeconds:0} s:", 1, [.. pods, .. moving, .. staying]);
     }
 
     static void Write(string node, bool drained, NodeDrain drain, GroupDrain groups, VolumeDrain volumes, ReplicaDrain replicas) =>

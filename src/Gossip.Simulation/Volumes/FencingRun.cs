@@ -136,7 +136,8 @@ sealed class FencingRun
     {
         machine.RunPod(!isCalm && random.Chance(0.6) ? random.Below(VolumeMachine.Blocks) : null, _ => !Fails(0.2));
         if (machine is { Waiting: null, Writer.Peers: var peers } && register is { IsInSync: true }
-            && peers.Any(peer => peer.IsRunning && peer.Endpoint.Session == register.Session && !peer.Machine.Cache.SequenceEqual(machine.Cache)))
+            && peers.Any(peer => peer.IsRunning && peer.Endpoint.Session == register.Session
+                && !peer.Machine.Cache.SequenceEqual(machine.Cache)))
             throw new InvariantBroken($"the copies differ although they are in sync: {register}");
     }
 
@@ -264,7 +265,8 @@ sealed class FencingRun
             if (!VolumeRules.MayServe(peer.Name, register, peer.State, session)) return null;
             peer.Perform(new StartReplica(session, default, request.Size));
         }
-        else if (VolumeRules.MayServeAsItIs(peer.Name, register, peer.State, session)) peer.Perform(new StartReplica(session, default, null));
+        else if (VolumeRules.MayServeAsItIs(peer.Name, register, peer.State, session))
+            peer.Perform(new StartReplica(session, default, null));
         if (peer.State.Serving != session) return null;
         peer.Sync();
         return new ReplicaResponse(true) { Endpoint = peer.Serving!.Endpoint };

@@ -115,7 +115,7 @@ sealed class VolumeMachine(string name, DurabilityChecker checker, Func<VolumeMa
         return null;
     }
 
-    /// <summary>The pod writes a block or syncs, as through QEMU's quorum: the local disk first, and a response when all are done.</summary>
+    /// <summary>The pod writes a block or syncs. As with QEMU's quorum, the response comes when all copies are done.</summary>
     /// <param name="block">To write; null to sync.</param>
     public void RunPod(int? block, Func<VolumeMachine, bool> reaches)
     {

@@ -4,7 +4,7 @@ using Gossip.Core.Volumes;
 
 namespace Gossip.Volumes.Replication;
 
-/// <summary>How <see cref="ReplicaRequest"/> and <see cref="ReplicaResponse"/> travel. Release 0.3 reads and writes the same keys.</summary>
+/// <summary>How <see cref="ReplicaRequest"/> and <see cref="ReplicaResponse"/> travel. Release 0.3 uses the same keys.</summary>
 static class ReplicaWire
 {
     /// <summary>Its response is a stream of hashes, not a message.</summary>
@@ -53,7 +53,8 @@ static class ReplicaWire
             : null,
     };
 
-    public static JsonObject WriteHashes(Uid claim, byte[] key) => new() { ["claim"] = claim.ToString(), ["key"] = Convert.ToHexString(key) };
+    public static JsonObject WriteHashes(Uid claim, byte[] key) =>
+        new() { ["claim"] = claim.ToString(), ["key"] = Convert.ToHexString(key) };
 
     public static byte[] ReadHashKey(JsonObject json) => Convert.FromHexString((string)json["key"]!);
 }

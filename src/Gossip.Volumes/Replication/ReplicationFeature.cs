@@ -69,7 +69,8 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
             var call = ReplicaWire.ReadRequest(operation, request)
                 ?? throw new VolumeException($"{operation} is not supported: upgrade this node");
             var response = await AskAsync<ReplicaResponse>(call, cancel);
-            await channel.WriteAsync(operation == Promote ? new() { ["node"] = context.Cluster.Node } : ReplicaWire.Write(response), cancel);
+            var json = operation == Promote ? new JsonObject { ["node"] = context.Cluster.Node } : ReplicaWire.Write(response);
+            await channel.WriteAsync(json, cancel);
         }
     }
 

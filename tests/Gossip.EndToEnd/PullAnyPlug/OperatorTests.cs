@@ -53,7 +53,8 @@ public sealed class OperatorTests(ITestOutputHelper output)
             await shop.UntilInSyncAsync();
             Assert.True(watch.Lies.IsEmpty, string.Join('\n', watch.Lies));
             Assert.True(number % 2 == 1 || actions.Repeats == repeats, "a command failed without a fault");
-            output.WriteLine($"  whole after {clock.Elapsed.TotalSeconds:0} s: {client.Commits} rows, {actions.Repeats} commands repeated, {watch}");
+            output.WriteLine(
+                $"  whole after {clock.Elapsed.TotalSeconds:0} s: {client.Commits} rows, {actions.Repeats} commands repeated, {watch}");
         }
     }
 

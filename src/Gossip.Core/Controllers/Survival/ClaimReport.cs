@@ -54,7 +54,7 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
         if (volume is { IsReplicated: false, Replica.Problem: [_, ..] obstacle } && terms.Class is not (null or StorageClassKind.Local))
             problems.Add(new(VolumeTrouble.NotReplicated, $"it is not replicated: {obstacle}"));
         if (usage is { HasErrors: true } && volume is { IsReplicated: false })
-            problems.Add(new(VolumeTrouble.Faulty, "its file system has errors: stop all its pods, and e2fsck runs before the next starts"));
+            problems.Add(new(VolumeTrouble.Faulty, "its file system has errors: stop all its pods, and e2fsck runs at their next start"));
         if (usage is { IsNearlyFull: true })
             problems.Add(new(VolumeTrouble.NearlyFull, $"{Fullness(usage)}: delete files, or raise the claim's size"));
         if (size < requested)

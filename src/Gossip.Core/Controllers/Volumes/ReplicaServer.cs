@@ -6,7 +6,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Volumes;
 
-/// <summary>What a request needs done before it goes on: a command, a task, or a read or swap of the record. None of them means "wait".</summary>
+/// <summary>What a request needs next: a command, a task, or a read or swap of the record. With none of them, it waits.</summary>
 readonly record struct ServerStep(
     VolumeCommand? Command = null, SessionTask? Task = null, bool UsesRegister = false, VolumeRecord? Next = null);
 

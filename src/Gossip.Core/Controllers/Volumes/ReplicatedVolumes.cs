@@ -11,7 +11,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Volumes;
 
-/// <summary>Has a <see cref="VolumeController"/> for each replicated volume that this machine reports on, and passes it its requests.</summary>
+/// <summary>Has a <see cref="VolumeController"/> for each replicated volume that this machine reports on.</summary>
 sealed class ReplicatedVolumes(
     IMemberList members, SlotTable slots, ClaimBook claims, ReplicaBids bids, PodKeeper pods, Proposer proposer, Replicator tables)
     : INodePart, IMemberObserver
@@ -87,8 +87,11 @@ sealed class ReplicatedVolumes(
                 controller.OnTask(ended, turn);
                 turn.Reply(id, new VolumeNoted());
                 break;
+            case MoveVolume move:
+                turn.Reply(id, controller.OnMove(move, volume, turn));
+                break;
             default:
-                turn.Reply(id, request is MoveVolume move ? controller.OnMove(move, volume, turn) : new VolumeReleased(controller.IsReleased));
+                turn.Reply(id, new VolumeReleased(controller.IsReleased));
                 break;
         }
     }
@@ -109,8 +112,9 @@ sealed class ReplicatedVolumes(
     {
         if (slots.Objects.Find(request.Claim) is not { } claim) return new VolumeNoted();
         var status = (request.Obstacle ?? claims.WhyNoReplication(members.Self)) is { } why ? new ReplicaStatus("", false, why) : null;
+        var cells = status?.ToCells(members.Self) ?? [ClaimBinding.ReplicatedCell];
         if ((status is null || status != ReplicaStatus.Of(claim.Row, members.Self)) && writing.Add(claim.Uid))
-            tables.Edit(claim.Uid, status?.ToCells(members.Self) ?? [ClaimBinding.ReplicatedCell], turn, (_, _) => writing.Remove(claim.Uid));
+            tables.Edit(claim.Uid, cells, turn, (_, _) => writing.Remove(claim.Uid));
         return new VolumeNoted();
     }
 

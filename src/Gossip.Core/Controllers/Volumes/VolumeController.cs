@@ -15,7 +15,7 @@ namespace Gossip.Core.Volumes;
 /// response, so each decision rests on a fresh report and no command is running. <see cref="ReplicaPlanner"/> says what would be good,
 /// and <see cref="VolumeRules"/> which step towards that is safe.
 /// </summary>
-/// <remarks>Inputs: <see cref="VolumeRequest"/>s. Outputs: <see cref="VolumeOrders"/>, swaps of the record, holds on pods, status.</remarks>
+/// <remarks>Inputs: <see cref="VolumeRequest"/>s. Outputs: <see cref="VolumeOrders"/>, swaps, holds on pods, and status.</remarks>
 sealed class VolumeController
 {
     /// <summary>A restored disk is noticed if its snapshot is older than this.</summary>

@@ -83,6 +83,7 @@ public sealed class ReplicaPlacementTests
                 [{"name":"main","image":"x","command":["x"],"resources":{"requests":{"cpu":"{{{{milliCpu}}}}m"}}}]
                 """),
         ]));
-        cluster.Until("it runs", () => cluster.World.Nodes.Any(one => one.Runtime.Pods.Values.Any(pod => pod.Launch.Name == $"filler-{node}")));
+        cluster.Until("it runs", () =>
+            cluster.World.Nodes.Any(one => one.Runtime.Pods.Values.Any(pod => pod.Launch.Name == $"filler-{node}")));
     }
 }

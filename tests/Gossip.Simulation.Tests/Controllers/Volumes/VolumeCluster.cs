@@ -36,8 +36,8 @@ sealed class VolumeCluster
         World.Check([new BusyLoopChecker(World)]);
         operators = new Operators(World, World.RandomStream.For("operators"));
         foreach (var node in World.Nodes) World.After(TimeSpan.FromMilliseconds(node.Index), node.Start);
-        Until("there are voters", () => World.Nodes.All(node => node.Machine?.Voters.List?.Names.Length == (nodes < 3 ? 1 : 3)));
         Volume = new SimVolume(World, new ObjectName(PersistentVolumeClaimKind.Kind, "default", "data"));
+        Until("there are voters", () => World.Nodes.All(node => node.Machine?.Voters.List?.Names.Length == (nodes < 3 ? 1 : 3)));
         Claim = Write(new CreateObject(Volume.Claim, "v1", ClaimOf(Size)));
         Write(new CreateObject(Database, "apps/v1", SpecOf(pod)));
         Volume.Ticked += () => DegradedTicks += Volume.Record is { IsInSync: true } ? 0 : 1;
@@ -71,7 +71,7 @@ sealed class VolumeCluster
         var from = World.Elapsed;
         var cameTrue = World.RunUntil(holds, TimeSpan.FromMinutes(4), TimeSpan.FromMilliseconds(50));
         Assert.Empty(World.Violations);
-        Assert.True(cameTrue, $"never came true: {what}. The record is {Volume?.Record}, and the status {(Volume is null ? null : Status)}");
+        if (!cameTrue) Assert.Fail($"never came true: {what}. The record is {Volume.Record}, and the status {Status}");
         return World.Elapsed - from;
     }
 

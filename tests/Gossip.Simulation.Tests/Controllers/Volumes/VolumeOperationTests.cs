@@ -208,7 +208,8 @@ public sealed class VolumeOperationTests
         // The pod meets the damage each time it starts, in whichever copy.
         cluster.Volume.Ticked += () =>
         {
-            if (!cluster.Volume.RunsPod(cluster.Owner) || cluster.Volume.On(cluster.Owner) is not { Mount: MountState.Mounted } copy) return;
+            var copy = cluster.Volume.On(cluster.Owner);
+            if (!cluster.Volume.RunsPod(cluster.Owner) || copy.Mount != MountState.Mounted) return;
             copy.HasErrors = true;
             copy.Mount = MountState.Broken;
         };

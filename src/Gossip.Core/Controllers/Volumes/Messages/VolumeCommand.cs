@@ -24,7 +24,7 @@ sealed record MountWith(ReplicaEndpoint Replica) : VolumeCommand;
 /// <inheritdoc cref="VolumeAction.Unmount"/>
 sealed record UnmountImage : VolumeCommand;
 
-/// <summary>Only begins: see <see cref="CopyState.Freeze"/>. Freezing needs the replica, so the controller must stay free to drop it.</summary>
+/// <summary>Returns at once, because freezing needs the replica, and the controller must stay free to drop that.</summary>
 sealed record BeginFreeze : VolumeCommand;
 
 sealed record EndFreeze : VolumeCommand;

@@ -16,7 +16,7 @@ namespace Gossip.Core.Volumes;
 /// </summary>
 sealed class ReplicaBids(IMemberList members, SlotTable slots, PlacedPods placed, GroupAuction auction)
 {
-    /// <summary>The other nodes that have the programs, the best first. Volumes of one group rank them alike, so they stay together.</summary>
+    /// <summary>The other nodes that have the programs, the best first. All volumes of a group rank them alike.</summary>
     public List<CopyCandidate> Rank(VolumeGroup group)
     {
         var seed = StableHash.Of(group.Volumes.Min(one => one.Uid).ToString());

@@ -40,7 +40,8 @@ sealed record VolumeUsage(long Size, long Used, long Available, int InodePercent
         || HasErrors != stored.HasErrors
         || Math.Abs(BytePercent - stored.BytePercent) >= StepPercent || Math.Abs(InodePercent - stored.InodePercent) >= StepPercent;
 
-    public string ToText() => string.Create(CultureInfo.InvariantCulture, $"{Size} {Used} {Available} {InodePercent} {(HasErrors ? 1 : 0)}");
+    public string ToText() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Size} {Used} {Available} {InodePercent} {(HasErrors ? 1 : 0)}");
 
     public (string Field, ReadOnlyMemory<byte> Value) ToCell() => (Field, Encoding.UTF8.GetBytes(ToText()));
 
