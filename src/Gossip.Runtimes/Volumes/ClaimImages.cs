@@ -13,12 +13,11 @@ static class ClaimImages
     const long Least = 12 << 20;
 
     /// <summary>
-    /// Distributions turn on features that older kernels and tools reject, and choose block size and inodes by the first size. With
-    /// meta_bg, growing moves no block.
+    /// Distributions turn on features that older kernels and tools reject, so all are named. With meta_bg, growing moves no block.
     /// </summary>
     static readonly string[] Format =
     [
-        "-b", "4096", "-I", "256", "-i", "8192", "-m", "0", "-E", "lazy_journal_init=1", "-O",
+        "-I", "256", "-m", "0", "-E", "lazy_journal_init=1", "-O",
         "none,has_journal,ext_attr,dir_index,filetype,extent,64bit,flex_bg,meta_bg,sparse_super,large_file,huge_file,dir_nlink,"
         + "extra_isize,metadata_csum",
     ];
@@ -44,20 +43,21 @@ static class ClaimImages
         var bytes = BytesFor(size.Value);
         lock (Gates.GetOrAdd(VolumeCalls.RealPath(image), _ => new Lock()))
         {
-            if (!File.Exists(image)) Make(image, Math.Max(Least, bytes));
+            if (!File.Exists(image)) Make(image, size.Value, ImageLayout.Standard);
             else if (NeedsWork(image, bytes) && !IsMounted(image)) ImageRepair.Prepare(image, bytes);
             ProgramRunner.Run("mount", ["-t", "ext4", "-o", "loop,nosuid,nodev,discard", "--", image, folder], Patience);
         }
     }
 
     /// <summary>Under another name first: what a crash leaves half made is not taken for an image.</summary>
-    static void Make(string image, long bytes)
+    public static void Make(string image, long size, ImageLayout layout)
     {
+        var bytes = Math.Max(Least, BytesFor(size));
         var fresh = image + ".new";
         OwnerOnly.CreateFolder(Path.GetDirectoryName(image)!);
         using (var file = OwnerOnly.Open(fresh, FileMode.Create, FileAccess.Write, FileShare.None)) file.SetLength(bytes);
         var journal = FormattableString.Invariant($"size={Math.Clamp(bytes >> 26, 4, 128)}"); // in MiB: 1/64 of the image
-        ProgramRunner.Run("mkfs.ext4", ["-q", .. Format, "-J", journal, fresh], Patience);
+        ProgramRunner.Run("mkfs.ext4", ["-q", .. Format, .. layout.Options, "-J", journal, fresh], Patience);
         File.Move(fresh, image);
         ProgramRunner.Run("sync", [Path.GetDirectoryName(image)!], Patience);
     }

@@ -13,6 +13,8 @@ sealed class SnapshotFetcher(Restic restic, VolumeStore store, SavedVolume saved
 
     public BackupCall Call => call;
 
+    string DoesNotFit => $"the backup's files do not fit in the volume of {saved.Claim}: expand its claim first";
+
     /// <summary>On the file system of the claims, so that the files can be renamed. No namespace has a '+'.</summary>
     public static string ScratchIn(VolumeStore store) => Path.Combine(Path.GetDirectoryName(store.IncomingDirectory)!, "+restore");
 
@@ -49,7 +51,23 @@ sealed class SnapshotFetcher(Restic restic, VolumeStore store, SavedVolume saved
     public Task ToDirectoryAsync(string parent, CancellationToken cancel) =>
         WithReserveAsync(parent, () => 0, token => WriteAsync(parent, token), cancel);
 
-    public Task ToImageAsync(string image, long size, CancellationToken cancel)
+    /// <summary>Files that do not fit may be of a volume that had another layout, so those are tried too.</summary>
+    public async Task ToImageAsync(string image, long size, CancellationToken cancel)
+    {
+        for (var tried = 0; ; tried++)
+            try
+            {
+                await FillImageAsync(image, size, cancel);
+                return;
+            }
+            catch (VolumeException failed) when (failed.Message == DoesNotFit && tried < ImageLayout.Earlier.Length)
+            {
+                File.Delete(image);
+                ClaimImages.Make(image, size, ImageLayout.Earlier[tried]);
+            }
+    }
+
+    Task FillImageAsync(string image, long size, CancellationToken cancel)
     {
         var mounted = "";
         // What is written to the image reaches the node's disk only later.
@@ -82,7 +100,7 @@ sealed class SnapshotFetcher(Restic restic, VolumeStore store, SavedVolume saved
             }
             catch (ResticException failed) when (failed.Errors.IsFull)
             {
-                throw new VolumeException($"the backup's files do not fit in the volume of {saved.Claim}: expand its claim first");
+                throw new VolumeException(DoesNotFit);
             }
         }
         // Sparse files at their full size may not fit.

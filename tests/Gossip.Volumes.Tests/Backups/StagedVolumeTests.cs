@@ -53,6 +53,22 @@ public sealed class StagedVolumeTests
     }
 
     [Fact]
+    public async Task The_many_small_files_of_a_volume_of_release_0_3_fit_in_its_restore()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        using var repository = await TestRepository.CreateAsync(TestRepository.Current);
+        repository.Shell.Run("mkdir files; cd files; for name in $(seq 3000); do echo $name >$name; done");
+        var volume = VolumeOf(16 * MiB);
+
+        using var staged = await StagedVolume.OfLocalAsync(
+            repository.Store, volume, repository.FetcherOf(await repository.SaveAsync()), default);
+        await staged.ReplaceLocalAsync(volume, default);
+
+        using var open = repository.Store.Open(volume);
+        Assert.Equal(3000, Directory.GetFiles(open.Directory).Length);
+    }
+
+    [Fact]
     public async Task A_backup_that_fits_neither_the_volume_nor_the_disk_changes_nothing()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
