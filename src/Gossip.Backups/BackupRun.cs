@@ -42,6 +42,7 @@ sealed class BackupRun(
         index.Id = string.Create(CultureInfo.InvariantCulture, $"{now:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
         index.Policy = settings.Policy().ToJson().ToDictionary(one => one.Key, one => one.Value.AsText());
         index.Exclusions = [.. request.Saved.Claims];
+        index.IsPartial = request.Added.Claims.Except(request.Saved.Claims).Any();
         tags = StoredBackup.TagsOf(index.Id, cluster, now);
 
         var objects = await SaveObjectsAsync(cancel);

@@ -120,7 +120,10 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             case "backup.images" or "backup.some-images":
                 var selection = operation == "backup.images" ? null : new ImageSelection(
                     request["namespaces"].Deserialize(RepositoryJson.Default.StringArray)!,
-                    request["repositories"].Deserialize(RepositoryJson.Default.StringArray)!);
+                    request["repositories"].Deserialize(RepositoryJson.Default.StringArray)!)
+                {
+                    Excluded = request["excluded"]?.Deserialize(RepositoryJson.Default.StringArray) ?? [],
+                };
                 await DamagedSnapshotException.GuardAsync(snapshot, "the images", restic.ReadAsync(
                     snapshot, BackupIndex.ImagesFile, tar => sources.Images(context).RestoreAsync(tar, selection, call, cancel), cancel));
                 return null;

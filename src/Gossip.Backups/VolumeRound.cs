@@ -46,7 +46,8 @@ sealed class VolumeRound(
         foreach (var failure in failures)
         {
             // An editor can delete a claim at any time, and make one that no node can provide.
-            var isOwn = failure.IsOwn || failure.Volumes.All(volume => volume.State == FilesState.New)
+            var isOwn = failure.IsOwn && (!failure.IsFull || HasRoomForOthers(failure.Volumes[0]))
+                || failure.Volumes.All(volume => volume.State == FilesState.New)
                 || failure.Volumes.Any(volume => view.ObjectIndex.Find(volume.Uid) is not { Deleting: false });
             foreach (var name in failure.Volumes.Select(volume => $"{volume.Claim.Namespace}/{volume.Claim.Name}"))
             {
@@ -57,6 +58,10 @@ sealed class VolumeRound(
         }
         index.Volumes.Sort((one, other) => string.CompareOrdinal(one.Claim, other.Claim));
     }
+
+    /// <summary>Otherwise it may be the node's disk or the repository that is full, and not the volume that is too large.</summary>
+    bool HasRoomForOthers(LocalVolume failed) =>
+        index.Volumes.Exists(saved => saved.Node == failed.Node && saved.Claim.Split('/')[0] != failed.Claim.Namespace);
 
     /// <summary>One volume that is too large fails all that follow it, until what it uploaded is removed.</summary>
     async Task RetryAfterFullAsync(CancellationToken cancel)

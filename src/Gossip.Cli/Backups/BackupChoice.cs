@@ -23,14 +23,15 @@ static class BackupChoice
                 var named => named,
             };
         if (all.Any(one => one.Cluster == cluster && one.IsUsable)) all = Array.FindAll(all, one => one.Cluster == cluster);
-        StoredBackup[] newest = [.. all.Where(one => one.IsUsable).GroupBy(one => one.Cluster).Select(alike => alike.Last())];
+        StoredBackup[] newest = [.. all.Where(one => one.IsUsable).GroupBy(one => one.Cluster)
+            .Select(alike => alike.LastOrDefault(one => !one.IsPartial) ?? alike.Last())];
         if (newest is not [var chosen])
             throw newest.Length > 1
                 ? SeveralClusters(newest)
                 : new CliFailure("the repository has no complete backup.", 2, $"Pass --backup ID to restore a part of one. {SeeList}");
         StoredBackup[] later = [.. all.Where(one => one.Time > chosen.Time)];
         if (later.Length > 0)
-            warn($"the backups after {chosen.Id}, up to {later[^1].Id}, are not complete. {SeeList}");
+            warn($"the backups after {chosen.Id}, up to {later[^1].Id}, are not complete, or leave volumes out. {SeeList}");
         return chosen;
     }
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Backups;
-using Gossip.Cli.Client;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -40,12 +39,11 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
         : $"namespace {string.Join(", ", Namespaces)}";
 
     /// <returns>Null if the backup lacks something that the scope names.</returns>
-    /// <exception cref="CliFailure">Several applications have the name.</exception>
+    /// <exception cref="CliFailure">Several applications have the name, or an excluded namespace is unknown.</exception>
     public RestoreSelection? Select(IReadOnlyList<JsonObject> documents)
     {
         if (Volumes.Length > 0) return new RestoreSelection(documents, new HashSet<JsonObject>(), new ImageSelection([], []));
-        if (IsWhole)
-            return new RestoreSelection([.. documents.Where(one => !Excluded.Contains(SpaceOf(one)))], new HashSet<JsonObject>(), null);
+        if (IsWhole) return WithoutExcluded(documents);
         Inventory[] inventories =
             [.. documents.Where(one => one["kind"].AsText() == ConfigMapKind.Kind).Select(Inventory.Read).OfType<Inventory>()];
         if (Application is null)
@@ -53,6 +51,15 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
                 ? WithNeeds([.. documents.Where(one => Namespaces.Contains(SpaceOf(one)))], documents, inventories, Namespaces)
                 : null;
         return Find(inventories) is { } application ? WithNeeds(ObjectsOf(application, documents), documents, inventories, []) : null;
+    }
+
+    RestoreSelection WithoutExcluded(IReadOnlyList<JsonObject> documents)
+    {
+        // A misspelt name would overwrite the namespace that it was to protect.
+        if (Excluded.Except(documents.Select(SpaceOf)).FirstOrDefault() is { } unknown)
+            throw new CliFailure($"the backup has no namespace {unknown} to exclude: check the name, or leave it out", 2);
+        var images = Excluded.Length == 0 ? null : new ImageSelection([], []) { Excluded = Excluded };
+        return new RestoreSelection([.. documents.Where(one => !Excluded.Contains(SpaceOf(one)))], new HashSet<JsonObject>(), images);
     }
 
     Inventory? Find(Inventory[] all) => Array.FindAll(all, one => one.Format is not (FileFormats.Component or FileFormats.Approval)

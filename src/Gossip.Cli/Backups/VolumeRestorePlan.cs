@@ -6,6 +6,7 @@ using Gossip.Cli.Storage;
 using Gossip.Core.Kinds;
 using Gossip.Core.Tables.Claims;
 using Gossip.Formats;
+using Gossip.Formats.Compose.Lookup;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes.Backups;
@@ -270,7 +271,11 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
         };
         if ((bool?)await client.CallAsync("restore", request, cancel) == false)
             Output.Note($"warning: sparse files in {step.Claim} may now take their full size, because restic is older than 0.15");
-        await AnnotateAsync(step.Claim, new() { [ClaimRestore.Unfinished] = index.Id, [ClaimRestore.Finished] = index.Id }, cancel);
+        var annotations = new JsonObject { [ClaimRestore.Unfinished] = index.Id, [ClaimRestore.Finished] = index.Id };
+
+        // The record of a Compose project's directories describes the files, so it goes back with them.
+        if (step.Document.Annotation(CopyRecord.Annotation) is { Length: > 0 } copied) annotations[CopyRecord.Annotation] = copied;
+        await AnnotateAsync(step.Claim, annotations, cancel);
         return ClaimDocuments.NodeOf(claim);
     }
 

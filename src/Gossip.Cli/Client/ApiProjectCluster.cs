@@ -15,6 +15,9 @@ namespace Gossip.Cli.Client;
 /// <param name="pushes">False for a command that changes nothing.</param>
 sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProjectCluster
 {
+    /// <summary>Another tool applies the objects, so they must not record an edit as deployed.</summary>
+    public bool OnlyConverts { get; init; }
+
     public IObjectStore Store { get; } = new ApiObjectStore(node);
 
     public async Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel)
@@ -58,7 +61,7 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
     }
 
     public Task<StoredDirectory?> ReadAsync(string @namespace, LocalFiles files, CancellationToken cancel) =>
-        DirectoryEdits.ReadAsync(node, @namespace, files, cancel);
+        OnlyConverts ? throw new IOException("only 'gossip apply' does that") : DirectoryEdits.ReadAsync(node, @namespace, files, cancel);
 
     /// <summary>Says where the data is that the files themselves put in no named volume.</summary>
     public static async Task NotePlacesAsync(IObjectStore store, Application? project, CancellationToken cancel)

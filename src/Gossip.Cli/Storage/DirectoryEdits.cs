@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Formats;
@@ -52,11 +53,19 @@ static class DirectoryEdits
         {
             var files = edit.Files;
             if (!json) Output.Note($"copying {files.Name}");
+            await MarkAsync(node, project.Namespace, files.Claim, files.Path, cancel);
             if (edit.Removed.Length > 0) await RemoveAsync(patient, project.Namespace, edit, cancel);
             var claim = VolumeInfo.PathOf(project.Namespace, files.Claim);
             await new VolumeCopy(patient, claim, files.Path, $"{files.Source}/.", _ => { }).UploadAsync(null, cancel);
+            await MarkAsync(node, project.Namespace, files.Claim, null, cancel);
         }
     }
+
+    /// <param name="path">Null once the edit is written.</param>
+    static Task<JsonNode> MarkAsync(NodeClient node, string @namespace, string claim, string? path, CancellationToken cancel) =>
+        node.PatchAsync(
+            $"api/v1/namespaces/{Uri.EscapeDataString(@namespace)}/persistentvolumeclaims/{Uri.EscapeDataString(claim)}",
+            new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [CopyRecord.Editing] = path } } }, cancel);
 
     static async Task RemoveAsync(NodeClient node, string @namespace, DirectoryEdit edit, CancellationToken cancel)
     {

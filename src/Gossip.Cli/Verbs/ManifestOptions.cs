@@ -115,9 +115,9 @@ sealed class ManifestOptions
         ProjectFacts? facts = null;
         try
         {
+            var cluster = new ApiProjectCluster(node, pushes, json) { OnlyConverts = !needsCluster };
             if (conversion.Project is { } project)
-                facts = await new ProjectLookup(new ApiProjectCluster(node, pushes, json), input.Files, project)
-                    .FindAsync(parsed.GetValue(Pull), cancel);
+                facts = await new ProjectLookup(cluster, input.Files, project).FindAsync(parsed.GetValue(Pull), cancel);
         }
         catch (CliFailure failure) when (!needsCluster && !IsServerNamed(parsed))
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Survival;
@@ -49,7 +50,10 @@ sealed class PersistentVolumeClaimKind : ServedKind
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
     {
-        if (NodeOf(present).Length > 0 && SizeOf(wanted) < SizeOf(present))
+        // As in Kubernetes, a request that the volume has not grown to can be taken back.
+        var shown = Encoding.UTF8.GetBytes(present.Below("status", "capacity")?.ToJsonString() ?? "{}");
+        var capacity = VolumeSpec.ReadStorage(JsonTexts.TryParse(shown) ?? default);
+        if (NodeOf(present).Length > 0 && SizeOf(wanted) < SizeOf(present) && (capacity <= 0 || SizeOf(wanted) < capacity))
             yield return new ForbiddenChange("spec.resources.requests.storage", FaultReason.Forbidden, "a bound claim can only grow");
     }
 

@@ -38,8 +38,8 @@ static class ImageRepair
         var found = $"{result.Output}\n{result.Errors}".Replace($"{image}: ", "", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .LastOrDefault(line => !line.StartsWith("UNEXPECTED", StringComparison.Ordinal) && !line.StartsWith('('));
-        var why = $"its file system has errors that e2fsck does not repair unasked ({found?.TrimEnd('.')}). Restore a backup, or run "
-            + $"this on its node, which may move or remove damaged files: e2fsck -fy {image}";
+        var why = $"its file system has errors that e2fsck does not repair unasked ({found?.TrimEnd('.')}). Delete the claim and "
+            + $"restore a backup, or run this on its node, which may move or remove damaged files: e2fsck -fy {image}";
         Failed[image] = (File.GetLastWriteTimeUtc(image), why);
         throw new IOException(why);
     }

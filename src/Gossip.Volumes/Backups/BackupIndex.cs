@@ -40,6 +40,9 @@ sealed class BackupIndex
     /// <summary>The claims among those whose reason lies in their own namespace, such as a pod that does not stop.</summary>
     public List<string> SkippedVolumes { get; set; } = [];
 
+    /// <summary>It leaves out volumes that the cluster's other backups have.</summary>
+    public bool IsPartial { get; set; }
+
     /// <summary>The claims that the cluster's settings left out. See <see cref="VolumeExclusions"/>.</summary>
     public List<string> Exclusions { get; set; } = [];
 

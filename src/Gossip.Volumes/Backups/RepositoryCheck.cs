@@ -117,12 +117,12 @@ sealed class RepositoryCheck(Restic restic, BackupStatus status, long now, Backu
             await restic.PruneAsync(isFull: false, cancel);
     }
 
-    /// <summary>Gives up the damaged backups. No backup of this cluster may be running.</summary>
+    /// <summary>Gives up this cluster's damaged backups. None of its backups may be running.</summary>
     /// <returns>Their ids.</returns>
     public async Task<string[]> RemoveDamagedAsync(CancellationToken cancel)
     {
         call.Progress = "removing the damaged backups";
-        var damaged = Array.FindAll(backups, one => one.State == BackupState.Damaged);
+        var damaged = Array.FindAll(backups, one => one.State == BackupState.Damaged && one.Cluster == status.Cluster);
         // What failed backups left may need the lost data too.
         var unfinished = backups.Where(one => one.State == BackupState.Unfinished && one.Cluster == status.Cluster);
         await RemoveAsync([.. damaged, .. unfinished], cancel);

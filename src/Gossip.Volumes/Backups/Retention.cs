@@ -31,6 +31,9 @@ sealed record Retention(int[] Counts)
         var sinceComplete = own.TakeWhile(one => one.State != BackupState.Complete).Where(one => one.State != BackupState.Unfinished);
         var kept = Kept(own.Where(one => one.State == BackupState.Complete)).Concat(Kept(sinceComplete)).Append(latest.Id).ToHashSet();
         kept.UnionWith(Kept(own.Where(one => one.IsUsable)));
+
+        // A backup that left a volume out just once must not age out those that have it.
+        kept.UnionWith(Kept(own.Where(one => one is { State: BackupState.Complete, IsPartial: false })));
         kept.UnionWith(Kept(own.Where(one => one.IsUsable || one.State == BackupState.Damaged)));
         return own.Where(one => !kept.Contains(one.Id));
     }

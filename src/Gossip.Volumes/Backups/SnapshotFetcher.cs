@@ -91,6 +91,8 @@ sealed class SnapshotFetcher(Restic restic, VolumeStore store, SavedVolume saved
     /// <summary>Creates <see cref="VolumeStore.FilesDirectory"/> in a directory of a volume's file system.</summary>
     public async Task ToVolumeAsync(string parent, CancellationToken cancel)
     {
+        using var borrowed = ReservedBlocks.Borrow(parent);
+        var files = Path.Combine(parent, VolumeStore.FilesDirectory);
         if (await restic.KeepsHolesAsync(cancel) || saved.Bytes < FreeBytes(parent) / 4 * 3)
         {
             try
@@ -100,20 +102,29 @@ sealed class SnapshotFetcher(Restic restic, VolumeStore store, SavedVolume saved
             }
             catch (ResticException failed) when (failed.Errors.IsFull)
             {
-                throw new VolumeException(DoesNotFit);
+                Scratch.Delete(Path.Combine(parent, saved.Root));
+                await SyncAsync(parent, cancel); // ext4 reuses blocks only after a commit
             }
         }
-        // Sparse files at their full size may not fit.
+
+        // restic leaves a hole only for a whole chunk of zeros, and an old one for none. cp finds every block of zeros.
         using var scratch = new Scratch(ScratchIn(store));
         await ToDirectoryAsync(scratch.Path, cancel);
-        await CopyAsync(scratch[VolumeStore.FilesDirectory], Path.Combine(parent, VolumeStore.FilesDirectory), cancel);
+        try
+        {
+            await CopyAsync(scratch[VolumeStore.FilesDirectory], files, cancel);
+        }
+        catch (VolumeException failed) when (failed.Message.Contains("No space left", StringComparison.Ordinal))
+        {
+            throw new VolumeException(DoesNotFit);
+        }
         await SyncAsync(parent, cancel);
     }
 
     /// <summary>Like <see cref="ToDirectoryAsync"/>, but the files take no more than they would in a volume.</summary>
     public async Task ToSparseDirectoryAsync(string parent, long room, CancellationToken cancel)
     {
-        if (await restic.KeepsHolesAsync(cancel) || saved.Bytes <= room)
+        if (saved.Bytes <= room)
         {
             await ToDirectoryAsync(parent, cancel);
             return;

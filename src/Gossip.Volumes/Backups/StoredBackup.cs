@@ -37,6 +37,9 @@ sealed record StoredBackup(
     /// <summary>All that it lacks are <see cref="BackupIndex.SkippedVolumes"/>.</summary>
     public bool OnlySkips { get; set; }
 
+    /// <inheritdoc cref="BackupIndex.IsPartial"/>
+    public bool IsPartial { get; set; }
+
     /// <summary>Whether it is a backup of the cluster, though single namespaces may have kept their volumes out of it.</summary>
     [JsonIgnore]
     public bool IsUsable => State == BackupState.Complete || State == BackupState.Incomplete && OnlySkips;
@@ -49,6 +52,7 @@ sealed record StoredBackup(
     [
         "part=index", Number("parts", index.Parts().Count()), Number("missing", index.Missing.Count),
         Number("volumes", index.Volumes.Count), Number("bytes", index.Bytes), Number("skipped", index.SkippedVolumes.Count),
+        Number("partial", index.IsPartial ? 1 : 0),
     ];
 
     public bool Has(string snapshot) => Parts.Any(part => part.StartsWith(snapshot, StringComparison.Ordinal));
@@ -97,6 +101,7 @@ sealed record StoredBackup(
         {
             DamagedParts = damaged,
             NeedsFullCheck = Text(index, "check") == "full",
+            IsPartial = Number(index, "partial") > 0,
             OnlySkips = Number(index, "skipped") >= Number(index, "missing"),
         };
     }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
 using Gossip.Volumes.Storage;
@@ -121,7 +120,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         if (size <= 0) throw new VolumeException("the request names no size");
         if (!isNew && Version is null) throw new VolumeException($"{Image} is not a replica: move it away");
         if (new DriveInfo(Path.GetDirectoryName(Image)!).AvailableFreeSpace < size - (isNew ? 0 : Size))
-            throw new VolumeException($"its disk has no room for {new Bytes(size)}");
+            throw new VolumeException($"its disk has no room for {size >> 20} MiB");
         StoreVersion(CopyState.None);
         using (var file = OwnerOnly.Open(Image, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite)) file.SetLength(size);
         FileCalls.Allocate(Image, size);

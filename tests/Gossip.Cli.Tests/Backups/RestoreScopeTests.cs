@@ -52,6 +52,15 @@ public sealed class RestoreScopeTests
     public void A_namespace_that_cannot_be_restored_can_be_left_out() =>
         Assert.Equal("admin blog data fast login own slow web", Names(new RestoreScope([], null, [], ["shop"]).Select(Documents)!.Own));
 
+    [Fact]
+    public void An_excluded_namespace_keeps_its_tags_and_must_be_in_the_backup()
+    {
+        var images = new RestoreScope([], null, [], ["shop"]).Select(Documents)!.Images!;
+
+        Assert.Equal((false, true, true), (images.Owns("shop/web"), images.Owns("blog/web"), images.Has("tool")));
+        Assert.Throws<CliFailure>(() => new RestoreScope([], null, [], ["shpo"]).Select(Documents));
+    }
+
     [Theory, InlineData("shop", true), InlineData("blog", false), InlineData("deleted", false)]
     public void A_backup_serves_a_namespace_that_is_whole_in_it(string name, bool serves)
     {

@@ -22,6 +22,7 @@ public sealed class OperatorTests(ITestOutputHelper output)
         await shop.DeployAsync();
         await using var client = await OrderClient.StartAsync(shop, [.. shop.Machines.Select(machine => machine.Address)]);
         var actions = await OperatorActions.StartAsync(shop, client);
+        var faults = FaultsOf(shop);
         await using var watch = new StatusWatch(shop, client);
 
         // In random order, and each kind once before any comes again.
@@ -33,7 +34,7 @@ public sealed class OperatorTests(ITestOutputHelper output)
             var (owner, replica) = await shop.UntilInSyncAsync();
             Machine[] order = [.. shop.Machines.OrderBy(_ => random.Next())];
             var (subject, victim, spared) = (order[0], order[1], order[2]);
-            var (fault, inflict) = number % 2 == 1 ? Faults[random.Next(Faults.Length)] : ("is well", (_, _) => Task.CompletedTask);
+            var (fault, inflict) = number % 2 == 1 ? faults[random.Next(faults.Length)] : ("is well", (_, _) => Task.CompletedTask);
             output.WriteLine($"{DateTime.UtcNow:T} {number + 1}. {name} ({subject.Name}), and {victim.Name} {fault}; "
                 + $"owner {owner.Name}, replica {replica.Name}");
             var clock = Stopwatch.StartNew();
@@ -58,7 +59,7 @@ public sealed class OperatorTests(ITestOutputHelper output)
         }
     }
 
-    static (string Name, Func<Machine, TimeSpan, Task> Inflict)[] Faults =>
+    static (string Name, Func<Machine, TimeSpan, Task> Inflict)[] FaultsOf(Shop shop) =>
     [
         ("loses power", async (machine, length) =>
         {
@@ -80,7 +81,31 @@ public sealed class OperatorTests(ITestOutputHelper output)
         }),
         ("loses a daemon", async (machine, _) =>
             await machine.RunAsync("kill -KILL $1 || true", [.. (await machine.DaemonsAsync("")).TakeLast(1)])),
+        ("blocks the replicas' ports, like the others", async (_, length) =>
+        {
+            // No new copy can be made, so there is only one for longer than the status may take to say so.
+            await OnAllAsync(shop, async machine =>
+            {
+                await machine.FilterAsync("tcp dport 7400-7499 reject with tcp reset");
+                await machine.RunAsync("kill -KILL $1", await machine.DaemonsAsync("chardev=replica"));
+            });
+            await Task.Delay(length + TimeSpan.FromSeconds(20));
+            await OnAllAsync(shop, machine => machine.FilterAsync("accept"));
+        }),
     ];
+
+    static async Task OnAllAsync(Shop shop, Func<Machine, Task> what)
+    {
+        foreach (var machine in shop.Machines.Where(machine => machine.IsOn))
+            try
+            {
+                await what(machine);
+            }
+            catch (Exception failed) when (failed is CommandFailed or IOException)
+            {
+                // It has no such daemon, or the operator has just switched it off.
+            }
+    }
 
     static int? Setting(string name) =>
         Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;

@@ -53,6 +53,19 @@ public sealed class DirectoryEditTests
     }
 
     [Fact]
+    public async Task An_edit_that_was_interrupted_is_finished()
+    {
+        await DeployAsync(("conf/a", "1"), ("conf/c", "1"));
+        cluster.AnnotateClaims(CopyRecord.Editing, "conf");
+        cluster.Stored!.Remove("conf/a");
+
+        var again = await ApplyAsync(("conf/b", "1"), ("conf/c", "1"));
+
+        Assert.Single(EditsOf(again));
+        Assert.Empty(again.Warnings);
+    }
+
+    [Fact]
     public async Task The_mount_point_of_another_volume_is_no_write_and_stays()
     {
         await DeployAsync(("conf/a", "1"));

@@ -56,6 +56,11 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
         return converted;
     }
 
+    public void AnnotateClaims(string key, string value)
+    {
+        foreach (var (_, claim) in objects.Where(one => one.Key.Kind == "PersistentVolumeClaim")) claim.WithAnnotation(key, value);
+    }
+
     public void DeleteClaim(string name) => Assert.True(objects.Remove(new ObjectName("PersistentVolumeClaim", "app", name)));
 
     public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>

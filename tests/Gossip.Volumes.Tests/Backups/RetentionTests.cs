@@ -68,6 +68,12 @@ public sealed class RetentionTests
         Assert.Equal((expected, Start, parts), ($"{backup.State}", backup.Time, backup.Parts.Length));
     }
 
+    [Fact]
+    public void A_backup_that_leaves_a_volume_out_once_ages_out_none_that_has_it() => Assert.Equal(
+        [1, 3], Kept(new Retention([1, 0, 0, 0, 0, 0]), [Backup(0), Backup(1), Partial(2), Partial(3)]));
+
+    static StoredBackup Partial(int hour) => Backup(hour) with { IsPartial = true };
+
     static StoredBackup Backup(int hour, BackupState state = BackupState.Complete) =>
         new($"{hour}", "a", Start.AddHours(hour), state, 0, 0, null, []);
 

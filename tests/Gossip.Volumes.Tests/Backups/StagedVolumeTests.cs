@@ -68,6 +68,25 @@ public sealed class StagedVolumeTests
         Assert.Equal(3000, Directory.GetFiles(open.Directory).Length);
     }
 
+    [Theory]
+    [InlineData("! cat /dev/urandom >full 2>/dev/null")]
+    [InlineData("head -c 16M /dev/urandom >rows; for name in $(seq 40); do echo $name >$name; truncate -s 10M $name; done")]
+    public async Task A_volume_that_was_full_or_had_sparse_files_fits_in_a_new_one_of_its_size(string fill)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        using var repository = await TestRepository.CreateAsync(TestRepository.Current);
+        var shell = repository.Shell;
+        using (var first = repository.Store.Mount(shell["first"], 32 * MiB))
+            shell.Run($"(cd {first.Directory}; {fill}); cp -a {first.Directory} files");
+        var fetcher = repository.FetcherOf(await repository.SaveAsync());
+        using var second = repository.Store.Mount(shell["second"], 32 * MiB);
+
+        using (var staged = await StagedVolume.OfReplicatedAsync(repository.Store, default, second.Mount!, fetcher, default))
+            await staged.ReplaceReplicatedAsync(second.Mount!, default);
+
+        Assert.Equal(shell.Describe("files", "%Ts"), shell.Describe(second.Directory, "%Ts"));
+    }
+
     [Fact]
     public async Task A_backup_that_fits_neither_the_volume_nor_the_disk_changes_nothing()
     {

@@ -55,6 +55,16 @@ public sealed class ClaimReportTests
         Assert.Contains("its file system has errors", Assert.Single(ReportOf(scene.Down("n2")).Problems).Message, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData("32Mi", true), InlineData("31Mi", false)]
+    public void A_request_can_be_lowered_as_far_as_the_real_size(string request, bool isAllowed)
+    {
+        var present = new Scene().Claim("data", "n1", usage: new VolumeUsage(32 << 20, 1, 99, 1)).Shown("data");
+        var wanted = present.DeepClone().AsObject();
+        wanted["spec"]!["resources"]!["requests"]!["storage"] = request;
+
+        Assert.Equal(isAllowed, !Kubernetes.Kinds.PersistentVolumeClaimKind.Instance.ForbiddenChanges(present, wanted).Any());
+    }
+
     [Fact]
     public void The_size_is_the_measured_one_until_the_volume_has_grown()
     {

@@ -38,6 +38,10 @@ sealed class ImageUpkeep
     public bool Grows(LocalVolume volume, CopyState copy, ReplicaSession? replica) =>
         IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is null && replica?.Peer.State != ReplicaState.Unknown;
 
+    /// <summary>The volume could grow if its replica were on another node.</summary>
+    public static bool OutgrowsReplica(LocalVolume volume, CopyState copy, ReplicaSession replica) =>
+        IsSmall(volume, copy) && volume.Size - copy.Size is var more && copy.FreeSpace > more && replica.FreeSpace <= more;
+
     /// <summary>Null while it has to wait.</summary>
     public MountAlone? Mount(LocalVolume volume, VolumeGoals goals, Instant now) =>
         now < recurredAt + RecurrencePause ? null : new(goals.Grows ? volume.Size : 0, needsCheck);
@@ -61,7 +65,7 @@ sealed class ImageUpkeep
     public string Obstacle(LocalVolume volume, CopyState copy, ReplicaSession? replica, Instant now) =>
         now < recurredAt + SettleTime ? "its file system had errors again after a check with e2fsck: check the disk, or restore a backup"
         : needsCheck ? "its file system has errors, and is checked with e2fsck"
-        : IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is { } why ? $"it cannot grow to {new Bytes(volume.Size)}: {why}"
+        : IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is { } why ? $"it cannot grow to {volume.Size >> 20} MiB: {why}"
         : "";
 
     static bool IsSmall(LocalVolume volume, CopyState copy) => copy.Size > 0 && volume.Size > copy.Size;

@@ -152,6 +152,7 @@ sealed class VolumeController
 
     VolumeGoals Plan(CopyState copy, Instant now)
     {
+        if (sessions.Replica is { } replica && ImageUpkeep.OutgrowsReplica(volume, copy, replica)) planner.OnTooSmall(replica.Node, now);
         var planned = planner.Plan(volume, Record, copy, now);
         if (Record?.Owner != Self) return planned;
         return planned with

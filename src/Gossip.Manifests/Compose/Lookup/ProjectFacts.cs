@@ -48,6 +48,9 @@ readonly record struct CopyRecord(string Fingerprint, string Image)
 {
     public const string Annotation = "gossip.dev/copied";
 
+    /// <summary>The path of an edit that is being written. Half of it would look like the writes of a service.</summary>
+    public const string Editing = "gossip.dev/editing";
+
     /// <summary>By path.</summary>
     public static SortedDictionary<string, CopyRecord> Read(string annotation)
     {

@@ -148,7 +148,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
     {
         const string Once = "a volume is filled only once";
         if (!records.TryGetValue(files.Path, out var sent) || disk.Describe(files.Source) is not { IsDirectory: true }) return Once;
-        if ((await FindClaimAsync(files.Claim, cancel))?.Annotation(ClaimBinding.NodeAnnotation) is null or "")
+        var claim = await FindClaimAsync(files.Claim, cancel);
+        if (claim is null || claim.Annotation(ClaimBinding.NodeAnnotation) == "")
         {
             await CopyAsync(files, fingerprint, records, cancel);
             return null;
@@ -157,10 +158,12 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         {
             if (await cluster.ReadAsync(application.Namespace, files, cancel) is not { } stored) return Once;
             if (!stored.Matches(sent.Fingerprint, disk, files.Source)) stored = stored.WithoutMountPoints(disk, files.Source);
-            if (!stored.Matches(fingerprint, disk, files.Source))
+            var isHalfEdited = claim.Annotation(CopyRecord.Editing) == files.Path;
+            if (isHalfEdited || !stored.Matches(fingerprint, disk, files.Source))
             {
                 // A pod that has not started yet has not made the first copy.
-                if (stored.Exists && !stored.Matches(sent.Fingerprint, disk, files.Source)) return $"a service writes there, so {Once}";
+                if (!isHalfEdited && stored.Exists && !stored.Matches(sent.Fingerprint, disk, files.Source))
+                    return $"a service writes there, so {Once}";
 
                 // Another checkout of a project has only placeholders, such as .gitkeep, where the first one had data.
                 var removed = stored.MissingIn(disk, files.Source);

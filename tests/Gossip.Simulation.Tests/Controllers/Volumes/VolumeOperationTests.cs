@@ -132,9 +132,11 @@ public sealed class VolumeOperationTests
         Assert.Equal((owner, third), (cluster.Settle().Owner, cluster.Replica));
     }
 
-    [Fact]
-    public void After_all_machines_have_shut_down_either_copy_can_go_on()
+    [Theory, InlineData(0), InlineData(3)]
+    public void After_all_machines_have_shut_down_either_copy_can_go_on(int secondsAfterReplica)
     {
+        replica.Ask(new Core.Pods.AnnounceShutdown(), _ => { });
+        cluster.For(secondsAfterReplica.Seconds());
         cluster.ShutDown(owner, replica, third);
 
         replica.Start();
@@ -185,17 +187,17 @@ public sealed class VolumeOperationTests
     [Fact]
     public void It_grows_only_when_both_disks_have_room()
     {
-        cluster.Volume.On(replica).FreeSpace = Size / 2;
+        cluster.Volume.On(replica).FreeSpace = cluster.Volume.On(third).FreeSpace = 2 * Size;
         cluster.For(2.Seconds());
-        cluster.Grow(2 * Size);
-        cluster.For(10.Seconds());
-        Assert.Contains($"free some space on node {NameOf(replica)}", cluster.Status.Problem);
+        cluster.Grow(4 * Size);
+        cluster.For(60.Seconds());
+        Assert.Equal($"it cannot grow to 256 MiB: free some space on node {NameOf(third)}", cluster.Status.Problem);
         Assert.Equal(0, cluster.DegradedTicks);
 
-        cluster.Volume.On(replica).FreeSpace = 2 * Size;
+        cluster.Volume.On(third).FreeSpace = 5 * Size;
 
-        cluster.Until("it has grown", () => cluster.Volume.On(owner).Size == 2 * Size);
-        Assert.Equal(2 * Size, cluster.Volume.On(cluster.Settle().Replica).Size);
+        cluster.Until("it has grown", () => cluster.Volume.On(owner).Size == 4 * Size);
+        Assert.Equal(4 * Size, cluster.Volume.On(cluster.Settle().Replica).Size);
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -15,12 +15,16 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
     /// <summary>How long a passing obstacle may keep the pods from the owner, and from the replica's node, before the copy moves.</summary>
     static readonly TimeSpan HandOverAfter = TimeSpan.FromSeconds(3), ReplaceAfter = TimeSpan.FromSeconds(20);
 
+    /// <summary>A replica that shuts down serves on for so long, because this machine may be about to shut down too.</summary>
+    static readonly TimeSpan DropAfter = TimeSpan.FromSeconds(5);
+
     /// <summary>A writer that disconnected earlier than this before its node stopped may only be idle.</summary>
     static readonly TimeSpan RecentClient = TimeSpan.FromSeconds(10);
 
     readonly ReplicaHistory history = new();
     MoveWish? wish;
-    Instant? separatedSince, blockedSince, unsuitedSince, clientSeenAt;
+    string? tooSmall;
+    Instant? separatedSince, blockedSince, unsuitedSince, leavingSince, clientSeenAt;
 
     /// <summary>This machine shuts down, but the owner still needs its vote or its daemon to go on without it.</summary>
     public bool IsNeededByOwner { get; private set; }
@@ -28,6 +32,13 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
     Member Self => members.Find(members.Self)!;
 
     public void OnSync(string node) => history.OnSync(node);
+
+    /// <summary>The replica's disk has no room for the volume's new size.</summary>
+    public void OnTooSmall(string node, Instant now)
+    {
+        history.OnTooSmall(node, now);
+        tooSmall = node;
+    }
 
     public void OnFailure(string node, string? why, Instant now)
     {
@@ -52,7 +63,7 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         if (record is null) return new VolumeGoals { Stops = Self.IsShuttingDown };
         var group = VolumeGroup.Of(volume, claims, slots.Objects);
         if (record.Owner == Self.Name) return Self.IsShuttingDown ? Leave(record, group, now) : AsOwner(record, group, now);
-        separatedSince = blockedSince = unsuitedSince = null;
+        separatedSince = blockedSince = unsuitedSince = leavingSince = null;
         return AsOther(record, group, copy, now);
     }
 
@@ -87,10 +98,11 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
 
     VolumeGoals AsOwner(VolumeRecord record, VolumeGroup group, Instant now)
     {
-        var current = Find(record.Replica) is { IsShuttingDown: true } || !IsThere(record.Replica, now) ? "" : record.Replica;
+        var isLeaving = HasLasted(ref leavingSince, Find(record.Replica) is { IsShuttingDown: true }, DropAfter, now);
+        var current = isLeaving || !IsThere(record.Replica, now) ? "" : record.Replica;
         var destination = Destination(record, group, now);
         var target = destination ?? ChooseReplica(current, record.Successor, group, now);
-        var goals = new VolumeGoals { Replica = target, KeepsOwner = current == "" };
+        var goals = new VolumeGoals { Replica = target, KeepsOwner = current == "" || leavingSince is not null };
         if (target == "") return goals with { WhyAlone = WhyAlone(group) };
         if (target == current)
             return goals with { HandsOver = target == destination && record.IsInSync && group.AreOthersReady(Self.Name, target) };
@@ -130,6 +142,9 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
     {
         // A copy on a node that is cordoned or full is better than none.
         if (current == "") return Choose(group, BidTier.Reserved, now) ?? "";
+        var isTooSmall = tooSmall == current;
+        tooSmall = null;
+        if (isTooSmall && Choose(group, BidTier.Ready, now, successor) is { } larger && !history.IsTooSmall(larger, now)) return larger;
         var member = Find(current);
         var tier = member is { IsLive: true } ? bids.Of(member, group).Tier : BidTier.Leaving;
         var patience = member is not null && IsLasting(member, tier) ? TimeSpan.Zero : ReplaceAfter;
@@ -141,7 +156,7 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
     string? Choose(VolumeGroup group, BidTier worst, Instant now, params string[] preferred)
     {
         var suited = bids.Rank(group).Where(one => one.Bid.Tier <= worst).Select(one => one.Member.Name)
-            .Where(node => !history.Avoids(node, now)).ToList();
+            .Where(node => !history.Avoids(node, now)).OrderBy(node => history.IsTooSmall(node, now)).ToList();
         return Array.Find(preferred, suited.Contains) ?? suited.FirstOrDefault();
     }
 
