@@ -91,7 +91,8 @@ sealed class AddressHolder(string? command, Action<NodeNote> note) : IDisposable
 
             // Only from the address's own interface, so that no pod can forge one.
             var fromLink = announcements[address].Where(heard => heard.Device == link?.Index);
-            foreach (var heard in fromLink.Reverse().DistinctBy(heard => heard.Sender)) next.Report(new AddressOverheard(address, heard.Tag));
+            foreach (var heard in fromLink.Reverse().DistinctBy(heard => heard.Sender))
+                next.Report(new AddressOverheard(address, heard.Tag));
             var isFailing = failures.TryGetValue(address, out var failure) && Stopwatch.GetElapsedTime(failure.At) < FailureMemory;
             checks.Add(new AddressCheck(address, obstacle, isFailing ? failure.Message : ""));
         }

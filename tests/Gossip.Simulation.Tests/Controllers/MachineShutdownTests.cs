@@ -25,7 +25,8 @@ public sealed class MachineShutdownTests
         SimShutdown.BeginOfMachine(machine);
         cluster.For(1.Seconds());
         Assert.All(cluster.World.Nodes, node => Assert.True(node.Machine!.Members.Find(machine.Id)!.IsShuttingDown));
-        Assert.Equal(nodes, cluster.World.Nodes.Where(node => node != machine).Sum(node => node.Runtime.Pods.Values.Count(pod => pod.Runs)));
+        Assert.Equal(
+            nodes, cluster.World.Nodes.Where(node => node != machine).Sum(node => node.Runtime.Pods.Values.Count(pod => pod.Runs)));
         Assert.NotEmpty(machine.Runtime.Pods);
 
         WaitUntilOff(cluster, machine);
