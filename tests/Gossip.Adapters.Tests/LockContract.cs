@@ -77,7 +77,7 @@ public abstract class LockContract(Nodes nodes) : Apps(nodes), IAsyncLifetime
             return next is not null;
         });
 
-        Assert.True(await RunAsync(calls));
+        Assert.True(await RunBesideAsync(calls));
     }
 
     [Fact]

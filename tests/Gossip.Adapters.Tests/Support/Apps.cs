@@ -82,6 +82,15 @@ public abstract class Apps(Nodes nodes) : IAsyncDisposable
 
     protected Task<T> RunAsync<T>(ValueTask<T> task) => RunAsync(task.AsTask());
 
+    /// <summary>The cluster cannot tell that a thread of the test's own is busy, so the clock must not run ahead of that thread.</summary>
+    protected async Task<T> RunBesideAsync<T>(Task<T> thread)
+    {
+        var bounded = thread.WaitAsync(RealTimeout);
+        while (cluster is not null && await Task.WhenAny(bounded, Task.Delay(1)) != bounded)
+            await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(20));
+        return await bounded;
+    }
+
     protected Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string text = "") =>
         cluster?.AdvanceUntilAsync(condition) ?? PollAsync(condition, text);
 }

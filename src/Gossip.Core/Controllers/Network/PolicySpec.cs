@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -30,7 +31,8 @@ sealed record PolicySpec(Selector Pods, ImmutableArray<PolicyRule>? Ingress, Imm
         // Kubernetes' default: ingress in any case, and egress where it has a rule.
         var (isIngress, isEgress) = named.Length == 0
             ? (true, !egress.IsEmpty)
-            : (named.Contains("Ingress", StringComparer.Ordinal), named.Contains("Egress", StringComparer.Ordinal));
+            : (named.Contains(NetworkPolicyKind.IngressType, StringComparer.Ordinal),
+                named.Contains(NetworkPolicyKind.EgressType, StringComparer.Ordinal));
         return new PolicySpec(
             Selector.TryRead(json("spec.podSelector"), out _) ?? Every, isIngress ? ingress : null, isEgress ? egress : null);
     }

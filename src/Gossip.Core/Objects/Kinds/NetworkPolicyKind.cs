@@ -5,5 +5,8 @@ sealed class NetworkPolicyKind : ObjectKind
 {
     public const string Kind = "NetworkPolicy";
 
+    /// <summary>The values of <c>spec.policyTypes</c>.</summary>
+    public const string IngressType = "Ingress", EgressType = "Egress";
+
     public override KindRole Role => KindRole.NetworkPolicy;
 }
