@@ -316,6 +316,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             """),
         "/gossip/v1/nodes/node/pods" => new("""{"state": "Alive", "pods": []}"""),
         "/gossip/v1/volumes" => new("""{"volumes": []}"""),
+        "/gossip/v1/survival" => new("""{"workloads": [], "warnings": []}"""),
         "/gossip/v1/dashboard/nodes/node/groups" => new("""{"groups": []}"""),
         "/gossip/v1/backup" => new("\0" + """{"items": 0, "schedules": 0, "states": 0, "leftOut": []}"""),
         "/gossip/v1/network/check" => new("""{"findings": []}"""),
