@@ -22,7 +22,7 @@ static class VolumeList
 
     /// <param name="namespace">Empty for all.</param>
     /// <param name="node">Empty for all.</param>
-    /// <param name="measures">False for the stored figures, which is cheap enough to poll.</param>
+    /// <param name="measures">False leaves the bytes in use out, which is cheap enough to poll.</param>
     public static async Task<JsonObject> ReadAsync(
         VolumeContext context, string @namespace, string node, bool measures, CancellationToken cancel)
     {
@@ -48,7 +48,9 @@ static class VolumeList
     static JsonObject Row(ObjectView claim, ClusterIndex cluster, IEnumerable<string> pods, Measured? now, Dictionary<string, long> saved)
     {
         var row = SurvivalJson.Of(claim, ClaimReport.Of(claim, cluster.NodeStates, now?.Usage));
-        if (now?.Used is { } used) row["used"] = used;
+
+        // Scripts take it for a fresh figure, so the stored one of a node that is down stays out.
+        row["used"] = now?.Used ?? now?.Usage?.Used;
         row["persistentVolume"] = claim.Volume.Length > 0 ? claim.Volume : null;
         row["nextReplica"] = NextReplicaOf(claim.LocalVolume, cluster);
         row["pods"] = new JsonArray([.. pods.Distinct().Select(pod => (JsonNode)pod)]);
