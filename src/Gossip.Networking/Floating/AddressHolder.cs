@@ -123,7 +123,10 @@ sealed class AddressHolder(string? command, Action<NodeNote> note) : IDisposable
         var error = AddressKernel.Renew(address, link.Index);
         if (error.Length == 0 && (order.IsContested || one.KernelError.Length > 0 || Stopwatch.GetElapsedTime(one.TakenAt) < AnnounceBurst
             || Stopwatch.GetElapsedTime(one.AnnouncedAt) >= AnnounceInterval))
-            (error, one.AnnouncedAt) = (AddressKernel.Announce(address, link.Index, link.Hardware, order.Tag.Span), now);
+        {
+            error = AddressKernel.Announce(address, link.Index, link.Hardware, order.Tag.Span);
+            one.AnnouncedAt = now;
+        }
         if (error.Length > 0) Record(address, $"it cannot be added to {link.Name} and announced: {error}");
         else if (one.Command is null || one.KernelError.Length > 0) Record(address, "");
         one.KernelError = error;
