@@ -194,6 +194,9 @@ sealed class FencingRun
         {
             case VolumeAction.Swap when Fails(0.2):
                 late.Add(() => register = register == record ? step.Record : register);
+
+                // By chance, a writer would hardly ever end just while this swap is under way.
+                if (step.IsForSuccessor && Fails(0.5)) machine.KillWriter();
                 break;
             case VolumeAction.Swap:
                 if (register == record && step.IsForSuccessor) Overlaps = Overlaps with { Successions = Overlaps.Successions + 1 };

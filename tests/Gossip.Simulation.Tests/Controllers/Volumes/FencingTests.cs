@@ -52,6 +52,18 @@ public class FencingTests
         Assert.Equal(new VolumeStep(VolumeAction.Swap, Paired.Alone), step);
     }
 
+    [Fact]
+    public void A_successor_is_dropped_before_a_new_writer_starts_without_it()
+    {
+        var record = Paired.WithSuccessor("c");
+        var copy = new CopyState { HasFiles = true, Version = 7, Mount = MountState.Mounted };
+        var peers = Peers.None with { Replica = new PeerState { State = ReplicaState.Serving, Confirmed = 7 } };
+
+        var step = VolumeRules.Next("a", Volume, record, copy, peers, new VolumeGoals { Replica = "b", Successor = "c" });
+
+        Assert.Equal(new VolumeStep(VolumeAction.Swap, record.WithSuccessor("")), step);
+    }
+
     [Theory]
     [InlineData(4L, true)]
     [InlineData(CopyState.None, false)]
