@@ -13,6 +13,7 @@ is_true() { get "$1" | grep -o '{[^{}]*}' | grep "\"type\":\"$2\"" | grep -q '"s
 is_in_sync() { is_true namespaces/default/persistentvolumeclaims/data Replicated; }
 nodes_are_ready() { is_true nodes/guest Ready && is_true nodes/peer Ready; }
 logs_match() { get "namespaces/default/pods/$1/log" | xargs | grep -E "$2"; }
+has_no_disk_errors() { [ -e "$1" ] && ! grep -E 'I/O error|Aborting journal' "$1"; }
 stopped_in_time() { ! journalctl --no-pager -b -1 -u gossip | grep -E 'timed out|cannot wait any longer|Failed with result'; }
 
 # PF_MEMALLOC_NOIO and PF_LOCAL_THROTTLE, which PR_SET_IO_FLUSHER sets, in field 9 of each thread's stat.
@@ -142,10 +143,12 @@ first_boot() {
   check "the slow pod runs" eventually logs_match slow '^started-guest$'
   check "the volume has two copies" eventually is_in_sync
   check "the restart has interrupted no pod" test "$(db)" = "$before"
+  dmesg --clear
 }
 
 second_boot() {
   check "before the network went down, the pod had saved and was running on the peer" grep 'saved-guest started-peer$' /opt/handover
+  check "the kernel logged no disk error in that handover" has_no_disk_errors /opt/kernel-log
   check "the node stopped in time" stopped_in_time
   check "both nodes are ready" eventually nodes_are_ready
   check "the pod runs again, with what it saved on both" eventually logs_match db 'saved-guest started-peer saved-peer started'
@@ -159,6 +162,7 @@ if [ "${1:-}" = before-the-peer-stops ]; then
   [ ! -e /opt/handover ] || exit 0
   TIMEOUT=20 eventually sh -c "grep started-peer /proc/$2/root/var/lib/peer/volumes/replicated/*/mount/files/log"
   cat /proc/"$2"/root/var/lib/peer/volumes/replicated/*/mount/files/log | xargs >/opt/handover
+  dmesg >/opt/kernel-log
   exit 0
 fi
 

@@ -80,6 +80,11 @@ sealed class DataPath : IDisposable
         await mounting;
     }
 
+    /// <summary>For a volume that is frozen.</summary>
+    /// <returns>Whether every copy that the writer sends to has all writes, and no more can follow.</returns>
+    public async Task<bool> TryCloseAsync() =>
+        await Mount.TryCloseAsync() && Monitor is { FailedNodes.IsEmpty: true } && !ReplicaMissedWrite;
+
     public async Task UnmountAsync()
     {
         await Mount.UnmountAsync();

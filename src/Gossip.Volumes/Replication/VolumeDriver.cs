@@ -158,6 +158,7 @@ sealed class VolumeDriver : IAsyncDisposable
     async Task UnmountAsync()
     {
         var wasUntouched = path.State == MountState.Mounted && !path.ReplicaMissedWrite && freeze.IsUntouched;
+        var isClosed = wasUntouched && await path.TryCloseAsync();
         try
         {
             await path.UnmountAsync();
@@ -167,6 +168,6 @@ sealed class VolumeDriver : IAsyncDisposable
             freeze.End();
         }
         copy.Link(null);
-        isClean = wasUntouched;
+        isClean = isClosed;
     }
 }

@@ -10,6 +10,9 @@ sealed class VolumeMount(string directory, Daemon? fuse)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
+    /// <summary>Ending the journal takes a few writes, which wait for ever if the replica has just died.</summary>
+    static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(10);
+
     readonly string point = Path.Combine(directory, "mount"), fusePoint = Path.Combine(directory, "fuse");
 
     /// <summary>Their targets are the numbers that ext4 had counted when it was mounted. A link needs no block of a full disk.</summary>
@@ -26,8 +29,13 @@ sealed class VolumeMount(string directory, Daemon? fuse)
 
     public bool HasErrors => Setting("errors_count") != errorsAtMount;
 
+    public bool IsSound => IsServed && !HasFailedWrites && !IsReadOnly;
+
     /// <summary>ext4 only warns when it cannot write a file's data, and then keeps in its cache what is not on the disk.</summary>
-    public bool IsSound => IsServed && !HasErrors && Setting("warning_count") == warningsAtMount;
+    bool HasFailedWrites => HasErrors || Setting("warning_count") != warningsAtMount;
+
+    /// <summary>Also if the node ended between <see cref="TryCloseAsync"/> and the unmount.</summary>
+    bool IsReadOnly => Daemon.TextOf($"/proc/fs/ext4/{device}/options")?.StartsWith("ro\n", StringComparison.Ordinal) == true;
 
     /// <summary>Whether ext4 has logged a failed write, among other things.</summary>
     public bool HasWarned => Setting("warning_count") is not (null or "0");
@@ -82,11 +90,31 @@ sealed class VolumeMount(string directory, Daemon? fuse)
     public string CountWrites() => $"{Counters("stat").ElementAtOrDefault(6)} {Counters("inflight").ElementAtOrDefault(1)}";
 
     /// <summary>Returns when all writes are flushed, and no more can follow.</summary>
-    public bool TryFreeze() => RunFreeze("--freeze");
+    public bool TryFreeze() => TryRun("fsfreeze", "--freeze");
 
-    public void Thaw() => RunFreeze("--unfreeze");
+    public void Thaw() => TryRun("fsfreeze", "--unfreeze");
 
     public void Sync() => ProgramRunner.Run("sync", ["-f", point], Timeout);
+
+    /// <summary>
+    /// Makes the file system read-only, so that the unmount has nothing to write and the kernel logs no errors. If a process still has a
+    /// file open for writing, it is frozen instead.
+    /// </summary>
+    /// <returns>Whether all writes are flushed, and no more can follow.</returns>
+    public async Task<bool> TryCloseAsync()
+    {
+        var closing = Task.Run(() =>
+        {
+            Thaw();
+            return TryRun("mount", "-o", "remount,ro") || TryFreeze();
+        });
+        if (await Task.WhenAny(closing, Task.Delay(CloseTimeout)) == closing) return await closing && !HasFailedWrites;
+
+        // It must not go on to act on a later mount.
+        await AbortAsync();
+        await closing;
+        return false;
+    }
 
     /// <summary>Fails the requests that wait, and all later ones.</summary>
     public async Task AbortAsync()
@@ -129,13 +157,13 @@ sealed class VolumeMount(string directory, Daemon? fuse)
         File.CreateSymbolicLink(link, Setting(counter) ?? "0");
     }
 
-    bool RunFreeze(string option)
+    bool TryRun(string program, params string[] options)
     {
         try
         {
             // Otherwise it would act on the file system that has the directory.
             if (DeviceAt(point) is null) return false;
-            ProgramRunner.Run("fsfreeze", [option, point], Timeout);
+            ProgramRunner.Run(program, [.. options, point], Timeout);
             return true;
         }
         catch (IOException)
