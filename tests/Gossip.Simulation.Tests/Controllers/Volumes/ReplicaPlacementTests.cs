@@ -74,6 +74,57 @@ public sealed class ReplicaPlacementTests
         Assert.Equal((before.Epoch, before.Session), (cluster.Record.Epoch, cluster.Record.Session));
     }
 
+    [Fact]
+    public void A_pod_that_can_run_nowhere_does_not_keep_a_lost_replica_from_being_replaced()
+    {
+        var cluster = new VolumeCluster().Settle();
+        var third = cluster.Third;
+        AddUser(cluster, Field("spec.nodeSelector", """{"disk":"sdd"}"""));
+
+        cluster.Replica.LosePower();
+
+        cluster.Until("the third node is in sync", () => cluster.Record.IsInSync && cluster.Record.Replica == NameOf(third));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_drain_moves_the_copies_of_a_pod_that_must_be_beside_the_database(bool drainsOwner)
+    {
+        var cluster = new VolumeCluster().Settle();
+        var drained = drainsOwner ? cluster.Owner : cluster.Replica;
+        AddUser(cluster, Field("spec.affinity", """
+            {"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":
+              [{"labelSelector":{"matchLabels":{"app":"db"}},"topologyKey":"kubernetes.io/hostname"}]}}
+            """));
+        cluster.Until("it runs", () => cluster.Owner.Runtime.Pods.Values.Any(pod => pod.Launch.Name == "user"));
+
+        cluster.Drain(drained);
+        cluster.Until("the node has no copy", () => cluster.Volume.On(drained).Disk is null);
+
+        Assert.Equal(0, cluster.DegradedTicks);
+    }
+
+    [Fact]
+    public void A_drained_replica_goes_to_a_full_node_if_there_is_no_other()
+    {
+        var cluster = new VolumeCluster().Settle();
+        var third = cluster.Third;
+        Fill(cluster, NameOf(third), milliCpu: 950);
+
+        cluster.Drain(cluster.Replica);
+        cluster.Until("the replica has moved", () => cluster.Record.Replica == NameOf(third));
+
+        Assert.Equal(0, cluster.DegradedTicks);
+    }
+
+    /// <summary>A second pod that mounts the database's claim.</summary>
+    static void AddUser(VolumeCluster cluster, Core.Kinds.ObjectField rule) =>
+        cluster.Write(new Core.Requests.CreateObject(new ObjectName("Pod", "default", "user"), "v1",
+        [
+            rule, Field("spec.runtimeClassName", "\"process\""),
+            Field("spec.volumes", """[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}]"""),
+            Field("spec.containers", """[{"name":"main","image":"x","command":["x"]}]"""),
+        ]));
+
     static void Fill(VolumeCluster cluster, string node, int milliCpu)
     {
         cluster.Write(new Core.Requests.CreateObject(new ObjectName("Pod", "default", $"filler-{node}"), "v1",

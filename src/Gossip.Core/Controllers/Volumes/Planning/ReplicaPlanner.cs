@@ -149,23 +149,33 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         var tier = member is { IsLive: true } ? bids.Of(member, group).Tier : BidTier.Leaving;
         var patience = member is not null && IsLasting(member, tier) ? TimeSpan.Zero : ReplaceAfter;
         if (!HasLasted(ref unsuitedSince, tier is not (BidTier.Ready or BidTier.Leaving), patience, now)) return current;
-        return Choose(group, tier == BidTier.Reserved ? BidTier.Ready : BidTier.Reserved, now, successor) ?? current;
+        if (tier != BidTier.Reserved) return Choose(group, BidTier.Reserved, now, successor) ?? current;
+
+        // A cordoned machine is about to go off, so a node that cannot take the pods just now is still better.
+        var fallback = IsCordoned(current) ? Suited(group, BidTier.Reserved, now).FindAll(node => !IsCordoned(node)) : [];
+        return Choose(group, BidTier.Ready, now, successor) ?? First(fallback, successor) ?? current;
     }
 
     /// <param name="preferred">Nodes that have a copy already, or part of one.</param>
-    string? Choose(VolumeGroup group, BidTier worst, Instant now, params string[] preferred)
-    {
-        var suited = bids.Rank(group).Where(one => one.Bid.Tier <= worst).Select(one => one.Member.Name)
-            .Where(node => !history.Avoids(node, now)).OrderBy(node => history.IsTooSmall(node, now)).ToList();
-        return Array.Find(preferred, suited.Contains) ?? suited.FirstOrDefault();
-    }
+    string? Choose(VolumeGroup group, BidTier worst, Instant now, params string[] preferred) => First(Suited(group, worst, now), preferred);
+
+    static string? First(List<string> suited, params string[] preferred) =>
+        Array.Find(preferred, suited.Contains) ?? suited.FirstOrDefault();
+
+    List<string> Suited(VolumeGroup group, BidTier worst, Instant now) =>
+    [
+        .. bids.Rank(group).Where(one => one.Bid.Tier <= worst).Select(one => one.Member.Name)
+            .Where(node => !history.Avoids(node, now)).OrderBy(node => history.IsTooSmall(node, now)),
+    ];
 
     string WhyAlone(VolumeGroup group) => bids.Rank(group) is [{ Bid.Tier: > BidTier.Reserved } best, ..]
         ? $"no other node could run its pods (node {best.Member.Name}: {best.Bid.Why})"
         : "no other node can hold a copy. Start one, and run 'gossip doctor' there";
 
     /// <summary>An operator has ruled the node out, so waiting does not help.</summary>
-    bool IsLasting(Member member, BidTier tier) => tier == BidTier.Rejected || slots.SettingsOf(member.Id).Unschedulable;
+    bool IsLasting(Member member, BidTier tier) => tier == BidTier.Rejected || IsCordoned(member.Name);
+
+    bool IsCordoned(string node) => slots.SettingsOf(NodeId.Of(node)).Unschedulable;
 
     /// <summary>Also while its node restarts.</summary>
     bool IsThere(string node, Instant now) => node != "" && slots.Nodes.Answers(NodeId.Of(node), null, now);
