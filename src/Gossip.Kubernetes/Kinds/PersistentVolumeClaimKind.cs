@@ -117,8 +117,14 @@ sealed class PersistentVolumeClaimKind : ServedKind
         change.MovesNodes || change.Touches(Core.Kinds.DeletedNodeKind.Kind) || change.Before.View.Voters != change.After.View.Voters
         || change.Touches(PersistentVolumeKind.Instance.Kind, StorageClassKind.Instance.Kind, NodeKind.Instance.Kind)
             ? null
-            : change.Names(Kind).Union(change.Pods.SelectMany(pod => PodStorage.ClaimsOf(pod, change.After.View))
-                .Where(use => use.Claim.LocalVolume is { IsReplicated: true }).Select(use => use.Claim.Name));
+            : change.Names(Kind).Union(WithNewSurvival(change));
+
+    /// <summary>Any pod can take the capacity or the port that a replicated volume's pods would need after a failover.</summary>
+    IEnumerable<ObjectName> WithNewSurvival(ClusterChange change) =>
+        change.Pods.Any() || change.ChangesCapacity || change.Touches(Core.Kinds.ImageKinds.Manifest, Core.Kinds.ImageKinds.Tag)
+        || change.Touches(Kind)
+            ? change.After.View.ObjectIndex.OfKind(Kind).Where(held => held.LocalVolume is { IsReplicated: true }).Select(held => held.Name)
+            : [];
 
     /// <summary>Its status follows from volumes and nodes.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;

@@ -38,10 +38,10 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
     ];
 
     public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(cluster.ObjectsOf(ClaimKind).Where(LocalVolumes.HasOne).Select(EntryOfLocal));
+        base.List(cluster).Concat(cluster.ObjectsOf(ClaimKind).Where(LocalVolumes.HasOne).Select(claim => EntryOfLocal(claim, cluster)));
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
-        base.Find(name, cluster) ?? (LocalVolumes.ClaimOf(name.Name, cluster) is { } claim ? EntryOfLocal(claim) : null);
+        base.Find(name, cluster) ?? (LocalVolumes.ClaimOf(name.Name, cluster) is { } claim ? EntryOfLocal(claim, cluster) : null);
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind)
         .Concat(change.Objects(ClaimKind).Select(claim => Name("", LocalVolumes.NameOf(claim))))
@@ -59,11 +59,11 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
         : volume.Below("spec", "claimRef") is { } of ? $"{of.Below("namespace").AsText()}/{of.Below("name").AsText()}"
         : "";
 
-    Entry EntryOfLocal(ObjectView claim)
+    Entry EntryOfLocal(ObjectView claim, ClusterIndex cluster)
     {
         var name = Name("", LocalVolumes.NameOf(claim));
         var uid = StableHash.GuidText(StableHash.Of(name.Name), StableHash.Of(Kind));
-        return new Entry(name, () => LocalVolumes.Show(ShownObject.Of(this, name, uid, claim.Version), claim));
+        return new Entry(name, () => LocalVolumes.Show(ShownObject.Of(this, name, uid, claim.Version), claim, cluster));
     }
 
     /// <summary>Its phase follows from its claim.</summary>

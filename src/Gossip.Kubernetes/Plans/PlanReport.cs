@@ -42,7 +42,7 @@ static class PlanReport
                     : present;
                 fields = FieldsOf(document, kind);
                 changes = [.. Differing(FieldsOf(present, kind), fields)];
-                foreach (var change in kind.ForbiddenChanges(kind.AsShown(present), kind.AsShown(document)))
+                foreach (var change in kind.ForbiddenChanges(Shown(present, write.Name, kind, view!), kind.AsShown(document)))
                     diagnostics.Error(manifest.Fault(change.Field, change.Reason, change.Message));
             }
             var action = write.Action == ObjectAction.Replaced && changes.Length == 0 ? ObjectAction.Unchanged : write.Action;
@@ -94,6 +94,12 @@ static class PlanReport
     static JsonObject? Find(ClusterView view, ObjectName name) => view.ObjectIndex.Find(name) is { Deleting: false } held
         ? OriginalTemplate.Restore(ServedKinds.Of(name.Kind)!, ManifestMapper.ToJson(held))
         : null;
+
+    /// <summary>A claim's request can be lowered to the capacity in its status.</summary>
+    static JsonObject Shown(JsonObject present, ObjectName name, ServedKind kind, ClusterView view) =>
+        kind is PersistentVolumeClaimKind claims
+            ? claims.EntryOf(view.ObjectIndex.Find(name)!, new ClusterIndex(view)).Render()
+            : kind.AsShown(present);
 
     /// <summary>The apply's own record is no change that a reader cares about.</summary>
     static ImmutableArray<ObjectField> FieldsOf(JsonObject document, ServedKind kind)

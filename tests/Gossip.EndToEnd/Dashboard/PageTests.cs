@@ -49,6 +49,15 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
     }
 
     [Fact]
+    public async Task A_workload_shows_its_volume_and_the_machine_that_it_cannot_lose()
+    {
+        await OpenAsync("#/workloads/Deployment/default/ledger");
+
+        await Tab.SeeAsync(".volumes tr", "ledgerBound16 MiB");
+        await Tab.SeeAsync(".survival p", "Does not survive the loss of node-2.");
+    }
+
+    [Fact]
     public async Task A_workload_is_scaled_restarted_and_rolled_back()
     {
         await OpenAsync("#/workloads/Deployment/default/web");

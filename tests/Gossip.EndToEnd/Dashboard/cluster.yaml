@@ -96,6 +96,25 @@ spec:
       nodeSelector: {role: survivor}
       containers: [{name: main, command: [sleep, "3600"]}]
 ---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: ledger}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: ledger}
+spec:
+  selector: {matchLabels: {app: ledger}}
+  template:
+    metadata: {labels: {app: ledger}}
+    spec:
+      runtimeClassName: process
+      terminationGracePeriodSeconds: 0
+      nodeSelector: {kubernetes.io/hostname: node-2}
+      volumes: [{name: data, persistentVolumeClaim: {claimName: ledger}}]
+      containers: [{name: main, command: [sleep, "3600"]}]
+---
 # The only pod of node-1, which a test drains.
 apiVersion: apps/v1
 kind: Deployment

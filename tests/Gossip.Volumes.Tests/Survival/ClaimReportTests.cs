@@ -65,6 +65,43 @@ public sealed class ClaimReportTests
         Assert.Equal(isAllowed, !Kubernetes.Kinds.PersistentVolumeClaimKind.Instance.ForbiddenChanges(present, wanted).Any());
     }
 
+    [Theory, InlineData("32Mi", null), InlineData("31Mi", "a bound claim can only grow")]
+    public void A_plan_allows_the_same(string request, string? fault)
+    {
+        var scene = new Scene().Claim("data", "n1", usage: new VolumeUsage(32 << 20, 1, 99, 1));
+        var manifests = Kubernetes.Manifests.ManifestReader.Read("claim.yaml", System.Text.Encoding.UTF8.GetBytes($$"""
+            ---
+            {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
+             spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: {{request}} } } } }
+            """));
+
+        var plan = Kubernetes.Plans.PlanReport.Of(manifests, scene.View);
+
+        Assert.Equal(fault, (string?)plan["faults"]!.AsArray().SingleOrDefault()?["message"]);
+    }
+
+    [Fact]
+    public void An_owner_of_release_0_3_shows_no_measurement_of_an_earlier_owner()
+    {
+        var scene = new Scene().Claim("data", "n1", usage: new VolumeUsage(32 << 20, 1, 99, 1))
+            .Node("n1", node => node with { Member = node.Member with { Release = "0.3.0" } });
+
+        Assert.Null(ReportOf(scene).Usage);
+        Assert.Empty(ReportOf(scene).Problems);
+    }
+
+    [Fact]
+    public void A_replicated_claim_is_shown_anew_when_its_replica_s_node_fills_up()
+    {
+        var scene = new Scene().Claim("data", "n1", OnSecond).Claim("other", "n1");
+        var before = scene.View;
+        scene.Node("n2", node => node with { Member = node.Member with { Capacity = node.Member.Capacity with { Free = default } } });
+
+        var change = new ClusterChange(new(before), new(before with { Nodes = scene.View.Nodes }));
+
+        Assert.Equal([Scene.ClaimName("data")], Kubernetes.Kinds.PersistentVolumeClaimKind.Instance.Changed(change));
+    }
+
     [Fact]
     public void The_size_is_the_measured_one_until_the_volume_has_grown()
     {
@@ -73,7 +110,7 @@ public sealed class ClaimReportTests
         Assert.Equal((32 << 20, Scene.Size), (ReportOf(scene).Size, ReportOf(scene).Requested));
         Assert.Equal("32Mi", (string?)scene.Shown("data")["status"]!["capacity"]!["storage"]);
         Assert.Contains("32Mi of the requested 64Mi", (string?)Condition(scene, "FileSystemResizePending")["message"]);
-        var volume = LocalVolumes.Show(new() { ["metadata"] = new JsonObject() }, scene.Find("data"));
+        var volume = LocalVolumes.Show(new() { ["metadata"] = new JsonObject() }, scene.Find("data"), new(scene.View));
         Assert.Equal("32Mi", (string?)volume["spec"]!["capacity"]!["storage"]);
     }
 

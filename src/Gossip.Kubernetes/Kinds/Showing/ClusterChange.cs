@@ -22,6 +22,9 @@ sealed record ClusterChange(ClusterIndex Before, ClusterIndex After)
     /// <summary>A node came or went, or changed in more than its free capacity.</summary>
     public bool MovesNodes => !Before.View.Nodes.Select(Identity).SequenceEqual(After.View.Nodes.Select(Identity));
 
+    public bool ChangesCapacity =>
+        !Before.View.Nodes.Select(node => node.Member.Capacity).SequenceEqual(After.View.Nodes.Select(node => node.Member.Capacity));
+
     public bool RotatesKeys => !ReferenceEquals(Before.Credentials, After.Credentials);
 
     public bool Touches(params string[] kinds) => kinds.Any(kind => Objects(kind).Any());

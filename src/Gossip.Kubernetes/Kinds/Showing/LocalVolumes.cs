@@ -27,11 +27,11 @@ static class LocalVolumes
         && cluster.Object(uid) is { } claim && HasOne(claim) ? claim : null;
 
     /// <param name="root">The volume's kind and name.</param>
-    public static JsonObject Show(JsonObject root, ObjectView claim)
+    public static JsonObject Show(JsonObject root, ObjectView claim, ClusterIndex cluster)
     {
         var asked = ManifestMapper.ToJson(claim)["spec"];
         var reclaim = Annotation(claim, ClaimBinding.ReclaimAnnotation) == "Delete" ? "Delete" : "Retain";
-        var size = claim.Usage is { } usage && usage.Size < claim.LocalVolume?.Size
+        var size = cluster.NodeStates.UsageOf(claim) is { } usage && usage.Size < claim.LocalVolume?.Size
             ? ClaimReport.Amount(usage.Size)
             : asked.Below("resources", "requests", "storage")?.DeepClone() ?? "0";
         root["metadata"]!["creationTimestamp"] = ShownTime.Of(claim.CreatedAt.UnixMilliseconds);
