@@ -53,7 +53,7 @@ sealed class RepositoryCheck(Restic restic, BackupStatus status, long now, Backu
         try
         {
             backups = await restic.ListAsync(cancel);
-            var bytes = backups.Select(one => one.Bytes).DefaultIfEmpty().Max();
+            var bytes = await EstimateBytesAsync(cancel);
             share = backups.Any(one => one.NeedsFullCheck) ? DataShare.All : BackupChecks.ShareOf(status, bytes, now);
             findings = await repair.CheckAsync(share, locks: false, cancel);
         }
@@ -144,6 +144,12 @@ sealed class RepositoryCheck(Restic restic, BackupStatus status, long now, Backu
             ? current with { DataCheckedAt = now, NextSlice = read.Next }
             : current;
     }
+
+    /// <summary>What other programs have saved there may be of any size.</summary>
+    async Task<long> EstimateBytesAsync(CancellationToken cancel) =>
+        await restic.CountSnapshotsAsync(cancel) > backups.Sum(one => one.Parts.Length + (one.Index is null ? 0 : 1))
+            ? long.MaxValue
+            : backups.Select(one => one.Bytes).DefaultIfEmpty().Max();
 
     async Task RepairAsync(CheckFindings unlocked, CancellationToken cancel)
     {

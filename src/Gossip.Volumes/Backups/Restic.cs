@@ -55,6 +55,22 @@ sealed class Restic(ResticRunner runner)
         return StoredBackup.Read(snapshots);
     }
 
+    /// <summary>Those of other programs too.</summary>
+    public async Task<int> CountSnapshotsAsync(CancellationToken cancel)
+    {
+        var count = 0;
+        await runner.RunAsync(new("list", "--no-lock", "snapshots")
+        {
+            Timeout = 20 * OpenTimeout,
+            Read = async output =>
+            {
+                using var lines = new StreamReader(output);
+                while (await lines.ReadLineAsync(cancel) is not null) count++;
+            },
+        }, cancel);
+        return count;
+    }
+
     /// <summary>Checks that the repository can be read.</summary>
     /// <param name="snapshot">One that it must have. Another directory of the same name has not.</param>
     public async Task CheckAsync(string? snapshot, CancellationToken cancel)

@@ -29,6 +29,26 @@ public sealed class RepositoryCheckTests
     }
 
     [Theory, InlineData(TestRepository.Current), InlineData(TestRepository.Debian)]
+    public async Task A_small_repository_is_read_in_full_unless_other_programs_use_it_too(string version)
+    {
+        using var repository = await TestRepository.CreateAsync(version);
+        repository.Shell.Run("mkdir files; echo row >files/table");
+        await repository.BackUpAsync();
+        Assert.True(await ReadsDataAsync());
+
+        await repository.Restic.SaveAsync(repository.Shell["files"], ["photos"], _ => { }, default);
+        Assert.False(await ReadsDataAsync());
+
+        async Task<bool> ReadsDataAsync()
+        {
+            var check = repository.NewCheck();
+            await check.RunAsync(default);
+            Assert.Equal("", check.Error);
+            return check.Record(new BackupStatus { NextSlice = 7 }, 1).NextSlice != 7;
+        }
+    }
+
+    [Theory, InlineData(TestRepository.Current), InlineData(TestRepository.Debian)]
     public async Task Damage_that_a_restore_meets_is_marked_and_stays_until_it_is_given_up(string version)
     {
         using var repository = await TestRepository.CreateAsync(version);
