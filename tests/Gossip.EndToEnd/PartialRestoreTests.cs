@@ -45,6 +45,13 @@ public sealed class PartialRestoreTests
         await RunAsync(1, "backup", "--verify", "--backup", $"{first["id"]}");
         await RunAsync(0, "backup");
         Assert.Contains("restored on trial", await RunAsync(0, "backup", "--verify"));
+
+        await DeployAsync("shop", "four");
+        await RunAsync(0, "restore", "--volume", "shop/data", "--existing-volumes", "replace");
+        Assert.Equal("four three", await VersionsAsync("shop"));
+        // Compose's record of what it has copied there describes the files.
+        var claim = await cluster[0].GetAsync("api/v1/namespaces/shop/persistentvolumeclaims/data");
+        Assert.Equal("three", (string?)claim["metadata"]!["annotations"]!["gossip.dev/copied"]);
     }
 
     string PathOf(string name) => Path.Combine(cluster.Folder, name);
@@ -62,7 +69,10 @@ public sealed class PartialRestoreTests
             metadata:
               name: data
               namespace: {{name}}
-              annotations: {volume.kubernetes.io/selected-node: {{cluster[0].Name}}, gossip.dev/reclaim-policy: Delete}
+              annotations:
+                volume.kubernetes.io/selected-node: {{cluster[0].Name}}
+                gossip.dev/reclaim-policy: Delete
+                gossip.dev/copied: {{version}}
             spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi} } }
             """);
         await RunAsync(0, "apply", "-f", PathOf("app.yaml"), "--name", name, "--namespace", name);

@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
 using Gossip.Backups;
+using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Formats;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Backups;
@@ -21,6 +23,19 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
 
     /// <summary>For a node that is down, but has a volume that stays.</summary>
     public void Keep(string node) => successors.TryAdd(node, node);
+
+    /// <summary>Takes back a request that the volume never grew to, and that these nodes cannot meet either.</summary>
+    /// <param name="size">What the volume had; 0 if that is not known.</param>
+    /// <returns>A warning if the claim was changed.</returns>
+    public string? LimitRequest(JsonObject claim, long size)
+    {
+        var requested = ClaimDocuments.SizeOf(claim);
+        var copies = IsReplicated(claim) ? Math.Min(2, nodes.Length) : 1;
+        if (size == 0 || requested <= size || nodes.Count(node => node.Disk >= requested) >= copies) return null;
+        claim.Below("spec", "resources", "requests")!["storage"] = ClaimReport.Amount(size);
+        return $"warning: claim {ClaimDocuments.NameOf(claim)} requests {ClaimReport.Amount(requested)}, for which the nodes have no room. "
+            + $"It gets the {ClaimReport.Amount(size)} that its volume had";
+    }
 
     /// <summary>Changes the documents: claims get their nodes, and workloads the new names.</summary>
     /// <param name="oldNodes">For each claim that is to get a node, the one that it had.</param>
@@ -77,7 +92,7 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
     {
         var size = claims.Sum(ClaimDocuments.SizeOf);
         var (memory, cpu) = (pods.Sum(pod => pod.Requests.Memory.Value), pods.Sum(pod => pod.Requests.Cpu.Value));
-        var isReplicated = claims.Any(claim => claim.Annotation(ClaimBinding.ReplicatedAnnotation) == "true");
+        var isReplicated = claims.Any(IsReplicated);
         var candidates = given is null ? nodes : nodes.Where(node => node.Name == given).ToArray();
         var best = candidates.Where(node => Objection(node) is null)
             .OrderByDescending(node => node.Memory >= memory && node.MilliCpu >= cpu)
@@ -103,6 +118,8 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
             : pods.Select(node.Objection).FirstOrDefault(why => why is not null) is { } reason ? $"node {node.Name} {reason}"
             : null);
     }
+
+    static bool IsReplicated(JsonObject claim) => claim.Annotation(ClaimBinding.ReplicatedAnnotation) == "true";
 
     TargetNode? Find(string name) => Array.Find(nodes, node => node.Name == name);
 

@@ -98,6 +98,8 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
             Output.Note($"warning: pods use this volume together with {others}. If their data must match, pass --volume for those too");
         if (only.Length == 0) PlaceNodePaths(backup, present, settled, nodes, successors);
         var placement = new VolumePlacement(nodes, successors);
+        foreach (var step in steps.Where(step => step.Present is null))
+            if (placement.LimitRequest(step.Document, step.Saved?.Size ?? 0) is { } warning) Output.Note(warning);
         foreach (var kept in Outcomes) placement.Keep(kept.Text("node"));
         placement.Place(backup.Documents, oldNodes, settled);
         foreach (var step in movedPaths) ClaimDocuments.Bind(step.Document, settled[step.Claim]);

@@ -65,7 +65,11 @@ sealed class BackupIndex
 /// <param name="Claim"><c>NAMESPACE/NAME</c>.</param>
 /// <param name="Root">The directory in the snapshot that has the files. restic saves no owner or mode for the top of a snapshot.</param>
 /// <param name="Stopped">Why its pods were stopped for the copy; null if they ran on.</param>
-sealed record SavedVolume(string Claim, string Node, string Snapshot, string Root, long Bytes, string? Stopped);
+sealed record SavedVolume(string Claim, string Node, string Snapshot, string Root, long Bytes, string? Stopped)
+{
+    /// <summary>Of its image, which can be less than the claim requests. 0 for a directory, and in backups of release 0.3.</summary>
+    public long Size { get; init; }
+}
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true, RespectNullableAnnotations = true)]

@@ -39,7 +39,7 @@ sealed class SnapshotFetcher(Restic restic, VolumeStore store, SavedVolume saved
             await ReadThroughAsync(cancel);
             return false;
         }
-        if (size > 0 && ClaimImages.Possible) await ToImageAsync(scratch["image"], size, cancel);
+        if (size > 0 && ClaimImages.Possible) await ToImageAsync(scratch["image"], saved.Size > 0 ? saved.Size : size, cancel);
         else await ToDirectoryAsync(scratch.Path, cancel);
         return true;
     }

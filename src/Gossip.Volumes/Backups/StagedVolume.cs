@@ -18,6 +18,9 @@ sealed class StagedVolume(VolumeStore store, Uid claim, SavedVolume saved, Scrat
 
     public SavedVolume Saved => saved;
 
+    /// <summary>It replaces the files in a mounted replicated volume, and not an image or a directory as a whole.</summary>
+    public bool NeedsMount { get; private init; }
+
     string Files => scratch[VolumeStore.FilesDirectory];
 
     string Image => scratch["image"];
@@ -51,7 +54,7 @@ sealed class StagedVolume(VolumeStore store, Uid claim, SavedVolume saved, Scrat
             var inside = new Scratch(Path.Combine(mount, ScratchName, ThisProcess));
             try
             {
-                return await new StagedVolume(store, claim, fetcher.Saved, inside).FillAsync(() => isEmpty
+                return await new StagedVolume(store, claim, fetcher.Saved, inside) { NeedsMount = true }.FillAsync(() => isEmpty
                     ? fetcher.ToVolumeAsync(inside.Path, cancel)
                     : fetcher.WithReserveAsync(mount, () => 0, token => fetcher.ToVolumeAsync(inside.Path, token), cancel));
             }
@@ -61,7 +64,7 @@ sealed class StagedVolume(VolumeStore store, Uid claim, SavedVolume saved, Scrat
             }
         }
         var scratch = new Scratch(SnapshotFetcher.ScratchIn(store));
-        var staged = new StagedVolume(store, claim, fetcher.Saved, scratch);
+        var staged = new StagedVolume(store, claim, fetcher.Saved, scratch) { NeedsMount = true };
         return await staged.FillAsync(async () =>
         {
             await fetcher.ToSparseDirectoryAsync(scratch.Path, new DriveInfo(mount).TotalSize / 4 * 3, cancel);
@@ -92,7 +95,7 @@ sealed class StagedVolume(VolumeStore store, Uid claim, SavedVolume saved, Scrat
         try
         {
             OwnerOnly.CreateFolder(Path.GetDirectoryName(directory)!);
-            if (File.Exists(Image)) File.Move(Image, store.ImageOf(volume), overwrite: true);
+            if (File.Exists(Image)) File.Move(Image, store.ImageOf(volume), overwrite: !volume.IsReplicated);
             else DirectorySwap.Replace(Files, directory);
             await SnapshotFetcher.SyncAsync(Path.GetDirectoryName(directory)!, cancel);
         }

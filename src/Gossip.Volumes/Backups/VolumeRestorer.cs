@@ -60,7 +60,9 @@ sealed class VolumeRestorer(VolumeContext context)
         {
             fetcher.Call.Progress = $"replacing the files of {fetcher.Saved.Claim}";
             volume = await MarkedAsync(claim, cancel);
-            using var open = volume.IsReplicated ? await OpenAsync(volume, cancel) : null;
+            if (fresh.NeedsMount != NeedsMount(volume))
+                throw new VolumeException($"the volume of {fetcher.Saved.Claim} has changed meanwhile: run the restore again");
+            using var open = fresh.NeedsMount ? await OpenAsync(volume, cancel) : null;
             Begin(volume, fetcher.Saved, mayReplace || IsEmpty(volume));
             if (open is null) await fresh.ReplaceLocalAsync(volume, stop);
             else await fresh.ReplaceReplicatedAsync(open.Mount!, stop);
@@ -82,10 +84,14 @@ sealed class VolumeRestorer(VolumeContext context)
         // An earlier attempt may still be overwriting this volume.
         await swapping.WaitAsync(cancel);
         swapping.Release();
-        if (!volume.IsReplicated) return await StagedVolume.OfLocalAsync(store, volume, fetcher, cancel);
+        if (!NeedsMount(volume)) return await StagedVolume.OfLocalAsync(store, volume, fetcher, cancel);
         using var open = await OpenAsync(volume, cancel);
         return await StagedVolume.OfReplicatedAsync(store, volume.Uid, open.Mount!, fetcher, cancel);
     }
+
+    /// <summary>A new replicated volume gets its image as a local one does, and is replicated from then on.</summary>
+    bool NeedsMount(LocalVolume volume) =>
+        volume.IsReplicated && (volume is not { AwaitsRestore: true, State: FilesState.New } || store.FindFiles(volume) is not null);
 
     Task<OpenVolume> OpenAsync(LocalVolume volume, CancellationToken cancel) =>
         RetryAsync(async () => store.Open(await context.OwnVolumeAsync(volume.Uid, cancel)), cancel);
@@ -105,7 +111,7 @@ sealed class VolumeRestorer(VolumeContext context)
 
     bool IsEmpty(LocalVolume volume)
     {
-        if (!volume.IsReplicated && store.FindFiles(volume) is null) return true;
+        if (!NeedsMount(volume) && store.FindFiles(volume) is null) return true;
         using var open = store.Open(volume);
         return !Directory.EnumerateFileSystemEntries(open.Directory).Any();
     }

@@ -25,6 +25,8 @@ sealed class VolumeSaver(VolumeContext context, Restic restic, string[] tags, Ba
     {
         public string Name => $"{Volume.Claim.Namespace}/{Volume.Claim.Name}";
 
+        public long Size { get; } = Open.Image is null ? 0 : new FileInfo(Open.Image).Length;
+
         /// <summary>The image or the directory.</summary>
         public string Copied => Path.Combine(Copy, VolumeStore.FilesDirectory);
     }
@@ -188,7 +190,10 @@ sealed class VolumeSaver(VolumeContext context, Restic restic, string[] tags, Ba
         var (snapshot, bytes) = await restic.SaveAsync(
             directory, [.. tags, "part=volume", $"volume={source.Name}"],
             done => call.Progress = $"saving {source.Name}: {BackupCall.Size(done)}", cancel);
-        return new SavedVolume(source.Name, context.Cluster.Node, snapshot, Path.GetFileName(directory), bytes, whyStopped);
+        return new SavedVolume(source.Name, context.Cluster.Node, snapshot, Path.GetFileName(directory), bytes, whyStopped)
+        {
+            Size = source.Size,
+        };
     }
 
     /// <summary>Asked again after the copy: a deletion, a takeover or a restore may have removed files meanwhile.</summary>

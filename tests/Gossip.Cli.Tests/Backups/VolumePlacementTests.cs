@@ -63,6 +63,20 @@ public sealed class VolumePlacementTests
         Assert.Equal(["y", "y"], documents[..2].Select(ClaimDocuments.NodeOf));
     }
 
+    [Theory]
+    [InlineData("true", 1, "1Gi"), InlineData("true", 2, "8Gi"), InlineData("false", 1, "8Gi"), InlineData("false", 0, "1Gi")]
+    public void A_request_that_the_volume_never_reached_stays_only_if_the_nodes_have_room(string replicated, int large, string expected)
+    {
+        var claim = Claim("data", "a", $$""", "gossip.dev/replicated": "{{replicated}}" """);
+        claim["spec"] = JsonNode.Parse("""{"resources": {"requests": {"storage": "8Gi"}}}""");
+        TargetNode[] nodes = [.. Enumerable.Range(0, 3).Select(index => Node($"n{index}") with { Disk = index < large ? 9L << 30 : 0 })];
+
+        var warning = new VolumePlacement(nodes, new Dictionary<string, string>()).LimitRequest(claim, size: 1 << 30);
+
+        Assert.Equal(expected, (string?)claim["spec"]!["resources"]!["requests"]!["storage"]);
+        Assert.Equal(expected == "1Gi", warning is not null);
+    }
+
     [Fact]
     public void The_latest_backup_is_a_complete_one_and_later_ones_are_named()
     {

@@ -36,6 +36,10 @@ static class VolumeRules
     static VolumeStep Found(string self, LocalVolume volume, CopyState copy)
     {
         if (volume.Node != self) return VolumeAction.Nothing;
+
+        // The restore makes the image, because only it can tell which layout holds the files.
+        if (volume is { AwaitsRestore: true, State: FilesState.New } && copy is { HasFiles: false, Version: null })
+            return VolumeAction.Nothing;
         if (copy.Version is null && (copy.HasFiles || volume.State == FilesState.New)) return VolumeAction.Create;
 
         // If the record was lost, a replica may have taken over before that, unless there was none.

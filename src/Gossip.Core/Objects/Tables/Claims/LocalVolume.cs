@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 
 namespace Gossip.Core.Tables.Claims;
 
@@ -12,6 +13,9 @@ sealed record LocalVolume(ObjectName Claim, Uid Uid, string Node, string Path, l
     /// <summary>Null until its owner has reported.</summary>
     public ReplicaStatus? Replica { get; init; }
 
+    /// <summary>A restore has yet to give it its files.</summary>
+    public bool AwaitsRestore { get; init; }
+
     /// <summary>Null for an unbound claim, for one with a PersistentVolume, and for other objects.</summary>
     public static LocalVolume? Of(CatalogObject claim) => ClaimBinding.Of(claim) is { } binding && VolumeBinding.Of(claim) is null
         ? new LocalVolume(
@@ -19,6 +23,7 @@ sealed record LocalVolume(ObjectName Claim, Uid Uid, string Node, string Path, l
             ClaimOwner.Of(claim.Row)?.Epoch ?? 0, binding.IsReplicated)
         {
             Replica = ReplicaStatus.Of(claim.Row, NodeId.Of(binding.Node)),
+            AwaitsRestore = ClaimRestore.IsUnfinished(claim.Json(Fields.Annotations)),
         }
         : null;
 }
