@@ -139,6 +139,7 @@ static class NodeHost
         await using var follower = new ApiFollower(api, server, started);
         await using var sites = settings is { Ingress: null, IngressTls: null } ? null : await AnswerAsync(settings, started);
         await using var floating = new FloatingListeners(api, server.Url, settings, started);
+        ResidentCode.Lock();
         Announce(settings, started);
         settings.OnStarted?.Invoke(started);
         _ = ServiceManager.TellAsync(started, stop);
