@@ -49,7 +49,7 @@ sealed class ReplicaDrain(NodeClient client, string node)
         {
             var replica = volume.Replica;
             var next = volume.NextReplica;
-            var isDegraded = volume.Json.Text("status") is "Degraded" or "NodeDown";
+            var isDegraded = volume.IsDegraded;
             var isHere = replica == node || volume.Node == node;
             if (!known.TryGetValue(volume.ToString(), out var last) && !isHere && (isOnlyOwn || !isDegraded)) continue;
 

@@ -63,9 +63,15 @@ sealed class VolumeDrain(NodeClient client, string node)
             }
             catch (CliFailure failure)
             {
-                volumes[index] = volumes[index] with { State = movesLocal ? "failed" : "stays", Why = failure.Message };
+                var hasFailed = movesLocal || await HasOnlyCopyAsync(volume, cancel);
+                volumes[index] = volumes[index] with { State = hasFailed ? "failed" : "stays", Why = failure.Message };
             }
     }
+
+    /// <summary>Evicting its pods would then stop the service until there is a replica again.</summary>
+    async Task<bool> HasOnlyCopyAsync(VolumeInfo volume, CancellationToken cancel) =>
+        (await ListAsync(isRequired: false, cancel))
+        .Any(now => now.ToString() == volume.ToString() && now.Json.Text("status") == "Degraded");
 
     /// <exception cref="CliFailure">One that was to move did not. Its pods still run.</exception>
     public void CheckMoved()

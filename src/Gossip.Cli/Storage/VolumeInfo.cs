@@ -18,6 +18,9 @@ sealed record VolumeInfo(JsonNode Json)
 
     public bool IsReplicated => Json.Flag("replicated");
 
+    /// <summary>Of a replicated one: it has fewer than two current copies.</summary>
+    public bool IsDegraded => Json.Text("status") is "Degraded" or "NodeDown";
+
     /// <summary>Its owner, the node with a current second copy, and the node that is getting one. Each is empty if there is none.</summary>
     public string Node => (string?)Json["node"] ?? "";
 

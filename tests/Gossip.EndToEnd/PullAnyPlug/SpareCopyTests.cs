@@ -34,6 +34,14 @@ public sealed class SpareCopyTests
         await client.UntilCommittingAsync();
         await client.CheckRowsAsync();
         Assert.Equal(mount, await MountOfAsync(owner));
+
+        // With the only copy on the node, a drain that went on would stop the database.
+        await owner.FilterAsync("tcp dport 7400-7499 reject with tcp reset");
+        await replica.RunAsync("kill -KILL $@ || true", await replica.DaemonsAsync("chardev=replica"));
+        await Shop.UntilAsync("there is one copy", async () => !(await shop.CopiesAsync(owner)).IsInSync);
+        var refused = await Assert.ThrowsAsync<Machines.CommandFailed>(() => shop.GossipAsync("drain", owner.Name));
+        Assert.Contains("no pod was evicted", refused.Message);
+        await client.UntilCommittingAsync();
     }
 
     /// <summary>The daemon that lives as long as the mount, and ext4's counts of errors and warnings.</summary>

@@ -11,6 +11,9 @@ sealed class StatusWatch : IAsyncDisposable
     /// <summary>The second is the time in which nodes notice that a machine is gone.</summary>
     static readonly TimeSpan LongOutage = TimeSpan.FromMinutes(1), Detection = TimeSpan.FromSeconds(15);
 
+    /// <summary>The database has no probe, so its pod is ready before PostgreSQL has recovered and the client has found it.</summary>
+    static readonly TimeSpan Recovery = TimeSpan.FromSeconds(15);
+
     readonly Shop shop;
     readonly OrderClient client;
     readonly CancellationTokenSource stop = new();
@@ -37,20 +40,23 @@ sealed class StatusWatch : IAsyncDisposable
     async Task RunAsync()
     {
         var withOneCopy = new Stopwatch();
+        Dictionary<Machine, Stopwatch> sinceWarning = [];
         for (; !stop.IsCancellationRequested; await Task.Delay(TimeSpan.FromSeconds(1)))
         {
             if (await HasSpareAsync()) withOneCopy.Reset();
             else withOneCopy.Start();
             foreach (var machine in shop.Machines.Where(machine => machine.IsOn))
             {
-                var (isDown, isInDanger) = (client.SinceCommit > LongOutage, withOneCopy.Elapsed > Detection);
+                var (isDown, isInDanger) = (client.SinceCommit > LongOutage - Recovery, withOneCopy.Elapsed > Detection);
                 if (!isDown && !isInDanger || await ReadAsync(machine) is not var (volume, isReady)) continue;
+                if (!isReady || volume["problems"]!.AsArray().Count > 0) sinceWarning[machine] = Stopwatch.StartNew();
 
                 // It may have ended while the node responded.
                 if (isDown && client.SinceCommit > LongOutage)
                 {
                     outages++;
-                    if (isReady && volume["problems"]!.AsArray().Count == 0) Lie(machine, "the database is down", volume);
+                    var hasWarned = sinceWarning.GetValueOrDefault(machine)?.Elapsed < Recovery;
+                    if (!hasWarned) Lie(machine, "the database is down", volume);
                 }
                 if (isInDanger && !await HasSpareAsync())
                 {
