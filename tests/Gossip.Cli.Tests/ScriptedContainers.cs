@@ -18,6 +18,9 @@ sealed class ScriptedContainers : IPodRuntime
     /// <summary>How often a container of each name was started, in any pod.</summary>
     public ConcurrentDictionary<string, int> Starts { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>If set, a stopped pod's container <c>main</c> exits at once, but the pod is removed only when this completes.</summary>
+    public TaskCompletionSource? Removal { get; init; }
+
     public ImmutableArray<string> Classes => [RuntimeNames.Containers];
 
     public Labels NodeLabels => Labels.Empty;
@@ -42,7 +45,15 @@ sealed class ScriptedContainers : IPodRuntime
             : Task.CompletedTask;
     }
 
-    public Task StopAsync(PodRun pod, TimeSpan grace, CancellationToken cancel) => Report(new PodStopped(pod));
+    public async Task StopAsync(PodRun pod, TimeSpan grace, CancellationToken cancel)
+    {
+        if (Removal is not null)
+        {
+            await StopContainerAsync(pod, "main", 0, grace, cancel);
+            await Removal.Task.WaitAsync(cancel);
+        }
+        reports.Report(new PodStopped(pod));
+    }
 
     public async Task ReadLogsAsync(PodRun pod, string container, LogQuery query, Stream output, CancellationToken cancel)
     {

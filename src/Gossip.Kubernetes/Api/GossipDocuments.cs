@@ -54,6 +54,7 @@ static class GossipDocuments
                                          where held.Node == node.Member.Id
                                          // An evicted pod's containers exit before its files and mounts are removed.
                                          where held.Status.Phase is PodPhase.Pending or PodPhase.Running || held.Status.Draining
+                                             || held.Status.Reason is PodReasons.Evicted or PodReasons.Rebalanced
                                          select (JsonNode)new JsonObject
                                          {
                                              ["namespace"] = pod.Namespace,
