@@ -227,8 +227,11 @@ sealed class NodeClient : IDisposable
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
                         or HttpRequestError.SecureConnectionError or HttpRequestError.ProxyTunnelError,
                 };
-                if (failover is not null && !mayBeDone && Address == at) await failover.CheckAsync(http.SendAsync, cancel);
-                if (mayBeDone || Address == at || moves == MaxMoves) throw Explain(error, at, mayBeDone);
+                if (failover is null || mayBeDone) throw Explain(error, at, mayBeDone);
+                var responds = Address != at || await failover.CheckAsync(http.SendAsync, cancel) is null;
+
+                // A floating address that has moved breaks its connections, and then responds again.
+                if (!responds || moves >= (Address == at ? 1 : MaxMoves)) throw Explain(error, at, mayBeDone);
             }
         }
     }

@@ -53,6 +53,16 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Contains(second.Asked, asked => asked.Path == "/gossip/v1/voters");
     }
 
+    [Theory, InlineData(1, 0), InlineData(2, 1)]
+    public async Task A_read_is_repeated_once_at_an_address_that_responds_again(int resets, int exitCode)
+    {
+        await using var floating = await FakeNode.StartAsync(
+            asked => asked.Path.EndsWith("voters", StringComparison.Ordinal) && resets-- > 0 ? Answer.None : new Answer(Voters), key);
+        laptop.LogIn("gossip", floating.Url, key, "ann");
+
+        Assert.Equal(exitCode, (await VerbRun.RunAsync(null, "voters")).ExitCode);
+    }
+
     [Fact]
     public async Task A_write_that_may_have_arrived_is_not_repeated()
     {

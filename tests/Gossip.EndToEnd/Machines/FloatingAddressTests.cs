@@ -64,7 +64,8 @@ public sealed class FloatingAddressTests
         foreach (var machine in (FreshMachine[])[a, b]) Assert.Contains($"https://{First}:6443", await machine.OkAsync("cat .kube/config"));
         await a.UntilAsync("cat /var/log/takeovers", $"{First} eth0");
 
-        Assert.Contains("exhausted", (await a.RunAsync(Application)).Error);
+        var warnings = (await a.RunAsync(Application)).Error;
+        Assert.True(warnings.Contains("exhausted", StringComparison.Ordinal), warnings);
         await a.OkAsync($"gossip address add {Second}");
         await a.UntilAsync("kubectl get svc/empty svc/web ingress/web -o jsonpath={..ingress..ip}", $"{First} {Second} {First}");
         await UntilServedAsync(link);
