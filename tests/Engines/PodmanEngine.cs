@@ -46,7 +46,6 @@ public sealed class PodmanEngine(params string[] machine) : TestEngine
             {programs}
             cgroup_manager = "cgroupfs"
             events_logger = "file"
-            exit_command_delay = 1
             tmp_dir = "{At("tmp")}"
             [network]
             {network}
