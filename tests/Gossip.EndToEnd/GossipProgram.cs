@@ -15,6 +15,11 @@ static class GossipProgram
     public static string Executable { get; } =
         Environment.GetEnvironmentVariable("GOSSIP_EXECUTABLE") ?? Path.Combine(AppContext.BaseDirectory, "gossip");
 
+    /// <summary>For tests that run it by its name.</summary>
+    public static string Directory => Path.GetFileName(Executable) == "gossip"
+        ? Path.GetDirectoryName(Path.GetFullPath(Executable))!
+        : throw new InvalidOperationException($"GOSSIP_EXECUTABLE is {Executable}: copy it to a file named gossip");
+
     public static ProcessStartInfo With(params IEnumerable<string> arguments)
     {
         var start = new ProcessStartInfo(Executable, arguments)

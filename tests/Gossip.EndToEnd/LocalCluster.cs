@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
@@ -13,7 +14,7 @@ namespace Gossip.EndToEnd;
 public sealed class LocalCluster : IAsyncDisposable
 {
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(1); // a bound for what never comes, not a measure
-    static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
+    static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50), MaxPause = TimeSpan.FromSeconds(1);
 
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-e2e-");
     readonly List<NodeProcess> everStarted = [];
@@ -79,6 +80,7 @@ public sealed class LocalCluster : IAsyncDisposable
         Exception? last = null;
         while (true)
         {
+            var began = Stopwatch.GetTimestamp();
             try
             {
                 if (await holds()) return;
@@ -89,7 +91,10 @@ public sealed class LocalCluster : IAsyncDisposable
                 last = failed; // a node that is busy, or just gone, or silent for as long as the client waits
             }
             if (patience.IsCancellationRequested) throw new TimeoutException($"never came true: {what}", last);
-            await Task.Delay(Look);
+
+            // Many checks start processes. Without a pause as long as the check, they would take the processors from the nodes.
+            var pause = Math.Clamp(Stopwatch.GetElapsedTime(began).Ticks, MinPause.Ticks, MaxPause.Ticks);
+            await Task.Delay(TimeSpan.FromTicks(pause));
         }
     }
 

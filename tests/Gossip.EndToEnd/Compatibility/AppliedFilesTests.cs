@@ -28,15 +28,15 @@ public sealed class AppliedFilesTests
         await session.RunAsync(Apply);
         await session.RequestAsync(
             "PATCH", Web, """{"metadata":{"labels":{"added":"a"},"annotations":{"added":"a"}}}""", "application/merge-patch+json");
-        Assert.Contains("web unchanged", await session.RunAsync(Apply, AppContext.BaseDirectory));
+        Assert.Contains("web unchanged", await session.RunAsync(Apply, GossipProgram.Directory));
 
         await File.WriteAllTextAsync(session.PathOf("shop.yaml"), Manifest("second", 2));
-        Assert.Contains("replace Deployment", await session.RunAsync("plan -f shop.yaml --name shop", AppContext.BaseDirectory));
-        await session.RunAsync($"{Apply} --wait", AppContext.BaseDirectory);
+        Assert.Contains("replace Deployment", await session.RunAsync("plan -f shop.yaml --name shop", GossipProgram.Directory));
+        await session.RunAsync($"{Apply} --wait", GossipProgram.Directory);
         await AssertAsync("second", 2);
         Assert.Contains("web unchanged", await session.RunAsync(Apply));
 
-        await session.RunAsync("rollback shop --wait", AppContext.BaseDirectory);
+        await session.RunAsync("rollback shop --wait", GossipProgram.Directory);
         await AssertAsync("first", 1);
         Assert.All(session.Facts.Where(fact => fact.Contains(" exits with ")), fact => Assert.EndsWith(" 0", fact));
 

@@ -63,7 +63,7 @@ public sealed class BehaviourTests
         "backup --to backup --key-file key --json", "restore --from backup --key-file key", "drain one --json", "uncordon one",
     ];
 
-    static readonly Lazy<Task<List<string>>> Current = new(() => RecordAsync(AppContext.BaseDirectory, hasOci: true));
+    static readonly Lazy<Task<List<string>>> Current = new(() => RecordAsync(GossipProgram.Directory, hasOci: true));
 
     [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
     public async Task Every_released_route_and_command_returns_what_it_did(string commit)
@@ -82,7 +82,7 @@ public sealed class BehaviourTests
     public async Task The_released_client_signs_in_to_this_build_and_rotates_its_key(string commit)
     {
         var released = await Releases.DirectoryAsync(commit);
-        await using var session = await NodeSession.StartAsync(AppContext.BaseDirectory, Flags.Replace(" --insecure-api", "").Split(' '));
+        await using var session = await NodeSession.StartAsync(GossipProgram.Directory, Flags.Replace(" --insecure-api", "").Split(' '));
         await session.Node.UntilReadyAsync();
         var key = await File.ReadAllTextAsync(session.PathOf("key"));
 

@@ -54,7 +54,7 @@ public sealed class FreshMachine : IAsyncDisposable
         string[] words =
         [
             "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc",
-            "sh", "-ec", Boot, directory.FullName, AppContext.BaseDirectory,
+            "sh", "-ec", Boot, directory.FullName, GossipProgram.Directory,
         ];
         first = Process.Start(network.Around(new ProcessStartInfo("unshare", words) { RedirectStandardOutput = true }))!;
     }
