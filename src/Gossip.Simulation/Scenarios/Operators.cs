@@ -54,9 +54,11 @@ internal sealed class Operators(World world, RandomStream random)
     public void Drain(int node)
     {
         world.Sometimes.Count("a node is drained");
-        Set(node, Field("spec.unschedulable", "true"));
+        Cordon(node);
         if (draining.Add(node)) Evict(node);
     }
+
+    public void Cordon(int node) => Set(node, Field("spec.unschedulable", "true"));
 
     public void Taint(int node)
     {

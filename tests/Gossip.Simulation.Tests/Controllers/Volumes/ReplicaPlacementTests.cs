@@ -86,6 +86,19 @@ public sealed class ReplicaPlacementTests
         cluster.Until("the third node is in sync", () => cluster.Record.IsInSync && cluster.Record.Replica == NameOf(third));
     }
 
+    [Fact]
+    public void A_pod_that_can_run_nowhere_does_not_make_a_cordon_move_the_database()
+    {
+        var cluster = new VolumeCluster().Settle();
+        var before = cluster.Record;
+        AddUser(cluster, Field("spec.nodeSelector", """{"disk":"sdd"}"""));
+
+        cluster.Cordon(cluster.Owner);
+        cluster.For(30.Seconds());
+
+        Assert.Equal((before.Owner, before.Epoch), (cluster.Record.Owner, cluster.Record.Epoch));
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public void A_drain_moves_the_copies_of_a_pod_that_must_be_beside_the_database(bool drainsOwner)
     {

@@ -96,6 +96,8 @@ sealed class VolumeCluster
 
     public void Drain(SimNode node) => operators.Drain(node.Index);
 
+    public void Cordon(SimNode node) => operators.Cordon(node.Index);
+
     public void Uncordon(SimNode node) => operators.TakeBack(node.Index);
 
     /// <summary>Repeats the wish until the volume has moved, or the move has failed.</summary>

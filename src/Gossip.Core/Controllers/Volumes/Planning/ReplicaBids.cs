@@ -30,7 +30,7 @@ sealed class ReplicaBids(IMemberList members, SlotTable slots, PlacedPods placed
     public GroupBid Of(Member member, VolumeGroup group) => Bid(member, WithRunnablePods(group));
 
     /// <summary>A pod that no node could ever run, such as a Job with a mistyped selector, must not cost the others their copy.</summary>
-    VolumeGroup WithRunnablePods(VolumeGroup group)
+    public VolumeGroup WithRunnablePods(VolumeGroup group)
     {
         var nodes = members.Live.ToArray().OrderBy(member => member.Id != members.Self).Select(FactsOf);
         return group with { Pods = group.Pods.FindAll(pod => nodes.Any(node => WhyNever(node, pod.Template) is null)) };

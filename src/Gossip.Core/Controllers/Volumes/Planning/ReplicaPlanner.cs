@@ -131,7 +131,8 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
     /// <summary>Where a pod could start that this node cannot take. A cordon or a lack of room alone moves none that runs.</summary>
     string? Refuge(VolumeRecord record, VolumeGroup group, Instant now)
     {
-        var isWaiting = group.Leader.IsReplicated && group.Pods.Exists(pod => !pod.IsGated && !pod.Admissions.Any(pod.Counts));
+        var isWaiting = group.Leader.IsReplicated
+            && bids.WithRunnablePods(group).Pods.Exists(pod => !pod.IsGated && !pod.Admissions.Any(pod.Counts));
         var tier = isWaiting && !Self.Capacity.IsStopping ? bids.Of(Self, group).Tier : BidTier.Ready;
         var patience = IsLasting(Self, tier) ? TimeSpan.Zero : HandOverAfter;
         if (!HasLasted(ref blockedSince, tier != BidTier.Ready, patience, now)) return null;
