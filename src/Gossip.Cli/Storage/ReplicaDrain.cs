@@ -45,7 +45,7 @@ sealed class ReplicaDrain(NodeClient client, string node)
     {
         List<DrainedReplica> changed = [];
         foreach (var deleted in known.Keys.Except(volumes.Select(volume => volume.ToString())).ToArray()) known.Remove(deleted);
-        foreach (var volume in volumes.Where(volume => volume.IsReplicated))
+        foreach (var volume in volumes.Where(volume => volume.IsReplicated && volume.Json.Text("status") != "Pending"))
         {
             var replica = volume.Replica;
             var next = volume.NextReplica;

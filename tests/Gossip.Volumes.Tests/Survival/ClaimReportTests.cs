@@ -35,6 +35,19 @@ public sealed class ClaimReportTests
         Assert.Equal(down == "" ? "True" : "False", (string?)Condition(scene, "SurvivesNodeLoss")["status"]);
     }
 
+    [Fact]
+    public void A_replicated_volume_that_waits_for_its_restore_claims_no_copy()
+    {
+        var scene = new Scene().Claim("data", "n1", OnSecond);
+        var claim = scene.Find("data");
+        var waiting = claim.LocalVolume! with { State = FilesState.New, AwaitsRestore = true, Replica = null };
+
+        var report = ClaimReport.Of(claim with { LocalVolume = waiting }, new NodeStates(scene.View));
+
+        Assert.Equal("Pending - NotInSync", Short(report));
+        Assert.Contains("until its restore finishes", report.Problems[0].Message, StringComparison.Ordinal);
+    }
+
     [Theory, InlineData("n1"), InlineData("n2")]
     public void A_copy_on_a_suspect_node_does_not_count(string silent)
     {

@@ -65,6 +65,7 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
             : claim.WhyLost is not null ? "Lost"
             : node is null ? claim.Volume.Length > 0 ? "Bound" : "Pending"
             : !nodes.IsLive(node) ? "NodeDown"
+            : volume is { LacksFirstCopy: true } ? "Pending"
             : volume is { IsReplicated: true } && replica is null ? "Degraded" : "Bound";
         return new ClaimReport(status, size, requested, usage, replica, [.. problems.OrderBy(one => one.Reason)]);
     }
@@ -89,6 +90,8 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
 
     static VolumeProblem? OfReplica(LocalVolume volume, NodeStates nodes)
     {
+        if (volume.LacksFirstCopy)
+            return new(VolumeTrouble.NotInSync, "it has no files until its restore finishes. If that has failed, run it again");
         var (status, reported) = (volume.Replica, volume.Replica?.Problem ?? "");
         if (status is { Node.Length: > 0 } && !nodes.HasPods(status.Node))
         {

@@ -16,6 +16,9 @@ sealed record LocalVolume(ObjectName Claim, Uid Uid, string Node, string Path, l
     /// <summary>A restore has yet to give it its files.</summary>
     public bool AwaitsRestore { get; init; }
 
+    /// <summary>It is new and replicated, and its restore has not made its image yet.</summary>
+    public bool LacksFirstCopy => IsReplicated && AwaitsRestore && State == FilesState.New && Replica is null;
+
     /// <summary>Null for an unbound claim, for one with a PersistentVolume, and for other objects.</summary>
     public static LocalVolume? Of(CatalogObject claim) => ClaimBinding.Of(claim) is { } binding && VolumeBinding.Of(claim) is null
         ? new LocalVolume(
