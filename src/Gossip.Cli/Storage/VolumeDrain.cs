@@ -25,6 +25,9 @@ sealed class VolumeDrain(NodeClient client, string node)
 
     public IReadOnlyList<DrainedVolume> Volumes => volumes;
 
+    /// <summary>A replicated volume with one current copy may not stay: evicting its pods would stop them until it has two.</summary>
+    public bool FailsOnOnlyCopy { get; init; }
+
     /// <summary>Those on the node. A node of an older release, or a user who may not list claims, shows none.</summary>
     /// <param name="isRequired">Fail in those cases instead.</param>
     public Task<VolumeInfo[]> ListAsync(bool isRequired, CancellationToken cancel) => ListAsync(client, node, isRequired, cancel);
@@ -63,12 +66,11 @@ sealed class VolumeDrain(NodeClient client, string node)
             }
             catch (CliFailure failure)
             {
-                var hasFailed = movesLocal || await HasOnlyCopyAsync(volume, cancel);
+                var hasFailed = movesLocal || FailsOnOnlyCopy && await HasOnlyCopyAsync(volume, cancel);
                 volumes[index] = volumes[index] with { State = hasFailed ? "failed" : "stays", Why = failure.Message };
             }
     }
 
-    /// <summary>Evicting its pods would then stop the service until there is a replica again.</summary>
     async Task<bool> HasOnlyCopyAsync(VolumeInfo volume, CancellationToken cancel) =>
         (await ListAsync(isRequired: false, cancel))
         .Any(now => now.ToString() == volume.ToString() && now.Json.Text("status") == "Degraded");

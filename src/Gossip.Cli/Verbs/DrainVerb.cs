@@ -46,7 +46,7 @@ static class DrainVerb
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             if (most > TimeSpan.Zero) patience.CancelAfter(most > StartTimeout ? most : StartTimeout);
             var drain = new NodeDrain(client, name) { Cordoned = most > TimeSpan.Zero ? () => patience.CancelAfter(most) : null };
-            var (groups, volumes) = (new GroupDrain(client, name), new VolumeDrain(client, name));
+            var (groups, volumes) = (new GroupDrain(client, name), new VolumeDrain(client, name) { FailsOnOnlyCopy = true });
             var replicas = new ReplicaDrain(client, name);
             var asJson = parsed.GetValue(json);
             try
