@@ -36,8 +36,13 @@ sealed class StagedVolume(VolumeStore store, Uid claim, SavedVolume saved, Scrat
             || ClaimImages.Possible && volume.Size > 0 && ClaimImages.Fits(image) && !Directory.Exists(store.DirectoryOf(volume));
         var scratch = new Scratch(SnapshotFetcher.ScratchIn(store));
         var staged = new StagedVolume(store, volume.Uid, fetcher.Saved, scratch);
-        return await staged.FillAsync(
-            () => isImage ? fetcher.ToImageAsync(staged.Image, volume.Size, cancel) : fetcher.ToDirectoryAsync(scratch.Path, cancel));
+        return await staged.FillAsync(async () =>
+        {
+            await (isImage ? fetcher.ToImageAsync(staged.Image, volume.Size, cancel) : fetcher.ToDirectoryAsync(scratch.Path, cancel));
+
+            // A replicated volume takes its whole size at once. If the disk lacks that, the restore must fail, and not the first mount.
+            if (isImage && volume.IsReplicated) FileCalls.Allocate(staged.Image, new FileInfo(staged.Image).Length);
+        });
     }
 
     /// <summary>The files go into the volume if it has room for both, and else to the node's disk.</summary>
