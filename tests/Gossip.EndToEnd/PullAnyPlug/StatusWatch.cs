@@ -14,6 +14,12 @@ sealed class StatusWatch : IAsyncDisposable
     /// <summary>The database has no probe, so its pod is ready before PostgreSQL has recovered and the client has found it.</summary>
     static readonly TimeSpan Recovery = TimeSpan.FromSeconds(15);
 
+    /// <summary>A new copy can come into sync and swap roles between two looks. No daemon serves during the swap.</summary>
+    static readonly TimeSpan Handover = TimeSpan.FromSeconds(3);
+
+    /// <summary>For each node that has told of this outage, the time since it first stopped doing so.</summary>
+    readonly Dictionary<Machine, Stopwatch> recovering = [];
+
     readonly Shop shop;
     readonly OrderClient client;
     readonly CancellationTokenSource stop = new();
@@ -40,36 +46,48 @@ sealed class StatusWatch : IAsyncDisposable
     async Task RunAsync()
     {
         var withOneCopy = new Stopwatch();
-        Dictionary<Machine, Stopwatch> sinceWarning = [];
+        List<(string Lie, TimeSpan At)> suspected = [];
         for (; !stop.IsCancellationRequested; await Task.Delay(TimeSpan.FromSeconds(1)))
         {
-            if (await HasSpareAsync()) withOneCopy.Reset();
+            if (await HasSpareAsync())
+            {
+                withOneCopy.Reset();
+                suspected.Clear();
+            }
             else withOneCopy.Start();
+            foreach (var (lie, _) in suspected.Where(one => withOneCopy.Elapsed > one.At + Handover)) Lies.Enqueue(lie);
+
             foreach (var machine in shop.Machines.Where(machine => machine.IsOn))
             {
                 var (isDown, isInDanger) = (client.SinceCommit > LongOutage - Recovery, withOneCopy.Elapsed > Detection);
+                if (!isDown) recovering.Clear();
                 if (!isDown && !isInDanger || await ReadAsync(machine) is not var (volume, isReady)) continue;
-                if (!isReady || volume["problems"]!.AsArray().Count > 0) sinceWarning[machine] = Stopwatch.StartNew();
+                if (isDown) CheckOutage(machine, volume, isReady);
 
                 // It may have ended while the node responded.
-                if (isDown && client.SinceCommit > LongOutage)
-                {
-                    outages++;
-                    var hasWarned = sinceWarning.GetValueOrDefault(machine)?.Elapsed < Recovery;
-                    if (!hasWarned) Lie(machine, "the database is down", volume);
-                }
-                if (isInDanger && !await HasSpareAsync())
-                {
-                    dangers++;
-                    if ((string?)volume["status"] == "Bound" || (bool?)volume["survivesNodeLoss"] == true)
-                        Lie(machine, "there is one current copy", volume);
-                }
+                if (!isInDanger || await HasSpareAsync()) continue;
+                dangers++;
+                if ((string?)volume["status"] == "Bound" || (bool?)volume["survivesNodeLoss"] == true)
+                    suspected.Add((Describe(machine, "there is one current copy", volume), withOneCopy.Elapsed));
             }
         }
     }
 
-    void Lie(Machine machine, string truth, JsonNode volume) =>
-        Lies.Enqueue($"{DateTime.UtcNow:T} {truth}, but {machine.Name} says {volume.ToJsonString()}");
+    void CheckOutage(Machine machine, JsonNode volume, bool isReady)
+    {
+        var warns = !isReady || volume["problems"]!.AsArray().Count > 0;
+        if (warns) recovering.TryAdd(machine, new Stopwatch());
+        else recovering.GetValueOrDefault(machine)?.Start();
+
+        // It may have ended while the node responded.
+        if (client.SinceCommit <= LongOutage) return;
+        outages++;
+        var mayBeRecovering = recovering.GetValueOrDefault(machine)?.Elapsed < Recovery;
+        if (!warns && !mayBeRecovering) Lies.Enqueue(Describe(machine, "the database is down", volume));
+    }
+
+    static string Describe(Machine machine, string truth, JsonNode volume) =>
+        $"{DateTime.UtcNow:T} {truth}, but {machine.Name} says {volume.ToJsonString()}";
 
     /// <summary>Null if the node does not respond, or does not know the volume yet.</summary>
     async Task<(JsonNode Volume, bool IsReady)?> ReadAsync(Machine machine)
