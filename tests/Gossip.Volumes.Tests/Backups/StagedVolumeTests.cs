@@ -113,6 +113,22 @@ public sealed class StagedVolumeTests
         Assert.Equal("old\n", shell.Run($"cat {small.Directory}/*; ls {small.Mount}/+restore"));
     }
 
+    [Fact]
+    public async Task A_new_replicated_volume_has_all_its_blocks_when_it_is_restored()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        using var repository = await TestRepository.CreateAsync(TestRepository.Current);
+        repository.Shell.Run("mkdir files; echo rows >files/a");
+        var volume = VolumeOf(64 * MiB) with { IsReplicated = true };
+
+        using var staged = await StagedVolume.OfLocalAsync(
+            repository.Store, volume, repository.FetcherOf(await repository.SaveAsync()), default);
+        await staged.ReplaceLocalAsync(volume, default);
+
+        var allocated = repository.Shell.Run($"du -B1 {repository.Store.ImageOf(volume)} | cut -f1");
+        Assert.InRange(long.Parse(allocated, System.Globalization.CultureInfo.InvariantCulture), volume.Size, long.MaxValue);
+    }
+
     static LocalVolume VolumeOf(long size) =>
         new(new ObjectName(PersistentVolumeClaimKind.Kind, "shop", "data"), default, "a", "shop/data", size, FilesState.New, 0, false);
 }
