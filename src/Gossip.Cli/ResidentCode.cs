@@ -32,7 +32,8 @@ static partial class ResidentCode
     {
         foreach (var line in maps)
         {
-            if (line.Split(' ', 6, StringSplitOptions.RemoveEmptyEntries) is not [var range, "r--p" or "r-xp", _, _, _, ['/', ..]]) continue;
+            var fields = line.Split(' ', 6, StringSplitOptions.RemoveEmptyEntries);
+            if (fields is not [var range, "r--p" or "r-xp", _, _, _, ['/', ..]]) continue;
             var ends = Array.ConvertAll(range.Split('-'), end => nuint.Parse(end, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
             yield return (ends[0], ends[1] - ends[0]);
         }
