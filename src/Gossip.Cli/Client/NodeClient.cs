@@ -23,6 +23,9 @@ sealed class NodeClient : IDisposable
     /// <summary>How long a node may be silent before a client that can move checks it.</summary>
     static readonly TimeSpan CheckAfter = TimeSpan.FromSeconds(3);
 
+    /// <summary>Marks a write that does no harm if it arrives twice.</summary>
+    static readonly HttpRequestOptionsKey<bool> Idempotent = new("Gossip.Idempotent");
+
     readonly HttpClient http;
     readonly SocketsHttpHandler handler;
     readonly string server;
@@ -113,19 +116,21 @@ sealed class NodeClient : IDisposable
         await ReadAsync(response, cancel);
     }
 
-    /// <summary>PATCH, as a merge patch.</summary>
+    /// <summary>PATCH, as a merge patch. That only sets fields, so it is repeated if its response is lost.</summary>
     public async Task<JsonNode> PatchAsync(string path, JsonNode patch, CancellationToken cancel, bool warns = true)
     {
-        using var response = await SendAsync(HttpMethod.Patch, path, patch, cancel, type: "application/merge-patch+json");
+        using var response = await SendAsync(
+            HttpMethod.Patch, path, patch, cancel, type: "application/merge-patch+json", isIdempotent: true);
         if (warns)
             foreach (var warning in response.Headers.Warning) Display.Output.Note($"warning: {warning.Text.Trim('"')}");
         return await ReadAsync(response, cancel);
     }
 
     /// <summary>POST whose refusal is an answer: null when it was taken, else the status code and the server's words.</summary>
-    public async Task<(HttpStatusCode Code, string Message)?> TryPostAsync(string path, JsonNode body, CancellationToken cancel)
+    public async Task<(HttpStatusCode Code, string Message)?> TryPostAsync(
+        string path, JsonNode body, CancellationToken cancel, bool isIdempotent = false)
     {
-        using var response = await SendAsync(HttpMethod.Post, path, body, cancel);
+        using var response = await SendAsync(HttpMethod.Post, path, body, cancel, isIdempotent: isIdempotent);
         if (response.IsSuccessStatusCode) return null;
         var status = Parse(await response.Content.ReadAsStringAsync(cancel)) as JsonObject;
         if (status?["details"] is JsonObject details && details["causes"] is JsonArray and [.., JsonObject last]
@@ -197,37 +202,40 @@ sealed class NodeClient : IDisposable
 
     async Task<HttpResponseMessage> SendAsync(
         HttpMethod method, string path, JsonNode? body, CancellationToken cancel,
-        HttpCompletionOption until = HttpCompletionOption.ResponseContentRead, string type = "application/json")
+        HttpCompletionOption until = HttpCompletionOption.ResponseContentRead, string type = "application/json", bool isIdempotent = false)
     {
         using var request = new HttpRequestMessage(method, path);
+        request.Options.Set(Idempotent, isIdempotent);
         if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, type);
         return await SendAsync(request, cancel, until);
     }
 
     /// <summary>
-    /// Any request. A response with an error code is returned like any other. If the node is lost, a read goes to another one, and a
-    /// write only if it cannot have arrived.
+    /// Any request. A response with an error code is returned like any other. If the node is lost, a read or an idempotent write goes
+    /// to another one. Any other write does so only if it cannot have arrived.
     /// </summary>
     public async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request, CancellationToken cancel, HttpCompletionOption until = HttpCompletionOption.ResponseContentRead)
     {
         await ChooseNodeAsync(cancel);
         var isRead = request.Method == HttpMethod.Get || request.Method == HttpMethod.Head;
+        var mayRepeat = isRead || request.Options.TryGetValue(Idempotent, out var isIdempotent) && isIdempotent;
+        var mayBeDone = false;
         for (var moves = 0; ; moves++)
         {
             var at = Address;
             try
             {
-                return await SendToAsync(at, request, isRead, until, cancel);
+                return await SendToAsync(at, request, mayRepeat, until, cancel);
             }
             catch (Exception error) when (error is HttpRequestException or OperationCanceledException && !cancel.IsCancellationRequested)
             {
-                var mayBeDone = !isRead && error is not HttpRequestException
+                mayBeDone |= !isRead && error is not HttpRequestException
                 {
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
                         or HttpRequestError.SecureConnectionError or HttpRequestError.ProxyTunnelError,
                 };
-                if (failover is null || mayBeDone) throw Explain(error, at, mayBeDone);
+                if (failover is null || mayBeDone && !mayRepeat) throw Explain(error, at, mayBeDone);
                 var responds = Address != at || await failover.CheckAsync(http.SendAsync, cancel) is null;
 
                 // A floating address that has moved breaks its connections, and then responds again.
@@ -245,7 +253,7 @@ sealed class NodeClient : IDisposable
     }
 
     async Task<HttpResponseMessage> SendToAsync(
-        Uri at, HttpRequestMessage original, bool isRead, HttpCompletionOption until, CancellationToken cancel)
+        Uri at, HttpRequestMessage original, bool mayRepeat, HttpCompletionOption until, CancellationToken cancel)
     {
         // A message can be sent only once.
         var request = new HttpRequestMessage(original.Method, new Uri(at, original.RequestUri!)) { Content = original.Content };
@@ -253,7 +261,7 @@ sealed class NodeClient : IDisposable
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var sending = http.SendAsync(request, until, abandon.Token);
         // A machine that loses power closes no connection, and some commands have no timeout.
-        while (isRead && failover is not null && await Task.WhenAny(sending, Task.Delay(CheckAfter, CancellationToken.None)) != sending)
+        while (mayRepeat && failover is not null && await Task.WhenAny(sending, Task.Delay(CheckAfter, CancellationToken.None)) != sending)
         {
             await failover.CheckAsync(http.SendAsync, cancel);
             if (Address != at) await abandon.CancelAsync();

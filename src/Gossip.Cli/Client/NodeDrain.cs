@@ -116,7 +116,7 @@ sealed class NodeDrain(NodeClient client, string node)
             ["kind"] = "Eviction",
             ["metadata"] = new JsonObject { ["name"] = name, ["namespace"] = ns },
             ["deleteOptions"] = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = uid } },
-        }, cancel);
+        }, cancel, isIdempotent: true);
 
     void Note(string uid, DrainedPod pod, Action<DrainedPod> changed)
     {

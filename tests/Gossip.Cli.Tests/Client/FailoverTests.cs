@@ -63,6 +63,21 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Equal(exitCode, (await VerbRun.RunAsync(null, "voters")).ExitCode);
     }
 
+    [Theory, InlineData(1, 0), InlineData(2, 1)]
+    public async Task An_uncordon_is_repeated_once_at_an_address_that_responds_again(int resets, int exitCode)
+    {
+        await using var floating = await FakeNode.StartAsync(
+            asked => asked.Method == "PATCH" && resets-- > 0 ? Answer.None : new Answer(Voters), key);
+        laptop.LogIn("gossip", floating.Url, key, "ann");
+
+        var run = await VerbRun.RunAsync(null, "uncordon", "n1");
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Equal(exitCode != 0, run.Error.Contains("may or may not have been made", StringComparison.Ordinal));
+        var patches = floating.Asked.Where(asked => asked.Method == "PATCH").Select(asked => asked.Body);
+        Assert.Equal(Enumerable.Repeat("""{"spec":{"unschedulable":null}}""", 2), patches);
+    }
+
     [Fact]
     public async Task A_write_that_may_have_arrived_is_not_repeated()
     {
