@@ -34,7 +34,8 @@ static class NodeTeardown
 
         var facts = new RuntimeFacts(node.Data, NodeId.Of(node.Name), Loopback, [], _ => { });
         if (Directory.Exists(node.Data)) await StopPodsAsync(node, facts);
-        await Volumes.Replication.ReplicationFeature.RemoveAllAsync(node.Data);
+        if (!await Volumes.Replication.ReplicationFeature.RemoveAllAsync(node.Data))
+            Output.Note("warning: a replicated volume could not be flushed, so its copy here may lack writes that were not synced");
         if (Environment.IsPrivilegedProcess && !node.IsWitness && node.Flags["--network"] is null or "auto" or "kernel")
             await RemoveNetworkAsync(facts);
     }

@@ -157,17 +157,34 @@ sealed class DataPath : IDisposable
     }
 
     /// <summary>Ends all daemons, and removes the work directory. The image stays.</summary>
-    public async Task RemoveAsync()
+    /// <returns>False if the image may lack writes that the pods did not sync themselves.</returns>
+    public async Task<bool> RemoveAsync()
     {
+        var isFlushed = await TryFlushAsync();
         await StopServingAsync();
         await UnmountAsync();
         System.IO.Directory.Delete(Directory, recursive: true);
+        return isFlushed;
     }
 
     public void Dispose()
     {
         Monitor?.Dispose();
         Monitor = null;
+    }
+
+    async Task<bool> TryFlushAsync()
+    {
+        try
+        {
+            Mount.Adopt();
+            return !Mount.IsServed || await Mount.TrySyncAsync() && await Mount.TryCloseAsync();
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            // A broken mount must still be removed.
+            return false;
+        }
     }
 
     async Task<Daemon> StartAsync(string[] arguments)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -17,7 +18,11 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), IdlePause = TimeSpan.FromSeconds(2);
     static readonly TimeSpan ConvertEvery = TimeSpan.FromSeconds(10), Poll = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>How long the replica of a deleted claim waits for the owner to disconnect.</summary>
+    static readonly TimeSpan FlushTimeout = TimeSpan.FromMinutes(2);
+
     readonly ConcurrentDictionary<Uid, Lazy<Running>> running = [];
+    readonly Dictionary<Uid, long> deletedAt = [];
     readonly CancellationTokenSource stopping = new();
     long convertAt;
 
@@ -28,9 +33,12 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
     public string Name => "replica";
 
     /// <summary>Ends the daemons and mounts of a data directory whose node has stopped. The images stay.</summary>
-    public static async Task RemoveAllAsync(string dataDirectory)
+    /// <inheritdoc cref="DataPath.RemoveAsync" path="/returns"/>
+    public static async Task<bool> RemoveAllAsync(string dataDirectory)
     {
-        foreach (var directory in DirectoriesIn(new VolumeStore(dataDirectory))) await new DataPath(directory).RemoveAsync();
+        var areFlushed = true;
+        foreach (var directory in DirectoriesIn(new VolumeStore(dataDirectory))) areFlushed &= await new DataPath(directory).RemoveAsync();
+        return areFlushed;
     }
 
     public async Task RunAsync(CancellationToken stop)
@@ -95,16 +103,25 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
         foreach (var volume in list.Volumes)
             if (volume.Node == context.Cluster.Node || present.Contains(volume.Uid) || File.Exists(context.Store.ImageOf(volume)))
                 DriverOf(volume);
-        foreach (var claim in list.Deleted)
-        {
-            await EndAsync(claim);
-            await new DataPath(DirectoryOf(claim)).RemoveAsync();
-        }
+        foreach (var claim in list.Deleted) await RemoveAsync(claim);
         if (list.Waiting.IsEmpty || Environment.TickCount64 < convertAt) return;
         convertAt = Environment.TickCount64 + (long)ConvertEvery.TotalMilliseconds;
         foreach (var volume in list.Waiting)
             await context.Cluster.Ask(
                 new ReplicateVolume(volume.Uid, IsAble ? new LocalCopy(context.Store, volume).WhyNotReplicable() : null), stop);
+    }
+
+    /// <summary>The images of a deleted claim may be retained, so both get the last writes.</summary>
+    async Task RemoveAsync(Uid claim)
+    {
+        await EndAsync(claim);
+        var path = new DataPath(DirectoryOf(claim));
+        deletedAt.TryAdd(claim, Stopwatch.GetTimestamp());
+        if (path.HasClient && Stopwatch.GetElapsedTime(deletedAt[claim]) < FlushTimeout) return;
+        deletedAt.Remove(claim);
+        if (await path.RemoveAsync()) return;
+        context.Facts.Note(new NodeNote(NoteLevel.Warning, "VolumeDegraded", Name,
+            $"the volume of the deleted claim {claim} could not be flushed. If it is retained, it may lack writes that were not synced"));
     }
 
     VolumeDriver DriverOf(LocalVolume volume)

@@ -96,6 +96,15 @@ sealed class VolumeMount(string directory, Daemon? fuse)
 
     public void Sync() => ProgramRunner.Run("sync", ["-f", point], Timeout);
 
+    /// <summary>Writes out the cache, for as long as that makes progress. Writes that wait for a lost replica are failed.</summary>
+    public async Task<bool> TrySyncAsync()
+    {
+        var syncing = Task.Run(() => TryRun("sync", "-f"));
+        while (await Task.WhenAny(syncing, Task.Delay(CloseTimeout)) != syncing)
+            if (IsWaiting()) await AbortAsync();
+        return await syncing && IsServed;
+    }
+
     /// <summary>
     /// Makes the file system read-only, so that the unmount has nothing to write and the kernel logs no errors. If a process still has a
     /// file open for writing, it is frozen instead.
