@@ -52,6 +52,19 @@ public sealed class DirectoryEditTests
         Assert.Equal(first.Template().ToJsonString(), second.Template().ToJsonString());
     }
 
+    [Theory]
+    [InlineData("./conf", "sent", false), InlineData("./conf", "local", false)]
+    [InlineData("./conf", "written", true), InlineData("./conf/sites", "written", true)]
+    public async Task Making_it_read_only_warns_if_that_hides_what_the_service_wrote(string source, string stored, bool warns)
+    {
+        await DeployAsync(("conf/sites/a", "sent"));
+        cluster.Stored!["conf/sites/a"] = stored;
+
+        var readOnly = await cluster.ApplyAsync($"web: {{image: plain, volumes: ['{source}:/config:ro']}}", ("conf/sites/a", "local"));
+
+        Assert.Equal(warns, readOnly.Warnings.Any(warning => warning.Contains("not what services wrote to the volume app-dir-conf")));
+    }
+
     [Fact]
     public async Task An_edit_that_was_interrupted_is_finished()
     {

@@ -25,6 +25,9 @@ sealed class ProjectNeeds
     /// <summary>Single files that may be in a claim. One that became data stays so, whatever the local file looks like later.</summary>
     public HashSet<LocalFiles> WritableFiles { get; } = [];
 
+    /// <summary>The mounts that are read-only copies, each with the claim that has its data if it was writable before.</summary>
+    public HashSet<LocalFiles> ReadOnlyMounts { get; } = [];
+
     /// <summary>The claims that tie services to a machine, each with the workloads of those services.</summary>
     public SortedDictionary<string, List<string>> NodeClaims { get; } = new(StringComparer.Ordinal);
 

@@ -22,7 +22,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
     /// <param name="pull">Takes the newest image of every tag, as with <c>pull_policy: always</c>.</param>
     public async Task<ProjectFacts> FindAsync(bool pull, CancellationToken cancel)
     {
-        var record = facts.Record = await ReadRecordAsync(cancel);
+        var inventory = await ReadInventoryAsync(cancel);
+        var record = facts.Record = inventory?.Record;
         await Parallel.ForEachAsync(needs.Images, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancel },
             async (image, stop) =>
             {
@@ -46,6 +47,11 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
             foreach (var files in claim) await CopyOnceAsync(files, records, cancel);
             facts.Copies[claim.Key] = records;
         }
+        foreach (var files in needs.ReadOnlyMounts.Where(files => inventory?.Objects.Contains(NameOf(files.Claim)) == true))
+            if (await MayHideWritesAsync(files, cancel))
+                facts.Messages.TryAdd(files.Source, ($"shows your local files, and not what services wrote to the volume {files.Claim}. "
+                    + $"Remove :ro, or fetch that with 'gossip volume cp {application.Namespace}/{files.Claim}:/{files.Path} DIRECTORY'",
+                    IsError: false));
         foreach (var (claim, services) in needs.NodeClaims) await FindFirstNodeAsync(claim, services, cancel);
         return facts;
     }
@@ -53,7 +59,7 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
     /// <summary>Which images to build, with the reason. One that was pulled before is kept, also while its registry is down.</summary>
     public async Task<Dictionary<string, string>> FindUnpullableAsync(CancellationToken cancel)
     {
-        var record = await ReadRecordAsync(cancel);
+        var record = (await ReadInventoryAsync(cancel))?.Record;
         var unpullable = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var image in needs.Buildable.Where(image => record?.ContainsKey(ProjectFacts.RecordKey(image)) != true))
         {
@@ -63,8 +69,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         return unpullable;
     }
 
-    async Task<IReadOnlyDictionary<string, string>?> ReadRecordAsync(CancellationToken cancel) =>
-        await cluster.Store.FindAsync(Inventory.Of(application).StoredAs, cancel) is { } stored ? Inventory.Read(stored)?.Record : null;
+    async Task<Inventory?> ReadInventoryAsync(CancellationToken cancel) =>
+        await cluster.Store.FindAsync(Inventory.Of(application).StoredAs, cancel) is { } stored ? Inventory.Read(stored) : null;
 
     /// <summary>
     /// As with Compose, a tag that was pulled once stays as it is until someone asks for a pull: the next image may be a new major version
@@ -179,6 +185,23 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         }
     }
 
+    /// <summary>With Docker, a directory that gets :ro still has what was written to it.</summary>
+    async Task<bool> MayHideWritesAsync(LocalFiles files, CancellationToken cancel)
+    {
+        var records = await CopiesInAsync(files.Claim, cancel);
+        if (!records.Keys.Any(path => LocalPath.Overlap(path, files.Path))) return false;
+        try
+        {
+            if (await cluster.ReadAsync(application.Namespace, files, cancel) is not { } stored) return true;
+            string?[] known = [records.GetValueOrDefault(files.Path).Fingerprint, Fingerprint.Of(disk, files.Source)];
+            return stored.Exists && !known.OfType<string>().Any(fingerprint => stored.Matches(fingerprint, disk, files.Source));
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
+
     async Task<string?> SendAsync(LocalFiles files, CancellationToken cancel)
     {
         var hash = ObjectMeta.HashOf($"{files.Claim} {files.Path} {files.Name}")[..6];
@@ -216,6 +239,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
 
     /// <summary>Null also for one that is being deleted: the apply then waits, and creates another.</summary>
     async Task<JsonObject?> FindClaimAsync(string claim, CancellationToken cancel) =>
-        await cluster.Store.FindAsync(new ObjectName("PersistentVolumeClaim", application.Namespace, claim), cancel) is { } found
+        await cluster.Store.FindAsync(NameOf(claim), cancel) is { } found
         && found["metadata"]?["deletionTimestamp"] is null ? found : null;
+
+    ObjectName NameOf(string claim) => new("PersistentVolumeClaim", application.Namespace, claim);
 }

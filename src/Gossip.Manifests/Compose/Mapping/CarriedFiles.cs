@@ -49,12 +49,18 @@ sealed class CarriedFiles(Target target)
         }
     }
 
-    public Carried? OfBind(Entry mount, Service service)
+    /// <param name="mountPoints">Of the mounts inside this one, relative to it.</param>
+    public Carried? OfBind(Entry mount, Service service, IEnumerable<string> mountPoints)
     {
         var (source, files) = (mount["source"].Text!, new List<File>());
         var isDirectory = disk.Describe(source)?.IsDirectory == true;
         var entries = 0;
         if (!TryCollect(source, isDirectory ? "" : "file", mount, files, ref entries)) return null;
+
+        // An object cannot hold an empty directory, and no runtime can create one in a read-only mount. The inner mount hides this file.
+        foreach (var point in mountPoints.Where(point => disk.Describe($"{source}/{point}") is { IsDirectory: true }))
+            if (!files.Exists(file => LocalPath.IsBelow(file.Path, point)))
+                files.Add(new File($"mount-point.{ObjectMeta.HashOf(point)}", $"{point}/.mount-point", [], Plain));
         var name = $"{service.Name}-{Target.LabelOf(mount["target"].Text!)}-{ObjectMeta.HashOf(mount["target"].Text)[..4]}";
         var isSecret = files.Any(file => file.IsPrivate);
         // At the top of a volume, a program would find links and hidden directories in place of the files.

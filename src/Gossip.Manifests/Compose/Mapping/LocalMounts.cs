@@ -54,6 +54,12 @@ sealed class LocalMounts
         return written.Find(other => other.Top == own.Top && LocalPath.IsBelow(own.Files.Path, other.Files.Path))?.Files;
     }
 
+    /// <summary>See <see cref="ProjectNeeds.ReadOnlyMounts"/>.</summary>
+    public IEnumerable<LocalFiles> ReadOnly(IEnumerable<Mount> mounts) =>
+        from mount in mounts
+        where mount is { IsLocal: true, IsReadOnly: true } && WrittenAround(mount) is null && Find(mount) is null
+        select VolumeAt(mount).Files;
+
     /// <summary>Of all the mounts of one claim, those that no other contains. Only they are copied.</summary>
     public static IEnumerable<LocalFiles> Outermost(IReadOnlyCollection<LocalFiles> all) => all.Distinct().Where(files =>
         !all.Any(other => other.Claim == files.Claim && other.Path != files.Path && LocalPath.IsBelow(files.Path, other.Path)));

@@ -56,7 +56,7 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
                         .Select(lent => lent with { IsReadOnly = lent.IsReadOnly || parts is [_, "ro"] })]);
             }
             // A VOLUME below a mount would hide a part of the volume that is meant to keep the data.
-            string[] covered = [.. mounts.Select(mount => mount.Path), .. service["tmpfs"].Texts.Select(text => text.Split(':')[0])];
+            var covered = PathsOf(service, mounts);
             mounts.AddRange(
                 from path in images.VolumesOf(service)
                 where !covered.Any(other => LocalPath.IsBelow(path, other))
@@ -65,6 +65,10 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
             return mounts;
         }
     }
+
+    /// <summary>In the container, of these mounts and of the service's <c>tmpfs</c>.</summary>
+    public static string[] PathsOf(Service service, IEnumerable<Mount> mounts) =>
+        [.. mounts.Select(mount => mount.Path), .. service["tmpfs"].Texts.Select(text => text.Split(':')[0])];
 
     public static bool IsScratch(string path) => ScratchPaths.Any(scratch => LocalPath.IsBelow(path, scratch));
 

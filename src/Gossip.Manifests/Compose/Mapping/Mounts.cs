@@ -20,10 +20,12 @@ sealed class Mounts
     readonly List<VolumeSeed> seeds = [];
     readonly List<string> devices = [];
     readonly List<VolumeOwner> tmpfses = [], fileOwners = [];
+    readonly SortedSet<string> mountPoints = new(StringComparer.Ordinal);
 
-    public Mounts(Service service, IEnumerable<Mount> mounts, Target target, ProjectStorage storage)
+    public Mounts(Service service, IReadOnlyList<Mount> mounts, Target target, ProjectStorage storage)
     {
         (this.service, this.target, this.storage, diagnostics) = (service, target, storage, target.Diagnostics);
+        mountPoints.UnionWith(Mount.PathsOf(service, mounts).Select(path => path.TrimEnd('/')));
         foreach (var mount in mounts) AddVolume(mount);
         foreach (var tmpfs in service["tmpfs"].Items) AddTmpfs(tmpfs);
         if (service["shm_size"].Number > 0) Add(service["shm_size"], "/dev/shm", InMemory(service["shm_size"].Number));
@@ -156,11 +158,17 @@ sealed class Mounts
             if (target.Context.Facts?.ReadOnlyCopies.GetValueOrDefault(files.Source) is { } image) seeds.Add(new(name, image, files.Path));
             Files.Add(files);
         }
-        else if (storage.Carried.OfBind(mount.Entry, service) is { } carried)
+        else if (storage.Carried.OfBind(mount.Entry, service, MountPointsIn(mount.Path)) is { } carried)
         {
             Hashes.Add(carried.Hash);
             Add(mount.Entry, mount.Path, carried.Source, carried.SubPath, isReadOnly: true);
         }
+    }
+
+    IEnumerable<string> MountPointsIn(string directory)
+    {
+        var prefix = $"{directory.TrimEnd('/')}/";
+        return mountPoints.GetViewBetween(prefix, prefix + char.MaxValue).Select(path => path[prefix.Length..]);
     }
 
     (string, JsonObject) OnNode(Mount mount)

@@ -18,6 +18,7 @@ sealed class ProjectStorage
         foreach (var service in target.Services) byService[service.Key] = new Mounts(service, declared[service.Key], target, this);
         LocalFiles[] files = [.. byService.Values.SelectMany(mounts => mounts.Files)];
         target.Needs.Edits.AddRange(target.Context.Facts?.Edits ?? []);
+        target.Needs.ReadOnlyMounts.UnionWith(Local.ReadOnly(declared.Values.SelectMany(mounts => mounts)));
         target.Needs.Files.AddRange(files.Where(each => each.IsReadOnly).Distinct());
         target.Needs.Files.AddRange(LocalMounts.Outermost([.. files.Where(each => !each.IsReadOnly)]));
     }
