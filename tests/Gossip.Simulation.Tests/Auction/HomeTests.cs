@@ -56,6 +56,25 @@ public sealed class HomeTests
     }
 
     [Fact]
+    public void A_pod_with_volumes_on_two_nodes_is_placed_once_and_names_the_remedy()
+    {
+        const string Both = """
+            "volumes":[{"name":"a","persistentVolumeClaim":{"claimName":"data-app-0"}},
+            {"name":"b","persistentVolumeClaim":{"claimName":"data-app-1"}}],
+            """;
+        Create("StatefulSet", Template(NodeCpu * 2 / 3, Claim));
+        Ask(new CreateObject(new ObjectName("Deployment", "default", "dump"), "apps/v1", FieldsOf(Template(more: Both), 1)));
+
+        var node = cluster.World.Nodes[cluster.Running("app-0").Single()];
+        var view = node.Machine!.View(node.Now);
+        var why = Why.Explain(view.Pods.Single(pod => pod.Name.StartsWith("dump", StringComparison.Ordinal)), view).ToText();
+
+        Assert.Contains($"gossip volume move default/data-app-1 {node.Config.Card.Name}", why);
+        Assert.DoesNotMatch(@"run ([2-9]|\d\d)", why);
+        Assert.Equal(3, cluster.RunningNow.Count());
+    }
+
+    [Fact]
     public void A_pod_whose_home_is_lost_evicts_nobody_elsewhere()
     {
         Create("StatefulSet", Template(NodeCpu / 2, Claim + """ "priorityClassName":"system-cluster-critical", """));
