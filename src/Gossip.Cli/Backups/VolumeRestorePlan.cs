@@ -97,6 +97,7 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
         foreach (var others in Companions(backup.Documents, saved.Keys.Concat(index.MissingVolumes), only))
             Output.Note($"warning: pods use this volume together with {others}. If their data must match, pass --volume for those too");
         if (only.Length == 0) PlaceNodePaths(backup, present, settled, nodes, successors);
+        EmptyDirectories.Prepare(backup.Documents, saved.Keys, present);
         var placement = new VolumePlacement(nodes, successors);
         foreach (var step in steps.Where(step => step.Present is null))
             if (placement.LimitRequest(step.Document, step.Saved?.Size ?? 0) is { } warning) Output.Note(warning);
