@@ -14,6 +14,8 @@ namespace Gossip.Cli.Backups;
 /// <param name="settings">What the user gave. The node adds the saved ones.</param>
 sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet)
 {
+    bool hasReportedWait;
+
     /// <summary>Known after the first call.</summary>
     public string Repository { get; private set; } = "";
 
@@ -96,10 +98,19 @@ sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet
                 if (message["error"] is { } error) throw new CliFailure(error.AsText());
                 if (message["warning"] is { } warning) Output.Note($"warning: {warning.AsText()}");
                 if (message["data"] is { } bytes) data?.Write(Convert.FromBase64String(bytes.AsText()));
-                if (message[BackupCall.ProgressField] is { } progress) show(progress.AsText());
+                if (message[BackupCall.ProgressField] is { } progress) Report(progress.AsText(), show);
                 if (message.ContainsKey(field)) return message;
             }
         }, isQuiet);
+
+    /// <summary>A script gets no line of progress, but its log must say why nothing happens.</summary>
+    void Report(string progress, Action<string> show)
+    {
+        show(progress);
+        if (Screen.IsLive && !isQuiet || hasReportedWait || !progress.Contains(BackupCall.Waiting, StringComparison.Ordinal)) return;
+        hasReportedWait = true;
+        Output.Note(progress);
+    }
 
     async Task<JsonObject> NextAsync(StreamReader lines, CancellationToken cancel)
     {

@@ -14,6 +14,9 @@ sealed class BackupCall
     /// <summary>Of work that has no result: it lasts until the caller hangs up.</summary>
     public const string ReadyField = "ready";
 
+    /// <summary>Begins a progress that may last for an hour.</summary>
+    public const string Waiting = "waiting, because ";
+
     public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);

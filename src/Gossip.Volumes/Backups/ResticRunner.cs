@@ -105,7 +105,7 @@ sealed class ResticRunner(BackupSettings settings, VolumeStore store, string nod
                 const string Expiry = "If that program has ended, its lock expires within 30 minutes";
                 if (attempt > 0 && Stopwatch.GetElapsedTime(started) >= command.LockTimeout)
                     throw new VolumeException($"{locked}: try again later. {Expiry}");
-                call.Progress = $"waiting, because {locked}. {Expiry}";
+                call.Progress = $"{BackupCall.Waiting}{locked}. {Expiry}";
                 await Task.Delay(TimeSpan.FromSeconds(Math.Min(attempt, 15)), cancel);
                 await RunOnceAsync(new ResticCommand("unlock") { Timeout = OpenTimeout }, cancel);
                 call.Progress = activity;
