@@ -5,6 +5,12 @@ namespace Gossip.HostApp;
 /// <summary>Code of every kind that reports its cancellation without the thread pool, and a way to block that pool for good.</summary>
 static class BlockedPool
 {
+    const int Kinds = 5;
+
+    static readonly Lock Gate = new();
+    static int running;
+    static bool isBlocked;
+
     public static void Declare(GossipOptions gossip)
     {
         gossip.AddSingleton("watched", (_, stop) => WatchAsync("singleton", stop));
@@ -15,8 +21,13 @@ static class BlockedPool
 
     public static Task LeadAsync(IGossipLocks locks) => locks.RunAsLeaderAsync("leader", (_, stop) => WatchAsync("lock", stop));
 
+    /// <summary>Waits for a moment at which code of every kind runs.</summary>
     public static void Block()
     {
+        SpinWait.SpinUntil(() =>
+        {
+            lock (Gate) return isBlocked = running == Kinds;
+        });
         ThreadPool.GetMinThreads(out var workers, out var ports);
         ThreadPool.SetMaxThreads(workers, ports);
         for (var i = 0; i < 1000; i++) ThreadPool.QueueUserWorkItem(_ => Thread.Sleep(Timeout.Infinite));
@@ -27,12 +38,24 @@ static class BlockedPool
     static async Task WatchAsync(string kind, CancellationToken stop)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (Gate) running++;
         linked.Token.Register(() =>
         {
+            lock (Gate)
+            {
+                // A busy machine can cost a lease before the test begins. The code must end then, so that it is started again.
+                if (!isBlocked)
+                {
+                    running--;
+                    ended.SetCanceled(stop);
+                    return;
+                }
+            }
             Console.WriteLine($"cancelled-{kind}");
             Thread.Sleep(Timeout.Infinite);
         });
         Console.WriteLine($"running-{kind}");
-        await Task.Delay(Timeout.Infinite, CancellationToken.None);
+        await ended.Task;
     }
 }
