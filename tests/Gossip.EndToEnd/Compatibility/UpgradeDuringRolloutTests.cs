@@ -4,7 +4,9 @@ using Workload = Gossip.EndToEnd.Compatibility.LoggingWorkloads.Workload;
 namespace Gossip.EndToEnd.Compatibility;
 
 /// <summary>Three nodes go from the last release to this build and back, one at a time, while they auction the pods of rollouts.</summary>
+/// <remarks>It runs alone, because a starved node of release 0.3 is declared dead, and its pods rightly start again.</remarks>
 [SystemTest]
+[Collection(nameof(UpgradeDuringRolloutTests))]
 public sealed class UpgradeDuringRolloutTests : IAsyncLifetime
 {
     const int Nodes = 3, MaxMixedRollouts = 12;
@@ -108,3 +110,6 @@ public sealed class UpgradeDuringRolloutTests : IAsyncLifetime
         .Where(line => line.StartsWith("gossip_auction_duration_seconds_count", StringComparison.Ordinal))
         .Sum(line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 }
+
+[CollectionDefinition(nameof(UpgradeDuringRolloutTests), DisableParallelization = true)]
+public sealed class UpgradeRunsAlone;
