@@ -23,9 +23,9 @@ internal sealed class Workshop : IDisposable
     /// <summary>One of each kind that <see cref="Seeds"/> has.</summary>
     const int FirstRuns = 8;
 
-    /// <summary>A run takes a second or less; one that is silent for so long hangs.</summary>
+    /// <summary>Of processor time. A run takes a second or less; one that is silent for so long hangs.</summary>
     static readonly TimeSpan HangsAfter = TimeSpan.FromSeconds(60);
-    static readonly TimeSpan TestsWithin = TimeSpan.FromMinutes(4);
+    static readonly TimeSpan TestsWithin = TimeSpan.FromMinutes(8);
 
     readonly CoreSources sources;
     readonly string folder, simulator, coreTests, simulationTests;
@@ -120,22 +120,17 @@ internal sealed class Workshop : IDisposable
         };
         if (eachLine) start.Environment["DOTNET_TieredCompilation"] = "0"; // the simulator would compile nearly everything twice
         using var process = Process.Start(start)!;
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(end);
-        silence.CancelAfter(within);
+        var lines = 0;
         process.OutputDataReceived += (_, line) =>
         {
             if (line.Data is null) return;
             heard(line.Data);
-            if (eachLine && !silence.IsCancellationRequested) silence.CancelAfter(within);
+            if (eachLine) Interlocked.Increment(ref lines);
         };
         process.ErrorDataReceived += (_, _) => { };
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        try
-        {
-            process.WaitForExitAsync(silence.Token).GetAwaiter().GetResult();
-        }
-        catch (OperationCanceledException)
+        if (!ProcessorTimeout.WaitForExit(process, within, () => Volatile.Read(ref lines), end))
         {
             process.Kill(entireProcessTree: true);
             process.WaitForExit();
