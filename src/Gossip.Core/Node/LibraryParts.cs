@@ -37,7 +37,7 @@ sealed class LibraryParts
         Locks = new LockClient(config, leases, voters, swim, epochs, peers, lookups, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
         var auction = Auction = new GroupAuction(swim, slots);
-        Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator.Own, items, outbox);
+        Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator, items, outbox);
         var (bids, records) = (new OwnBids(auction, swim), new GroupRecords(registers, slots.Objects));
         var shards = new ShardController(config, swim, voters, bids, outbox);
         var copies = new StateHost(config, swim, auction, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);

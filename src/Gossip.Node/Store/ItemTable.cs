@@ -9,6 +9,9 @@ sealed class ItemTable : IDisposable
 {
     const int Version = 2, KeyLength = 16, RowsPerCopy = 4096;
 
+    /// <summary>8 MiB. A commit moves as many pages as it has freed through SQLite's log, on a disk that may be nearly full.</summary>
+    const int MaxFreedPages = 2048, DeletesPerCheck = 16;
+
     // Rows are appended in the order of their arrival. The index by_due has all of an ItemHeader, so a listing reads no row.
     const string Schema = """
         create table store(generation integer, fingerprint integer);
@@ -98,8 +101,11 @@ sealed class ItemTable : IDisposable
 
     public void Write(ItemWrite write) => database.InTransaction(() =>
     {
-        foreach (var (queue, key) in write.Deletes)
+        foreach (var (index, (queue, key)) in write.Deletes.Index())
         {
+            // The rows are outdated, so it does no harm if only some of them are gone after a failure.
+            if ((index + 1) % DeletesPerCheck == 0 && database.Scalar("pragma freelist_count") >= MaxFreedPages)
+                database.Execute("commit; begin immediate");
             using var delete = database.Prepare("delete from items where queue = ? and key = ?");
             BindKey(delete.Bind(1, queue), 2, key).Step();
         }

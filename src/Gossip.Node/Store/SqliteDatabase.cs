@@ -11,6 +11,12 @@ sealed class SqliteException(int code, string message) : IOException(message)
 
     /// <summary>The statements are fixed, so a plain error means that the file lacks a table or column.</summary>
     public bool IsCorruption => code is Error or Corrupt or NotADatabase;
+
+    /// <summary>A read of the disk has failed. SQLite reports some such errors as corruption, although the file may be intact.</summary>
+    public bool IsDeviceError { get; init; }
+
+    /// <summary>Another try could not help.</summary>
+    public bool IsDamage => IsCorruption && !IsDeviceError;
 }
 
 /// <summary>A connection and its prepared statements. Not thread-safe. Failures throw <see cref="SqliteException"/>.</summary>
@@ -91,7 +97,12 @@ sealed class SqliteDatabase : IDisposable
 
     void Verify(int code)
     {
-        if (code is not (0 or HasRow or Done)) throw new SqliteException(code, Marshal.PtrToStringUTF8(sqlite3_errmsg(handle)) ?? "");
+        const int EIO = 5, ENXIO = 6, ERANGE = 34;
+        if (code is 0 or HasRow or Done) return;
+        var systemError = Marshal.GetLastPInvokeError();
+        var isDeviceError = code == SqliteException.Corrupt && !OperatingSystem.IsWindows() && systemError is EIO or ENXIO or ERANGE;
+        var message = isDeviceError ? Marshal.GetPInvokeErrorMessage(systemError) : Marshal.PtrToStringUTF8(sqlite3_errmsg(handle));
+        throw new SqliteException(code, message ?? "") { IsDeviceError = isDeviceError };
     }
 
     /// <summary>One use of a prepared statement. Parameters count from 1, columns from 0. Disposing it ends its read.</summary>

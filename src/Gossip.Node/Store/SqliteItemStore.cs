@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
@@ -14,6 +15,7 @@ sealed class SqliteItemStore : IItemStore, IDisposable
     readonly byte[] key;
     ItemTable? reader, writer;
     string? damage;
+    long measureRoomAt;
     bool isDisposed;
 
     /// <exception cref="StoreFault">The file exists, and cannot be opened or repaired.</exception>
@@ -36,6 +38,20 @@ sealed class SqliteItemStore : IItemStore, IDisposable
 
     /// <summary>Puts leave this many bytes of the disk free, for the node's log.</summary>
     public long Headroom { get; init; } = 256 << 20;
+
+    /// <summary>A read that fails is repeated for so long. Meanwhile the node stands still, as it would on a disk that hangs.</summary>
+    public TimeSpan ReadTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <remarks>Up to a second old, because each enqueue asks.</remarks>
+    public long LogRoom
+    {
+        get
+        {
+            if (Environment.TickCount64 < measureRoomAt) return field;
+            measureRoomAt = Environment.TickCount64 + 1000;
+            return field = MeasureLogRoom();
+        }
+    }
 
     public ulong Generation { get; private set; }
     public IReadOnlyList<string> Queues { get; private set; } = [];
@@ -66,7 +82,7 @@ sealed class SqliteItemStore : IItemStore, IDisposable
         do
         {
             page.Clear();
-            Query(table => table.ReadHeaders(queue, kind, position, HeadersPerPage, page));
+            Query(table => table.ReadHeaders(queue, kind, position, HeadersPerPage, page), undo: page.Clear);
             foreach (var header in page) yield return header;
             if (page is [.., var last]) position = (last.Due, last.Key);
         }
@@ -76,7 +92,7 @@ sealed class SqliteItemStore : IItemStore, IDisposable
     public IReadOnlyList<Dot> FindKeys(string queue, string id)
     {
         List<Dot> keys = [];
-        Query(table => table.FindKeys(queue, id, keys));
+        Query(table => table.FindKeys(queue, id, keys), undo: keys.Clear);
         return keys;
     }
 
@@ -106,7 +122,7 @@ sealed class SqliteItemStore : IItemStore, IDisposable
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
-                if (failure is SqliteException { IsCorruption: true }) OnDamage(failure);
+                if (failure is SqliteException { IsDamage: true }) OnDamage(failure);
                 return isDurable ? null : $"{files.Database} cannot be written: {failure.Message}";
             }
         }
@@ -166,17 +182,48 @@ sealed class SqliteItemStore : IItemStore, IDisposable
     bool HasRoomFor(StoredItem[] puts) =>
         Reserve.DriveOf(folder) is not { } drive || drive.AvailableFreeSpace - puts.Sum(item => 2L * item.Record.Length) >= Headroom;
 
-    void Query(Action<ItemTable> read)
+    long MeasureLogRoom()
     {
-        lock (reading)
+        try
+        {
+            var own = new FolderFiles(folder).All.Select(path => new FileInfo(path)).Where(file => file.Exists).Sum(file => file.Length);
+            return Reserve.DriveOf(folder) is { TotalSize: > 0 } drive ? drive.AvailableFreeSpace + own : long.MaxValue;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return long.MaxValue; // The log reports a disk that fails.
+        }
+    }
+
+    /// <summary>The node takes what a read leaves out for lost. So only damage may be left out.</summary>
+    /// <param name="undo">Drops the partial result of a failed try.</param>
+    void Query(Action<ItemTable> read, Action? undo = null)
+    {
+        var began = Stopwatch.GetTimestamp();
+        for (var delay = 1; ; delay = Math.Min(2 * delay, 500))
         {
             try
             {
-                if (reader is not null) read(reader);
+                lock (reading)
+                    if (reader is not null) read(reader);
+                return;
             }
-            catch (SqliteException failure)
+            catch (SqliteException failure) when (failure.IsDamage)
             {
                 OnDamage(failure);
+                return;
+            }
+            catch (SqliteException failure) when (Stopwatch.GetElapsedTime(began) >= ReadTimeout)
+            {
+                if (failure.IsDeviceError) OnDamage(failure); // It may be a bad sector, which the next start must work around.
+                // No IOException: after one, the node would go on for a while with a turn that is half done.
+                throw new InvalidOperationException(
+                    $"{files.Database} cannot be read: {failure.Message}. Nothing was deleted. Check the disk, and start again", failure);
+            }
+            catch (SqliteException)
+            {
+                undo?.Invoke();
+                Thread.Sleep(delay);
             }
         }
     }

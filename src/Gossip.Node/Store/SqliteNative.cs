@@ -18,10 +18,10 @@ static partial class SqliteNative
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int sqlite3_open_v2(string path, out nint database, int flags, nint fileSystem);
 
-    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     public static partial int sqlite3_exec(nint database, string sql, nint callback, nint argument, nint error);
 
-    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     public static partial int sqlite3_prepare_v2(nint database, string sql, int length, out nint statement, nint tail);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
@@ -31,7 +31,7 @@ static partial class SqliteNative
     public static partial int sqlite3_bind_blob(nint statement, int index, ReadOnlySpan<byte> value, int length, nint destructor);
 
     [LibraryImport(Library)] public static partial int sqlite3_bind_int64(nint statement, int index, long value);
-    [LibraryImport(Library)] public static partial int sqlite3_step(nint statement);
+    [LibraryImport(Library, SetLastError = true)] public static partial int sqlite3_step(nint statement);
     [LibraryImport(Library)] public static partial long sqlite3_column_int64(nint statement, int column);
     [LibraryImport(Library)] public static partial nint sqlite3_column_blob(nint statement, int column);
     [LibraryImport(Library)] public static partial int sqlite3_column_bytes(nint statement, int column);

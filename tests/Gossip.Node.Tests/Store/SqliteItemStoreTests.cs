@@ -261,6 +261,27 @@ public sealed class SqliteItemStoreTests : ItemStoreContract, IDisposable
         Assert.True(File.Exists(Database + ".damaged"));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_read_error_loses_no_item(bool passes)
+    {
+        Put(Items(300));
+        Reopen();
+        Put(Items(1)); // SQLite now takes the size of the database from its log, and not from the broken file.
+        Assert.True(IsIntact(Item(1)));
+        if (!passes) store.ReadTimeout = TimeSpan.Zero;
+        using var file = new BrokenFile(Database);
+
+        var read = Task.Run(() => store.List("q", BacklogKind.Ready).Count() == 300 && Items(300).All(IsIntact));
+        if (passes) await Assert.ThrowsAsync<TimeoutException>(() => read.WaitAsync(TimeSpan.FromMilliseconds(200)));
+        else Assert.Contains("Nothing was deleted", (await Assert.ThrowsAsync<InvalidOperationException>(() => read)).Message);
+        file.Repair();
+
+        if (passes) Assert.True(await read);
+        else Reopen();
+        Assert.Null(store.Damage);
+        Assert.True(Items(300).All(IsIntact));
+    }
+
     private protected override void Write(ItemWrite write) => Assert.Null(store.Write(write));
 
     private protected override void Reopen()

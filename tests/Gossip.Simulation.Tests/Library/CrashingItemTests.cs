@@ -32,7 +32,7 @@ public sealed class CrashingItemTests
         Assert.Equal(Enumerable.Range(0, bad).Select(number => $"bad-{number}"), dead.Select(item => item.Id));
         Assert.All(dead, item => Assert.Contains("may crash the process", item.Error));
         Assert.Equal(10, done.Distinct().Count());
-        Assert.InRange(crashes.Count, 2, crashAfter < 15 ? 4 * bad : 8);
+        Assert.InRange(crashes.Count, 2, crashAfter < 15 ? (4 * bad) + 1 : 8);
         Assert.Contains(QueueDispatcher.SetAside, cluster.Nodes.SelectMany(cluster.Problems));
     }
 

@@ -68,6 +68,7 @@ public sealed class JobsOnDiskTests
         Assert.True(added.Details.Recurrence!.Next > cluster.Nodes[0].Now.Wall.UnixMilliseconds + 86_400_000);
 
         if (isSetAgain) cluster.Ask(cluster.Nodes[0], new CallQueue(ScheduleQueue.Name, call));
+        cluster.Nodes[0].Ask(new ServeQueue(HostCluster.Queue, 16, QueuePolicy.Default), _ => { });
         cluster.Run(60);
 
         Assert.InRange(HostCluster.StoreOf(cluster.Nodes[0])!.Backlog.Count, 5, 7);

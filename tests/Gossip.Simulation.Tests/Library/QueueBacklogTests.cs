@@ -93,7 +93,7 @@ public sealed class QueueBacklogTests
         damaged.Start();
         cluster.Run(10);
         Assert.Contains(ItemPager.Damaged, cluster.Problems(damaged));
-        Assert.Empty(cluster.Problems(other));
+        Assert.Equal([DispatchHealth.NoHandler], cluster.Problems(other));
         other.LosePower();
 
         Assert.Equal(Items, RunAll(cluster, damaged).Distinct().Count());

@@ -190,5 +190,6 @@ public sealed class QueueHandoverTests
     HealthProblem[] Problems() => [.. world.Nodes.Where(node => node.IsUp).SelectMany(ProblemsOf)];
 
     static List<HealthProblem> ProblemsOf(SimNode node) =>
-        node.Machine!.CheckHealth(node.Now).FindAll(problem => problem.Type.StartsWith("Queue", StringComparison.Ordinal));
+        node.Machine!.CheckHealth(node.Now).FindAll(problem =>
+            problem.Type.StartsWith("Queue", StringComparison.Ordinal) && problem.Type != DispatchHealth.NoHandler); // These have none.
 }

@@ -39,7 +39,8 @@ sealed record ItemsWritten(string? Error) : DisklessRequest;
 
 /// <summary>
 /// The part of the queues' backlogs that is not kept in memory. Core reads it within a turn, and writes it through an effect, one write
-/// at a time. A read sees every confirmed write, and may see the open one. Reads never throw: they leave out what is damaged.
+/// at a time. A read sees every confirmed write, and may see the open one. Reads leave out what is damaged. They wait out
+/// other errors, or end the node.
 /// </summary>
 interface IItemStore
 {
@@ -48,6 +49,9 @@ interface IItemStore
 
     /// <summary>Why a read has left something out, or null.</summary>
     string? Damage { get; }
+
+    /// <summary>The bytes of its disk that are free, or taken by the node's log and snapshot.</summary>
+    long LogRoom { get; }
 
     /// <summary>The queues that had items when the store was opened.</summary>
     IReadOnlyList<string> Queues { get; }

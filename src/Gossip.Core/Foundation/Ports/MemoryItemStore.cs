@@ -15,6 +15,8 @@ sealed class MemoryItemStore : IItemStore
 
     public string? Damage => null;
 
+    public long LogRoom { get; set; } = long.MaxValue;
+
     public IReadOnlyList<string> Queues =>
         [.. lists.Where(list => list.Value.Count > 0).Select(list => list.Key.Queue).Distinct().Order(StringComparer.Ordinal)];
 

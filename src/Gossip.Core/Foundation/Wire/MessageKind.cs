@@ -32,7 +32,7 @@ enum MessageKind : byte
 
     // Queues: 110 to 129
     QueueCalls = 110, QueueResults = 111, QueuePull = 112, QueueGrant = 113, QueuePush = 114, QueuePushAck = 115, QueueProbe = 116,
-    QueueDrained = 117, QueueOffer = 118, QueueInventory = 119,
+    QueueDrained = 117, QueueOffer = 118, QueueInventory = 119, RejoinReport = 120,
 
     // Shards: 130 to 139
     ShardReport = 130, ShardAck = 131,

@@ -23,6 +23,9 @@ enum QueueOperation : byte
 
     /// <summary>Adds the one job in <see cref="JobDetails.After"/> to a schedule's history.</summary>
     RecordTrigger,
+
+    // See QueueSnapshots. Release 0.3.0 does not know these.
+    BeginSnapshot, SealSnapshot, ListSnapshot, EndSnapshot,
 }
 
 /// <summary>The numbers are on the wire.</summary>
@@ -60,8 +63,13 @@ readonly record struct QueueCall(
 
     public bool IsWatch => Operation is QueueOperation.Watch or QueueOperation.WatchFinal;
 
-    public bool IsListing =>
-        Operation is QueueOperation.ListDead or QueueOperation.ListBacklog or QueueOperation.List or QueueOperation.Describe;
+    public bool IsSnapshot => Operation >= QueueOperation.BeginSnapshot;
+
+    /// <summary>Release 0.3.0 would reject or misread it.</summary>
+    public bool NeedsExtensions => IsSnapshot || Array.Exists(Details.After, job => job.AcceptsAnyEnd);
+
+    public bool IsListing => IsSnapshot
+        || Operation is QueueOperation.ListDead or QueueOperation.ListBacklog or QueueOperation.List or QueueOperation.Describe;
 
     /// <summary>Release 0.2.0 would reject or misread it.</summary>
     public bool NeedsNewHosts => Operation > QueueOperation.DeleteDead || !Details.IsNone;
@@ -100,7 +108,7 @@ readonly record struct QueueCall(
     {
         var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueCall));
         var element = new QueueCall(
-            reader.ReadUInt64(), (QueueOperation)Codec.ReadUpTo(ref reader, (ulong)QueueOperation.RecordTrigger, "queue.operation"),
+            reader.ReadUInt64(), (QueueOperation)Codec.ReadUpTo(ref reader, (ulong)QueueOperation.EndSnapshot, "queue.operation"),
             Codec.ReadText(ref reader, QueueLimits.IdBytes, "queue.id"), QueueCodec.ReadDot(ref reader),
             QueueCodec.ReadDuration(ref reader), Codec.ReadText(ref reader, QueueLimits.TraceBytes, "queue.trace"),
             QueueCodec.ReadBody(ref reader));
@@ -126,7 +134,7 @@ readonly record struct QueueCall(
 
 /// <summary>The response to a call.</summary>
 /// <param name="Key">The item that was enqueued, or that has the id already. Of a page: where it ends, if more may follow.</param>
-/// <param name="Limit">The limit that was not met.</param>
+/// <param name="Limit">The limit that was not met. For a lookup, the number of its <see cref="Obstacle"/>.</param>
 /// <param name="Items">The watched item, or a page of a listing.</param>
 readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, int Limit, QueueItem[] Items) : IQueueElement<QueueResult>
 {
@@ -136,6 +144,9 @@ readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, in
     public QueueSlots Slots { get; init; } = QueueSlots.All;
 
     public QueueReport? Report { get; init; }
+
+    /// <summary>In the response to <see cref="QueueOperation.Find"/> and <see cref="QueueOperation.Describe"/>.</summary>
+    public QueueObstacle Obstacle => (QueueObstacle)Limit;
 
     public int Size => 60 + Items.Sum(item => item.Size) + (Report?.Size ?? 0);
 
@@ -150,7 +161,7 @@ readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, in
             QueueStatus.TooManyItems => $"its backlog is at the limit of {Limit} items (MaxBacklog)",
             QueueStatus.QueueTooLarge =>
                 $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB, which holds until all hosts are upgraded",
-            _ => $"the queues on its host have {QueueLimits.HostBytes >> 20} MiB in memory that cannot go to its disk",
+            _ => "a host that stores it cannot move more items from its memory to its disk, which is nearly full or failing",
         } + ". Retry later, run more handlers, or delete dead letters";
 
     /// <summary>With the nearest status that release 0.2.0 can read.</summary>

@@ -43,21 +43,28 @@ readonly record struct QueuePushAck(string Queue, ulong Tenure, ulong Number) : 
 {
     const int Fields = 3;
 
+    /// <summary>With more items, the sender could not work off its backlog.</summary>
+    public bool IsFull { get; init; }
+
     public static MessageKind Kind => MessageKind.QueuePushAck;
 
     public static void Write(ref MessagePackWriter writer, in QueuePushAck message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.IsFull ? Fields + 1 : Fields);
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
+        if (message.IsFull) writer.Write(true);
     }
 
     public static QueuePushAck Read(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, Fields, nameof(QueuePushAck));
-        var message = new QueuePushAck(QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64());
-        Codec.SkipRest(ref reader, fields - Fields);
+        var message = new QueuePushAck(QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64())
+        {
+            IsFull = fields > Fields && reader.ReadBoolean(),
+        };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return message;
     }
 }

@@ -110,7 +110,7 @@ sealed class ItemPager(QueueHost host)
             problems.Add(new HealthProblem(Damaged, $"{unreadable}. Restart this host, and the others send their copies again"));
         else if (damage is not null && now < damagedAt + OfferedItems.ReportFor) problems.Add(new HealthProblem(Damaged, damage));
         if (error is not null && host.HeldBytes > host.MemoryBytes)
-            problems.Add(new HealthProblem(Failing, $"queue items stay in memory, up to {QueueLimits.HostBytes >> 20} MiB: {error}"));
+            problems.Add(new HealthProblem(Failing, $"queue items stay in memory, and enqueues will soon fail: {error}"));
     }
 
     void ChoosePuts(IReadOnlyCollection<LocalQueue> queues, long bytes, Write write, Turn turn)

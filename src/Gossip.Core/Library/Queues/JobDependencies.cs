@@ -55,8 +55,11 @@ sealed class JobDependencies(QueueHost host, QueueStore store, OwnerCalls calls,
         }
     }
 
-    void Watch(JobRef job, HashSet<Dot> children) => parents[job] =
-        (calls.Start(job.Call(QueueOperation.WatchFinal), (reply, _) => OnEnded(job, ((QueueReply)reply).Result)), children);
+    void Watch(JobRef job, HashSet<Dot> children)
+    {
+        var watch = job.Call(job.AcceptsAnyEnd ? QueueOperation.Watch : QueueOperation.WatchFinal);
+        parents[job] = (calls.Start(watch, (reply, _) => OnEnded(job, ((QueueReply)reply).Result)), children);
+    }
 
     void OnEnded(JobRef job, in QueueResult result)
     {
@@ -73,7 +76,7 @@ sealed class JobDependencies(QueueHost host, QueueStore store, OwnerCalls calls,
                 ended[child] = outcomes = [];
                 toUpdate.Enqueue(child);
             }
-            outcomes[job] = result.Items is [var item] ? item.State : null;
+            outcomes[job] = job.AcceptsAnyEnd ? ItemState.Succeeded : result.Items is [var item] ? item.State : null;
         }
     }
 

@@ -76,6 +76,9 @@ sealed record JobDetails
     /// <summary>Set if the item is a schedule.</summary>
     public Recurrence? Recurrence { get; init; }
 
+    /// <summary>A host that had not rejoined has accepted it, so its id is checked again before it starts.</summary>
+    public bool IsProvisional { get; init; }
+
     public bool IsNone => ReferenceEquals(this, None);
 
     /// <summary>An upper bound of the encoded size.</summary>
@@ -88,7 +91,7 @@ sealed record JobDetails
         {
             var bytes = OrderKey.Length + Message.Length + (Recurrence?.VariableBytes ?? 0);
             foreach (var parent in After) bytes += parent.VariableBytes;
-            foreach (var run in Runs) bytes += run.Error.Length;
+            foreach (var run in Runs) bytes += run.Error.Length + run.Exception.Length + run.TraceId.Length;
             return bytes;
         }
     }
@@ -98,7 +101,7 @@ sealed record JobDetails
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(IsProvisional ? Fields + 1 : Fields);
         writer.Write(OrderKey);
         writer.Write(Sequence);
         writer.Write(IsHeld);
@@ -115,6 +118,7 @@ sealed record JobDetails
         writer.Write(Suspicion);
         if (Recurrence is null) writer.WriteNil();
         else Recurrence.Write(ref writer);
+        if (IsProvisional) writer.Write(true);
     }
 
     public static JobDetails Read(ref MessagePackReader reader)
@@ -137,8 +141,9 @@ sealed record JobDetails
             Isolation = (IsolationStep)Codec.ReadUpTo(ref reader, (ulong)IsolationStep.Alone, "queue.isolation"),
             Suspicion = QueueCodec.ReadCount(ref reader),
             Recurrence = reader.TryReadNil() ? null : Recurrence.Read(ref reader),
+            IsProvisional = fields > Fields && reader.ReadBoolean(),
         };
-        Codec.SkipRest(ref reader, fields - Fields);
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return details;
     }
 }

@@ -10,6 +10,9 @@ readonly record struct JobRef(string Queue, string Id, Dot Key, int Slot) : IQue
 {
     const int Fields = 5;
 
+    /// <summary>An item that waits for this job also runs if it fails or is cancelled.</summary>
+    public bool AcceptsAnyEnd { get; init; }
+
     public int VariableBytes => 16 + Queue.Length + Id.Length;
 
     /// <summary>The item that an enqueue has stored or found.</summary>
@@ -24,11 +27,12 @@ readonly record struct JobRef(string Queue, string Id, Dot Key, int Slot) : IQue
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(AcceptsAnyEnd ? Fields + 1 : Fields);
         writer.Write(Queue);
         writer.Write(Id);
         QueueCodec.WriteDot(ref writer, Key);
         writer.Write(Slot);
+        if (AcceptsAnyEnd) writer.Write(true);
     }
 
     public static JobRef Read(ref MessagePackReader reader)
@@ -36,8 +40,11 @@ readonly record struct JobRef(string Queue, string Id, Dot Key, int Slot) : IQue
         var fields = Codec.ReadArray(ref reader, Fields, nameof(JobRef));
         var job = new JobRef(
             QueueCodec.ReadName(ref reader), Codec.ReadText(ref reader, QueueLimits.IdBytes, "queue.id"), QueueCodec.ReadDot(ref reader),
-            (int)Codec.ReadUpTo(ref reader, QueueSlots.Total - 1, "queue.slot"));
-        Codec.SkipRest(ref reader, fields - Fields);
+            (int)Codec.ReadUpTo(ref reader, QueueSlots.Total - 1, "queue.slot"))
+        {
+            AcceptsAnyEnd = fields > Fields && reader.ReadBoolean(),
+        };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return job;
     }
 }

@@ -14,7 +14,7 @@ sealed class LocalQueue(string name, QueueHost host)
 
     public QueueClient Client { get; } = new(name, host);
 
-    public QueueWorker? Worker { get; set; }
+    public QueueWorker? Worker { get; private set; }
 
     /// <summary>Null until the turn in which the node starts has settled.</summary>
     public QueuePlacement? Placement { get; private set; }
@@ -34,6 +34,13 @@ sealed class LocalQueue(string name, QueueHost host)
         var count = store.Counts.In(store.Index.Owned);
         return new QueueInfo(
             name, Worker is not null, IsOwner: true, count.Ready + count.Blocked, count.Delayed, count.Running, count.Dead);
+    }
+
+    public void Serve(ServeQueue handler)
+    {
+        if (Worker is not null) return;
+        Worker = new QueueWorker(handler, host, Client);
+        host.Budget.Add(Worker);
     }
 
     public void Place(Turn turn)

@@ -11,6 +11,8 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <summary>Long enough for a dead owner to be detected and replaced several times. A watch has no timeout.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    public const string NeedsExtensions = "some hosts run release 0.3.0. Upgrade them first";
+
     static readonly TimeSpan RenewWatch = TimeSpan.FromSeconds(5), RetryWindow = TimeSpan.FromSeconds(5);
 
     /// <summary>Calls beyond this wait here, so that a burst does not overflow the stream to the owner.</summary>
@@ -150,12 +152,22 @@ sealed class QueueClient(string queue, QueueHost host)
         {
             var batch = Array.FindAll(QueueLimits.TakeBatch(due, pending => pending.Call.Size), IsOpen);
             foreach (var pending in batch) pending.ResendAt = turn.Monotonic + (pending.IsWatch ? RenewWatch : host.Resend);
+            if (!placement!.HasExtensions) batch = RejectExtensions(batch, turn);
             if (placement!.HasOldHosts) batch = Array.FindAll(batch, pending => !pending.Call.NeedsNewHosts);
             foreach (var calls in batch.GroupBy(pending => placement!.OwnerOf(pending.Slot).Id))
                 if (calls.Key != NodeId.None) host.Send(calls.Key, new QueueCalls(queue, [.. calls.Select(pending => pending.Call)]), turn);
                 else
                     foreach (var pending in calls.Where(pending => pending.Call.AddsItem)) End(pending, TooFewCopies(pending), turn);
         }
+    }
+
+    /// <returns>The other calls.</returns>
+    Pending[] RejectExtensions(Pending[] batch, Turn turn)
+    {
+        foreach (var pending in batch)
+            if (pending.Call.NeedsExtensions && IsOpen(pending))
+                End(pending, new Refused(RefusedBecause.Unavailable, NeedsExtensions), turn);
+        return Array.FindAll(batch, IsOpen);
     }
 
     void AdmitWatches(Turn turn)
@@ -180,7 +192,8 @@ sealed class QueueClient(string queue, QueueHost host)
             if (IsOpen(oldest.Call))
             {
                 if (turn.Monotonic < oldest.At || turn.Monotonic < respondedAt + Timeout) return;
-                var why = $"no two hosts confirmed the request within {Timeout.TotalSeconds:0} s. Check their network and disks";
+                var why = host.Rejoin.IsWaiting ? host.Rejoin.Explanation
+                    : $"no two hosts confirmed the request within {Timeout.TotalSeconds:0} s. Check their network and disks";
                 End(oldest.Call, new Refused(RefusedBecause.Unavailable, why), turn);
             }
             deadlines.Dequeue();

@@ -55,6 +55,11 @@ static class QueueCodec
 
     public static string ReadError(ref MessagePackReader reader) => Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error");
 
+    public static string ReadException(ref MessagePackReader reader) =>
+        Codec.ReadText(ref reader, QueueLimits.ExceptionBytes, "queue.exception");
+
+    public static string ReadTraceId(ref MessagePackReader reader) => Codec.ReadText(ref reader, QueueLimits.TraceIdBytes, "queue.traceId");
+
     public static ItemStage ReadStage(ref MessagePackReader reader) =>
         (ItemStage)Codec.ReadUpTo(ref reader, (ulong)ItemStage.Cancelled, "queue.stage");
 

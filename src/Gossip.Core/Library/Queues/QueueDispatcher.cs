@@ -11,14 +11,18 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     /// <summary>For a live member that no longer pulls, such as one that restarted without the handler.</summary>
     static readonly TimeSpan WorkerTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Workers take a moment to find a new owner.</summary>
+    static readonly TimeSpan FirstPullTimeout = TimeSpan.FromSeconds(3);
+
     readonly QueueStore store = replica.Store;
     readonly List<WorkerSession> sessions = [];
     readonly ReadyItems ready = new(host, replica.Store);
     readonly RunOutcomes outcomes = new(host);
     readonly StartPacer pacer = new();
-    bool hasWaiting;
     int next;
-    Instant checkAt;
+    Instant checkAt, resumedAt;
+
+    public DispatchHealth Health { get; } = new(queue);
 
     /// <summary>From the last pull.</summary>
     public QueuePolicy Policy { get; private set; } = queue == ScheduleQueue.Name ? ScheduleQueue.Policy : QueuePolicy.Default;
@@ -29,6 +33,10 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     public bool IsPaused { get; set; }
 
     public bool IsIdle => sessions.Count == 0;
+
+    /// <summary>A deletion cannot be undone, so the worker that keeps dead letters longest counts. 0 is for ever.</summary>
+    public long DeadLetterRetention => IsIdle || sessions.Exists(session => session.Policy.DeadLetterRetention == 0) ? 0
+        : sessions.Max(session => session.Policy.DeadLetterRetention);
 
     public long Needed
     {
@@ -44,6 +52,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     public void Resume(Turn turn)
     {
         foreach (var session in sessions) session.HeardAt = turn.Monotonic;
+        resumedAt = turn.Monotonic;
         pacer.Resume(store.Activity.LastStart);
         // A cancelled handler may still be stopping. Its host's first heartbeat tells.
         foreach (var item in store.KeysIn(ItemStage.Cancelled).Keys.Select(key => store.Index.Find(key)!.Item))
@@ -65,6 +74,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         var isKnown = session.OnPull(pull);
         foreach (var report in pull.Reports)
         {
+            Health.OnReport(report, turn.Monotonic);
             Apply(session, report, turn.Wall);
             if (report.Outcome != RunOutcome.Progress) session.Confirm(new QueueRun(report.Key, report.Version), store.Changes);
         }
@@ -78,37 +88,15 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         ready.OnStopping(running, running.Runner);
     }
 
-    public void Assign(bool hasOldHosts, Turn turn)
+    /// <param name="waitsForBackup">See <see cref="QueueSnapshots.IsFull"/>.</param>
+    public void Assign(bool hasOldHosts, bool waitsForBackup, Turn turn)
     {
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
         if (sessions.Count > 0) host.FlushAt(checkAt, turn);
         ready.Advance(turn);
-        hasWaiting = false;
         RateLimitedUntil = null;
-        if (IsPaused) return;
-        var maxRunning = ReadLimits();
-        var now = turn.Wall;
-        while (store.Index.Running.Count + ready.Stopping < maxRunning && ready.First(now) is { } item)
-        {
-            RateLimitedUntil = pacer.WaitUntil(now.UnixMilliseconds, sessions.Sum(session => session.ReservedCount));
-            if (RateLimitedUntil is { } until)
-            {
-                host.FlushAt(new WallTime(until), turn);
-                return;
-            }
-            if (NextWithRoom() is not { } session)
-            {
-                hasWaiting = store.Index.Owned != QueueSlots.All;
-                return;
-            }
-            var isLimited = maxRunning < int.MaxValue;
-            if (hasOldHosts) Grant(item, item.Details, session, isLimited, now);
-            else if (item.Interruptions > 0 && !MayRisk(item, session, now))
-                store.Merge(item.To(ItemState.Waiting, now, 500 + host.Random.Below(1500)), now);
-            else if (ItemCrashRules.IsSuspect(item))
-                Grant(item, item.Details with { Isolation = IsolationStep.Requested }, session, isLimited, now);
-            else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
-        }
+        var obstacle = IsPaused ? QueueObstacle.Paused : waitsForBackup ? QueueObstacle.Backup : GrantReady(hasOldHosts, turn);
+        Health.OnAssigned(obstacle, turn);
     }
 
     public void Send(long safe, Turn turn)
@@ -118,8 +106,40 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             var started = session.GrantStored(safe, store.Index);
             pacer.OnStarted(started, turn.Wall.UnixMilliseconds);
             if (started > 0 && RateLimitedUntil is not null) host.FlushSoon(turn);
+            var hasWaiting = Health.Obstacle is QueueObstacle.Busy or QueueObstacle.TooLarge
+                && (store.Index.Owned != QueueSlots.All || session.Policy.PullsOnDemand);
             session.Send(queue, host, safe, hasWaiting, turn);
         }
+    }
+
+    /// <returns>What keeps the next item from starting.</returns>
+    QueueObstacle GrantReady(bool hasOldHosts, Turn turn)
+    {
+        var maxRunning = ReadLimits();
+        var isLimited = maxRunning < int.MaxValue;
+        var now = turn.Wall;
+        while (ready.First(Policy.Retention, now) is { } item)
+        {
+            if (store.Index.Running.Count + ready.Stopping >= maxRunning) return QueueObstacle.ConcurrencyLimit;
+            RateLimitedUntil = pacer.WaitUntil(now.UnixMilliseconds, sessions.Sum(session => session.ReservedCount));
+            if (RateLimitedUntil is { } until)
+            {
+                host.FlushAt(new WallTime(until), turn);
+                return QueueObstacle.RateLimit;
+            }
+            if (NextWithRoom() is not { } session) return WhyNoRoom(turn.Monotonic);
+
+            if (hasOldHosts) Grant(item, item.Details, session, isLimited, now);
+            else if (item.Interruptions > 0) GrantAfterLoss(item, session, isLimited, turn);
+            else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
+        }
+        return QueueObstacle.None;
+    }
+
+    QueueObstacle WhyNoRoom(Instant now)
+    {
+        if (sessions.Count == 0) return now - resumedAt < FirstPullTimeout ? QueueObstacle.None : QueueObstacle.NoHandler;
+        return sessions.TrueForAll(session => session.Policy.IsHostTooSmall) ? QueueObstacle.TooLarge : QueueObstacle.Busy;
     }
 
     /// <summary>The strictest limits of all workers count, so that they do not flap during a deployment.</summary>
@@ -127,22 +147,44 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     int ReadLimits()
     {
         var maxRunning = int.MaxValue;
+        var extraBurst = int.MaxValue;
         var slowest = QueuePolicy.Default;
         foreach (var session in sessions)
         {
             var policy = session.Policy;
             if (policy.MaxRunning > 0) maxRunning = Math.Min(maxRunning, policy.MaxRunning);
             if (policy.StartInterval > slowest.StartInterval) slowest = policy;
+            if (policy.Rate > 0) extraBurst = Math.Min(extraBurst, policy.ExtraBurst);
         }
-        pacer.Limit(slowest.Rate, slowest.RatePeriod);
+        pacer.Limit(slowest.Rate, slowest.RatePeriod, extraBurst);
         return maxRunning;
     }
 
-    /// <summary>Suspects take turns, so that several bad items do not crash all hosts at once.</summary>
+    void GrantAfterLoss(QueueItem item, WorkerSession offered, bool isLimited, Turn turn)
+    {
+        var now = turn.Wall;
+        var session = ItemCrashRules.IsSuspect(item) ? TrialHost(item, offered, now) : offered;
+        if (session is null || !MayRisk(item, session, now))
+        {
+            if (ItemCrashRules.IsSuspect(item)) Health.OnSuspectWaits(turn.Monotonic);
+            store.Merge(item.To(ItemState.Waiting, now, 500 + host.Random.Below(1500)), now);
+        }
+        else if (ItemCrashRules.MustRunAlone(item))
+            Grant(item, item.Details with { Isolation = IsolationStep.Requested }, session, isLimited, now);
+        else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
+    }
+
+    /// <summary>Suspects share one host, so that several bad items do not crash all hosts at once.</summary>
+    /// <returns>Null if the suspect must wait for its turn.</returns>
+    WorkerSession? TrialHost(QueueItem suspect, WorkerSession offered, WallTime now)
+    {
+        var trial = store.Index.Running.Select(entry => entry.Item).Where(item => ItemCrashRules.IsOnTrial(item, now)).ToList();
+        if (!ItemCrashRules.MayJoin(suspect, trial)) return null;
+        return trial is [var first, ..] ? sessions.Find(session => session.Worker == first.Runner && session.HasRoom) : offered;
+    }
+
     bool MayRisk(QueueItem item, WorkerSession session, WallTime now) =>
-        !(ItemCrashRules.IsSuspect(item) && store.Index.Running.Any(entry => entry.Item.Details.Isolation != IsolationStep.None))
-        && (sessions.Exists(other => other != session && IsLive(other.Worker))
-            || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now));
+        sessions.Exists(other => other != session && IsLive(other.Worker)) || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now);
 
     void Grant(QueueItem item, JobDetails details, WorkerSession session, bool isLimited, WallTime now)
     {
@@ -160,12 +202,17 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
 
     WorkerSession? NextWithRoom()
     {
+        // A start on the owner must wait for the disks, so an idle peer comes first.
+        var hasIdlePeer = store.Index.Running.Count < sessions.Count - 1;
+        WorkerSession? own = null;
         for (var left = sessions.Count; left > 0; left--)
         {
             var session = sessions[next = (next + 1) % sessions.Count];
-            if (session.HasRoom && IsLive(session.Worker)) return session;
+            if (!session.HasRoom || !IsLive(session.Worker)) continue;
+            if (!hasIdlePeer || session.Worker != host.Members.Self) return session;
+            own = session;
         }
-        return null;
+        return own;
     }
 
     void OnHeartbeat(WorkerSession session, QueueRun[] runs, Turn turn)
@@ -175,6 +222,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         foreach (var run in runs)
         {
             if (store.Index.Find(run.Key)?.Item is not { } item) continue;
+            if (item.Details.Isolation != IsolationStep.None) Health.OnSuspectWaits(turn.Monotonic);
             if (item.State == ItemState.Cancelled)
             {
                 session.Cancel(run);
@@ -237,10 +285,12 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     /// <param name="liveBoot">Of the worker's process, if it is there. What that process lacks, it never got.</param>
     void TakeBack(Func<QueueItem, bool> isLost, ulong liveBoot, Turn turn)
     {
-        foreach (var item in store.Index.Running.Select(entry => entry.Item).Where(isLost).ToArray())
+        var lost = store.Index.Running.Select(entry => entry.Item).Where(isLost).ToArray();
+        var suspects = lost.Count(ItemCrashRules.IsSuspect);
+        foreach (var item in lost)
         {
             var hasStarted = item.Details.Isolation != IsolationStep.Requested && (liveBoot == 0 || liveBoot != item.Details.RunnerBoot);
-            var taken = hasStarted ? ItemCrashRules.AfterLoss(item, turn.Wall) : RunOutcomes.Unstarted(item, turn.Wall);
+            var taken = hasStarted ? ItemCrashRules.AfterLoss(item, suspects, turn.Wall) : RunOutcomes.Unstarted(item, turn.Wall);
             store.Merge(taken, turn.Wall);
             if (taken.State == ItemState.Dead)
                 turn.Note(new NodeNote(NoteLevel.Warning, SetAside, queue, $"item {item.Id} is a dead letter: {taken.Error}"));

@@ -3,11 +3,11 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>Finds the queues that have lost items, have only one copy, or do not respond.</summary>
+/// <summary>Finds the queues that have lost items, have only one copy, do not respond, or get no work done.</summary>
 static class QueueHealth
 {
     public const string ItemsLost = "QueueItemsLost", SingleCopy = "QueueSingleCopy", Unavailable = "QueueUnavailable";
-    public const string TooFewHosts = "QueueTooFewHosts";
+    public const string TooFewHosts = "QueueTooFewHosts", Full = "QueueFull", Blocked = "QueueBlockedByDeadLetter";
 
     const int MaxNames = 3;
 
@@ -38,6 +38,11 @@ static class QueueHealth
                 $"job {bad} is a dead letter, because hosts keep crashing while it runs. Fix its handler and retry it, or delete it"));
         if (queues.Select(queue => queue.Replica.Owner?.Ticker?.Problem).FirstOrDefault(why => why is not null) is { } failing)
             problems.Add(new HealthProblem(ScheduleTicker.Failing, failing));
+
+        List<HealthProblem> ofOwners = [];
+        foreach (var queue in queues) queue.Replica.Owner?.CheckHealth(ofOwners, now);
+        foreach (var alike in ofOwners.GroupBy(problem => problem.Type, problem => problem.Message))
+            problems.Add(new HealthProblem(alike.Key, string.Join("; ", alike.Take(MaxNames))));
 
         string? Names(Func<LocalQueue, bool> hasProblem) => List(queues.Where(hasProblem).Select(queue => queue.Name));
 

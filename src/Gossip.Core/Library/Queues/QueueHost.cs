@@ -20,6 +20,7 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     /// <summary>For a message that got no response. Streams lose messages only when they break.</summary>
     public TimeSpan Resend => Timeouts.For(3 * members.SlowestRoundTrip, TimeSpan.FromSeconds(2));
 
+    const long MinHeldBytes = 1 << 20;
     const ulong Soon = 0, Later = 1;
 
     bool isFlushPending;
@@ -27,7 +28,8 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public IMemberList Members => members;
 
-    public required TimeSpan PartitionGrace { get; init; }
+    public required NodeTimings Timings { get; init; }
+    public required KnownPeers KnownPeers { get; init; }
 
     public required GroupAuction Auction { get; init; }
 
@@ -38,6 +40,20 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public ulong Boot => outbox.Boot;
 
     public Isolation Isolation => field ??= new Isolation(this);
+    public RunBudget Budget => field ??= new RunBudget(this);
+    public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
+
+    /// <summary>The other side of a partition may be the larger. Hosts that have shut down are on neither side.</summary>
+    public bool IsOutnumbered
+    {
+        get
+        {
+            if (members.Authority is not { IsOutnumbered: true, MayProceed: false }) return false;
+            // Those that it has not heard of since its start were the rejoin's concern.
+            var counted = Authority.Count(members, ignoresStopped: true);
+            return 2 * counted.Live < counted.Known - members.Missed;
+        }
+    }
 
     /// <summary>What <see cref="OwnerCalls"/> has for the clients. A call without an action is to be abandoned.</summary>
     public Queue<(CallQueue Call, Action<Reply, Turn>? Then)> OwnCalls { get; } = [];
@@ -58,8 +74,16 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public long HeldBytes => heldBytes();
 
+    /// <summary>
+    /// What is in memory takes four times its size on disk during a compaction: two snapshots, and a log twice as long. As much again
+    /// stays free for the runs and their history. So a host can always work off what it has accepted.
+    /// </summary>
+    public long MaxHeldBytes => Math.Clamp((Items?.LogRoom ?? long.MaxValue) / 8, MinHeldBytes, QueueLimits.HostBytes);
+
+    public bool IsFull => HeldBytes is >= MinHeldBytes and var held && held >= MaxHeldBytes;
+
     /// <summary>Work that loads items from disk by itself slows down, so that enqueues still have room.</summary>
-    public bool IsShortOfMemory => HeldBytes > QueueLimits.HostBytes / 4;
+    public bool IsShortOfMemory => HeldBytes > MaxHeldBytes / 4;
 
     /// <summary>Until then the node may not know its peers yet, and would wrongly take one copy for enough.</summary>
     public bool HasSynced { get; set; }
@@ -79,7 +103,11 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     /// <summary>Runs once the log is durable. Waiting for the pager as well slows producers down to the speed of the disk.</summary>
     public void WhenStored(Turn turn, Action<Turn> then) => records.WhenDurable(turn, later => Pager.WhenNotBehind(later, then));
 
-    public void SendDatagram(Member to, in QueueOffer offer, Turn turn) => outbox.Send(to.Address, offer, turn);
+    public void SendDatagram<TMessage>(Member to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage> =>
+        outbox.Send(to.Address, message, turn);
+
+    /// <summary>Whether the peer reads the fields and operations that release 0.3.0 lacks.</summary>
+    public bool SupportsExtensions(NodeId peer) => members.Find(peer)?.Supports(Protocol.JobExtensions) == true;
 
     /// <summary>Gossip can take seconds to reach the last host, which would meanwhile wait for an owner that has resigned.</summary>
     public void Announce(in Capacity capacity, Turn turn)

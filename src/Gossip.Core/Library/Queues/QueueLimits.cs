@@ -28,6 +28,11 @@ static class QueueLimits
     /// <summary>The history of one item or schedule.</summary>
     public const int KeptRuns = 10, KeptErrorBytes = 500;
 
+    /// <summary>An exception with its causes and stack traces: of an item's last failure, and of each earlier one.</summary>
+    public const int ExceptionBytes = 8000, KeptExceptionBytes = 1000;
+
+    public const int TraceIdBytes = 32;
+
     /// <summary>In both directions. Each step counts as 2^44 ms of age, and the sum must fit a long.</summary>
     public const int MaxPriority = 100_000;
 

@@ -72,6 +72,9 @@ sealed class QueueLink
     /// <summary>More than a page of items waits to be sent, at a kilobyte each.</summary>
     public bool IsBehind => unsent.Count * 1024L >= host.PageBytes;
 
+    /// <inheritdoc cref="QueuePushAck.IsFull"/>
+    public bool IsPeerFull { get; private set; }
+
     /// <summary>The peer has everything.</summary>
     public bool IsDrained => HasCopied && unsent.Count == 0 && !areKeysUnsent
         && (inFlight is not { Push: var push } || push.Items.Length + push.Expired.Length == 0);
@@ -118,6 +121,7 @@ sealed class QueueLink
             return;
         }
         (inFlight, confirmed, sendAt, WaitsSince) = (null, covers, turn.Monotonic + QueueHost.Heartbeat, null);
+        IsPeerFull = ack.IsFull;
         pace.OnConfirmed(batchBytes, turn.Monotonic - pushedAt);
         foreach (var item in push.Items)
             if (Missing.Remove(item.Key)) Delivered.Add(item.Key);
@@ -140,14 +144,14 @@ sealed class QueueLink
     {
         if (!HasCopied && store.Backlog.Count > 0 && turn.Monotonic >= offerAt) Offer(turn);
         // An empty push finds a peer that has dropped its copy while this host noticed no change.
-        var isDue = turn.Monotonic >= sendAt && (inFlight is not null || store.HasItems);
+        var isDue = turn.Monotonic >= sendAt && (inFlight is not null || store.HasItems || IsPeerFull);
         if (inFlight is null && (isDue || !IsDrained || Confirmed < needed)) (inFlight, isDue) = (NextPush(turn), true);
         if (isDue)
         {
             host.Send(Peer.Id, inFlight!.Value.Push with { Tenure = tenure }, turn);
             sendAt = turn.Monotonic + host.Resend + pace.TransferTime(batchBytes);
         }
-        if (inFlight is not null || store.HasItems) host.FlushAt(sendAt, turn);
+        if (inFlight is not null || store.HasItems || IsPeerFull) host.FlushAt(sendAt, turn);
     }
 
     /// <summary>By datagram, so that the peer learns what it lacks even if no stream works.</summary>

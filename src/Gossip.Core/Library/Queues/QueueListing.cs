@@ -33,19 +33,20 @@ static class QueueListing
     public static bool IsFull(QueueItem[] page) =>
         page.Length == DeadLettersPerPage || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
 
+    public static QueueResult Page(in QueueCall call, QueueStore store) =>
+        Page(call, store, call.Operation == QueueOperation.ListDead ? store.Dead : store.Backlog, store.Peek);
+
     /// <summary>A page may be empty although more follow, because the keys of other owners' items are looked at as well.</summary>
-    public static QueueResult Page(in QueueCall call, QueueStore store)
+    public static QueueResult Page(in QueueCall call, QueueStore store, KeySet keys, Func<Dot, QueueItem?> read)
     {
-        var (keys, maxItems) = call.Operation == QueueOperation.ListDead
-            ? (store.Dead, DeadLettersPerPage)
-            : (store.Backlog, QueueLimits.BatchCount);
+        var maxItems = call.Operation == QueueOperation.ListDead ? DeadLettersPerPage : QueueLimits.BatchCount;
         var result = QueueResult.Of(call.Ticket, QueueStatus.Done) with { Slots = call.Slots & store.Index.Owned };
         var next = keys.After(call.Key).Take(QueueLimits.BatchCount).ToArray();
         List<QueueItem> page = [];
         var bytes = 0;
         foreach (var key in next)
         {
-            if (store.Peek(key) is not { } item || !result.Slots.Has(item.Slot)) continue;
+            if (read(key) is not { } item || !result.Slots.Has(item.Slot)) continue;
             page.Add(item);
             if (page.Count == maxItems || (bytes += item.Size) >= QueueLimits.BodyBytes)
                 return result with { Items = [.. page], Key = key };
@@ -77,5 +78,10 @@ static class QueueListing
 
     static bool Matches(QueueItem item, string text) =>
         item.Id.Contains(text, StringComparison.OrdinalIgnoreCase) || item.Error.Contains(text, StringComparison.OrdinalIgnoreCase)
-        || (item.Details.Recurrence?.OrderKey ?? item.Details.OrderKey).Contains(text, StringComparison.OrdinalIgnoreCase);
+        || (item.Details.Recurrence?.OrderKey ?? item.Details.OrderKey).Contains(text, StringComparison.OrdinalIgnoreCase)
+        || (item.Details.Runs is [.., var last] && CausesOf(last.Exception).Contains(text, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The stack traces follow an empty line. They are not searched: almost any word occurs in them.</summary>
+    static ReadOnlySpan<char> CausesOf(string exception) =>
+        exception.IndexOf("\n\n", StringComparison.Ordinal) is >= 0 and var end ? exception.AsSpan(0, end) : exception;
 }

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -16,6 +17,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     readonly QueueStore store = replica.Store;
     readonly QueueDispatcher dispatcher = new(queue, host, replica);
     readonly QueueWatches watches = new(host, replica);
+    readonly DeadLetterExpiry expiry = new(host, replica.Store);
     readonly OwnerCalls ownCalls = new(host);
     readonly Queue<Action<Turn>> deferred = [];
     readonly Queue<(long Change, NodeId Caller, QueueResult Result, bool NeedsCopies)> responses = [];
@@ -26,6 +28,8 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     long lastResponse = -1;
 
     public QueueTakeover Takeover { get; } = new(queue, host, replica.Store.Index.Owned);
+
+    public QueueSnapshots Snapshots { get; } = new(host, replica.Store);
 
     /// <summary>In place of the dispatcher, if the items are schedules.</summary>
     public ScheduleTicker? Ticker => queue == ScheduleQueue.Name ? field ??= new ScheduleTicker(host, store, ownCalls) : null;
@@ -41,7 +45,9 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     /// <summary>No response waits for this change of the store, or for an earlier one.</summary>
     public long Responded { get; private set; } = replica.Store.Changes;
 
-    public bool IsIdle => deferred.Count + responses.Count == 0 && watches.IsEmpty && dispatcher.IsIdle;
+    public bool IsIdle => deferred.Count + responses.Count == 0 && watches.IsEmpty && dispatcher.IsIdle && Snapshots.IsEmpty;
+
+    QueueObstacle Obstacle => host.Rejoin.IsCurrent ? dispatcher.Health.Obstacle : QueueObstacle.Rejoining;
 
     public void Place(QueuePlacement next, Turn turn)
     {
@@ -65,8 +71,14 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     public void OnPull(NodeId worker, QueuePull pull, Turn turn)
     {
         if (pull.Slots != store.Index.Owned) return; // It repeats the pull, and soon one of the two knows better.
+        if (Takeover.IsDone && !host.Rejoin.IsCurrent)
+        {
+            // Old data cannot tell which runs are lost, or take their reports. Only the policy counts.
+            dispatcher.OnPull(worker, pull with { Reports = [], IsHeartbeat = false }, turn);
+            return;
+        }
         if (Takeover.IsDone) dispatcher.OnPull(worker, pull, turn);
-        else Defer(later => dispatcher.OnPull(worker, pull, later));
+        else Defer(later => OnPull(worker, pull, later));
     }
 
     public void OnChanged(QueueItem item)
@@ -74,6 +86,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         foreach (var (caller, result) in watches.End(item)) Respond(caller, result);
         Ticker?.OnChanged(item);
         Dependencies.OnChanged(item);
+        expiry.OnChanged(item);
     }
 
     public void Decide(Turn turn)
@@ -82,14 +95,27 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         {
             Takeover.Flush(replica.Tenure, turn);
             if (!Takeover.IsDone) return;
+            Snapshots.Clear(); // They lack what another owner has done meanwhile.
             dispatcher.Resume(turn);
             lastKeys.Clear(); // New keys must sort after those that another owner has given meanwhile.
             while (deferred.TryDequeue(out var message)) message(turn);
         }
+        if (!host.Rejoin.IsCurrent) return;
+        Snapshots.Sweep(turn);
         Dependencies.Flush(turn);
         if (Ticker is { } ticker) ticker.Tick(turn);
-        else dispatcher.Assign(placement.HasOldHosts, turn);
+        else dispatcher.Assign(placement.HasOldHosts, Snapshots.IsFull, turn);
+        if (!host.IsOutnumbered) expiry.Flush(dispatcher.DeadLetterRetention, dispatcher.Policy.Retention, turn);
         watches.Sweep(turn);
+    }
+
+    public void CheckHealth(List<HealthProblem> problems, Instant now)
+    {
+        dispatcher.Health.Check(problems, now);
+        if (CheckLimits(QueueCall.Of(QueueOperation.Enqueue, "")) is { } full)
+            problems.Add(new HealthProblem(QueueHealth.Full, full.Explain(queue)));
+        if (watches.WaitsForDeadLetter)
+            problems.Add(new HealthProblem(QueueHealth.Blocked, $"jobs wait for a dead letter of queue {queue}. Retry it, or delete it"));
     }
 
     public void Respond(Turn turn)
@@ -123,9 +149,10 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         foreach (var call in calls)
         {
-            var mayAct = store.Index.Owned.Has(call.Slot) && (call.IsListing || Ticker is not { MustWait: true });
+            var mayAct = store.Index.Owned.Has(call.Slot) && MayExecute(call, turn);
             var result = !mayAct ? QueueResult.Of(call.Ticket, QueueStatus.NotOwner) : call.Operation switch
             {
+                _ when call.IsSnapshot => Snapshots.Execute(caller, call, turn.Monotonic),
                 QueueOperation.List => QueueListing.Search(call, store),
                 QueueOperation.Describe => Describe(call, turn.Wall),
                 not QueueOperation.Cancel when Ticker is not null && !call.IsListing => OnSchedule(call, turn.Wall),
@@ -138,6 +165,10 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             if (result is { } known) Respond(caller, known, call.AddsItem && known.Status is QueueStatus.Done or QueueStatus.Duplicate);
         }
     }
+
+    bool MayExecute(in QueueCall call, Turn turn) => host.Rejoin.IsCurrent
+        ? call.IsListing || call.Operation == QueueOperation.SetSchedule || Ticker is not { MustWait: true }
+        : RejoinCalls.MayExecute(queue, call, store, host.Rejoin, turn);
 
     void Respond(NodeId caller, QueueResult result, bool needsCopies = false) =>
         responses.Enqueue((lastResponse = store.Changes, caller, result, needsCopies));
@@ -183,6 +214,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         {
             EnqueuedAt = given.EnqueuedAt == 0 ? now : given.EnqueuedAt,
             IsHeld = last is not null,
+            IsProvisional = !host.Rejoin.IsCurrent,
             Sequence = given.KeyHash == 0 || given.Sequence != 0 ? given.Sequence : Math.Max(now << 10, (last ?? 0) + 1),
         };
     }
@@ -202,7 +234,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         if (entry is { Item: { IsFinal: false, Details.Recurrence: not null } item })
         {
             if (call is { Operation: QueueOperation.RecordTrigger, Details.After: [var job] }) Ticker!.OnTriggered(item, job, now);
-            else if (ScheduleEdits.Apply(call, item, now) is { } edited) store.Merge(edited, now);
+            else if (ScheduleEdits.Apply(call, item, placement.HasExtensions, now) is { } edited) store.Merge(edited, now);
             return Found(call, entry);
         }
         if (call is not { Operation: QueueOperation.SetSchedule or QueueOperation.Restore, Details.Recurrence: not null })
@@ -217,14 +249,14 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         if (entry is null) return QueueResult.Of(call.Ticket, QueueStatus.NotFound) with { Slots = store.Index.Owned };
         replica.Expedite(entry);
-        return new QueueResult(call.Ticket, QueueStatus.Done, entry.Item.Key, 0, [entry.Item]);
+        return new QueueResult(call.Ticket, QueueStatus.Done, entry.Item.Key, (int)Obstacle, [entry.Item]);
     }
 
     QueueResult Describe(in QueueCall call, WallTime now)
     {
         var slots = call.Slots & store.Index.Owned;
         var report = new QueueReport(placement.IsPaused, store.Counts.In(slots).ByStage(), store.Activity.In(slots, now));
-        return QueueResult.Of(call.Ticket, QueueStatus.Done) with { Slots = slots, Report = report };
+        return QueueResult.Of(call.Ticket, QueueStatus.Done) with { Slots = slots, Report = report, Limit = (int)Obstacle };
     }
 
     QueueResult? CheckLimits(in QueueCall call)
@@ -239,7 +271,8 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             return result with { Status = QueueStatus.TooManyItems, Limit = limit };
         if ((host.Items is null || placement.HasOldHosts) && count.Bytes + call.Body.Length > QueueLimits.QueueBytes)
             return result with { Status = QueueStatus.QueueTooLarge };
-        return host.HeldBytes + call.Body.Length > QueueLimits.HostBytes ? result with { Status = QueueStatus.HostTooLarge } : null;
+        var isFull = host.IsFull || replica.HasFullPeer;
+        return isFull ? result with { Status = QueueStatus.HostTooLarge } : null;
     }
 
     QueueResult TooFewCopies(in QueueResult result) => result with { Status = QueueStatus.TooFewCopies, Limit = placement.Spec.MinCopies };

@@ -18,6 +18,9 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
 
     public bool IsPaused { get; init; }
 
+    /// <summary>No node of release 0.3.0 or earlier takes part.</summary>
+    public bool HasExtensions { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.JobExtensions));
+
     public bool IsShort => Shards[0].Length < Spec.MinCopies;
 
     public IEnumerable<QueuePeer> Homes => Shards.SelectMany(homes => homes).Distinct();

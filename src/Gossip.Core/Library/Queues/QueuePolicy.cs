@@ -6,7 +6,7 @@ namespace Gossip.Core.Queues;
 /// <summary>What a handler's host has declared for its queue. The owner learns it from the pulls. Durations are milliseconds.</summary>
 sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, int MaxBacklog, long Retention)
 {
-    const int Fields = 5, AllFields = 8;
+    const int Fields = 5, LimitFields = 8, AllFields = 12;
 
     public static QueuePolicy Default { get; } = new(5, 1000, 300_000, QueueLimits.DefaultBacklog, 3_600_000);
 
@@ -17,6 +17,21 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
     public int Rate { get; init; }
 
     public long RatePeriod { get; init; }
+
+    /// <summary>How many more items than one may start at once, after the rate was not used up.</summary>
+    public int ExtraBurst { get; init; }
+
+    /// <summary>0 keeps dead letters for ever.</summary>
+    public long DeadLetterRetention { get; init; }
+
+    /// <summary>The host has a <see cref="RunBudget"/>, and offers nothing until it hears of waiting items.</summary>
+    public bool PullsOnDemand { get; init; }
+
+    /// <summary>The host lacks the resources for even one item.</summary>
+    public bool IsHostTooSmall { get; init; }
+
+    /// <summary>Release 0.3.0 does not know these.</summary>
+    bool HasExtensions => ExtraBurst > 0 || DeadLetterRetention > 0 || PullsOnDemand || IsHostTooSmall;
 
     public double StartInterval => Rate == 0 ? 0 : (double)RatePeriod / Rate;
 
@@ -29,16 +44,21 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(HasLimits ? AllFields : Fields);
+        writer.WriteArrayHeader(HasExtensions ? AllFields : HasLimits ? LimitFields : Fields);
         writer.Write(MaxAttempts);
         writer.Write(RetryDelay);
         writer.Write(MaxRetryDelay);
         writer.Write(MaxBacklog);
         writer.Write(Retention);
-        if (!HasLimits) return;
+        if (!HasLimits && !HasExtensions) return;
         writer.Write(MaxRunning);
         writer.Write(Rate);
         writer.Write(RatePeriod);
+        if (!HasExtensions) return;
+        writer.Write(ExtraBurst);
+        writer.Write(DeadLetterRetention);
+        writer.Write(PullsOnDemand);
+        writer.Write(IsHostTooSmall);
     }
 
     public static QueuePolicy Read(ref MessagePackReader reader)
@@ -47,14 +67,22 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
         var policy = new QueuePolicy(
             QueueCodec.ReadCount(ref reader), QueueCodec.ReadDuration(ref reader), QueueCodec.ReadDuration(ref reader),
             QueueCodec.ReadCount(ref reader), QueueCodec.ReadDuration(ref reader));
-        if (fields >= AllFields)
+        if (fields >= LimitFields)
             policy = policy with
             {
                 MaxRunning = QueueCodec.ReadCount(ref reader),
                 Rate = QueueCodec.ReadCount(ref reader),
                 RatePeriod = QueueCodec.ReadDuration(ref reader),
             };
-        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : Fields));
+        if (fields >= AllFields)
+            policy = policy with
+            {
+                ExtraBurst = QueueCodec.ReadCount(ref reader),
+                DeadLetterRetention = QueueCodec.ReadDuration(ref reader),
+                PullsOnDemand = reader.ReadBoolean(),
+                IsHostTooSmall = reader.ReadBoolean(),
+            };
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : fields >= LimitFields ? LimitFields : Fields));
         return policy;
     }
 }

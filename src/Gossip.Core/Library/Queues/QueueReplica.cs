@@ -18,6 +18,7 @@ sealed class QueueReplica
     {
         (this.queue, this.host, Store) = (queue, host, new QueueStore(queue, host));
         Store.Changed = OnChanged;
+        Store.Replaced = item => Owner?.Snapshots.OnReplaced(item);
         Store.Rows.Damaged = () => Tenure = Tenure == 0 ? 0 : host.NewToken();
         Offered = new OfferedItems(host, Store);
     }
@@ -50,6 +51,8 @@ sealed class QueueReplica
     }
 
     public bool IsHandedOver => Store.IsEmpty || Array.TrueForAll(links, link => link.IsDrained);
+
+    public bool HasFullPeer => Array.Exists(links, link => link.IsPeerFull);
 
     public bool IsAlone => links.Length == 0;
 
@@ -105,6 +108,7 @@ sealed class QueueReplica
         Offered.OnPush(push, turn);
         if (changes != long.MaxValue && Store.LastChangeIn(Store.Index.Owned) > changes) Owner!.Takeover.OnProgress(turn);
         Store.Save(turn);
+        if (host.IsFull && host.SupportsExtensions(sender)) ack = ack with { IsFull = true };
         host.WhenStored(turn, later => host.Send(sender, ack, later));
     }
 

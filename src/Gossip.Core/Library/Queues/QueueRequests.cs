@@ -4,7 +4,13 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.Queues;
 
 /// <summary>This host has a handler for the queue. Items arrive as <see cref="RunItem"/>.</summary>
-sealed record ServeQueue(string Queue, int Concurrency, QueuePolicy Policy) : DisklessRequest;
+sealed record ServeQueue(string Queue, int Concurrency, QueuePolicy Policy) : DisklessRequest
+{
+    public RunCost Cost { get; init; } = RunCost.OneRun;
+}
+
+/// <summary>Sets <see cref="RunBudget.MaxRuns"/>.</summary>
+sealed record LimitRuns(int? Max) : DisklessRequest;
 
 /// <summary>A run has ended, or reports progress. The report's version is filled in by the node.</summary>
 sealed record EndRun(string Queue, RunReport Report) : DisklessRequest;

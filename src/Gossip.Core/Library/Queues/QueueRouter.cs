@@ -18,7 +18,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     static readonly Type[] requests =
     [
         typeof(ServeQueue), typeof(EndRun), typeof(CallQueue), typeof(AbandonCall), typeof(HandOverQueues), typeof(CountItemsLeft),
-        typeof(ServeWaitingCallers), typeof(ItemsWritten), typeof(BeginIsolation), typeof(EndIsolation),
+        typeof(ServeWaitingCallers), typeof(ItemsWritten), typeof(BeginIsolation), typeof(EndIsolation), typeof(LimitRuns),
     ];
 
     /// <summary>Opening a queue pushes to its other homes. If each forgot it at once, they would push to each other for ever.</summary>
@@ -31,12 +31,14 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     bool hasMoved;
 
     public QueueRouter(
-        NodeConfig config, IMemberList members, GroupAuction auction, Catalog objects, OwnRecords records, IItemStore? items, Outbox outbox)
+        NodeConfig config, IMemberList members, GroupAuction auction, Catalog objects, Replicator replicator, IItemStore? items,
+        Outbox outbox)
     {
         var random = new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues");
-        host = new QueueHost(members, records, outbox, random, HeldBytes)
+        host = new QueueHost(members, replicator.Own, outbox, random, HeldBytes)
         {
-            PartitionGrace = config.Timings.PartitionGrace,
+            Timings = config.Timings,
+            KnownPeers = replicator.Peers,
             Auction = auction,
             SpecOf = queue => queue == ScheduleQueue.Name ? ScheduleQueue.Spec : QueueSpec.Of(queue, objects),
             IsPaused = queue => QueuePause.Of(queue, objects),
@@ -51,7 +53,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     [
         MessageKind.QueueCalls, MessageKind.QueueResults, MessageKind.QueuePull, MessageKind.QueueGrant,
         MessageKind.QueuePush, MessageKind.QueuePushAck, MessageKind.QueueProbe, MessageKind.QueueDrained,
-        MessageKind.QueueOffer, MessageKind.QueueInventory,
+        MessageKind.QueueOffer, MessageKind.QueueInventory, MessageKind.RejoinReport,
     ];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.QueueDue];
@@ -95,6 +97,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
             queue.Replica.Store.Rows.Open();
         }
         if (host.Items is { } items) host.Pager.Start(items, turn);
+        host.Rejoin.Start(hasItems: queues.Count > 0, turn);
         hasMoved = queues.Count > 0;
     }
 
@@ -139,13 +142,16 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     {
         if (host.WasPaused(turn)) RestartTakeovers(turn);
         if (!host.OnTimer(timer)) return;
+        if (queues.Count > 0) AdvanceRejoin(turn);
         host.Isolation.Flush(turn);
+        host.Budget.Divide();
         foreach (var queue in queues.Values)
         {
             queue.Flush(turn);
             if (queue.IsUnused && turn.Monotonic >= queue.OpenedAt + KeepUnused) queues.Remove(queue.Name);
         }
         MakeOwnCalls(turn);
+        if (queues.Count == 0 && host.Rejoin.IsCurrent) host.Rejoin.OnLastQueueClosed(turn);
         host.Pager.Flush(queues.Values, turn);
         if (handovers.Count > 0) FinishHandover(turn);
     }
@@ -158,6 +164,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
                 Open(call.Queue, turn).Client.Call(id, call, turn);
                 break;
             case HandOverQueues:
+                host.Rejoin.OnHandover(turn);
                 handovers.Add(id);
                 FinishHandover(turn);
                 break;
@@ -177,9 +184,12 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
             case ServeWaitingCallers callers:
                 host.ServesWaitingCallers = callers.IsOn;
                 break;
+            case LimitRuns limit:
+                host.Budget.MaxRuns = limit.Max;
+                break;
             case ServeQueue serve:
                 var queue = Open(serve.Queue, turn);
-                queue.Worker ??= new QueueWorker(serve, host, queue.Client);
+                queue.Serve(serve);
                 queue.Place(turn);
                 break;
             case EndRun end:
@@ -237,6 +247,9 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
                 var inventory = Codec.Read<QueueInventory>(message.Body);
                 queues.GetValueOrDefault(inventory.Queue)?.Replica.OnInventory(sender, inventory);
                 break;
+            case MessageKind.RejoinReport:
+                host.Rejoin.OnReport(sender, Codec.Read<RejoinReport>(message.Body), turn);
+                break;
             case MessageKind.QueueDrained:
                 var drained = Codec.Read<QueueDrained>(message.Body);
                 queues.GetValueOrDefault(drained.Queue)?.Replica.Owner?.Takeover.OnDrained(sender, drained);
@@ -248,6 +261,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
         if (queues.Count > 0) QueueHealth.Check(queues.Values, host.Auction.MissesHosts, now.Monotonic, problems);
+        if (queues.Count > 0) host.Rejoin.CheckHealth(problems);
         host.Pager.CheckHealth(problems, now.Monotonic);
     }
 
@@ -273,6 +287,13 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
             else client.Call(default, own.Call, turn, own.Then);
             host.FlushSoon(turn);
         }
+    }
+
+    void AdvanceRejoin(Turn turn)
+    {
+        var wasCurrent = host.Rejoin.IsCurrent;
+        host.Rejoin.Flush(turn);
+        if (!wasCurrent && host.Rejoin is { IsCurrent: true, HasWaited: true }) RestartTakeovers(turn);
     }
 
     void RestartTakeovers(Turn turn)

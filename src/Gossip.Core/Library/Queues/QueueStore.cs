@@ -65,6 +65,9 @@ sealed class QueueStore
     /// <summary>An entry has a new version, from the given peer or from this host. True if the entry itself is new.</summary>
     public Action<QueueEntry, NodeId, bool>? Changed { get; set; }
 
+    /// <summary>This version is about to be replaced by a later one.</summary>
+    public Action<QueueItem>? Replaced { get; set; }
+
     public bool HasItems => !Counts.Occupied.IsEmpty;
 
     public bool IsEmpty => !HasItems && Expired.Ranges.Length == 0 && unsaved.Count == 0 && !areKeysUnsaved;
@@ -131,7 +134,8 @@ sealed class QueueStore
 
     /// <summary>The owned entry that a user means by the id: an unfinished one, or else the one that finished last.</summary>
     public QueueEntry? FindLatest(string id, WallTime now) =>
-        FindOwned(id, now).MaxBy(entry => (!entry.Item.IsFinal, entry.Item.Since.UnixMilliseconds, entry.Item.Key));
+        FindOwned(id, now).MaxBy(entry =>
+            (!entry.Item.IsFinal, !entry.Item.Details.IsProvisional, entry.Item.Since.UnixMilliseconds, entry.Item.Key));
 
     public long LastChangeIn(QueueSlots slots) => lastChanges.Where((_, slot) => slots.Has(slot)).DefaultIfEmpty().Max();
 
@@ -155,7 +159,13 @@ sealed class QueueStore
         var knownRuns = known?.Item.Details.Runs ?? [];
         if (known is { } entry)
         {
+            if (item.EditedAt != entry.Item.EditedAt && CombineSchedules(item, entry.Item, now) is { } combined)
+            {
+                item = combined;
+                source = default; // No peer has this version.
+            }
             if (!item.Supersedes(entry.Item)) return;
+            Replaced?.Invoke(entry.Item);
             Count(entry.Item, entry.Slot, -1);
             Index.Update(entry, item, now);
         }
@@ -266,6 +276,9 @@ sealed class QueueStore
         foreach (var keys in byStage) keys.Clear();
         foreach (var entry in Index.All) Count(entry.Item, entry.Slot, 1);
     }
+
+    static QueueItem? CombineSchedules(QueueItem one, QueueItem other, WallTime now) =>
+        one.Supersedes(other) ? ScheduleMerge.Combine(one, other, now) : ScheduleMerge.Combine(other, one, now);
 
     void Count(QueueItem item, int slot, int sign) => Count(ItemFacts.Of(item, slot), sign);
 

@@ -40,6 +40,7 @@ sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
         if (IsDone || !host.HasSynced) return;
         giveUpAt ??= turn.Monotonic + Timeout;
         IsDone = Array.TrueForAll(nearby, drained.Contains) || turn.Monotonic >= giveUpAt;
+        IsDone &= host.Rejoin.IsCurrent || host.Rejoin.IsWaiting; // Otherwise it will know in a moment.
         if (IsDone) return;
         if (turn.Monotonic >= probeAt)
         {

@@ -19,6 +19,9 @@ sealed class QueueWatches(QueueHost host, QueueReplica replica)
 
     public bool IsEmpty => watches.Count == 0;
 
+    /// <summary>Whether a job waits for the success of a dead letter.</summary>
+    public bool WaitsForDeadLetter => replica.Store.Dead.Count > 0 && watches.Keys.Any(replica.Store.Dead.Contains);
+
     /// <returns>Null if the caller must wait.</returns>
     public QueueResult? Start(NodeId caller, QueueCall call, Turn turn)
     {

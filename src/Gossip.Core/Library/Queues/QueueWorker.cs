@@ -34,7 +34,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     /// <summary>The items that wait for this host's <see cref="Isolation"/>, or have it.</summary>
     readonly Dictionary<Dot, Suspect> suspects = [];
     OwnerChannel[] channels = [];
-    bool hasOldHosts;
+    bool hasOldHosts, hasExtensions;
     int nextChannel = host.Random.Below(QueueSlots.Total);
     Instant resendAt, progressAt;
 
@@ -43,9 +43,22 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     /// <summary>Since when an owner has not opened a session, or none has confirmed a report.</summary>
     public Instant? WaitsSince { get; private set; }
 
+    public RunCost Cost => handler.Cost;
+    public int Running => running.Count;
+    public bool HasWaitingItems => Array.Exists(channels, channel => channel.HasWaiting);
+
+    /// <summary>One of release 0.3.0 or earlier.</summary>
+    public bool HasOldOwner { get; private set; }
+
+    /// <summary>When it last started an item.</summary>
+    public Instant StartedAt { get; private set; }
+
+    /// <summary>How many more items the host's <see cref="RunBudget"/> lets it ask for.</summary>
+    public int Share { get; set; }
+
     bool TakesItems => !host.IsStopping || (host.ServesWaitingCallers && client.HasWatches);
 
-    int Free => !TakesItems || reports.Count >= MaxReports ? 0 : Math.Max(0, handler.Concurrency - running.Count);
+    public int Free => !TakesItems || reports.Count >= MaxReports ? 0 : Math.Max(0, handler.Concurrency - running.Count);
 
     /// <summary>An owner of release 0.2.0 would ignore the queue's limits.</summary>
     int Offered => host.Isolation.IsOn || (hasOldHosts && handler.Policy.HasLimits && !Array.TrueForAll(channels, IsNew)) ? 0 : Free;
@@ -53,6 +66,8 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     public void Place(QueuePlacement placement, Turn turn)
     {
         hasOldHosts = placement.HasOldHosts;
+        hasExtensions = placement.HasExtensions;
+        HasOldOwner = !placement.Owners.All(owner => host.SupportsExtensions(owner.Id));
         var earlier = channels;
         channels =
         [
@@ -100,7 +115,8 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         running.Remove(report.Key);
         host.Isolation.RunningItems--;
         EndIsolation(report.Key, turn);
-        Report(report with { Version = run.Version }, run.Slot, turn);
+        var known = hasExtensions ? report : report with { Exception = "", TraceId = "" };
+        Report(known with { Version = run.Version }, run.Slot, turn);
     }
 
     public void Flush(Turn turn)
@@ -122,7 +138,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             progressAt = turn.Monotonic + ProgressInterval;
             foreach (var key in progress.Keys) SendProgress(key);
         }
-        OwnerChannel.Share(channels, Offered, ref nextChannel);
+        OwnerChannel.Share(channels, Math.Min(Offered, Share), ref nextChannel);
         foreach (var channel in channels) Pull(channel, turn);
     }
 
@@ -135,16 +151,23 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             var batch = QueueLimits.TakeBatch(channel.Unsent, report => report.Size);
             QueueRun[] held = isHeartbeat ? [.. RunsIn(channel.Slots).Take(QueueLimits.BatchCount)] : [];
             var pull = new QueuePull(
-                handler.Queue, channel.Session, channel.Seen, channel.Credit, handler.Policy, batch, isHeartbeat, held);
+                handler.Queue, channel.Session, channel.Seen, channel.Credit, PolicyFor(channel), batch, isHeartbeat, held);
             pull = !hasOldHosts || IsNew(channel) ? pull with { Boot = host.Boot } : pull with
             {
-                Policy = handler.Policy with { MaxRunning = 0, Rate = 0 },
+                Policy = pull.Policy with { MaxRunning = 0, Rate = 0 },
                 Reports = [.. batch.Where(report => report.Outcome != RunOutcome.Progress).Select(report => report.ForOldOwner())],
             };
             host.Send(channel.Owner.Id, pull with { Slots = channel.Slots }, turn);
             (isHeartbeat, channel.ReportedCredit, channel.GrantedBytes) = (false, channel.Credit, 0);
         }
         host.FlushAt(channel.HeartbeatAt, turn);
+    }
+
+    QueuePolicy PolicyFor(OwnerChannel channel)
+    {
+        var policy = handler.Policy;
+        if (HasOldOwner && !host.SupportsExtensions(channel.Owner.Id)) return policy with { ExtraBurst = 0, DeadLetterRetention = 0 };
+        return host.Budget.Limits(this) ? policy with { PullsOnDemand = true, IsHostTooSmall = host.Budget.IsTooSmallFor(this) } : policy;
     }
 
     IEnumerable<QueueRun> RunsIn(QueueSlots slots) =>
@@ -176,8 +199,9 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         if (running.ContainsKey(item.Key)) running[item.Key] = (item.Version, slot);
         else if (reports.Remove(item.Key, out var sent) && sent.Report.Outcome == RunOutcome.Succeeded) Report(sent.Report, slot, turn);
         else if (item.Details.Isolation == IsolationStep.Requested && Free > 0) BeginIsolation(item, turn);
-        else if (MayStart(item))
+        else if (MayStart(item) && host.Budget.HasRoomFor(this))
         {
+            StartedAt = turn.Monotonic;
             if (suspects.TryGetValue(item.Key, out var suspect)) suspect.Until = turn.Monotonic + ItemCrashRules.WindowOf(item);
             running.Add(item.Key, (item.Version, slot));
             host.Isolation.RunningItems++;

@@ -47,8 +47,15 @@ readonly record struct TickRecord(long At, JobRef Job, ItemStage? Outcome, strin
 sealed record Recurrence(CronTiming Timing, MissedTickRule Missed, string Queue, string OrderKey, int Priority)
 {
     const int Fields = 11;
+    const long NeverPaused = 1;
 
     public bool IsPaused { get; init; }
+
+    /// <summary>When it was last paused or resumed; <see cref="NeverPaused"/> before that. 0 if release 0.3.0 has written it.</summary>
+    public long PauseChangedAt { get; init; }
+
+    /// <summary>Of two versions, the pause of the one with the greater number counts.</summary>
+    public long PauseOrder => PauseChangedAt != 0 ? PauseChangedAt : IsPaused ? NeverPaused + 1 : NeverPaused;
 
     /// <summary>Orders users' changes, so that one wins over any number of ticks on the other side of a partition.</summary>
     public long EditedAt { get; init; }
@@ -71,7 +78,7 @@ sealed record Recurrence(CronTiming Timing, MissedTickRule Missed, string Queue,
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(PauseChangedAt == 0 ? Fields : Fields + 1);
         writer.Write(Timing.Cron);
         writer.Write((byte)Timing.Syntax);
         writer.Write(Timing.Zone);
@@ -83,6 +90,7 @@ sealed record Recurrence(CronTiming Timing, MissedTickRule Missed, string Queue,
         writer.Write(EditedAt);
         writer.Write(Next);
         QueueCodec.WriteList(ref writer, Ticks);
+        if (PauseChangedAt != 0) writer.Write(PauseChangedAt);
     }
 
     public static Recurrence Read(ref MessagePackReader reader)
@@ -101,8 +109,9 @@ sealed record Recurrence(CronTiming Timing, MissedTickRule Missed, string Queue,
             EditedAt = QueueCodec.ReadTime(ref reader),
             Next = QueueCodec.ReadTime(ref reader),
             Ticks = QueueCodec.ReadList<TickRecord>(ref reader),
+            PauseChangedAt = fields > Fields ? QueueCodec.ReadTime(ref reader) : 0,
         };
-        Codec.SkipRest(ref reader, fields - Fields);
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return recurrence;
     }
 }

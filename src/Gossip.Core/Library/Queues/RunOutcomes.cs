@@ -5,10 +5,16 @@ namespace Gossip.Core.Queues;
 /// <summary>The next version of an item after a report of its run.</summary>
 sealed class RunOutcomes(QueueHost host)
 {
-    public static QueueItem Unstarted(QueueItem item, WallTime now) => RunRecord.End(item, null, now).To(ItemState.Waiting, now);
+    /// <summary>The item keeps its place in the queue.</summary>
+    public static QueueItem Unstarted(QueueItem item, WallTime now)
+    {
+        var since = item.Details.Runs is [.., { Result: RunResult.Running } run] ? new WallTime(run.StartedAt - run.Waited) : now;
+        return RunRecord.End(item, null, now).To(ItemState.Waiting, since);
+    }
 
     public QueueItem After(in RunReport report, QueueItem item, QueuePolicy policy, WallTime now)
     {
+        item = RunRecord.Annotate(item, report);
         switch (report.Outcome)
         {
             case RunOutcome.Succeeded:
@@ -37,8 +43,8 @@ sealed class RunOutcomes(QueueHost host)
             return failed.To(ItemState.Waiting, now, policy.DelayAfter(failed.Failures, host.Random.Unit()));
 
         // The partition may be the cause. So the last attempt is repeated once it has healed, or this side may proceed.
-        return host.Members.Authority is { IsOutnumbered: true, MayProceed: false }
-            ? item.To(ItemState.Waiting, now, (long)host.PartitionGrace.TotalMilliseconds)
+        return host.IsOutnumbered
+            ? item.To(ItemState.Waiting, now, (long)host.Timings.PartitionGrace.TotalMilliseconds)
             : failed.To(ItemState.Dead, now);
     }
 }

@@ -14,9 +14,14 @@ readonly record struct RunRecord(int Number, string Node, long StartedAt, long W
     : IQueueElement<RunRecord>
 {
     /// <summary>Without the error.</summary>
-    public const int MaxBytes = 40 + NodeBytes;
+    public const int MaxBytes = 48 + NodeBytes;
 
-    const int Fields = 7, NodeBytes = 64;
+    const int Fields = 7, AllFields = 9, NodeBytes = 64;
+
+    /// <inheritdoc cref="RunReport.Exception"/>
+    public string Exception { get; init; } = "";
+
+    public string TraceId { get; init; } = "";
 
     /// <summary>Adds a run to the history of an item that is due.</summary>
     public static JobDetails Start(QueueItem item, string node, ulong boot, WallTime now)
@@ -50,11 +55,24 @@ readonly record struct RunRecord(int Number, string Node, long StartedAt, long W
         return item with { Details = item.Details with { Runs = runs, RunnerBoot = 0, Isolation = IsolationStep.None } };
     }
 
+    /// <summary>Adds what a report tells to the item's last run. Earlier exceptions are cut, because each change rewrites them.</summary>
+    public static QueueItem Annotate(QueueItem item, in RunReport report)
+    {
+        if (item.Details.Runs is not [.., var last]) return item;
+        var cutsEarlier = item.Failures > 0 && report.Outcome == RunOutcome.Succeeded;
+        if (!report.HasDiagnostics && !cutsEarlier) return item;
+        var earlier = item.Details.Runs[..^1].Select(run =>
+            run with { Exception = Codec.Cut(run.Exception, QueueLimits.KeptExceptionBytes) });
+        last = last with { Exception = report.Exception, TraceId = report.TraceId };
+        return item with { Details = item.Details with { Runs = [.. earlier, last] } };
+    }
+
     public bool IsOn(string node) => Node == NameOf(node);
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Fields);
+        var hasAll = Exception.Length + TraceId.Length > 0;
+        writer.WriteArrayHeader(hasAll ? AllFields : Fields);
         writer.Write(Number);
         writer.Write(Node);
         writer.Write(StartedAt);
@@ -62,6 +80,9 @@ readonly record struct RunRecord(int Number, string Node, long StartedAt, long W
         writer.Write(EndedAt);
         writer.Write((byte)Result);
         writer.Write(Error);
+        if (!hasAll) return;
+        writer.Write(Exception);
+        writer.Write(TraceId);
     }
 
     public static RunRecord Read(ref MessagePackReader reader)
@@ -71,7 +92,9 @@ readonly record struct RunRecord(int Number, string Node, long StartedAt, long W
             QueueCodec.ReadCount(ref reader), Codec.ReadText(ref reader, NodeBytes, "queue.node"), QueueCodec.ReadTime(ref reader),
             QueueCodec.ReadDuration(ref reader), QueueCodec.ReadTime(ref reader),
             (RunResult)Codec.ReadUpTo(ref reader, (ulong)RunResult.Running, "queue.result"), QueueCodec.ReadError(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields >= AllFields)
+            run = run with { Exception = QueueCodec.ReadException(ref reader), TraceId = QueueCodec.ReadTraceId(ref reader) };
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : Fields));
         return run;
     }
 

@@ -14,12 +14,16 @@ static class ScheduleEdits
         return ScheduleQueue.Arm(item, given with { EditedAt = Stamp(removed, now), Next = next }, now);
     }
 
+    /// <param name="hasExtensions">All hosts can store the time of a pause.</param>
     /// <returns>Null if nothing changes.</returns>
-    public static QueueItem? Apply(in QueueCall call, QueueItem item, WallTime now)
+    public static QueueItem? Apply(in QueueCall call, QueueItem item, bool hasExtensions, WallTime now)
     {
         if (item.ChangedBy == call.Ticket || item.Details.Recurrence is not { } current) return null;
         var next = (call.Operation, call.Details.Recurrence) switch
         {
+            // It must not count as a change, or it would win over one that this host has not seen.
+            (QueueOperation.SetSchedule, { } same) when IsSame(same, current, now) && call.Body.Span.SequenceEqual(item.Body.Span) => null,
+
             // With the same timing, a tick that is due stays due: apps set their schedules again at each start.
             (QueueOperation.SetSchedule, { } given) => given with
             {
@@ -34,6 +38,8 @@ static class ScheduleEdits
             _ => null,
         };
         if (next is null) return null;
+        var pauseChangedAt = call.Operation == QueueOperation.SetSchedule ? current.PauseOrder : Stamp(item, now);
+        next = next with { PauseChangedAt = hasExtensions ? pauseChangedAt : 0 };
         item = item with { ChangedBy = call.Ticket, Body = call.Operation == QueueOperation.SetSchedule ? call.Body : item.Body };
         return ScheduleQueue.Arm(item, next with { EditedAt = Stamp(item, now) }, now);
     }
@@ -44,6 +50,11 @@ static class ScheduleEdits
         {
             Details = item.Details with { Recurrence = item.Details.Recurrence! with { EditedAt = Stamp(item, now) } },
         };
+
+    /// <summary>A next tick that a wrong clock or outdated time zone rules have put too late is a difference too.</summary>
+    static bool IsSame(Recurrence given, Recurrence current, WallTime now) =>
+        given.Timing == current.Timing && given.Missed == current.Missed && given.Queue == current.Queue
+        && given.OrderKey == current.OrderKey && given.Priority == current.Priority && current.Next <= FirstTick(given, now);
 
     static long FirstTick(Recurrence recurrence, WallTime now)
     {

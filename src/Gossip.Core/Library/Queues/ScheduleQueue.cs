@@ -44,7 +44,11 @@ static class ScheduleQueue
         for (var twin = first?.Twin; twin is not null; twin = twin.Twin)
             if ((twin.Item.EditedAt, twin.Item.Key).CompareTo((latest!.Item.EditedAt, latest.Item.Key)) > 0) latest = twin;
         for (var twin = first; twin is not null; twin = twin.Twin)
-            if (twin != latest && !twin.Item.IsFinal) store.Merge(twin.Item.Finish(ItemState.Cancelled, now, Policy.Retention), now);
+        {
+            if (twin == latest || twin.Item.IsFinal) continue;
+            if (ScheduleMerge.Combine(latest!.Item, twin.Item, now) is { } combined) store.Merge(combined, now);
+            store.Merge(twin.Item.Finish(ItemState.Cancelled, now, Policy.Retention), now);
+        }
         return latest;
     }
 }

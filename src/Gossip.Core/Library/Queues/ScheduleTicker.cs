@@ -24,17 +24,24 @@ sealed class ScheduleTicker(QueueHost host, QueueStore store, OwnerCalls calls)
     readonly HashSet<Dot> enqueuing = [];
     readonly Dictionary<JobRef, CallQueue> watches = [];
     readonly Dictionary<Dot, string> errors = [];
+    readonly TickBacklog backlog = new(calls);
+
+    /// <summary>Names that two items have, because a host has set the schedule before it had joined.</summary>
+    readonly Queue<string> twins = [];
+
     Instant checkAt;
 
     /// <summary>Why ticks are not enqueued, or null.</summary>
     public string? Problem => errors.Count == 0 ? null : errors.Values.First() + (errors.Count > 1 ? $" ({errors.Count} schedules)" : "");
 
     /// <summary>The other side of a partition is likely to have the schedules too.</summary>
-    public bool MustWait => host.Members.Authority is { IsOutnumbered: true, MayProceed: false };
+    public bool MustWait => host.IsOutnumbered;
 
     public void Tick(Turn turn)
     {
         if (turn.Now.IsWallUncertain || MustWait) return;
+        if (host.Rejoin.HoldsTicks(turn.Monotonic)) return;
+        while (twins.TryDequeue(out var name)) ScheduleQueue.Latest(name, store, turn.Wall);
         if (turn.Monotonic >= checkAt)
         {
             checkAt = turn.Monotonic + QueueHost.Heartbeat;
@@ -55,6 +62,7 @@ sealed class ScheduleTicker(QueueHost host, QueueStore store, OwnerCalls calls)
     public void OnChanged(QueueItem item)
     {
         if (item.Error.Length == 0) errors.Remove(item.Key);
+        if (!item.IsFinal && store.Index.Find(item.Id)?.Twin is not null) twins.Enqueue(item.Id);
         if (!item.IsFinal) return;
         foreach (var tick in item.Details.Recurrence?.Ticks ?? []) StopWatching(tick.Job);
     }
@@ -68,6 +76,7 @@ sealed class ScheduleTicker(QueueHost host, QueueStore store, OwnerCalls calls)
     {
         var now = turn.Wall.UnixMilliseconds;
         if (ScheduleQueue.Latest(entry.Item.Id, store, turn.Wall) != entry || entry.Item is not { IsFinal: false } item) return;
+        if (item.Stage == ItemStage.Blocked) return; // It has just got the pause of its twin.
         if (Parse(item, turn) is not { } spec) return;
         var recurrence = item.Details.Recurrence!;
 
@@ -82,9 +91,27 @@ sealed class ScheduleTicker(QueueHost host, QueueStore store, OwnerCalls calls)
         }
         store.Merge(item.To(ItemState.Running, turn.Wall) with { Details = item.Details with { Recurrence = recurrence } }, turn.Wall);
         if (!enqueuing.Add(item.Key)) return;
+        backlog.Check(recurrence, turn, (isMissed, later) => OnChecked(item, recurrence, spec.NextAfter(tick) ?? 0, isMissed, later));
+    }
+
+    void OnChecked(QueueItem fired, Recurrence recurrence, long next, bool isMissed, Turn turn)
+    {
+        // Any change by a user ends the state Running, and the schedule then fires again if it still should.
+        var item = store.Find(fired.Key, turn.Wall)?.Item;
+        if (item is not { State: ItemState.Running } || item.EditedAt != fired.EditedAt)
+        {
+            enqueuing.Remove(fired.Key);
+            return;
+        }
+        if (isMissed)
+        {
+            enqueuing.Remove(fired.Key);
+            store.Merge(ScheduleQueue.Arm(item, item.Details.Recurrence! with { Next = next }, turn.Wall), turn.Wall);
+            return;
+        }
         calls.Start(
-            recurrence.Enqueue(ScheduleQueue.JobIdOf(item.Id, tick), item.Body),
-            (reply, later) => OnEnqueued(item.Key, recurrence, spec.NextAfter(tick) ?? 0, reply, later));
+            recurrence.Enqueue(ScheduleQueue.JobIdOf(item.Id, recurrence.Next), item.Body),
+            (reply, later) => OnEnqueued(item.Key, recurrence, next, reply, later));
     }
 
     ScheduleSpec? Parse(QueueItem item, Turn turn)

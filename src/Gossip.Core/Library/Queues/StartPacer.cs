@@ -12,10 +12,12 @@ sealed class StartPacer
     double interval, slack, last;
 
     /// <param name="rate">0 for no limit.</param>
-    public void Limit(int rate, long period)
+    /// <param name="extraBurst">So many unused starts are saved up, as in a token bucket.</param>
+    public void Limit(int rate, long period, int extraBurst = 0)
     {
         slack = Math.Min(MaxSlack, period / 50.0);
         interval = rate == 0 ? 0 : (period + slack) / rate;
+        slack += extraBurst * interval;
     }
 
     public void Resume(long lastStart) => last = Math.Max(last, lastStart);

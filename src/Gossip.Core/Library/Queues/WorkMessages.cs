@@ -50,12 +50,20 @@ enum RunOutcome : byte
 readonly record struct RunReport(Dot Key, int Version, RunOutcome Outcome, string Error, ReadOnlyMemory<byte> Result)
     : IQueueElement<RunReport>
 {
-    const int Fields = 6;
+    const int Fields = 6, AllFields = 9;
 
     /// <summary>By the outcome: a delay in milliseconds, an <see cref="IsolationStep"/>, or a percentage.</summary>
     public long Value { get; init; }
 
-    public int Size => 48 + (3 * Error.Length) + Result.Length;
+    /// <summary>What the handler threw, with its inner exceptions and stack traces.</summary>
+    public string Exception { get; init; } = "";
+
+    public string TraceId { get; init; } = "";
+
+    /// <summary>Release 0.3.0 does not know these.</summary>
+    public bool HasDiagnostics => Exception.Length + TraceId.Length > 0;
+
+    public int Size => 56 + (3 * (Error.Length + Exception.Length)) + TraceId.Length + Result.Length;
 
     /// <summary>With the nearest outcome that release 0.2.0 can read.</summary>
     public RunReport ForOldOwner() => Outcome switch
@@ -68,13 +76,16 @@ readonly record struct RunReport(Dot Key, int Version, RunOutcome Outcome, strin
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(Value == 0 ? Fields : Fields + 1);
+        writer.WriteArrayHeader(HasDiagnostics ? AllFields : Value == 0 ? Fields : Fields + 1);
         QueueCodec.WriteDot(ref writer, Key);
         writer.Write(Version);
         writer.Write((byte)Outcome);
         writer.Write(Error);
         writer.Write(Result.Span);
-        if (Value != 0) writer.Write(Value);
+        if (Value != 0 || HasDiagnostics) writer.Write(Value);
+        if (!HasDiagnostics) return;
+        writer.Write(Exception);
+        writer.Write(TraceId);
     }
 
     public static RunReport Read(ref MessagePackReader reader)
@@ -86,8 +97,10 @@ readonly record struct RunReport(Dot Key, int Version, RunOutcome Outcome, strin
             Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error"), QueueCodec.ReadBody(ref reader))
         {
             Value = fields > Fields ? QueueCodec.ReadDuration(ref reader) : 0,
+            Exception = fields > Fields + 1 ? QueueCodec.ReadException(ref reader) : "",
+            TraceId = fields > Fields + 2 ? QueueCodec.ReadTraceId(ref reader) : "",
         };
-        Codec.SkipRest(ref reader, fields - Fields - 1);
+        Codec.SkipRest(ref reader, fields - AllFields);
         return element;
     }
 }
@@ -151,7 +164,7 @@ readonly record struct QueueGrant(string Queue, ulong Session, ulong Number, Que
 {
     const int Fields = 6;
 
-    /// <summary>The owner of some shards has more items that are due.</summary>
+    /// <summary>The owner has more items that are due. Only a worker that divides its capacity is told.</summary>
     public bool HasWaiting { get; init; }
 
     public static MessageKind Kind => MessageKind.QueueGrant;

@@ -49,7 +49,7 @@ sealed class WorkerSession(NodeId worker, ulong id)
         while (isKnown && unseen.TryPeek(out var item) && item.Grant <= pull.Seen) unseenBytes -= unseen.Dequeue().Size;
         free = isKnown ? Math.Min(pull.Free, QueueLimits.MaxConcurrency) : 0;
         // After a lost grant, a later one moves the worker's count past it, and its next heartbeat shows the loss.
-        isGrantDue |= !isKnown || (pull.IsHeartbeat && unseen.Count > 0);
+        isGrantDue |= !isKnown || (pull.IsHeartbeat && (unseen.Count > 0 || (Policy.PullsOnDemand && pull.Seen != grants)));
         return isKnown;
     }
 
@@ -86,6 +86,8 @@ sealed class WorkerSession(NodeId worker, ulong id)
 
     public void Send(string queue, QueueHost host, long safe, bool hasWaiting, Turn turn)
     {
+        // Such a worker must keep its capacity for a grant that waits for the disks.
+        hasWaiting |= Policy.PullsOnDemand && reserved.Count > 0;
         isGrantDue |= hasWaiting != toldWaiting;
         toldWaiting = hasWaiting;
         while (isGrantDue || granted.Count + cancelled.Count > 0 || CanConfirm(safe))

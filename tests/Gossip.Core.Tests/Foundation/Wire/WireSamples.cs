@@ -187,6 +187,7 @@ static class WireSamples
         Of(new QueueDrained("mail", 5)),
         Of(new QueueOffer("mail", 6, [new KeyRange(new Dot(new WriterId(7), 1), 3)]) { Slots = new(5) }),
         Of(new QueueInventory("mail", 9, 6, [new KeyRange(new Dot(new WriterId(7), 1), 2)])),
+        Of(new RejoinReport(RejoinState.Complete, WantsResponse: true)),
     ];
 
     static JobDetails Details => new()

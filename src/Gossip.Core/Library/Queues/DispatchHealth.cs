@@ -1,0 +1,78 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>Follows an owner's starts and ends of runs, and reports when accepted work does not get done.</summary>
+sealed class DispatchHealth(string queue)
+{
+    public const string NoHandler = "QueueWithoutHandler", Stalled = "QueueStalled", Failing = "QueueFailing";
+    public const string Suspected = "QueueItemSuspected";
+
+    /// <summary>More than the default attempts, so that one bad item is not enough.</summary>
+    const int FailuresInARow = 10;
+
+    /// <summary>Longer than a restart of the only host with the handler.</summary>
+    static readonly TimeSpan NoHandlerAfter = TimeSpan.FromSeconds(15);
+
+    static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(5), FailingFor = TimeSpan.FromMinutes(5);
+
+    /// <summary>A suspect is looked at again within 2 s.</summary>
+    static readonly TimeSpan SuspectedFor = TimeSpan.FromSeconds(3);
+
+    Instant progressAt, failedAt;
+    Instant? suspectWaitedAt;
+    int failures;
+    string lastError = "";
+    bool hasLogged;
+
+    public QueueObstacle Obstacle { get; private set; }
+
+    public void OnAssigned(QueueObstacle obstacle, Turn turn)
+    {
+        if (obstacle != Obstacle)
+        {
+            Obstacle = obstacle;
+            progressAt = turn.Monotonic;
+            hasLogged = false;
+        }
+        if (hasLogged || FindStandstill(turn.Monotonic) is not { } problem) return;
+        hasLogged = true;
+        turn.Note(new NodeNote(NoteLevel.Warning, problem.Type, queue, problem.Message));
+    }
+
+    public void OnReport(in RunReport report, Instant now)
+    {
+        if (report.Outcome != RunOutcome.Declined) progressAt = now;
+        if (report.Outcome == RunOutcome.Succeeded) failures = 0;
+        if (report.Outcome is not (RunOutcome.Failed or RunOutcome.FailedForGood)) return;
+        failures++;
+        failedAt = now;
+        lastError = report.Error;
+    }
+
+    public void OnSuspectWaits(Instant now) => suspectWaitedAt = now;
+
+    public void Check(List<HealthProblem> problems, Instant now)
+    {
+        if (FindStandstill(now) is { } standstill) problems.Add(standstill);
+        // Only the exception's type: its message may hold the app's data, and health is widely visible.
+        if (failures >= FailuresInARow && now - failedAt < FailingFor)
+            problems.Add(new HealthProblem(Failing,
+                $"the last {FailuresInARow} runs of queue {queue} have failed ({lastError.Split(':')[0]}). See their history"));
+        if (now - suspectWaitedAt < SuspectedFor)
+            problems.Add(new HealthProblem(Suspected,
+                $"jobs of queue {queue} take turns or run alone, because hosts crashed while they ran. Restart those hosts"));
+    }
+
+    HealthProblem? FindStandstill(Instant now) => Obstacle switch
+    {
+        QueueObstacle.NoHandler or QueueObstacle.TooLarge when now - progressAt >= NoHandlerAfter =>
+            new HealthProblem(NoHandler, $"jobs of queue {queue} cannot run: {Obstacle.Explain()}"),
+        QueueObstacle.Busy or QueueObstacle.ConcurrencyLimit or QueueObstacle.Backup when now - progressAt >= StalledAfter =>
+            new HealthProblem(Stalled, $"jobs of queue {queue} wait, because {Obstacle.Explain()}. No run has ended or reported progress "
+                + $"for {StalledAfter.TotalMinutes:0} minutes. Give handlers that hang a Timeout, and let long ones call ReportProgress"),
+        _ => null,
+    };
+}

@@ -1,0 +1,43 @@
+using System.Buffers.Binary;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>Stores which hosts were running beside this one. After its restart, those are the ones that may have newer data.</summary>
+sealed class LastPeers(OwnRecords records)
+{
+    const string PeersKey = "rejoin/peers", StoppedKey = "rejoin/stopped";
+
+    /// <summary>An empty value would delete the record, so each has a first byte that is not part of the list.</summary>
+    const int HeaderBytes = 1;
+
+    /// <summary>Null if the host had no queues, or an earlier release wrote the directory.</summary>
+    public NodeId[]? Read() => records.Held.TryGetValue(PeersKey, out var stored)
+        ? [.. stored[HeaderBytes..].ToArray().Chunk(sizeof(ulong)).Select(id => new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(id)))]
+        : null;
+
+    public void Write(IEnumerable<NodeId> peers, Turn turn)
+    {
+        ulong[] ids = [.. peers.Select(peer => peer.Value).Order()];
+        var value = new byte[HeaderBytes + (ids.Length * sizeof(ulong))];
+        foreach (var (index, id) in ids.Index())
+            BinaryPrimitives.WriteUInt64LittleEndian(value.AsSpan(HeaderBytes + (index * sizeof(ulong))), id);
+        if (!records.Held.GetValueOrDefault(PeersKey).Span.SequenceEqual(value)) records.Keep(PeersKey, value, turn);
+    }
+
+    public void Delete(Turn turn)
+    {
+        if (records.Held.ContainsKey(PeersKey)) records.Keep(PeersKey, default, turn);
+    }
+
+    public void OnStopped(Turn turn)
+    {
+        if (Read() is []) records.KeepNumber(StoppedKey, (ulong)turn.Wall.UnixMilliseconds, turn);
+    }
+
+    /// <summary>Whether this host was the only one, and shut down at most so long ago.</summary>
+    public bool StoppedAloneWithin(TimeSpan time, WallTime now) =>
+        Read() is [] && Math.Abs(now.UnixMilliseconds - (long)records.Number(StoppedKey)) < time.TotalMilliseconds;
+}

@@ -1,0 +1,83 @@
+using Gossip.Core;
+using Gossip.Core.Queues;
+using Gossip.Simulation.Machines;
+
+namespace Gossip.Simulation.Tests.Library;
+
+/// <summary>Hosts whose handlers take time, and are served again after a restart.</summary>
+sealed class JobCluster
+{
+    public JobCluster(int hosts)
+    {
+        Hosts = HostCluster.Start(hosts);
+        foreach (var node in Nodes)
+            node.Signalled += (_, hostEvent) =>
+            {
+                if (hostEvent is RunItem run) Begin(node, run);
+            };
+    }
+
+    public HostCluster Hosts { get; }
+    public SimNode[] Nodes => Hosts.Nodes;
+    public SimNode Owner => Nodes.Single(node => node.IsUp && HostCluster.StoreOf(node) is { Index.Owned.IsEmpty: false });
+    public List<string> Started { get; } = [];
+    public List<string> Ended { get; } = [];
+    public Func<RunItem, double> Seconds { get; set; } = _ => 0.01;
+    public RunOutcome Outcome { get; set; } = RunOutcome.Succeeded;
+    public ServeQueue[] Handlers { get; set; } = [new(HostCluster.Queue, 16, QueuePolicy.Default)];
+    public string[] Problems => [.. Nodes.Where(node => node.IsUp).SelectMany(Hosts.Problems)];
+
+    public void Run(double seconds) => Hosts.Run(seconds);
+
+    /// <summary>Starts the hosts that are down.</summary>
+    public void Serve(params SimNode[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            node.Start();
+            foreach (var handler in Handlers) node.Ask(handler, _ => { });
+        }
+    }
+
+    public void Stop(SimNode node)
+    {
+        Hosts.World.Handle(node, NodeInput.StopRequested());
+        Hosts.Ask(node, new HandOverQueues());
+        Hosts.World.Handle(node, NodeInput.AwayRequested());
+        Run(1);
+        node.Store.CloseCleanly();
+        node.LosePower();
+    }
+
+    public void CutOff(SimNode node)
+    {
+        foreach (var other in Nodes.Where(other => other != node))
+        {
+            Hosts.World.Network.Block(node.Index, other.Index, true);
+            Hosts.World.Network.Block(other.Index, node.Index, true);
+        }
+    }
+
+    public void Heal() => Hosts.World.Network.Heal();
+
+    public QueueResult Call(SimNode node, QueueOperation operation, string id, string queue = HostCluster.Queue) =>
+        Assert.IsType<QueueReply>(Hosts.Ask(node, new CallQueue(queue, QueueCall.Of(operation, id)))).Result;
+
+    public void SetSchedule(SimNode node, Recurrence schedule)
+    {
+        var call = QueueCall.Of(QueueOperation.SetSchedule, "report") with { Details = new JobDetails { Recurrence = schedule } };
+        Assert.Single(Assert.IsType<QueueReply>(Hosts.Ask(node, new CallQueue(ScheduleQueue.Name, call), seconds: 5)).Result.Items);
+    }
+
+    void Begin(SimNode node, RunItem run)
+    {
+        Started.Add(run.Item.Id);
+        var life = node.Life;
+        Hosts.World.After(TimeSpan.FromSeconds(Seconds(run)), () =>
+        {
+            if (!node.IsUp || node.Life != life) return;
+            Ended.Add(run.Item.Id);
+            node.Ask(new EndRun(run.Queue, new RunReport(run.Item.Key, 0, Outcome, "", default)), _ => { });
+        });
+    }
+}
