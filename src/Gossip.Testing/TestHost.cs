@@ -135,6 +135,8 @@ public sealed class TestHost
         processes.Add((app, sandbox));
         Driver.Sandboxes.Add(sandbox);
         state = TestHostState.Running;
+        var own = sandbox;
+        app.Exit.ContinueWith(_ => own.OnExit(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         app.Start(Driver.Pool, () => Cluster.RunAppAsync(this));
         // Until its node starts, the app may be waiting for real I/O, and the clock must not run away from it.
         Driver.WaitUntil(() => sandbox.IsListening || app.Exit.IsCompleted || (app.Host is not null && HasTimers), Driver.RestTimeout);

@@ -50,7 +50,7 @@ public sealed class QueueTests
     {
         await using var cluster = await Clusters.StartAsync(gossip => gossip.AddQueue<int, int>("square", async (item, context, stop) =>
         {
-            await WorkAsync(item, context, TimeSpan.FromSeconds(item < 6 ? 1 : 20), stop);
+            await WorkAsync(item, context, TimeSpan.FromSeconds(item < 6 ? 20 : 30), stop);
             return item;
         }, queue => queue.MaxAttempts = 1));
         var jobs = await EnqueueAsync(cluster, cluster.Hosts[2], 12);

@@ -11,7 +11,7 @@ namespace Gossip.Node.Backup;
 /// </summary>
 sealed class BackupWriter(BackupNode node)
 {
-    const int BufferBytes = 256 << 10;
+    const int BufferBytes = 256 << 10, MaxAttempts = 3;
 
     public async Task<BackupSummary> WriteAsync(Stream destination, CancellationToken cancel)
     {
@@ -44,27 +44,39 @@ sealed class BackupWriter(BackupNode node)
             yield return new StateLine(group, state.Entries.Length);
             foreach (var (key, value) in state.Entries) yield return new EntryLine(key, value.ToArray());
         }
+        var hosts = await SurveyAsync(cancel).ConfigureAwait(false);
+        foreach (var (name, progress) in hosts.Schedules.OrderBy(schedule => schedule.Key, StringComparer.Ordinal))
+            yield return new ScheduleLine(name, progress.Write());
+        // What a lost attempt has written stays. A restore adds each id once.
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            await using var queues = new QueueBackup(node, cancel);
+            await queues.BeginAsync(QueuesOf(hosts), async () => QueuesOf(await SurveyAsync(cancel).ConfigureAwait(false)))
+                .ConfigureAwait(false);
+            foreach (var queue in queues.Queues)
+                if (await IsPausedAsync(queue, cancel).ConfigureAwait(false)) yield return new PausedQueueLine(queue);
+            await foreach (var line in queues.ReadAsync(cancel).ConfigureAwait(false)) yield return line;
+            if (!queues.IsLost) yield break;
+        }
+        throw new GossipRefusedException("the queues kept moving between hosts during the backup. Try again when the deployment is over");
+    }
+
+    static IEnumerable<string> QueuesOf(HostsSurveyed hosts) =>
+        hosts.Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct();
+
+    async Task<HostsSurveyed> SurveyAsync(CancellationToken cancel)
+    {
         var hosts = await node.AskAsync<HostsSurveyed>(new SurveyHosts(), "hosts", cancel).ConfigureAwait(false);
         if (!hosts.Silent.IsEmpty)
             throw new GossipRefusedException($"{string.Join(", ", hosts.Silent)} did not say which queues they hold. Try again");
         if (hosts.Reports.FirstOrDefault(host => host.Value.IsCut && host.Value.Queues.Length == HostReport.MaxEntries).Key is { } crowded)
             throw new GossipRefusedException($"{crowded} has more than {HostReport.MaxEntries} queues, which a backup cannot list");
-        foreach (var (name, progress) in hosts.Schedules.OrderBy(schedule => schedule.Key, StringComparer.Ordinal))
-            yield return new ScheduleLine(name, progress.Write());
-        var queues = hosts.Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct().ToArray();
-        foreach (var queue in queues)
-            if ((await CallAsync(queue, QueueCursor.Start.Call(QueueOperation.Describe)).ConfigureAwait(false)).Report!.IsPaused)
-                yield return new PausedQueueLine(queue);
-        foreach (var queue in queues.Prepend(ScheduleQueue.Name))
-            for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
-            {
-                var page = await CallAsync(queue, cursor.Call(QueueOperation.ListBacklog)).ConfigureAwait(false);
-                foreach (var item in page.Items)
-                    yield return item.Details.Recurrence is { } schedule ? JobScheduleLine.Of(item, schedule) : ItemLine.Of(queue, item);
-                next = cursor.Next(page);
-            }
+        return hosts;
+    }
 
-        async Task<QueueResult> CallAsync(string queue, QueueCall call) =>
-            (await node.AskAsync<QueueReply>(new CallQueue(queue, call), $"queue {queue}", cancel).ConfigureAwait(false)).Result;
+    async Task<bool> IsPausedAsync(string queue, CancellationToken cancel)
+    {
+        var describe = new CallQueue(queue, QueueCursor.Start.Call(QueueOperation.Describe));
+        return (await node.AskAsync<QueueReply>(describe, $"queue {queue}", cancel).ConfigureAwait(false)).Result.Report!.IsPaused;
     }
 }

@@ -5,8 +5,8 @@ namespace Gossip;
 public interface IGossipBackup
 {
     /// <summary>
-    /// Writes each state as of one moment, each schedule's progress, and the unfinished items and dead letters of each queue. The content
-    /// is not encrypted.
+    /// Writes each state as of one moment, each schedule's progress, and every item that was unfinished or a dead letter at one moment,
+    /// the same for all queues. The content is not encrypted.
     /// </summary>
     Task<BackupSummary> WriteAsync(Stream destination, CancellationToken cancel = default);
 

@@ -21,7 +21,11 @@ abstract record QueueLine : BackupLine
     protected static bool IsJob(string queue, string id) => NameGrammar.IsDnsLabel(queue) && id.Length > 0 && Fits(id, QueueLimits.IdBytes);
 }
 
-sealed record ParentJob(string Queue, string Id, int Slot);
+sealed record ParentJob(
+    string Queue, string Id, int Slot, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AnyEnd = false)
+{
+    public static ParentJob Of(JobRef job) => new(job.Queue, job.Id, job.Slot, job.AcceptsAnyEnd);
+}
 
 /// <param name="DueAt">In Unix milliseconds; 0 for an item without a delay.</param>
 sealed record ItemLine(
@@ -37,7 +41,7 @@ sealed record ItemLine(
         return new ItemLine(
             queue, item.Id, item.Body.ToArray(), item.Wait == 0 ? 0 : item.Since.UnixMilliseconds + item.Wait, item.State == ItemState.Dead,
             item.Failures, item.Error, item.Trace, details.KeyHash == 0 ? null : details.OrderKey, details.Sequence, details.Priority,
-            details.After.Length == 0 ? null : Array.ConvertAll(details.After, job => new ParentJob(job.Queue, job.Id, job.Slot)));
+            details.After.Length == 0 ? null : Array.ConvertAll(details.After, ParentJob.Of));
     }
 
     public override bool IsValid() => IsJob(Queue, Id)
@@ -59,7 +63,7 @@ sealed record ItemLine(
             OrderKey = Key ?? "",
             Sequence = Sequence,
             Priority = Priority,
-            After = Array.ConvertAll(After ?? [], job => new JobRef(job.Queue, job.Id, Dot.None, job.Slot)),
+            After = Array.ConvertAll(After ?? [], job => new JobRef(job.Queue, job.Id, Dot.None, job.Slot) { AcceptsAnyEnd = job.AnyEnd }),
         },
     });
 }

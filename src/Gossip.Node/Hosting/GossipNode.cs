@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Node.Queues;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -36,6 +37,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     volatile Task? start;
     volatile bool isStopping;
     volatile Exception? startError;
+    Exception? fatalError;
     bool startedEarly;
 
     /// <summary>A node that does not run yet.</summary>
@@ -83,6 +85,9 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
 
     /// <summary>Its tables are as good as its peers', or it stands alone.</summary>
     internal bool IsSynced => running is { Loop.IsSynced: true };
+
+    /// <summary>An exception from a call may now stop the app's start.</summary>
+    internal bool IsHostStarting => host is { ApplicationStarted.IsCancellationRequested: false };
 
     /// <summary>It was told where others are.</summary>
     internal bool HasSeeds => options.Seeds.Count > 0 || options.Discover;
@@ -139,7 +144,15 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     /// Ends the host app's workloads and, if it leaves (<see cref="GossipOptions.LeaveOnStop"/>), all its pods; then the node.
     /// </summary>
     /// <param name="cancellationToken">There is no time left: what runs has a second to end.</param>
+    /// <exception cref="InvalidOperationException">The node has failed, and that is why its host stops.</exception>
     public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await StopOnceAsync(cancellationToken).ConfigureAwait(false);
+        // A Main that returns 0 after Run would override the exit code.
+        if (Interlocked.Exchange(ref fatalError, null) is { } error) throw new InvalidOperationException("the node has failed", error);
+    }
+
+    async Task StopOnceAsync(CancellationToken hurry)
     {
         lock (gate)
         {
@@ -153,8 +166,21 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
             if (running is not { } stopping) return;
             // If the host failed to start, code that was held back never runs, and there is nothing to wait for.
             ready.TrySetCanceled(CancellationToken.None);
-            await stopping.StopAsync(cancellationToken).ConfigureAwait(false);
-            Stopped(stopping.Name);
+            var queues = stopping.Features.Get<QueueFeature>();
+            if (queues.HasHandlers)
+            {
+                // Jobs end first, because they may use locks and other features.
+                stopping.BeginStop();
+                await queues.DrainAsync(hurry).ConfigureAwait(false);
+            }
+            if (queues.ExclusiveRuns() is { IsCompleted: false } runs)
+            {
+                // Once this node has left, their keys start elsewhere. So it stays until they end, or the process does.
+                await queues.Handover.FinishAsync(hurry).ConfigureAwait(false);
+                _ = StopAfterAsync(runs, stopping, CancellationToken.None);
+                return;
+            }
+            await StopAfterAsync(Task.CompletedTask, stopping, hurry).ConfigureAwait(false);
         }
         finally
         {
@@ -162,8 +188,15 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         }
     }
 
+    async Task StopAfterAsync(Task runs, RunningNode stopping, CancellationToken hurry)
+    {
+        await runs.ConfigureAwait(false);
+        await stopping.StopAsync(hurry).ConfigureAwait(false);
+        Stopped(stopping.Name);
+    }
+
     /// <summary>Stops it at once, if it runs.</summary>
-    public async ValueTask DisposeAsync() => await StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
+    public async ValueTask DisposeAsync() => await StopOnceAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
 
     /// <summary>Asks this node. A write is answered when it is durable here; refused Unavailable when the node stops first.</summary>
     public Task<Reply> AskAsync(Request request, CancellationToken cancel = default) => Running.Loop.AskAsync(request, cancel);
@@ -270,6 +303,13 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         return running ?? throw (startError is { } error ? new($"the node failed to start: {error.Message}", error) : NotRunning());
     }
 
+    /// <summary>Does not wait for the host either, because apps set their schedules and enqueue between Build and Run.</summary>
+    internal ValueTask<RunningNode> StartNowAsync(CancellationToken cancel)
+    {
+        if (host is not null) startAsked.TrySetResult();
+        return StartedAsync(cancel);
+    }
+
     RunningNode Running => running ?? throw NotRunning();
 
     static InvalidOperationException NotRunning() => new("the node is not running");
@@ -285,7 +325,14 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         catch (Exception fault)
         {
             CannotGoOn(started.Name, fault.Message, fault);
-            host?.StopApplication();
+            if (host is null) return;
+            // Supervisors restart only what has failed. The hosts of a test cluster share the test's process.
+            if (App.Sandbox is null)
+            {
+                fatalError = fault;
+                if (Environment.ExitCode == 0) Environment.ExitCode = 1;
+            }
+            host.StopApplication();
         }
     }
 

@@ -177,9 +177,18 @@ public sealed class GossipOptions
 
     /// <summary>
     /// How long stopping may take before what still runs here is killed, or given up where that is the host app's own code.
-    /// Queue items that no other host has yet are handed over beyond it, until the host's shutdown timeout.
+    /// Queue items that no other host has yet are handed over beyond it, until the host's shutdown timeout. Running jobs have until 5 s
+    /// before that timeout, or a quarter of this if it is below its default of 10 s.
     /// </summary>
-    public TimeSpan LeaveWithin { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan LeaveWithin { get; set; } = DefaultLeaveWithin;
+
+    internal static TimeSpan DefaultLeaveWithin => TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How many jobs this host runs at a time, of all its queues together. Queues with waiting jobs share it evenly, each within its
+    /// <see cref="QueueOptions.Concurrency"/>. Default: null, for no such limit.
+    /// </summary>
+    public int? MaxConcurrentJobs { get; set; }
 
     /// <summary>Bytes of log after which it is replaced by a snapshot.</summary>
     public long CompactAt { get; set; } = 16 << 20;

@@ -29,7 +29,8 @@ sealed class GossipJobs : IGossipJobs
                 ? await running.CallAsync(watch, cancel).ConfigureAwait(false)
                 : await running.AskAsync(request, cancel).ConfigureAwait(false);
         });
-        schedules = new JobSchedules(caller, node.App.LoggerOf("Gossip.Schedule"));
+        var logger = node.App.LoggerOf("Gossip.Schedule");
+        schedules = new JobSchedules(caller, logger, node.App.Time) { Startup = new StartupSchedules(node, logger) };
         time = node.App.Time;
     }
 
@@ -37,13 +38,13 @@ sealed class GossipJobs : IGossipJobs
     internal GossipJobs(Func<Request, CancellationToken, Task<Reply>> ask, TimeProvider time)
     {
         caller = new QueueCaller(ask);
-        schedules = new JobSchedules(caller, NullLogger.Instance);
+        schedules = new JobSchedules(caller, NullLogger.Instance, time);
         this.time = time;
     }
 
     public async Task<JobInfo?> FindAsync(string queue, string id, CancellationToken cancel = default) =>
-        await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false) is { Items: [var item] }
-            ? JobViews.Job(queue, item, caller)
+        await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false) is { Items: [var item] } found
+            ? JobViews.Job(queue, item, caller, found.Obstacle)
             : null;
 
     public async Task<JobPage<JobInfo>> ListAsync(string queue, JobState state, JobQuery? query = null, CancellationToken cancel = default)
@@ -107,20 +108,20 @@ sealed class GossipJobs : IGossipJobs
             if (reply is Refused { Because: not (RefusedBecause.AlreadyExists or RefusedBecause.Conflict) } refused)
                 throw QueueCaller.Unavailable(queue, refused.Message);
             var reports = await DescribeAsync(queue, cancel).ConfigureAwait(false);
-            if (reply is not Refused && reports.TrueForAll(report => report.IsPaused == isPaused)) return;
+            if (reply is not Refused && reports.TrueForAll(owner => owner.Report!.IsPaused == isPaused)) return;
             await Task.Delay(PausePollInterval, time, cancel).ConfigureAwait(false);
         }
         throw QueueCaller.Unavailable(queue, "the setting is stored, but has not reached the queue's owner. Check the hosts' network");
     }
 
-    async Task<List<QueueReport>> DescribeAsync(string queue, CancellationToken cancel)
+    async Task<List<QueueResult>> DescribeAsync(string queue, CancellationToken cancel)
     {
         QueueArguments.CheckQueue(queue);
-        List<QueueReport> reports = [];
+        List<QueueResult> reports = [];
         for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
         {
             var result = await CallAsync(new CallQueue(queue, cursor.Call(QueueOperation.Describe)), cancel).ConfigureAwait(false);
-            reports.Add(result.Report!);
+            reports.Add(result);
             next = cursor.Next(result);
         }
         return reports;

@@ -30,6 +30,7 @@ public interface IGossipJobs
     Task ResumeQueueAsync(string queue, CancellationToken cancel = default);
 
     /// <summary>Adds or replaces a schedule that enqueues the item at each tick. A replaced one keeps its runs, and stays paused.</summary>
+    /// <remarks>While the app starts, it waits for the other hosts for 10 s at most, and then keeps trying by itself.</remarks>
     /// <param name="name">Any text of up to 160 bytes. Schedules of <c>AddSchedule</c> have names of their own.</param>
     /// <param name="cron">As for <c>AddSchedule</c>.</param>
     /// <exception cref="ArgumentException">The name, the expression or an option is invalid.</exception>
@@ -72,8 +73,8 @@ public sealed record JobQuery
     public string? Cursor { get; init; }
 
     /// <summary>
-    /// Text whose first 200 bytes the id or name, the key or the last error must contain, in any case. One page searches about 50,000
-    /// entries, so it can be empty although more follow.
+    /// Text whose first 200 bytes the id or name, the key, the last error or its causes must contain, in any case. One page searches
+    /// about 50,000 entries, so it can be empty although more follow.
     /// </summary>
     public string? Search { get; init; }
 }

@@ -52,7 +52,16 @@ public enum AttemptOutcome
 /// <param name="Node">The host that it ran on.</param>
 /// <param name="EndedAt">Null while it runs, as is <paramref name="Outcome"/>.</param>
 /// <param name="Error">The type and message of the exception, or null.</param>
-public sealed record JobAttempt(string Node, DateTimeOffset StartedAt, DateTimeOffset? EndedAt, AttemptOutcome? Outcome, string? Error);
+public sealed record JobAttempt(string Node, DateTimeOffset StartedAt, DateTimeOffset? EndedAt, AttemptOutcome? Outcome, string? Error)
+{
+    /// <summary>
+    /// The exception with its inner exceptions, and then their stack traces: up to 8,000 bytes, and 1,000 once a later run has ended.
+    /// </summary>
+    public string? Exception { get; init; }
+
+    /// <summary>The W3C id of the trace that the run was part of, once it has ended.</summary>
+    public string? TraceId { get; init; }
+}
 
 /// <summary>What a handler has passed to <see cref="QueueContext.ReportProgress"/>.</summary>
 public sealed record JobProgress(int Percent, string? Message);
@@ -90,8 +99,14 @@ public sealed record JobInfo
     /// <summary>Its last 10 runs, oldest first.</summary>
     public IReadOnlyList<JobAttempt> Attempts { get; init; } = [];
 
-    /// <summary>The jobs of <see cref="EnqueueOptions.After"/> that have not succeeded yet, each as <c>QUEUE/ID</c>.</summary>
+    /// <summary>The jobs that it still waits for, each as <c>QUEUE/ID</c>.</summary>
     public IReadOnlyList<string> WaitsFor { get; init; } = [];
+
+    /// <summary>Why it has not started, in words for people. A list has none for a ready job.</summary>
+    public string? WaitReason { get; init; }
+
+    /// <summary>The W3C id of the trace of its last run, or else of its enqueue.</summary>
+    public string? TraceId { get; init; }
 
     /// <summary>The last report of its latest run.</summary>
     public JobProgress? Progress { get; init; }

@@ -9,7 +9,10 @@ public sealed record JobScheduleOptions
     /// <inheritdoc cref="ScheduleOptions.Dialect"/>
     public CronDialect Dialect { get; init; }
 
-    /// <summary>For ticks that are over a minute late.</summary>
+    /// <summary>
+    /// For ticks that are over a minute late. Unless it is <see cref="MissedTicks.RunAll"/>, a job that cannot start also stands for the
+    /// ticks after it.
+    /// </summary>
     public MissedTicks MissedTicks { get; init; }
 
     /// <summary>The <see cref="EnqueueOptions.Key"/> of each job. With one, the schedule's jobs never overlap.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
 using Gossip.Node.Queues;
@@ -7,8 +8,10 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Node.Jobs;
 
 /// <summary>The calls on schedules that are added at run time.</summary>
-sealed class JobSchedules(QueueCaller caller, ILogger logger)
+sealed class JobSchedules(QueueCaller caller, ILogger logger, TimeProvider time)
 {
+    public StartupSchedules? Startup { get; init; }
+
     public async Task<JobSchedule> SetAsync(
         string name, string cron, string queue, byte[] item, JobScheduleOptions options, CancellationToken cancel)
     {
@@ -16,12 +19,18 @@ sealed class JobSchedules(QueueCaller caller, ILogger logger)
         var spec = Parse(recurrence.Timing) with { Name = name };
         QueueArguments.CheckSize(queue, item.Length);
         var call = CallOf(QueueOperation.SetSchedule, name) with { Body = item, Details = new JobDetails { Recurrence = recurrence } };
-        var result = await CallAsync(call, cancel).ConfigureAwait(false);
-        if (result.Status == QueueStatus.TooManyItems)
-            throw new QueueException(QueueError.Full, $"the cluster has {result.Limit} schedules, which is the limit. Remove some first");
-        if (result.Items is not [var stored]) throw QueueCaller.Rejection(ScheduleQueue.Name, result);
+        QueueItem? stored;
+        if (Startup is { IsStarting: true })
+            stored = await Startup.SetAsync(name, () => StoreAsync(call, CancellationToken.None), cancel).ConfigureAwait(false);
+        else
+        {
+            if (Startup is not null) await Startup.WaitForAsync(name, cancel).ConfigureAwait(false);
+            stored = await StoreAsync(call, cancel).ConfigureAwait(false);
+        }
+        var now = new WallTime(time.GetUtcNow().ToUnixTimeMilliseconds());
+        stored ??= ScheduleEdits.Create(call, Dot.None, null, now) with { Error = "it is not stored yet, and this host keeps trying" };
         var withoutDialect = options.Dialect == CronDialect.Unspecified ? cron : null;
-        ScheduleLog.Describe(logger, spec, withoutDialect, options.TimeZone, stored.Since.UnixMilliseconds);
+        ScheduleLog.Describe(logger, spec, withoutDialect, options.TimeZone, now.UnixMilliseconds);
         return JobViews.Schedule(stored);
     }
 
@@ -63,8 +72,19 @@ sealed class JobSchedules(QueueCaller caller, ILogger logger)
         }
     }
 
-    async Task<QueueResult> CallAsync(QueueCall call, CancellationToken cancel) =>
-        (await caller.CallAsync(new CallQueue(ScheduleQueue.Name, call), cancel).ConfigureAwait(false)).Result;
+    async Task<QueueItem> StoreAsync(QueueCall call, CancellationToken cancel)
+    {
+        var result = (await caller.CallAsync(new CallQueue(ScheduleQueue.Name, call), cancel).ConfigureAwait(false)).Result;
+        if (result.Status == QueueStatus.TooManyItems)
+            throw new QueueException(QueueError.Full, $"the cluster has {result.Limit} schedules, which is the limit. Remove some first");
+        return result.Items is [var stored] ? stored : throw QueueCaller.Rejection(ScheduleQueue.Name, result);
+    }
+
+    async Task<QueueResult> CallAsync(QueueCall call, CancellationToken cancel)
+    {
+        if (Startup is not null) await Startup.WaitForAsync(call.Id, cancel).ConfigureAwait(false);
+        return (await caller.CallAsync(new CallQueue(ScheduleQueue.Name, call), cancel).ConfigureAwait(false)).Result;
+    }
 
     static Recurrence Check(string cron, string queue, JobScheduleOptions options)
     {

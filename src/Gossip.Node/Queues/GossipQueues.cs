@@ -53,6 +53,7 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         foreach (var one in all)
         {
             Check(queue, one.Options);
+            _ = one.Options.DelayFrom(feature.Now); // It rejects a time that is too far ahead.
             QueueArguments.CheckSize(queue, one.Json.Length);
         }
         List<IGossipJob> jobs = new(all.Length);
@@ -83,6 +84,12 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     public Task<bool> DeleteDeadLetterAsync(string queue, string id, CancellationToken cancel = default) =>
         ChangeAsync(QueueOperation.DeleteDead, queue, id, cancel);
 
+    public Task<int> RetryDeadLettersAsync(string queue, string? search = null, CancellationToken cancel = default) =>
+        ChangeAllAsync(QueueOperation.RetryDead, queue, search, cancel);
+
+    public Task<int> DeleteDeadLettersAsync(string queue, string? search = null, CancellationToken cancel = default) =>
+        ChangeAllAsync(QueueOperation.DeleteDead, queue, search, cancel);
+
     public async IAsyncEnumerable<DeadLetter> GetDeadLettersAsync(string queue, [EnumeratorCancellation] CancellationToken cancel = default)
     {
         QueueArguments.CheckQueue(queue);
@@ -106,25 +113,34 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         return reply.Result.Status == QueueStatus.Done;
     }
 
+    async Task<int> ChangeAllAsync(QueueOperation operation, string queue, string? search, CancellationToken cancel)
+    {
+        var feature = await FeatureAsync(cancel).ConfigureAwait(false);
+        return await DeadLetters.ChangeAllAsync(feature.Caller, queue, operation, search, cancel).ConfigureAwait(false);
+    }
+
     public async ValueTask<QueueFeature> FeatureAsync(CancellationToken cancel) => running is { HasEnded: false } feature
         ? feature
-        : running = (await node.StartedAsync(cancel).ConfigureAwait(false)).Features.Get<QueueFeature>();
+        : running = (await node.StartNowAsync(cancel).ConfigureAwait(false)).Features.Get<QueueFeature>();
 
     /// <exception cref="ArgumentException">An enqueue with these would be rejected.</exception>
     public static void Check(string queue, EnqueueOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(options.After);
+        ArgumentNullException.ThrowIfNull(options.AfterEnded);
         QueueArguments.CheckQueue(queue);
         QueueArguments.CheckOrder(options.Key, options.Priority);
         if (options.Id is { } id) QueueArguments.CheckText(id, nameof(id));
         if (options.Delay.TotalMilliseconds > QueueCodec.MaxDuration)
             throw new ArgumentOutOfRangeException(nameof(options), options.Delay, "Delay must be at most 3,650 days");
-        if (options.After.Count > QueueLimits.MaxParents)
+        if (options.RunAt is not null && options.Delay != TimeSpan.Zero)
+            throw new ArgumentException("Set either Delay or RunAt, not both", nameof(options));
+        if (options.After.Count + options.AfterEnded.Count > QueueLimits.MaxParents)
             throw new ArgumentException(
                 $"After takes {QueueLimits.MaxParents} jobs. Enqueue a job after each part of them, and this one after those",
                 nameof(options));
-        if (!options.After.All(job => job is GossipJob))
+        if (!options.After.Concat(options.AfterEnded).All(job => job is GossipJob))
             throw new ArgumentException("After takes only the jobs that an enqueue or JobInfo.AsJob has returned", nameof(options));
     }
 
@@ -137,7 +153,7 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
             QueueArguments.CheckSize(queue, json.Length);
             var call = QueueCall.Of(QueueOperation.Enqueue, options.Id ?? "") with
             {
-                Delay = QueueCodec.Milliseconds(options.Delay),
+                Delay = QueueCodec.Milliseconds(options.DelayFrom(feature.Now)),
                 Trace = trace ?? QueueTracing.Capture(),
                 Body = json,
                 Details = DetailsOf(options),
@@ -156,11 +172,17 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         }
     }
 
-    static JobDetails DetailsOf(EnqueueOptions options) => options is { Key: null, Priority: 0, After.Count: 0 } ? JobDetails.None : new()
+    static JobDetails DetailsOf(EnqueueOptions options)
     {
-        OrderKey = options.Key ?? "",
-        Priority = options.Priority,
-        After = options.After.Count == 0 ? []
-            : [.. options.After.Cast<GossipJob>().Where(job => !job.IsKnownToHaveSucceeded).Select(job => job.Ref).Distinct()],
-    };
+        if (options is { Key: null, Priority: 0, After.Count: 0, AfterEnded.Count: 0 }) return JobDetails.None;
+        return new JobDetails
+        {
+            OrderKey = options.Key ?? "",
+            Priority = options.Priority,
+            After = [.. Unfinished(options.After), .. Unfinished(options.AfterEnded).Select(job => job with { AcceptsAnyEnd = true })],
+        };
+
+        static IEnumerable<JobRef> Unfinished(IEnumerable<IGossipJob> jobs) =>
+            jobs.Cast<GossipJob>().Where(job => !job.IsKnownToHaveSucceeded).Select(job => job.Ref).Distinct();
+    }
 }

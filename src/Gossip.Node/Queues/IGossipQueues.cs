@@ -1,10 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Core.Queues;
+using Gossip.Node.Queues;
 
 namespace Gossip;
 
 /// <summary>
 /// Enqueues items for the hosts that have called <c>AddQueue</c>. This host needs no handler. Items run at least once, in no particular
-/// order unless they have a key. Thread-safe. Calls made before the node has started wait for it.
+/// order unless they have a key. Thread-safe. A call before the host runs starts the node.
 /// </summary>
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters or type arguments.")]
 public interface IGossipQueues
@@ -53,6 +55,17 @@ public interface IGossipQueues
     /// <summary>Deletes a dead letter. Its id is free again.</summary>
     /// <returns>False if there is no dead letter with that id.</returns>
     Task<bool> DeleteDeadLetterAsync(string queue, string id, CancellationToken cancel = default);
+
+    /// <summary>Puts all dead letters back into their queue, or those that match a search. After an error, repeat the call.</summary>
+    /// <param name="search">At most 200 bytes that the id, the key, the last error or its causes must contain, in any case.</param>
+    /// <returns>How many.</returns>
+    Task<int> RetryDeadLettersAsync(string queue, string? search = null, CancellationToken cancel = default) =>
+        DeadLetters.ChangeEachAsync(GetDeadLettersAsync(queue, cancel), search, id => RetryDeadLetterAsync(queue, id, cancel));
+
+    /// <summary>Deletes all dead letters, or those that match a search. After an error, repeat the call.</summary>
+    /// <inheritdoc cref="RetryDeadLettersAsync"/>
+    Task<int> DeleteDeadLettersAsync(string queue, string? search = null, CancellationToken cancel = default) =>
+        DeadLetters.ChangeEachAsync(GetDeadLettersAsync(queue, cancel), search, id => DeleteDeadLetterAsync(queue, id, cancel));
 }
 
 /// <summary>How one item is enqueued.</summary>
@@ -66,6 +79,9 @@ public sealed class EnqueueOptions
 
     /// <summary>The item does not start earlier. At most 3,650 days.</summary>
     public TimeSpan Delay { get; init; }
+
+    /// <summary>In place of <see cref="Delay"/>: the item does not start before this time. One in the past means now.</summary>
+    public DateTimeOffset? RunAt { get; init; }
 
     /// <summary>
     /// Items of one queue with the same key run one at a time, in the order of their enqueues. One that is delayed or waits for a retry
@@ -81,6 +97,21 @@ public sealed class EnqueueOptions
     /// cancelled when one is cancelled or deleted.
     /// </summary>
     public IReadOnlyList<IGossipJob> After { get; init; } = [];
+
+    /// <summary>
+    /// Jobs that must end before the item starts, in any way: by succeeding, becoming a dead letter, or being cancelled or lost. With
+    /// those of <see cref="After"/>, up to 1,000.
+    /// </summary>
+    public IReadOnlyList<IGossipJob> AfterEnded { get; init; } = [];
+
+    /// <exception cref="ArgumentOutOfRangeException">The time is too far ahead.</exception>
+    internal TimeSpan DelayFrom(DateTimeOffset now)
+    {
+        if (RunAt is not { } time) return Delay;
+        return (time - now).TotalMilliseconds <= QueueCodec.MaxDuration
+            ? time - now
+            : throw new ArgumentOutOfRangeException(nameof(RunAt), time, "RunAt must be at most 3,650 days ahead");
+    }
 }
 
 /// <summary>An item that has used up its attempts.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Core.Ports;
 using Gossip.Core.Queues;
 using Gossip.Node.Features;
+using Gossip.Node.Loop;
 
 namespace Gossip.Node.Queues;
 
@@ -9,6 +10,7 @@ namespace Gossip.Node.Queues;
 sealed class QueueFeature : IHostFeature
 {
     readonly FeatureContext context;
+    readonly ClusterTime time;
     readonly Lazy<QueueJson> json;
     readonly Dictionary<string, QueueRunner> runners;
 
@@ -16,9 +18,13 @@ sealed class QueueFeature : IHostFeature
     readonly ConcurrentDictionary<string, Task> declared = new(StringComparer.Ordinal);
     volatile bool hasEnded;
 
+    /// <summary>Completes when the running items have had their time.</summary>
+    Task timeIsUp = Task.CompletedTask;
+
     public QueueFeature(FeatureContext context)
     {
         this.context = context;
+        time = new ClusterTime(() => context.Loop);
         json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
         Metrics = new QueueMetrics(context.Meter.Meter);
         Caller = new QueueCaller(context.Loop.AskAsync);
@@ -35,12 +41,15 @@ sealed class QueueFeature : IHostFeature
 
     public QueueHandover Handover { get; }
 
+    public DateTimeOffset Now => time.GetUtcNow();
     public bool HasEnded => hasEnded;
+    public bool HasHandlers => runners.Count > 0;
 
     TimeSpan Grace => context.Options.LeaveWithin / 4;
 
     public void Start()
     {
+        if (HasHandlers) _ = LimitRunsAsync();
         foreach (var runner in runners.Values) runner.Serve();
         foreach (var (queue, handler) in context.Options.Queues.Handlers)
         {
@@ -48,6 +57,17 @@ sealed class QueueFeature : IHostFeature
             var stored = context.App.Run(() => QueueDeclarer.DeclareAsync(queue, spec, context));
             if (!spec.Matches(QueueSpec.Default)) declared[queue] = stored;
         }
+    }
+
+    /// <summary>A node that has started before its host takes no items, because they could not run yet.</summary>
+    async Task LimitRunsAsync()
+    {
+        if (!context.App.Ready.IsCompleted)
+        {
+            await context.Loop.AskAsync(new LimitRuns(0), CancellationToken.None).ConfigureAwait(false);
+            await context.App.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        await context.Loop.AskAsync(new LimitRuns(context.Options.MaxConcurrentJobs), CancellationToken.None).ConfigureAwait(false);
     }
 
     public void OnEvent(HostEvent hostEvent)
@@ -60,6 +80,7 @@ sealed class QueueFeature : IHostFeature
     public void BeginStop()
     {
         _ = context.Loop.AskAsync(new ServeWaitingCallers(IsOn: true), CancellationToken.None);
+        if (HasHandlers) timeIsUp = Task.Delay(ShutdownTime.ForJobs(context.Options, context.App.Services), context.App.Time);
         _ = ReleaseRunsAsync();
         _ = Handover.WarnWhileSlowAsync();
     }
@@ -67,15 +88,25 @@ sealed class QueueFeature : IHostFeature
     /// <summary>Frees running items for other hosts, unless a request in flight may be waiting for one of them.</summary>
     async Task ReleaseRunsAsync()
     {
-        await Task.Delay(Grace, context.App.Time).ConfigureAwait(false);
+        await timeIsUp.ConfigureAwait(false);
         if (Caller.HasWatches) return;
         foreach (var runner in runners.Values) runner.CancelRunning();
     }
 
-    public async Task StopAsync(CancellationToken timeout)
+    /// <summary>Follows <see cref="BeginStop"/>. Lets the running items finish, and cancels those that take too long.</summary>
+    /// <param name="hurry">The host's shutdown timeout.</param>
+    public async Task DrainAsync(CancellationToken hurry)
     {
         await context.Loop.AskAsync(new ServeWaitingCallers(IsOn: false), CancellationToken.None).ConfigureAwait(false);
-        await Task.WhenAll(runners.Values.Select(runner => runner.StopAsync(Grace, timeout))).ConfigureAwait(false);
+        var deadline = hasEnded ? Task.CompletedTask : timeIsUp;
+        await Task.WhenAll(runners.Values.Select(runner => runner.StopAsync(deadline, Grace, hurry))).ConfigureAwait(false);
+    }
+
+    /// <summary>Completes when no item runs here that holds a key, or counts towards a limit of the whole cluster.</summary>
+    public Task ExclusiveRuns() => hasEnded ? Task.CompletedTask : Task.WhenAll(runners.Values.Select(runner => runner.ExclusiveRuns()));
+
+    public async Task StopAsync(CancellationToken timeout)
+    {
         Task handover = context.Loop.AskAsync(new HandOverQueues(), timeout);
         await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

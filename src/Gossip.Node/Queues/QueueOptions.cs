@@ -1,5 +1,6 @@
 using Gossip.Core.Queues;
 using Gossip.Node.Work;
+using Gossip.Node.Workloads;
 
 namespace Gossip;
 
@@ -9,7 +10,9 @@ namespace Gossip;
 /// </summary>
 public sealed class QueueOptions : PlacementOptions
 {
+    readonly ResourceAmounts requests = new();
     int? maxRunning;
+    int maxBurst = 1;
     (int Starts, TimeSpan Per)? rate;
 
     /// <summary>How many items this host runs at a time, from 1 to 1,024. Default: 16.</summary>
@@ -41,6 +44,12 @@ public sealed class QueueOptions : PlacementOptions
     public TimeSpan Retention { get; set; } = TimeSpan.FromMilliseconds(QueuePolicy.Default.Retention);
 
     /// <summary>
+    /// A dead letter is deleted so long after its last attempt, from 1 minute. That cancels the jobs which wait for its success.
+    /// Default: null, which keeps it until it is retried or deleted.
+    /// </summary>
+    public TimeSpan? DeadLetterRetention { get; set; }
+
+    /// <summary>
     /// Over how many owners the items are spread, from 1 to 64. It can be changed at any time. With more than one, a queue can outgrow a
     /// host, but <see cref="MaxBacklog"/> is no longer exact. Default: 1.
     /// </summary>
@@ -64,9 +73,30 @@ public sealed class QueueOptions : PlacementOptions
     /// partition, each side has the whole limit.
     /// </summary>
     /// <param name="per">From 100 ms to 366 days.</param>
-    public QueueOptions LimitRate(int starts, TimeSpan per)
+    public QueueOptions LimitRate(int starts, TimeSpan per) => LimitRate(starts, per, burst: 1);
+
+    /// <summary>
+    /// Limits the average rate of starts in the whole cluster, as a token bucket does. Starts that are not used are saved up, so one
+    /// period can have <paramref name="burst"/> - 1 more of them.
+    /// </summary>
+    /// <param name="per">From 100 ms to 366 days.</param>
+    /// <param name="burst">How many runs may start at once, from 1.</param>
+    public QueueOptions LimitRate(int starts, TimeSpan per, int burst)
     {
         rate = (starts, per);
+        maxBurst = burst;
+        return this;
+    }
+
+    /// <summary>
+    /// Starts an item only on a host that has so much of its <see cref="Node.GossipOptions.Resources"/> left, beside its workloads and
+    /// other jobs. It is not a limit on what the handler uses.
+    /// </summary>
+    /// <param name="cpu">Cores, such as <c>2</c> or <c>500m</c>.</param>
+    /// <param name="memory">Bytes, such as <c>256Mi</c> or <c>1G</c>.</param>
+    public QueueOptions Requests(string? cpu = null, string? memory = null)
+    {
+        requests.Set(cpu, memory);
         return this;
     }
 
@@ -87,19 +117,25 @@ public sealed class QueueOptions : PlacementOptions
         return this;
     }
 
+    internal RunCost Cost => new(1, requests.MilliCpu, requests.MemoryBytes);
+
     internal QueueSpec ToSpec() => new(Shards, Copies, MinCopies, ToRules());
 
     internal QueuePolicy ToPolicy() => new(
         MaxAttempts, QueueCodec.Milliseconds(RetryDelay), QueueCodec.Milliseconds(RetryDelay > MaxRetryDelay ? RetryDelay : MaxRetryDelay),
-        MaxBacklog, Math.Max(QueueCodec.Milliseconds(Retention), QueueCodec.Milliseconds(StartInterval)))
+        MaxBacklog, Math.Max(QueueCodec.Milliseconds(Retention), RefillTime))
     {
         MaxRunning = maxRunning ?? 0,
         Rate = rate?.Starts ?? 0,
         RatePeriod = QueueCodec.Milliseconds(rate?.Per ?? default),
+        ExtraBurst = maxBurst - 1,
+        DeadLetterRetention = QueueCodec.Milliseconds(DeadLetterRetention ?? default),
     };
 
     /// <summary>Finished items are kept at least this long, because a new owner learns the last start from them.</summary>
-    TimeSpan StartInterval => rate is ( > 0 and var starts, var per) ? per / starts : default;
+    long RefillTime => rate is ( > 0 and var starts, var per)
+        ? (long)Math.Min(Math.Ceiling(per.TotalMilliseconds / starts * maxBurst), QueueCodec.MaxDuration)
+        : 0;
 
     internal IEnumerable<string> Errors()
     {
@@ -117,6 +153,10 @@ public sealed class QueueOptions : PlacementOptions
         if (maxRunning < 1) yield return $"LimitConcurrency: {maxRunning} must be at least 1";
         if (rate is var (starts, per) && (starts < 1 || per.TotalMilliseconds < 100 || per.TotalDays > 366))
             yield return $"LimitRate: {starts} per {per} must be at least 1, in a period from 100 ms to 366 days";
+        if (maxBurst < 1) yield return $"LimitRate: a burst of {maxBurst} must be at least 1";
+        if (DeadLetterRetention < TimeSpan.FromMinutes(1))
+            yield return $"DeadLetterRetention: {DeadLetterRetention} must be at least one minute, or null to keep dead letters";
+        foreach (var error in requests.Errors()) yield return $"Requests: {error}";
         if (Shards > 1 && (maxRunning is not null || rate is not null))
             yield return "Shards: must be 1 with LimitConcurrency or LimitRate, because one owner counts for the whole cluster";
         foreach (var error in PlacementErrors()) yield return error;

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
-using Gossip.Core.Wire;
 using Gossip.Node.Features;
+using Gossip.Node.Jobs;
 using Gossip.Node.Work;
 using Microsoft.Extensions.Logging;
 
@@ -11,24 +12,32 @@ namespace Gossip.Node.Queues;
 /// <summary>Runs the items that this host was granted for one queue, and reports how each ended.</summary>
 sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureContext context, QueueJson json, QueueMetrics metrics)
 {
+    /// <summary>Even when the host has no time left, handlers that obey their token get this long.</summary>
+    static readonly TimeSpan MinGrace = TimeSpan.FromSeconds(1);
+
     sealed class Run
     {
+        public required bool IsExclusive { get; init; }
         public CancellationTokenSource Stop { get; } = new();
         public TaskCompletionSource Reported { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     readonly ILogger logger = context.App.LoggerOf($"Gossip.Queue.{queue}");
     readonly ConcurrentDictionary<Run, Dot> unreported = [];
+    readonly QueuePolicy policy = handler.Options.ToPolicy();
     volatile bool isStopping;
 
-    public void Serve() =>
-        _ = context.Loop.AskAsync(new ServeQueue(queue, handler.Options.Concurrency, handler.Options.ToPolicy()), CancellationToken.None);
+    public void Serve()
+    {
+        var serve = new ServeQueue(queue, handler.Options.Concurrency, policy) { Cost = handler.Options.Cost };
+        _ = context.Loop.AskAsync(serve, CancellationToken.None);
+    }
 
     public void Start(QueueItem item)
     {
-        var run = new Run();
+        var run = new Run { IsExclusive = item.Details.KeyHash != 0 || policy.MaxRunning > 0 };
         unreported[run] = item.Key;
-        _ = context.App.Run(async () =>
+        _ = PoolGuard.Run(context.App, async () =>
         {
             var report = await RunAsync(item, run.Stop.Token);
             await context.Loop.AskAsync(new EndRun(queue, report), CancellationToken.None);
@@ -54,29 +63,40 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
         foreach (var (run, _) in unreported) context.App.Cancel(run.Stop);
     }
 
-    /// <summary>Gives the running items <paramref name="grace"/> to finish, and as long again after their tokens are cancelled.</summary>
-    public async Task StopAsync(TimeSpan grace, CancellationToken timeout)
+    /// <summary>Gives the running items until the deadline, and <paramref name="grace"/> after their tokens are cancelled.</summary>
+    public async Task StopAsync(Task deadline, TimeSpan grace, CancellationToken hurry)
     {
         isStopping = true;
-        await WaitAsync();
+        Task finished = Task.WhenAny(EndOf(unreported.Keys), deadline);
+        await finished.WaitAsync(hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         CancelAll();
-        await WaitAsync();
+        await WaitAsync(EndOf(unreported.Keys), grace, hurry).ConfigureAwait(false);
+        await WaitAsync(ExclusiveRuns(), MinGrace, CancellationToken.None).ConfigureAwait(false);
         if (!unreported.IsEmpty) LogAbandoned(logger, queue, unreported.Count);
-
-        async Task WaitAsync() => await Task.WhenAll(unreported.Keys.Select(run => run.Reported.Task))
-            .WaitAsync(grace, context.App.Time, timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    public Task ExclusiveRuns() => EndOf(unreported.Keys.Where(run => run.IsExclusive));
+
+    static Task EndOf(IEnumerable<Run> runs) => Task.WhenAll(runs.Select(run => run.Reported.Task));
+
+    async Task WaitAsync(Task runs, TimeSpan timeout, CancellationToken cancel) =>
+        await runs.WaitAsync(timeout, context.App.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     async Task<RunReport> RunAsync(QueueItem item, CancellationToken stop)
     {
         var attempt = item.Failures + 1;
         if (attempt > 1) metrics.Retried(queue);
         byte[] result = [];
+        var traceId = JobViews.TraceIdOf(item.Trace);
         var progress = new ProgressReporter(queue, item.Key, context);
         var ended = await context.Runner.RunAsync(new WorkRun(WorkKind.Queue, queue, item.Id, attempt, logger)
         {
             Code = async (services, token) => result = await HandleAsync(item, attempt, progress, services, token),
-            LogEnd = end => LogEnd(item, attempt, end),
+            LogEnd = end =>
+            {
+                if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } span) traceId = span.TraceId.ToHexString();
+                LogEnd(item, attempt, end);
+            },
             Timeout = handler.Options.Timeout,
             Parent = QueueTracing.ParentOf(item),
 
@@ -84,20 +104,21 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
             IsStopping = () => isStopping,
         }, stop);
         await progress.EndAsync();
-        var report = new RunReport(item.Key, item.Version, RunOutcome.Succeeded, "", default);
+        var report = new RunReport(item.Key, item.Version, RunOutcome.Succeeded, "", default) { TraceId = traceId ?? "" };
         return ended.Outcome switch
         {
             WorkOutcome.Returned => report with { Result = result },
             WorkOutcome.Postponed when ended.Error is PostponeJobException postponed =>
                 report with { Outcome = RunOutcome.Postponed, Value = QueueCodec.Milliseconds(postponed.Delay) },
-            WorkOutcome.Failed when ended.Error is PermanentFailureException =>
-                report with { Outcome = RunOutcome.FailedForGood, Error = TextOf(ended.Error) },
-            WorkOutcome.Failed => report with { Outcome = RunOutcome.Failed, Error = TextOf(ended.Error!) },
+            WorkOutcome.Failed => report with
+            {
+                Outcome = ended.Error is PermanentFailureException ? RunOutcome.FailedForGood : RunOutcome.Failed,
+                Error = ExceptionText.Summary(ended.Error!),
+                Exception = ExceptionText.Whole(ended.Error!),
+            },
             _ => report with { Outcome = RunOutcome.Released },
         };
     }
-
-    static string TextOf(Exception error) => Codec.Cut($"{error.GetType().FullName}: {error.Message}", QueueLimits.ErrorBytes);
 
     void LogEnd(QueueItem item, int attempt, WorkResult end)
     {

@@ -42,7 +42,7 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
         if (hostEvent is CancelTick cancel && runs.TryGetValue(cancel.Id, out var cancelled)) context.App.Cancel(cancelled.Stop);
         if (hostEvent is not RunTick tick) return;
         var (stop, ended) = runs[tick.Id] = (new(), new(TaskCreationOptions.RunContinuationsAsynchronously));
-        context.App.Run(async () =>
+        PoolGuard.Run(context.App, async () =>
         {
             await context.Loop.AskAsync(await RunAsync(tick, stop.Token), CancellationToken.None);
             runs.TryRemove(tick.Id, out _);

@@ -15,7 +15,7 @@ sealed class Sandbox : ISandbox
     readonly MemoryNetwork.Port port;
     readonly ConcurrentDictionary<Run, bool> runs = [];
     volatile NodeLoop? loop;
-    volatile bool hasWork;
+    volatile bool hasWork, hasExited;
 
     public Sandbox(FakeClock clock, MemoryNetwork network, NodeAddress address, Action onWork)
     {
@@ -37,8 +37,8 @@ sealed class Sandbox : ISandbox
     public ulong RandomSeed { get; init; }
     public NodeTimings Timings { get; set; } = NodeTimings.Lan;
 
-    /// <summary>Paused or killed: neither its loop nor its timers run.</summary>
-    public bool IsFrozen { get; set; }
+    /// <summary>Paused, killed or exited: neither its loop nor its timers run.</summary>
+    public bool IsFrozen { get => field || hasExited; set; }
 
     public bool IsListening => port.Arrivals is not null;
 
@@ -83,6 +83,14 @@ sealed class Sandbox : ISandbox
     public void OnSkipped(long milliseconds) => loop?.Stepped.Machine.Members.Clock.Skip(milliseconds);
 
     public void Disconnect() => port.Close();
+
+    /// <summary>A node that has waited for a job which ignores its token ends with its process.</summary>
+    public void OnExit()
+    {
+        if (loop is null) return;
+        hasExited = true;
+        Disconnect();
+    }
 
     public IDisposable Track(string name, int index)
     {

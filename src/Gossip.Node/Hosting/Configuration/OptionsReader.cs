@@ -44,6 +44,8 @@ static class OptionsReader
         [nameof(GossipOptions.ApiUrl)] = Text((options, text) => options.ApiUrl = text),
         [nameof(GossipOptions.Legacy)] = List(LegacyNames.Add),
         [nameof(GossipOptions.LeaveOnStop)] = Switch((options, leaves) => options.LeaveOnStop = leaves),
+        [nameof(GossipOptions.MaxConcurrentJobs)] =
+            Whole((options, number) => options.MaxConcurrentJobs = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
         [nameof(GossipOptions.LeaveWithin)] = (options, section) =>
             TryReadTime(section.Value, out var time) ? Set(() => options.LeaveWithin = time) : NoTime(section.Value),
         [nameof(GossipOptions.CompactAt)] = Whole((options, number) => options.CompactAt = number),

@@ -8,6 +8,11 @@ sealed class ResourceAmounts
 {
     string? cpu, memory;
 
+    /// <summary>0 if it is not set or not valid, as is <see cref="MemoryBytes"/>.</summary>
+    public long MilliCpu => cpu is not null && Quantity.TryReadMilli(cpu, out var value, out _) ? value : 0;
+
+    public long MemoryBytes => memory is not null && Quantity.TryReadWhole(memory, out var value, out _) ? value : 0;
+
     /// <summary>A null keeps what an earlier call set.</summary>
     public void Set(string? newCpu, string? newMemory) => (cpu, memory) = (newCpu ?? cpu, newMemory ?? memory);
 
