@@ -46,7 +46,13 @@ abstract class Gateway
     /// <param name="path">Below <c>api/</c>.</param>
     protected abstract Task<ApiAnswer?> AnswerAsync(HttpContext context, string path, string sessionToken);
 
-    protected static ApiAnswer Session(bool isDemo) => new(200, new JsonObject { ["demo"] = isDemo });
+    /// <param name="home">The page that opens first, unless that is the map.</param>
+    protected static ApiAnswer Session(bool isDemo, string? home = null)
+    {
+        var session = new JsonObject { ["demo"] = isDemo };
+        if (home is not null) session["home"] = home;
+        return new ApiAnswer(200, session);
+    }
 
     /// <param name="redeem">Trades a link's code for a token; null if the code is not valid.</param>
     protected static async Task<ApiAnswer> LogInAsync(HttpRequest request, Func<string, string?> redeem, string howToLogIn)

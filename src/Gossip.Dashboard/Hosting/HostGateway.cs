@@ -55,7 +55,7 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, I
             logins.Log(UrlOf(endpoint), LogLevel.Warning);
             return Statuses.Unauthorized($"You are not logged in. {HowToLogIn}");
         }
-        if (path == "session") return Session(isDemo: false);
+        if (path == "session") return Session(isDemo: false, home: "host");
         var name = context.User.Identity?.Name is { Length: > 0 } known ? known : "local";
         var caller = new HostedCaller(Caller.Known(name, [Caller.Masters]), isReadOnly?.Invoke(context) ?? false);
         // A terminal is opened with a GET too.

@@ -8,7 +8,7 @@ namespace Gossip.Kubernetes.Dashboard;
 enum DashboardPage : byte
 {
     Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, FailedItems, ChangeJob, Schedule,
-    ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule, Servers, Namespaces,
+    ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule, Servers, Namespaces, ChangeFailed,
 }
 
 /// <summary>
@@ -51,6 +51,8 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
         ("GET", ["queues", var name, "job"]) => OfHost(DashboardPage.Job, Visitor.OnHosts("get", "queues", "jobs", name)),
         ("POST", ["queues", var name, ("retry" or "run" or "cancel" or "delete") and var action]) =>
             OfAction(DashboardPage.ChangeJob, "queues", name, action),
+        ("POST", ["queues", var name, "failed", ("retry" or "delete") and var action]) =>
+            OfAction(DashboardPage.ChangeFailed, "queues", name, action),
         ("POST", ["queues", var name, ("pause" or "resume") and var action]) => OfAction(DashboardPage.PauseQueue, "queues", name, action),
         ("GET", ["schedules", var name]) => OfHost(DashboardPage.Schedule, Visitor.OnHosts("list", "schedules", name: name)),
         ("POST", ["schedules", var name, ("run" or "pause" or "resume") and var action]) =>

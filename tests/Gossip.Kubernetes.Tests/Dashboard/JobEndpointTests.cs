@@ -105,6 +105,23 @@ public sealed class JobEndpointTests : IAsyncLifetime
         Assert.Equal(404, (await editor.SendAsync("POST", $"job-schedule/run?name={Escaped}", "{}")).Code);
     }
 
+    [Fact]
+    public async Task Editors_retry_and_delete_the_failed_jobs_of_a_search()
+    {
+        foreach (var id in (string[])["one", "two", "twelve"]) await Queues.EnqueueAsync("mail", "bad", new EnqueueOptions { Id = id });
+        await viewer.UntilAsync("queues/mail", queue => queue["counts"].Of("failed") == "3");
+        await editor.PostAsync("queues/mail/pause");
+
+        Assert.Equal(403, (await viewer.SendAsync("POST", "queues/mail/failed/delete", "{}")).Code);
+        await editor.PostAsync("queues/mail/failed/retry?search=tw");
+        await editor.PostAsync("queues/mail/failed/delete");
+
+        Assert.Equal("2 1 0", (await viewer.GetAsync("queues/mail"))["counts"].Of("ready", "cancelled", "failed"));
+        var job = await viewer.GetAsync("queues/mail/job?id=two");
+        Assert.Equal("the queue is paused", job.Of("waitReason"));
+        Assert.Contains("   at ", Assert.Single(job.Items("attempts")).Of("exception"), StringComparison.Ordinal);
+    }
+
     async Task AssertHiddenAsync(params string[] paths)
     {
         foreach (var path in paths) Assert.DoesNotContain("secret", (await viewer.GetAsync(path)).ToString(), StringComparison.Ordinal);

@@ -15,7 +15,7 @@ export function takeLoginCode() {
   const found = location.hash.match(/^#login=(.*)/)?.[1];
   if (found === undefined) return false;
   code = found;
-  location.replace('#/');
+  location.replace('#');
   return true;
 }
 

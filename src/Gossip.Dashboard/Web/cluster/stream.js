@@ -68,6 +68,8 @@ async function follow(abort) {
     await signIn();
     const [session, response] = await Promise.all([get('session', signal), request('stream', { signal })]);
     connection.demo = session.demo;
+    // An address that names a page, the map included, is kept.
+    if (!location.hash) location.replace(`#/${session.home ?? ''}`);
     let partial = '';
     await readText(response, text => {
       watch();

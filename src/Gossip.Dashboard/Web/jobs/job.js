@@ -12,7 +12,7 @@ const attempts = {
   Host: run => nodeLink(run.host),
   Started: run => time(run.startedAt),
   Took: run => run.endedAt && took(run.endedAt - run.startedAt),
-  Error: run => errorText(run.error),
+  Error: run => errorText(run.exception ?? run.error),
 };
 
 /** From `QUEUE/ID`. */
@@ -27,6 +27,7 @@ export function JobPage({ id: queue }) {
     <${Heading} title=${id} parent=${parent} context="Job" badges=${stateBadge(job.state)}>${jobActions(queue, job, job.can, refresh)}<//>
     <${Outdated} error=${error} />
     ${job.error && ['failed', 'cancelled'].includes(job.state) && html`<${Notice} tone="bad">${errorText(job.error)}<//>`}
+    ${job.waitReason && html`<${Notice}>This job waits: ${job.waitReason}.<//>`}
     <div class="columns">
       <div class="stack">
         <${Card} title="Attempts" name="runs" aside=${job.attempts.length > 1 && 'Latest first'}>
@@ -42,6 +43,7 @@ export function JobPage({ id: queue }) {
           'Queue': queueLink(queue),
           'Progress': job.state !== 'succeeded' && progressBar(job.progress),
           'Waits for': job.waitsFor.length ? joined(job.waitsFor.map(dependency)) : job.state === 'blocked' && 'A job with its key',
+          'Trace id': job.traceId && html`<code>${job.traceId}</code>`,
           'Key': job.key,
           'Priority': job.priority || '',
           'Failures': job.failures || '',

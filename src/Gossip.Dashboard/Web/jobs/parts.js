@@ -24,14 +24,16 @@ const tones = { ready: 'accent', running: 'busy', blocked: 'warn', paused: 'warn
 export const stateBadge = state => state &&
   html`<${Badge} tone=${tones[state] ?? 'quiet'} text=${state === 'hostlost' ? 'Host lost' : capitalize(state)} />`;
 
-/** An error's first line, with the rest one click away. */
+/** An error's first line and its inner exceptions, with the rest one click away. */
 export function errorText(error) {
   if (!error) return null;
-  const [headline, ...rest] = error.split('\n');
+  const [headline, ...lines] = error.split('\n');
+  const isCause = line => line.startsWith(' ---> ');
+  const rest = lines.filter(line => !isCause(line));
   return html`
     <div class="failure">
-      <p class="error">${headline}</p>
-      ${rest.length > 0 && html`<details><summary>Details</summary><pre>${rest.join('\n')}</pre></details>`}
+      ${[headline, ...lines.filter(isCause)].map(line => html`<p class="error">${line}</p>`)}
+      ${rest.length > 0 && html`<details><summary>Details</summary><pre>${rest.join('\n').replace(/^\n/, '')}</pre></details>`}
     </div>`;
 }
 

@@ -1,4 +1,5 @@
 import { escapeKey, post } from '../cluster/api.js';
+import { confirm } from '../ui/actions.js';
 import { DataTable } from '../ui/data-table.js';
 import { FilterBar } from '../ui/filter.js';
 import { capitalize, number } from '../ui/format.js';
@@ -6,6 +7,7 @@ import { useResource } from '../ui/hooks.js';
 import { html, useRef } from '../ui/html.js';
 import { Card, Empty, Heading, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { href, route } from '../ui/route.js';
+import { toast } from '../ui/toasts.js';
 import { ActivityCharts } from './activity.js';
 import {
   CursorPager, errorText, hostApps, jobActions, jobLink, PauseButton, POLL, progressBar, stateBadge, useSearch, withQuery,
@@ -39,6 +41,7 @@ export function QueuePage({ id: name }) {
     <//>
     ${queue ? html`<${Outdated} error=${error} />` : error.status !== 403 && html`<${Notice}>${capitalize(error.message)}<//>`}
     ${queue?.paused && html`<${Notice}>No job starts until the queue is resumed. Running jobs finish, and new ones are accepted.<//>`}
+    ${queue?.waitReason && !queue.paused && html`<${Notice}>Ready jobs wait: ${queue.waitReason}.<//>`}
     ${queue && html`<${ActivityCharts} ...${queue} />`}
     <nav class="tabs states" aria-label="States">
       ${Object.keys(states).map(one => html`
@@ -78,6 +81,8 @@ function Jobs({ queue, state, onChange, basic }) {
     <${Outdated} error=${error} />
     ${data.exact && !data.items.some(job => job.id === data.exact.id) && html`
       <${Notice} tone="good">A job has exactly this id: ${jobLink(queue, data.exact.id)} ${stateBadge(data.exact.state)}<//>`}
+    ${state === 'failed' && !basic && data.items.length > 0 && html`
+      <${BulkActions} queue=${queue} search=${search} can=${data.can} refresh=${() => [refresh(), onChange()]} />`}
     <${Card} name="jobs">
       ${data.items.length ? html`<${DataTable} label="Jobs" rows=${data.items} keyOf=${job => job.id} columns=${columns} />`
         : data.next ? html`<${Empty} title="Nothing found so far">The next page searches further.<//>`
@@ -85,4 +90,26 @@ function Jobs({ queue, state, onChange, basic }) {
         : html`<${Empty} title="No ${state} jobs">${states[state]}<//>`}
       <${CursorPager} next=${data.next} state=${state} />
     <//>`;
+}
+
+/** They act on all pages of the search. */
+function BulkActions({ queue, search, can, refresh }) {
+  const ask = (verb, past) => confirm({
+    title: `${verb} all ${search ? 'matching ' : ''}failed jobs?`,
+    body: html`
+      <p>This affects every failed job of <code>${queue}</code>${search && html` that matches <code>${search}</code>`}.</p>
+      ${verb === 'Delete' && html`<p>Their payloads are deleted, so they cannot be retried.</p>`}`,
+    verb: `${verb} jobs`,
+    danger: verb === 'Delete',
+    run: async () => {
+      const path = withQuery(`queues/${escapeKey(queue)}/failed/${verb.toLowerCase()}`, { search });
+      const response = await post(path, {}, null).finally(refresh); // Without a timeout, because there may be millions.
+      toast('good', `${past} jobs: ${number((await response.json()).changed)}.`);
+    },
+  });
+  return (can.retry || can.delete) && html`
+    <p class="buttons bulk">
+      ${can.retry && html`<button class="small" onClick=${() => ask('Retry', 'Retried')}>Retry all</button>`}
+      ${can.delete && html`<button class="small" onClick=${() => ask('Delete', 'Deleted')}>Delete all</button>`}
+    </p>`;
 }

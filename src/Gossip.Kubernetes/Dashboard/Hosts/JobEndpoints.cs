@@ -5,6 +5,7 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Node.Jobs;
+using Gossip.Node.Queues;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
@@ -30,6 +31,7 @@ sealed class JobEndpoints(HttpContext context, ClusterAccess node, Visitor visit
                 DashboardPage.Jobs => ListJobsAsync(timeout.Token),
                 DashboardPage.Job => ShowJobAsync(timeout.Token),
                 DashboardPage.PauseQueue => SetPausedAsync(timeout.Token),
+                DashboardPage.ChangeFailed => ChangeFailedAsync(context.RequestAborted), // There may be millions.
                 DashboardPage.JobSchedules => ListSchedulesAsync(timeout.Token),
                 DashboardPage.JobSchedule => ShowScheduleAsync(timeout.Token),
                 _ => ChangeScheduleAsync(timeout.Token),
@@ -78,6 +80,17 @@ sealed class JobEndpoints(HttpContext context, ClusterAccess node, Visitor visit
         await AdmitActionAsync();
         await (route.Choice == "pause" ? jobs.PauseQueueAsync(Name, cancel) : jobs.ResumeQueueAsync(Name, cancel));
         return [];
+    }
+
+    async Task<JsonObject> ChangeFailedAsync(CancellationToken cancel)
+    {
+        await AdmitActionAsync();
+        // The count would tell what the errors contain.
+        if (!visitor.May(Visitor.OnHosts("get", "queues", "failed", Name)))
+            throw new RequestRejected(Statuses.Forbidden($"you may not list the failed jobs of queue {Name}"));
+        var operation = route.Choice == "delete" ? QueueOperation.DeleteDead : QueueOperation.RetryDead;
+        var changed = await DeadLetters.ChangeAllAsync(new QueueCaller(node.AskAsync), Name, operation, Query.Search, cancel);
+        return new JsonObject { ["changed"] = changed };
     }
 
     async Task<JsonObject> ListSchedulesAsync(CancellationToken cancel) =>

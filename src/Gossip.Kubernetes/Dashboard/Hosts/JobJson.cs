@@ -11,6 +11,7 @@ static class JobJson
     public static JsonObject Queue(QueueSummary queue) => new()
     {
         ["paused"] = queue.IsPaused,
+        ["waitReason"] = queue.WaitReason,
         ["counts"] = new JsonObject(queue.Counts.Select(count => KeyValuePair.Create(NameOf(count.Key), (JsonNode?)count.Value))),
         ["activity"] = Json.Array(queue.Activity.Select(interval => new JsonObject
         {
@@ -41,6 +42,8 @@ static class JobJson
     };
 
     public static JsonObject Details(JobInfo job, Visitor visitor) => Row(job)
+        .With("waitReason", job.WaitReason)
+        .With("traceId", job.TraceId)
         .With("waitsFor", Json.Texts(job.WaitsFor))
         .With("attempts", Json.Array(job.Attempts.Select(attempt => new JsonObject
         {
@@ -49,6 +52,7 @@ static class JobJson
             ["endedAt"] = attempt.EndedAt?.ToUnixTimeMilliseconds(),
             ["outcome"] = attempt.Outcome?.ToString().ToLowerInvariant(),
             ["error"] = attempt.Error,
+            ["exception"] = attempt.Exception,
         })))
         .WithPrivate("payload", job.ItemJson, job.Queue, visitor)
         .WithPrivate("result", job.ResultJson, job.Queue, visitor);
