@@ -58,6 +58,19 @@ public sealed class FreshAppTests(Workshop workshop)
         await host.EndsAsync(Grace);
     }
 
+    [Fact]
+    public async Task An_app_keeps_its_own_SQLite()
+    {
+        var app = await workshop.NewAppAsync("console", "SqliteApp", """
+            SQLitePCL.Batteries_V2.Init();
+            Console.WriteLine(SQLitePCL.raw.sqlite3_libversion().utf8_to_string());
+            """);
+        await workshop.DotnetAsync(app, "add", "package", "SQLitePCLRaw.bundle_e_sqlite3", "--version", "3.0.3", "--no-restore");
+        await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers);
+
+        Assert.Equal("3.50.4", (await workshop.DotnetAsync(app, "out/SqliteApp.dll")).Trim());
+    }
+
     static IEnumerable<string> Unexpected(string folder, string app) =>
         from file in Directory.EnumerateFiles(folder, "*.dll", SearchOption.AllDirectories)
         let name = Path.GetFileNameWithoutExtension(file)
