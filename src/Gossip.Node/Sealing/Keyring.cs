@@ -18,6 +18,8 @@ public sealed class Keyring
     /// <summary>One to stay, and room for two rotations at once.</summary>
     public const int MostKeys = 4;
 
+    const string Remedy = "Create one with `gossip keygen`, and use it on every node";
+
     static readonly char[] Separators = [',', '\n', '\r'];
 
     Keyring(ImmutableArray<ClusterKey> keys) => Keys = keys;
@@ -50,16 +52,16 @@ public sealed class Keyring
         keyring = null;
         error = null;
         var parts = (text ?? "").Split(Separators, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (parts.Length == 0) error = "keyring: empty; it needs at least one key (32 bytes in base64)";
+        if (parts.Length == 0) error = $"keyring: missing or empty; it needs at least one key. {Remedy}";
         else if (parts.Length > MostKeys) error = $"keyring: {parts.Length} keys; at most {MostKeys} are accepted";
         var keys = ImmutableArray.CreateBuilder<ClusterKey>();
         for (var i = 0; i < parts.Length && error is null; i++)
         {
             var bytes = new byte[ClusterKey.Length + 3];
             if (parts[i].Length > 64 || !Convert.TryFromBase64String(parts[i], bytes, out var length))
-                error = $"keyring: key {i + 1} is not 32 bytes in base64";
+                error = $"keyring: key {i + 1} is not 32 bytes in base64. {Remedy}";
             else if (length != ClusterKey.Length)
-                error = $"keyring: key {i + 1} has {length} bytes; it needs {ClusterKey.Length}";
+                error = $"keyring: key {i + 1} has {length} bytes; it needs {ClusterKey.Length}. {Remedy}";
             else
             {
                 var key = new ClusterKey(bytes[..length]);

@@ -45,6 +45,20 @@ public sealed class ConfigurationTests
     }
 
     [Theory, MemberData(nameof(Ways))]
+    public void The_error_for_a_missing_key_names_keygen(string way)
+    {
+        foreach (var key in new[] { null, "", " ", "THE-KEY" })
+        {
+            NamesKeygen(() => Read((services, section) => Add(way, services, section), [new("Gossip:Keyring", key)]));
+            NamesKeygen(() => Keyring.Parse(key!));
+        }
+        NamesKeygen(() => Read((services, section) => Add(way, services, section.GetSection("Absent")), []));
+
+        static void NamesKeygen(Func<object> read) =>
+            Assert.Contains("gossip keygen", Assert.ThrowsAny<Exception>(read).GetBaseException().Message, StringComparison.Ordinal);
+    }
+
+    [Theory, MemberData(nameof(Ways))]
     public void Every_way_reads_addresses_keys_and_resources_from_text_and_changes_no_shared_profile(string way)
     {
         var (lan, local) = (NodeTimings.Lan with { }, NodeTimings.Local with { });
