@@ -20,6 +20,7 @@ sealed class HostSetup(TestHost host, Sandbox sandbox, Keyring keyring, string[]
         if (services.All(service => service.ServiceType != typeof(GossipNode)))
             throw new InvalidOperationException($"{host.Name} has no node. Call AddGossip on its services.");
         services.RemoveAll<TimeProvider>().AddSingleton(sandbox.AppTime);
+        services.Configure<GossipOptions>(options => options.IsolateInTests = false); // The sandbox isolates, and keeps DataFolder.
         services.PostConfigure<GossipOptions>(Apply);
         if (services.Any(service => service.ServiceType == typeof(IServer)))
             services.RemoveAll<IServer>().AddSingleton<IServer, TestServer>();

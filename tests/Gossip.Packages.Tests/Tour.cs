@@ -33,7 +33,7 @@ static class Tour
             static void Alone(GossipOptions gossip)
             {
                 (gossip.ExpectedHosts, gossip.Timings) = (0, NodeTimings.Local);
-                gossip.UseQueueJson(TourJson.Default.Options).AddQueue<Pair, int, Multiply>("multiply");
+                gossip.UseQueueJson(TourJson.Default.Options).AddQueue<Pair, int, Multiply>(new QueueName<Pair, int>("multiply"));
             }
 
             protected override async Task ExecuteAsync(CancellationToken cancel)

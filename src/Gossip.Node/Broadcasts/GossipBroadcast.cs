@@ -13,8 +13,12 @@ sealed class GossipBroadcast(GossipNode node, Subscriptions subscriptions) : IGo
 
     readonly Lazy<QueueJson> json = new(() => new QueueJson(node.Options.Queues.Json, node.Options.Legacy));
 
-    public async Task PublishAsync<T>(string topic, T message, CancellationToken cancel = default) =>
-        await SendAsync(topic, json.Value.Write(message), includesSelf: true, cancel).ConfigureAwait(false);
+    public async Task PublishAsync<T>(string topic, T message, CancellationToken cancel = default)
+    {
+        CheckTopic(topic);
+        var body = json.Value.Write(message, reader: subscriptions.TypeOf(topic));
+        await SendAsync(topic, body, includesSelf: true, cancel).ConfigureAwait(false);
+    }
 
     public IGossipSubscription<T> Subscribe<T>(string topic) =>
         json.Value.ErrorOf(typeof(T)) is { } error ? throw new NotSupportedException(error) : Subscribe(topic, json.Value.Read<T>);

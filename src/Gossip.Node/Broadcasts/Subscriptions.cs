@@ -27,6 +27,17 @@ sealed class Subscriptions : IDisposable
         return subscription;
     }
 
+    /// <summary>The type that all subscriptions to the topic read. Null if there are none, or they differ.</summary>
+    public Type? TypeOf(string topic)
+    {
+        lock (gate)
+        {
+            if (!byTopic.TryGetValue(topic, out var all)) return null;
+            var type = all.First().MessageType;
+            return all.All(subscription => subscription.MessageType == type) ? type : null;
+        }
+    }
+
     public void Deliver(string topic, ReadOnlyMemory<byte> body)
     {
         lock (gate)
@@ -55,6 +66,8 @@ sealed class Subscriptions : IDisposable
         readonly long lostBefore = Interlocked.Read(ref owner.lost);
         long dropped;
         int bytes;
+
+        public abstract Type MessageType { get; }
 
         public long Missed => Interlocked.Read(ref dropped) + Interlocked.Read(ref owner.lost) - lostBefore;
 
@@ -108,6 +121,8 @@ sealed class Subscriptions : IDisposable
     sealed class Subscription<T>(Subscriptions owner, string topic, Func<ReadOnlyMemory<byte>, T> read)
         : Subscription(owner, topic), IGossipSubscription<T>
     {
+        public override Type MessageType => typeof(T);
+
         public IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancel = default) => ReadAllAsync(read, cancel);
     }
 }

@@ -20,6 +20,9 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
     /// <summary>Intervals without an address, after which the node takes a /32 in place of an ordinary one.</summary>
     const int Patience = 5;
 
+    /// <summary>For a node that may use IPv4 or IPv6, and had to guess before its seeds resolved. It moves to their family.</summary>
+    public SeedWatch? FollowsSeeds { get; init; }
+
     public async Task RunAsync(CancellationToken stop)
     {
         var current = transport.Address.ToIPAddress();
@@ -32,14 +35,16 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
         var missed = 0L;
         for (var reported = ""; await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);)
         {
-            if (!IPAddress.IsLoopback(current) && MachineFacts.CanSendFrom(current))
+            var next = followsGateway ? InFamilyOfSeeds(current) : null;
+            if (next is null && !IPAddress.IsLoopback(current) && MachineFacts.CanSendFrom(current))
             {
                 RememberFloating(before, current);
                 missed = 0;
                 continue;
             }
-            var now = Read(current.AddressFamily);
-            if (Successor(current, before, now, followsGateway, isPatient: ++missed < Patience) is not { } next) continue;
+            var now = Read((next ?? current).AddressFamily);
+            next ??= Successor(current, before, now, followsGateway, isPatient: ++missed < Patience);
+            if (next is null) continue;
             try
             {
                 await transport.MoveAsync(next).ConfigureAwait(false);
@@ -55,6 +60,11 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
             (current, before) = (next, [.. now, .. before.Where(old => old.IsAdded)]);
         }
     }
+
+    /// <summary>Null unless the seeds need another family, and the machine has such an address.</summary>
+    IPAddress? InFamilyOfSeeds(IPAddress current) =>
+        FollowsSeeds is { } watch && AddressFamilies.OfSeeds(watch.Seeds) is { } family && family != current.AddressFamily
+        && LocalAddress.Rank(Read(family)) is [var best, ..] ? best.Address : null;
 
     /// <summary>The address to use in place of a lost one; null if there is none yet.</summary>
     /// <param name="before">The machine's addresses when the node took the lost one, and the floating ones that came since.</param>

@@ -37,7 +37,7 @@ namespace Gossip.Node
                     return Bad(context, "the node is not running");
                 if (isReadiness)
                     return WhyNotReady(view, members, problems) is { } why ? Bad(context, why) : HealthCheckResult.Healthy("ready", data);
-                var causes = problems.Select(problem => $"{problem.Type}: {problem.Message}").ToList();
+                var causes = problems.Concat(node.App.CheckHealth()).Select(problem => $"{problem.Type}: {problem.Message}").ToList();
                 if (members > 1 && view.Voters is null) causes.Insert(0, NoVoters);
                 if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);

@@ -41,7 +41,7 @@ public sealed class GossipOptions
 
     /// <summary>
     /// The IP address to listen on. Null: loopback while none of <see cref="Seeds"/>, <see cref="Discover"/> and <see cref="Advertise"/>
-    /// is set, so that a host that was told nothing is not opened to the network; else all addresses.
+    /// is set, so that a host that was told nothing is not opened to the network; else all addresses, with IPv6 if it needs that.
     /// </summary>
     public string? BindAddress { get; set; }
 
@@ -50,6 +50,18 @@ public sealed class GossipOptions
     /// that is free, and the node that has it is asked first.
     /// </summary>
     public int? Port { get; set; }
+
+    /// <summary>
+    /// The port of this host's web server, for hosts that each have another, such as replicas on one machine. A call to a workload or
+    /// shard by a URL without a port, such as <c>http://mailer/</c>, then goes to this port instead of 80.
+    /// </summary>
+    public int? HttpPort { get; set; }
+
+    /// <summary>
+    /// Whether a host that a <c>WebApplicationFactory</c> starts ignores the app's seeds, addresses and data directory, and so is a
+    /// cluster of its own. What the test itself sets still applies. True by default.
+    /// </summary>
+    public bool IsolateInTests { get; set; } = true;
 
     /// <summary>What others are told, as <c>ip</c> or <c>ip:port</c>; null for the address bound, or the machine's first.</summary>
     public string? Advertise { get; set; }

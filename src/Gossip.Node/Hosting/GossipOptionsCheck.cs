@@ -33,6 +33,8 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
             yield return "Keyring: required; create one with Keyring.Generate() or `gossip keygen`, and use it on every node";
         if (options.Port is < 0 or > ushort.MaxValue)
             yield return $"Port: {options.Port} is not a port (0 to 65535)";
+        if (options.HttpPort is < 1 or > ushort.MaxValue)
+            yield return $"HttpPort: {options.HttpPort} is not a port (1 to 65535)";
         if (options.BindAddress is { } bind && !AddressReader.TryReadIp(bind, out _, out var noAddress))
             yield return $"BindAddress: {noAddress}";
         if (options.Advertise is { } advertise && !AddressReader.TryReadAdvertised(advertise, out _, out var unreachable))

@@ -26,6 +26,8 @@ public static class GossipServices
     {
         services.AddOptions<GossipOptions>().Configure(configure).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<GossipOptions>, GossipOptionsCheck>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<GossipOptions>, TestIsolation>(
+            provider => new TestIsolation(services, provider)));
         services.TryAddSingleton<GossipNode>();
         services.TryAddSingleton<IGossip, NodeGossip>();
         services.TryAddSingleton<Subscriptions>();

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Node.Loop;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,7 @@ namespace Gossip.Node;
 sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services = null)
 {
     readonly TokenCanceller canceller = new(Loggers?.CreateLogger("Gossip.Node") ?? NullLogger.Instance);
+    readonly IHealthSource[] healthSources = [.. Services?.GetService<IEnumerable<IHealthSource>>() ?? []];
 
     public ILogger Logger { get; } = Loggers?.CreateLogger("Gossip.Node") ?? NullLogger.Instance;
 
@@ -25,6 +27,10 @@ sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services
 
     /// <summary>Both clocks, as the event loop gives them to Core.</summary>
     public Now Now => Clocks.Read(Time);
+
+    /// <summary>The problems that Core cannot see.</summary>
+    public IEnumerable<HealthProblem> CheckHealth() =>
+        healthSources is [] ? [] : healthSources.Select(source => source.Check(Time)).OfType<HealthProblem>();
 
     public LinkedTimeout Timeout(TimeSpan delay, CancellationToken cancel) => new(delay, Time, cancel);
 

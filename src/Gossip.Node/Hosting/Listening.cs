@@ -14,44 +14,55 @@ namespace Gossip.Node;
 sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Neighbour, bool IsClosed)
 {
     /// <exception cref="GossipStartException">It cannot listen there.</exception>
-    public static Listening Open(GossipOptions options)
+    public static Listening Open(GossipOptions options, IReadOnlyList<Seed> seeds)
     {
         var isClosed = options.BindAddress is null && options.Advertise is null && options.Seeds.Count == 0 && !options.Discover;
-        var address = isClosed ? IPAddress.Loopback : IPAddress.Any;
-        if (options.BindAddress is { } given && !AddressReader.TryReadIp(given, out address, out var wrong))
-            throw new FormatException(wrong);
+        var (address, advertised) = isClosed ? (IPAddress.Loopback, null) : AddressesOf(options, seeds);
         var known = DataFolder.NodeName(options);
         var name = known ?? MachineFacts.Name();
-        if (options.Port is { } port) return new Listening(Bind(options, address, port), name, null, isClosed);
+        if (options.Port is { } port) return new Listening(Bind(options, address, port, advertised), name, null, isClosed);
         try
         {
-            return new Listening(Bind(options, address, options.UsualPort), name, null, isClosed);
+            return new Listening(Bind(options, address, options.UsualPort, advertised), name, null, isClosed);
         }
         catch (GossipStartException taken) when (taken.Option == nameof(GossipOptions.Port))
         {
-            var transport = Bind(options, address, 0);
+            var transport = Bind(options, address, 0, advertised);
             // Sealed with the cluster's key, so that whoever has that port, nobody but a node of this cluster can read or answer it.
-            var first = Addresses.ToNodeAddress(
-                address.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Loopback : IPAddress.Loopback,
-                    (ushort)options.UsualPort);
+            var isIPv6 = address.AddressFamily == AddressFamily.InterNetworkV6 && advertised?.AddressFamily != AddressFamily.InterNetwork;
+            var first = Addresses.ToNodeAddress(isIPv6 ? IPAddress.IPv6Loopback : IPAddress.Loopback, (ushort)options.UsualPort);
             return new Listening(transport, known ?? Numbered(name, transport.Address.Port), first, isClosed);
         }
     }
 
-    /// <summary>The address and port that others are told.</summary>
-    static IPEndPoint? Advertised(GossipOptions options, IPAddress bind)
+    /// <summary>The address to bind, and the one that others are told if it differs.</summary>
+    static (IPAddress Bind, IPEndPoint? Advertised) AddressesOf(GossipOptions options, IReadOnlyList<Seed> seeds)
     {
-        if (options.Advertise is { } text)
-            return AddressReader.TryReadAdvertised(text, out var told, out var problem) ? told : throw new FormatException(problem);
-        var isAny = bind.Equals(IPAddress.Any) || bind.Equals(IPAddress.IPv6Any);
-        return isAny ? new IPEndPoint(MachineFacts.Address(bind.AddressFamily), 0) : null;
+        IPEndPoint? told = null;
+        if (options.Advertise is { } text && !AddressReader.TryReadAdvertised(text, out told, out var problem))
+            throw new FormatException(problem);
+        if (options.BindAddress is { } given)
+        {
+            if (!AddressReader.TryReadIp(given, out var bind, out var wrong)) throw new FormatException(wrong);
+            var isAny = bind.Equals(IPAddress.Any) || bind.Equals(IPAddress.IPv6Any);
+            return (bind, told ?? (isAny ? OwnOf(bind.AddressFamily) : null));
+        }
+        // Discovery uses IPv4 multicast.
+        if (!Socket.OSSupportsIPv6 || options.Discover) return (IPAddress.Any, told ?? OwnOf(AddressFamily.InterNetwork));
+        var own = LocalAddress.Rank(LocalAddress.All());
+        var family = told?.AddressFamily ?? AddressFamilies.Choose(seeds, own);
+        // A socket on all IPv6 addresses takes IPv4 too.
+        var needsIPv6 = family == AddressFamily.InterNetworkV6 || told is null && AddressFamilies.IsUndecided(seeds, own);
+        return (needsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, told ?? OwnOf(family));
+
+        static IPEndPoint OwnOf(AddressFamily family) => new(MachineFacts.Address(family), 0);
     }
 
-    static NetworkTransport Bind(GossipOptions options, IPAddress address, int port)
+    static NetworkTransport Bind(GossipOptions options, IPAddress address, int port, IPEndPoint? advertised)
     {
         try
         {
-            return options.CreateTransport(new IPEndPoint(address, port), Advertised(options, address), options.Cluster, options.Keyring!);
+            return options.CreateTransport(new IPEndPoint(address, port), advertised, options.Cluster, options.Keyring!);
         }
         catch (SocketException refused)
         {

@@ -22,6 +22,7 @@ using Gossip.Node.Streams;
 using Gossip.Node.Transport;
 using Gossip.Node.Work;
 using Gossip.Node.Workloads;
+using static Gossip.Node.FeatureLabels;
 using HostQuestion = Gossip.Core.Scheduling.HostQuestion;
 using HostRules = Gossip.Node.Scheduling.HostRules;
 
@@ -102,7 +103,7 @@ sealed class RunningNode
                 machine, Transport, store, options.CompactAt, Perform, OnCall,
                 meter, new RejectLog(app.Logger), notes, app.Sandbox)
             {
-                Health = new HealthSampler(meter, conditions.Set),
+                Health = new HealthSampler(meter, conditions.Set) { App = app },
                 Items = contents.Items,
             };
             Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter, runner));
@@ -169,7 +170,7 @@ sealed class RunningNode
     {
         var found = await Task.WhenAll(options.Seeds.Select(text => Seed.FindAsync(text, cancel))).ConfigureAwait(false);
         var seeds = found.ToImmutableArray();
-        var listening = app.Sandbox is null ? Listening.Open(options) : null;
+        var listening = app.Sandbox is null ? Listening.Open(options, seeds) : null;
         if (listening?.Neighbour is { } neighbour) seeds = seeds.Add(new Seed(neighbour.ToString(), [neighbour], IsGuess: true));
         RunningNode? node = null;
         LanDiscovery? discovery = null;
@@ -223,10 +224,11 @@ sealed class RunningNode
 
     void WatchMachine(NetworkTransport sockets, ImmutableArray<Seed> seeds)
     {
-        Begin(new AddressWatch(sockets, options.Advertise is not null, Loop, note).RunAsync);
         Begin(claims.RunAsync);
         Begin(usage.RunAsync);
         var watch = new SeedWatch(seeds, Name, sockets, Loop, options.Timings, app.Logger, options.Discover);
+        var followed = options.BindAddress is null && sockets.IsDualStack ? watch : null;
+        Begin(new AddressWatch(sockets, options.Advertise is not null, Loop, note) { FollowsSeeds = followed }.RunAsync);
         if (seeds.Length > 0) Begin(watch.RunAsync);
         if (discovery is not null) Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
     }
@@ -360,10 +362,12 @@ sealed class RunningNode
         {
             TunnelKey = network?.Terms.TunnelKey ?? "",
         };
+        card = Cluster.HttpPorts.AddTo(card, options.HttpPort);
         card = OptionalClasses.AddTo(PlatformLabels.AddTo(card, note), oci.SelectMany(runtime => runtime.Classes), note);
         if (Images is not null) card = WithLabel(card, ImageNodes.Label);
         if (card.Runtimes.Contains(RuntimeNames.Containers)) card = WithLabel(card, ContainerAnnotations.NodeLabel);
         if (Volumes is { CanReplicate: true }) card = WithLabel(card, Core.Tables.Claims.ReplicaNodes.Label);
+        card = Queues.ItemWriter.LabelsOf(options).Aggregate(card, WithLabel);
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(
@@ -381,13 +385,6 @@ sealed class RunningNode
             Credentials = options.Credentials,
             Legacy = options.Legacy,
         };
-    }
-
-    /// <summary>A node whose own labels fill its card still starts, and does without the feature that this one offers.</summary>
-    static NodeCard WithLabel(NodeCard card, string label)
-    {
-        var labelled = card with { Labels = Labels.Of((label, "true")).With(card.Labels) };
-        return HostedWorkloads.Fit(labelled) is not null ? labelled : card;
     }
 
     static List<IPodRuntime> Runtimes(GossipOptions options, RuntimeFacts facts, InProcessRuntime? inProcess)

@@ -27,6 +27,9 @@ sealed partial class SeedWatch(
     string lastTrouble = "";
     bool hasTold;
 
+    /// <summary>As last resolved.</summary>
+    public ImmutableArray<Seed> Seeds => seeds;
+
     bool IsAlone => loop.LiveMembers <= 1;
 
     /// <summary>Discovery is like a name that never resolves in full: there may always be nodes that it has not found.</summary>

@@ -72,7 +72,7 @@ sealed class GossipJobs : IGossipJobs
         string name, string cron, string queue, TItem item, JobScheduleOptions options, CancellationToken cancel = default)
     {
         if (queues is null) throw new InvalidOperationException("only a host app can add a schedule");
-        var json = (await queues.FeatureAsync(cancel).ConfigureAwait(false)).Json.Write(item);
+        var json = await queues.Items.WriteAsync(queue, item, cancel).ConfigureAwait(false);
         return await schedules.SetAsync(name, cron, queue, json, options, cancel).ConfigureAwait(false);
     }
 

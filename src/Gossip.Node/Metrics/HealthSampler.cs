@@ -15,11 +15,13 @@ sealed class HealthSampler(NodeMeter meter, Action<NodeCondition> setCondition)
     List<HealthProblem> previous = [];
     Instant next;
 
+    public HostApp? App { get; init; }
+
     public void Sample(NodeMachine machine, Now now)
     {
         if (now.Monotonic < next) return;
         next = now.Monotonic + Interval;
-        Publish(machine.CheckHealth(now));
+        Publish([.. machine.CheckHealth(now), .. App?.CheckHealth() ?? []]);
     }
 
     public void Publish(List<HealthProblem> problems)

@@ -10,6 +10,7 @@ sealed class Shape
 {
     readonly Func<Type, Shape?> shapeOf;
     readonly Lazy<bool> hasStack;
+    readonly Lazy<bool> hasUnreadablePart;
     readonly Lazy<JsonTypeInfo?> polymorphicBase;
 
     /// <param name="shapeOf">Null for a type without metadata.</param>
@@ -28,7 +29,8 @@ sealed class Shape
         if (info is { Kind: JsonTypeInfoKind.Object, CreateObject: null, ConstructorAttributeProvider: ConstructorInfo constructor })
             UnboundParameter = constructor.GetParameters().FirstOrDefault(parameter => !bound.Contains(parameter.Position))?.Name;
         Hidden = new HiddenState(info, Stored);
-        hasStack = new(() => ReachesStack([]));
+        hasStack = new(() => Reaches(part => Members.IsStack(part.Info.Type), []));
+        hasUnreadablePart = new(() => Reaches(part => !part.CanBeCreated(), []));
         polymorphicBase = new(FindPolymorphicBase);
     }
 
@@ -51,6 +53,9 @@ sealed class Shape
     public bool KeepsUnknown { get; }
     public bool HasStack => hasStack.Value;
 
+    /// <summary>The serializer cannot create this type, or one within it. A value in which that part is null can still be read.</summary>
+    public bool HasUnreadablePart => hasUnreadablePart.Value;
+
     /// <summary>The base class or interface that gives this type a discriminator.</summary>
     public JsonTypeInfo? PolymorphicBase => polymorphicBase.Value;
 
@@ -66,12 +71,27 @@ sealed class Shape
     public Shape? Of(Type type) =>
         shapeOf(type) is { } shape && (shape.Info.Kind != JsonTypeInfoKind.None || shape.IsUntyped) ? shape : null;
 
-    bool ReachesStack(HashSet<Type> seen)
+    bool Reaches(Func<Shape, bool> matches, HashSet<Type> seen)
     {
         if (Info.Kind == JsonTypeInfoKind.None || !seen.Add(Info.Type)) return false;
         var derived = Info.PolymorphismOptions?.DerivedTypes.Select(one => Of(one.DerivedType)) ?? [];
-        return Members.IsStack(Info.Type)
-            || Stored.Select(Of).Append(Element).Concat(derived).Any(part => part?.ReachesStack(seen) == true);
+        return matches(this) || Stored.Select(Of).Append(Element).Concat(derived).Any(part => part?.Reaches(matches, seen) == true);
+    }
+
+    bool CanBeCreated()
+    {
+        if (Info.CreateObject is not null || Info.PolymorphismOptions is not null) return true;
+        if (Info.Kind == JsonTypeInfoKind.Object) return Info.ConstructorAttributeProvider is not null && UnboundParameter is null;
+        try
+        {
+            // The contract does not show how arrays and immutable collections are created.
+            JsonSerializer.Deserialize(Info.Kind == JsonTypeInfoKind.Dictionary ? "{}" : "[]", Info);
+            return true;
+        }
+        catch (NotSupportedException)
+        {
+            return false;
+        }
     }
 
     JsonTypeInfo? FindPolymorphicBase() => Info.Kind != JsonTypeInfoKind.Object ? null : Members.AncestorsOf(Info.Type)

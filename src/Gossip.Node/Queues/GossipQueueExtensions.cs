@@ -78,7 +78,7 @@ public static class GossipQueueExtensions
     {
         try
         {
-            return json.Write(result);
+            return json.Write(result, reader: QueueType<TResult>.IsDeclared ? typeof(TResult) : null);
         }
         catch (NotSupportedException error)
         {

@@ -16,6 +16,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     /// <summary>Kept, so that handlers which finish during a shutdown can still enqueue.</summary>
     volatile QueueFeature? running;
 
+    public ItemWriter Items { get; } = new(node);
+
     public Task<IGossipJob<TResult>> EnqueueAsync<TItem, TResult>(string queue, TItem item, CancellationToken cancel = default) =>
         EnqueueAsync<TItem, TResult>(queue, item, Defaults, cancel);
 
@@ -31,7 +33,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     {
         Check(queue, options);
         var feature = await FeatureAsync(cancel).ConfigureAwait(false);
-        return await SendAsync<TResult>(feature, queue, feature.Json.Write(item), options, null, cancel).ConfigureAwait(false);
+        var json = await Items.WriteAsync(queue, item, cancel).ConfigureAwait(false);
+        return await SendAsync<TResult>(feature, queue, json, options, null, cancel).ConfigureAwait(false);
     }
 
     /// <summary>For an item that was serialized earlier, within that trace.</summary>
@@ -49,7 +52,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         ArgumentNullException.ThrowIfNull(items);
         QueueArguments.CheckQueue(queue);
         var feature = await FeatureAsync(cancel).ConfigureAwait(false);
-        var all = items.Select(item => (Json: feature.Json.Write(item), Options: options?.Invoke(item) ?? Defaults)).ToArray();
+        var write = await Items.ForQueueAsync<TItem>(queue, cancel).ConfigureAwait(false);
+        var all = items.Select(item => (Json: write(item), Options: options?.Invoke(item) ?? Defaults)).ToArray();
         foreach (var one in all)
         {
             Check(queue, one.Options);
@@ -131,14 +135,14 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     static async Task<GossipJob<TResult>> SendAsync<TResult>(
         QueueFeature feature, string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, string? trace, CancellationToken cancel)
     {
-        using var activity = QueueTracing.StartEnqueue(queue);
+        using var activity = QueueTracing.StartEnqueue(queue, trace);
         try
         {
             QueueArguments.CheckSize(queue, json.Length);
             var call = QueueCall.Of(QueueOperation.Enqueue, options.Id ?? "") with
             {
                 Delay = QueueCodec.Milliseconds(options.Delay),
-                Trace = trace ?? QueueTracing.Capture(),
+                Trace = activity is null && trace is not null ? trace : QueueTracing.Capture(),
                 Body = json,
                 Details = DetailsOf(options),
             };
@@ -146,12 +150,12 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
             var status = reply.Result.Status;
             if (status is not (QueueStatus.Done or QueueStatus.Duplicate)) throw QueueCaller.Rejection(queue, reply.Result);
             if (status == QueueStatus.Done) feature.Metrics.Enqueued(queue);
-            activity?.SetTag("gossip.item", reply.Id);
+            activity?.SetItem(reply.Id);
             return new GossipJob<TResult>(feature, JobRef.Of(queue, reply), status == QueueStatus.Duplicate);
         }
         catch (QueueException error)
         {
-            activity?.SetStatus(ActivityStatusCode.Error, error.Message);
+            activity?.SetStatus(ActivityStatusCode.Error, error.Message).SetTag("error.type", $"{error.Error}");
             throw;
         }
     }

@@ -51,20 +51,62 @@ sealed class QueueJson
             : json;
     }
 
+    /// <summary>Writes a value, and checks that it can be read back.</summary>
+    /// <param name="reader">The type that it will be read as. Null if that is unknown: a type may be meant only for writing.</param>
+    /// <exception cref="NotSupportedException">The value, or a part of it, would not arrive.</exception>
+    public byte[] Write<T>(T value, Type? reader)
+    {
+        var json = Write(value);
+        if (!isChecked || value is null || reader is null || ShapeOf(reader) is not { } shape) return json;
+        if (shape.Info.Kind == JsonTypeInfoKind.None && Members.IsFramework(shape.Info.Converter.GetType())) return json;
+        // JSON that merely does not fit another type may fit the next version of the app.
+        if (!reader.IsInstanceOfType(value) && !shape.HasUnreadablePart) return json;
+        return ReadErrorOf(json, shape) is not { } error ? json : throw new NotSupportedException(
+            $"{Members.NameOf(reader)} could not be read back: {error.Message} Use a type that System.Text.Json can create, "
+            + "such as a record or a HashSet, or give it a [JsonConstructor] or a JsonConverter.", error);
+    }
+
+    /// <inheritdoc cref="Shape.HasUnreadablePart"/>
+    public bool HasUnreadablePart(Type type) => isChecked && ShapeOf(type) is { HasUnreadablePart: true };
+
     /// <exception cref="JsonException">The JSON does not fit the type, or a part of it would be dropped.</exception>
     public T Read<T>(ReadOnlyMemory<byte> json)
     {
         var info = InfoOf<T>();
         if (!isChecked || info.Kind == JsonTypeInfoKind.None || json.Span.SequenceEqual("null"u8))
             return JsonSerializer.Deserialize(json.Span, info)!;
-        var (fitted, shape) = new ReadCheck(json).Fit(ShapeOf(typeof(T))!);
-        return (T)Deserialize(fitted.Span, shape)!;
+        return (T)Read(json, ShapeOf(typeof(T))!)!;
     }
 
     /// <summary>Why values of the type cannot be serialized, or null.</summary>
     public string? ErrorOf(Type type) => options.TryGetTypeInfo(type, out _) ? null
         : $"there is no JSON metadata for {type}, and reflection is off. Add [JsonSerializable(typeof({type.Name}))] to a "
             + $"JsonSerializerContext, and pass its Options to {nameof(GossipQueueExtensions.UseQueueJson)}";
+
+    static Exception? ReadErrorOf(byte[] json, Shape shape)
+    {
+        // The plain read is the cheap one. The handler's full read accepts other spellings, and has the better errors.
+        return Attempt(() => JsonSerializer.Deserialize(json, shape.Info)) is null ? null : Attempt(() => Read(json, shape));
+
+        static Exception? Attempt(Action read)
+        {
+            try
+            {
+                read();
+                return null;
+            }
+            catch (Exception error) when (error is not OutOfMemoryException) // The app's constructors and converters can throw anything.
+            {
+                return error;
+            }
+        }
+    }
+
+    static object? Read(ReadOnlyMemory<byte> json, Shape declared)
+    {
+        var (fitted, shape) = new ReadCheck(json).Fit(declared);
+        return Deserialize(fitted.Span, shape);
+    }
 
     static object? Copy(object value, Shape shape) => Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, shape.Info), shape);
 

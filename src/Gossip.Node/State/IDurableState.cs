@@ -1,3 +1,4 @@
+using Gossip.Node.Payloads;
 using Gossip.Node.Queues;
 
 namespace Gossip;
@@ -35,7 +36,8 @@ public sealed class StateBatch
     /// <inheritdoc cref="IDurableState.SetAsync"/>
     public StateBatch Set<T>(string key, T value)
     {
-        Changes.Add((key, json => json.Write(value)));
+        // The next run of the same code reads it, and can name any type but an anonymous one.
+        Changes.Add((key, json => json.Write(value, reader: Members.IsAnonymous(typeof(T)) ? null : typeof(T))));
         return this;
     }
 

@@ -45,6 +45,9 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
 
     public bool IsOnAllAddresses { get; private set; }
 
+    /// <summary>It takes both IPv4 and IPv6.</summary>
+    public bool IsDualStack { get; private set; }
+
     /// <summary>The keys that it uses now.</summary>
     public Keyring Keyring => keyring;
 
@@ -153,6 +156,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
         var port = advertise is { Port: > 0 } ? advertise.Port : datagrams.Port;
         Address = Addresses.ToNodeAddress((advertise ?? bind).Address, (ushort)port);
         IsOnAllAddresses = bind.Address.Equals(IPAddress.Any) || bind.Address.Equals(IPAddress.IPv6Any);
+        IsDualStack = bind.Address.Equals(IPAddress.IPv6Any);
     }
 
     /// <summary>Binds all that listens on the address, in place of what did before.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Node.Metrics;
+using Gossip.Node.Queues;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Node.Work;
@@ -40,6 +41,7 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
         }
         var hasFailed = result.Outcome == WorkOutcome.Failed;
         if (hasFailed) span?.SetStatus(ActivityStatusCode.Error, result.Error!.Message).AddException(result.Error);
+        if (hasFailed) span?.SetTag("error.type", result.Error!.GetType().FullName);
         meter?.Ran(run.KindName, run.Name, hasFailed);
         meter?.RunTook(run.KindName, run.Name, app.Time.GetElapsedTime(started));
         run.LogEnd(result);
@@ -86,10 +88,11 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
     static Activity? StartSpan(WorkRun run)
     {
         if (!GossipActivity.Source.HasListeners()) return null;
-        var kind = run.Kind == WorkKind.Queue ? ActivityKind.Consumer : ActivityKind.Internal;
-        var span = GossipActivity.Source.StartActivity($"gossip.{run.KindName}.run", kind, run.Parent)
-            ?.SetTag("gossip.name", run.Name).SetTag("gossip.id", run.Id).SetTag("gossip.attempt", run.Attempt);
-        if (run.Kind == WorkKind.Queue) return span?.SetTag("gossip.queue", run.Name).SetTag("gossip.item", run.Id);
+        var span = run.Kind == WorkKind.Queue
+            ? QueueTracing.StartRun(run.Name, run.Id, run.Parent)
+            : GossipActivity.Source.StartActivity($"gossip.{run.KindName}.run", ActivityKind.Internal, run.Parent);
+        span?.SetTag("gossip.name", run.Name).SetTag("gossip.id", run.Id).SetTag("gossip.attempt", run.Attempt);
+        if (run.Kind == WorkKind.Queue) return span;
         if (run.Kind == WorkKind.Schedule) return span?.SetTag("gossip.schedule", run.Name).SetTag("gossip.tick", run.Id);
 
         // The other kinds may run for months, and what they do must not become one endless trace.

@@ -21,7 +21,7 @@ public class VisibleTypesTests
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
         "QueueException", "QueueError", "LegacyBehaviors",
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",
-        "BackupSummary",
+        "BackupSummary", "QueueName", "IQueueName",
     ];
 
     static readonly Type[] Visible =

@@ -117,6 +117,24 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
     }
 
     [Fact]
+    public void A_value_that_its_reader_could_not_create_fails_the_write()
+    {
+        NotReadBack(new Price(42), "parameter 'cents'");
+        NotReadBack(new Box<IReadOnlySet<int>>(new HashSet<int> { 1 }), "IReadOnlySet");
+        NotReadBack(new Box<ConcurrentBag<int>[]>([[1]]), "ConcurrentBag");
+        NotReadBack(new Box<System.Net.Mail.MailAddress>(new("ann@example.com")), "MailAddress");
+        Assert.Null(Send(new Box<Price?>(null)).Content);
+        Assert.All([typeof(Basket), typeof(Pet[]), typeof((int, Money?))], type => Assert.False(json.HasUnreadablePart(type)));
+
+        void NotReadBack<T>(T value, string cause)
+        {
+            Assert.Contains(cause, Assert.Throws<NotSupportedException>(() => json.Write(value, typeof(T))).Message);
+            Assert.True(json.HasUnreadablePart(typeof(T)));
+            Assert.Equal(released.Write(value, typeof(T)), json.Write(value, typeof(JsonElement)));
+        }
+    }
+
+    [Fact]
     public void Another_spelling_arrives() => Assert.Equal(
         new Box<Invoice>(new Invoice(42, "é")), json.Read<Box<Invoice>>(json.Write(new { content = new { FAX = "é", to_tal = 42 } })));
 
@@ -174,7 +192,7 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
         Assert.Equal(old, json.Read<Invoice>(json.Write(json.Read<Extensible>(stored))));
     }
 
-    T Send<T>(T value) => json.Read<T>(json.Write(value));
+    T Send<T>(T value) => json.Read<T>(json.Write(value, typeof(T)));
 
     void Rejects<T>(T value, string message) =>
         Assert.Contains(message, Assert.Throws<NotSupportedException>(() => json.Write(value)).Message, StringComparison.Ordinal);

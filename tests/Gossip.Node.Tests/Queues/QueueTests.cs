@@ -233,6 +233,14 @@ public sealed class QueueTests(QueueHosts hosts) : IClassFixture<QueueHosts>, ID
         Assert.Equal(("gossip.queue.run", ActivityKind.Consumer), (inHandler!.OperationName, inHandler.Kind));
         Assert.Equal((request.TraceId, enqueue.SpanId), (inHandler.TraceId, inHandler.ParentSpanId));
         Assert.Equal("vendor=1", inHandler.TraceStateString);
+        foreach (var (span, operation) in new[] { (enqueue, "send"), (inHandler, "process") })
+        {
+            Assert.Equal($"{operation} script", span.DisplayName);
+            Assert.Equal("gossip", span.GetTagItem("messaging.system"));
+            Assert.Equal(operation, span.GetTagItem("messaging.operation.type"));
+            Assert.All(["messaging.destination.name", "gossip.queue"], tag => Assert.Equal("script", span.GetTagItem(tag)));
+            Assert.Equal(Assert.IsType<string>(inHandler.GetTagItem("gossip.item")), span.GetTagItem("messaging.message.id"));
+        }
     }
 
     [Fact]

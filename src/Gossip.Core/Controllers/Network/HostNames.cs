@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
@@ -21,10 +20,7 @@ sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
     public int? PortOf(string host, string portName) => NameTable.Completed($"_{portName}._tcp.{host.TrimEnd('.')}", @namespace)
         .SelectMany(full => names.Find(full)?.Targets ?? []).Select(target => (int?)target.Port).FirstOrDefault();
 
-    /// <summary>
-    /// Who answers at a name: the ready pods of a service, at the port that its own leads to; or, where no service has the name, the ready
-    /// copies of the workload that has, at that same port. None: nobody is ready. Null: it is no name of the cluster's.
-    /// </summary>
+    /// <summary>The ready pods of a Service, at their target port. Null if no Service has this name.</summary>
     public ImmutableArray<Backend>? Find(string host, ushort port)
     {
         foreach (var full in NameTable.Completed(host.TrimEnd('.'), @namespace))
@@ -35,12 +31,13 @@ sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
                 return plan.Balancers.FirstOrDefault(one => one.At.Contains(new Frontend(only, one.IsForAllPorts ? default : port)))
                     ?.TargetsOf(port) ?? [];
             }
-        var copies = view.PodIndex.InNamespace(@namespace).Where(pod => pod.Owner.Name == host).ToArray();
-        if (copies.Length == 0) return null;
-        return
-        [
-            .. copies.Where(pod => pod.Ready).Select(pod => Ipv4.TryParse(pod.Ip)).OfType<Ipv4>().Distinct().OrderBy(address => address)
-                .Select(address => new Backend(address, port)),
-        ];
+        return null;
+    }
+
+    /// <summary>The ready pods of the workload with this name. Null if it has no pods at all.</summary>
+    public PodView[]? ReadyPodsOf(string workload)
+    {
+        var pods = view.PodIndex.InNamespace(@namespace).Where(pod => pod.Owner.Name == workload).ToArray();
+        return pods.Length == 0 ? null : Array.FindAll(pods, pod => pod.Ready);
     }
 }

@@ -70,7 +70,9 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
             {
                 if (shards.FindOwner(url.Host, key) is { } owner)
                 {
-                    var replica = new Replica(new IPEndPoint(owner.Address.ToIPAddress(), url.Port), NodeId.Of(owner.Name));
+                    var host = NodeId.Of(owner.Name);
+                    var port = await picker.PortOnAsync(host, url.Port, cancel).ConfigureAwait(false);
+                    var replica = new Replica(new IPEndPoint(owner.Address.ToIPAddress(), port), host);
                     return await SendToAsync(replica, request, url, hasAlternative: false, cancel).ConfigureAwait(false);
                 }
             }

@@ -6,6 +6,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Node.Workloads;
 
@@ -55,6 +56,10 @@ sealed class ReplicaPicker(GossipNode node)
     /// <inheritdoc cref="HostNames.PortOf"/>
     public async ValueTask<int?> PortOfAsync(string host, string portName, CancellationToken cancel) =>
         (await LookAsync(cancel).ConfigureAwait(false))?.Names.PortOf(host, portName);
+
+    /// <inheritdoc cref="HttpPorts.Of"/>
+    public async ValueTask<int> PortOnAsync(NodeId host, int port, CancellationToken cancel) =>
+        port == HttpPorts.Default && await LookAsync(cancel).ConfigureAwait(false) is { } now ? HttpPorts.Of(now.View, host, port) : port;
 
     /// <summary>The next in turn, of those that have not just failed and whose host is not suspected, if there are any.</summary>
     public async ValueTask<Replica> PickAsync(string host, int port, Replica[] replicas, CancellationToken cancel)
@@ -108,7 +113,8 @@ sealed class ReplicaPicker(GossipNode node)
 
     static ImmutableArray<Replica>? Find(Snapshot now, string host, int port)
     {
-        if (now.Names.Find(host, (ushort)port) is not { } backends) return null;
+        if (now.Names.Find(host, (ushort)port) is not { } backends)
+            return now.Names.ReadyPodsOf(host) is { } pods ? OfWorkload(now.View, pods, port) : null;
         var nodesByIp = now.View.PodIndex.Placed.Where(pod => pod.Ready).ToLookup(pod => pod.Ip, pod => pod.Standing!.Node);
         return
         [
@@ -119,4 +125,15 @@ sealed class ReplicaPicker(GossipNode node)
                select new Replica(new IPEndPoint(IPAddress.Parse(ip), backend.Port), nodes is [var only] ? only : null),
         ];
     }
+
+    static ImmutableArray<Replica> OfWorkload(ClusterView view, PodView[] pods, int port) =>
+    [
+        .. from pod in pods
+           where IPAddress.IsValid(pod.Ip)
+           let host = pod.Standing!.Node
+           let target = pod.Template.RuntimeClass == RuntimeNames.InProcess ? HttpPorts.Of(view, host, port) : port
+           orderby pod.Ip, target
+           group host by new IPEndPoint(IPAddress.Parse(pod.Ip), target) into hosts
+           select new Replica(hosts.Key, hosts.Distinct().ToArray() is [var only] ? only : null),
+    ];
 }

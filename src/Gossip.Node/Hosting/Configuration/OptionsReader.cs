@@ -25,6 +25,9 @@ static class OptionsReader
             Keyring.TryParse(section.Value, out var keyring, out var error) ? Set(() => options.Keyring = keyring) : error,
         [nameof(GossipOptions.BindAddress)] = Text((options, text) => options.BindAddress = text),
         [nameof(GossipOptions.Port)] = Whole((options, number) => options.Port = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
+        [nameof(GossipOptions.HttpPort)] =
+            Whole((options, number) => options.HttpPort = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
+        [nameof(GossipOptions.IsolateInTests)] = Switch((options, isOn) => options.IsolateInTests = isOn),
         [nameof(GossipOptions.Advertise)] = Text((options, text) => options.Advertise = text),
         [nameof(GossipOptions.Seeds)] = List((options, text) => Set(() => options.Seeds.Add(text))),
         [nameof(GossipOptions.Discover)] = Switch((options, isOn) => options.Discover = isOn),
@@ -55,8 +58,11 @@ static class OptionsReader
     public static void Read(IConfiguration configuration, GossipOptions options)
     {
         var path = configuration is IConfigurationSection { Path.Length: > 0 } section ? section.Path + ":" : "";
+        // WebApplicationFactory's UseSetting gives each parent of a key an empty value, which would hide Seeds:0 or Timings:Profile.
+        var hasEmptyParents = configuration is IConfigurationSection { Value: "" };
         foreach (var child in configuration.GetChildren())
         {
+            if (hasEmptyParents && child.Value == "" && child.GetChildren().Any()) child.Value = null;
             var fault = readers.TryGetValue(child.Key, out var read) ? read(options, child)
                 : $"unknown option; the options are {string.Join(", ", readers.Keys)}";
             if (fault is not null) options.ConfigurationFaults.Add($"{path}{child.Key}: {fault}");
